@@ -12,7 +12,8 @@ use crate::Check;
 use crate::adapter::Node;
 use crate::adapter::slow_disk::SlowDisk;
 
-/// The property that a leader exists. Chapter 9 of Ongaro's thesis measures the time to elect one.
+/// The property that eventually there is always a leader. The time until it holds is the election
+/// time, which chapter 9 of Ongaro's thesis also measures.
 pub fn has_leader<P: Protocol + Clone + 'static>(
     servers: u8,
     leads: fn(&P::State) -> bool,
@@ -24,7 +25,7 @@ pub fn has_leader<P: Protocol + Clone + 'static>(
     .tolerating((servers - 1) / 2, 0..servers)
 }
 
-/// Samples runs on FIFO links, which real nodes use. `sync` is the latency of a disk sync.
+/// Samples random runs. Links are FIFO, as in a deployment. `sync` is the latency of a disk sync.
 pub fn sample<P, H>(
     mut check: Check<P, H>,
     settings: &Sampling,

@@ -10,12 +10,16 @@ use crate::{
     Failure, Proof, Solver, SolverError, Specification, Warning, counterexample, reachability,
 };
 
-/// Like [`prove_with_warnings`], but fails if an action that updates the state has an unnecessary
-/// guard. All other warnings are discarded.
+/// Like [`prove_with_warnings`], but treats an unnecessary guard as an error, and discards all
+/// other warnings.
+///
+/// A guard is unnecessary if its action preserves the invariant even without that guard. Only
+/// actions that update the state have their guards checked.
 ///
 /// # Errors
 ///
-/// If [`prove_with_warnings`] fails, or if the solver cannot show that such a guard is necessary.
+/// If [`prove_with_warnings`] fails, if a guard is unnecessary, or if the solver cannot decide
+/// whether a guard is necessary.
 pub fn prove(
     specification: &Specification,
     solver: &Solver,
@@ -35,9 +39,10 @@ pub fn prove(
 
 /// Proves the properties for domains of every size. Runs up to `threads` solvers at a time.
 ///
-/// The invariant must hold initially, be preserved by every action, and imply the properties. The
-/// proof must not be vacuous: there is an initial state, some action changes it, and no action is
-/// shown to be unreachable.
+/// The invariant must hold initially, be preserved by every action, and imply the properties.
+///
+/// A vacuous proof is rejected. A proof is vacuous if there is no initial state, if no action can
+/// leave an initial state, or if some action is provably unreachable.
 ///
 /// # Errors
 ///
@@ -82,8 +87,8 @@ fn obligations(specification: &Specification) -> Vec<Query<'_>> {
     initiation.chain(steps).chain(safety).collect()
 }
 
-/// Builds one query for each conjunct of the invariant that mentions a relation updated by
-/// `action`. The query checks that `action` preserves the conjunct.
+/// Builds the queries that check that `action` preserves each conjunct of the invariant. A conjunct
+/// needs no query if `action` updates none of its relations.
 fn preservation<'a>(
     specification: &'a Specification,
     action: &'a Action,
@@ -115,7 +120,8 @@ fn question(query: &Query<'_>) -> String {
     }
 }
 
-/// Fails if there is no initial state. Warns about each sort that is limited to one element.
+/// Fails if there is no initial state. Warns if the axioms and initial conditions force a sort to
+/// have a single element, because the proof then says nothing about larger domains.
 fn check_initial_states(
     specification: &Specification,
     solver: &Solver,

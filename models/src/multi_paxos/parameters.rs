@@ -25,7 +25,7 @@ pub(crate) struct Parameters {
     /// With sessions, each command comes from a new client or from the client of the previous one.
     #[arg(long, value_name = "COUNT")]
     pub commands: u8,
-    /// Use a star network, whose central server lacks an entry that all others have
+    /// Use a star network, whose central server lacks a log entry that all others have
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub star: bool,
     /// Lose all responses to the first server's phase 2
@@ -58,7 +58,7 @@ pub(crate) struct Parameters {
     /// Let a leader keep entries that its snapshot covers, for lagging followers
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub keeps_tail: bool,
-    /// Do not send a snapshot to a server that already has the same votes
+    /// Do not send a snapshot to a server that has already accepted the values in it
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub snapshot_spans: bool,
     /// Persist the commit index after this many newly chosen slots; with 0, persist it only when
@@ -79,7 +79,7 @@ pub(crate) struct Parameters {
     /// A leader aborts a transfer after --check-quorum heartbeats, or after one if that is 0.
     #[arg(long, value_name = "COUNT")]
     pub transfers: u8,
-    /// Let a server notice votes and chunks while they arrive, as on a slow link
+    /// Deliver keep-alives while a long message is still arriving, as on a slow link
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub keep_alives: bool,
     /// Maximum entries per Accept or Promise; 0 for no limit
@@ -145,7 +145,7 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// Converts these parameters to those of the Raft model, whose clients and limits are reused.
+    /// This model reuses the Raft model's clients and limits. Returns their parameters.
     pub fn of_raft(&self) -> raft::Parameters {
         raft::Parameters {
             servers: self.servers,
@@ -162,8 +162,9 @@ impl Parameters {
             heartbeats: self.heartbeats || self.settles.settles,
             check_quorum: self.check_quorum,
             transfers: self.transfers,
-            // Disable the Raft model's bound on terms. `Clients::requests` bounds leadership
-            // transfers by ballot instead.
+            // The Raft model's clients stop requesting leadership transfers once the leader's term
+            // reaches `terms`. Disable that limit, because this model's `Clients::requests` applies
+            // its own limit, based on ballots.
             terms: u64::MAX,
             entries_max: self.entries_max,
             in_flight_max: self.in_flight_max,

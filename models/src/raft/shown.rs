@@ -8,7 +8,7 @@ use quorate_checker::words::words;
 /// Describes the volatile and durable state of the running server `me` for the Explorer.
 pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable<M>) -> Vec<Fact> {
     let role = match &state.role {
-        // Omit the leader's fields here, because `matchIndex` and `nextIndex` appear below the log.
+        // Omit the leader's fields. The function `log` already shows `matchIndex` and `nextIndex`.
         Role::Leader(_) => "leader".to_owned(),
         role => words(role),
     };

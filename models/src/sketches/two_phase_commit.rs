@@ -97,7 +97,7 @@ impl Debug for State {
 /// A call of a method, or its return.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Message {
-    /// A call to a participant, made during the application's call of `commit`.
+    /// The coordinator calls a method of a participant.
     Call {
         /// The number of the application's commit attempt, counted from 1.
         number: u8,
@@ -139,7 +139,8 @@ impl TwoPhaseCommit {
         (1..=self.participants).map(ProcessId)
     }
 
-    /// Calls `method` on participant `of`. If there is no such participant, ends the phase.
+    /// The coordinator calls `method` on the participants one by one, and `of` is the next in line.
+    /// Once `of` is past the last participant, the coordinator starts the next phase or decides.
     fn call(
         &self,
         coordinator: &mut Coordinator,

@@ -1,4 +1,4 @@
-//! Three-phase commit mutants. Each names a violated property and an instance that exposes the bug.
+//! Variants of three-phase commit with deliberate bugs, which the checker must find.
 
 use quorate::protocol::Effect;
 use quorate::three_phase_commit::{
@@ -122,7 +122,7 @@ wrong_rule!(
     }
 );
 
-/// A participant that is already committable does not repeat its acknowledgement.
+/// Injects a bug: a participant acknowledges the first `PreCommit`, but not a retransmitted one.
 fn acknowledges_once(before: &State, after: &State, mut effects: Effects) -> Effects {
     let acknowledges = |effect: &Effect<_>| {
         matches!(

@@ -31,7 +31,7 @@ impl<P: Like<ThreePhaseCommit> + 'static> AnyThreePhaseCommit for P {}
 type ModelState<P> = SystemState<P, Clients>;
 
 properties! {
-    /// Agreement, which a partition breaks: the sides suspect each other, and each decides alone.
+    /// Agreement. A partition violates it, because each side suspects the other and decides alone.
     pub AGREEMENT_PARTED = "agreement, though the network parts",
         title "Agreement despite a network partition",
         reason "Each side of a partition takes the other for crashed, and terminates the \
@@ -99,8 +99,9 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
             Condition::always(none_uncertain),
         ));
     }
-    // Skip `STABILITY` (decisions are final) if agreement may fail and a crash can lose unflushed
-    // records. A process could then abort, lose its abort record, and commit after recovery.
+    // `STABILITY` says that decisions are final. Check it only if agreement holds, or if no crash
+    // can lose an unflushed record. In the remaining case, a process could abort, lose its abort
+    // record in a crash, and commit after recovery.
     if is_atomic == Some(true) || !crashes || environment.disk == Disk::Atomic {
         properties.push(Property::holds(
             STABILITY,
@@ -196,7 +197,8 @@ fn is_expected(parameters: &Parameters, claim: &str) -> Option<bool> {
         }
         RECOVERED_LEARN => {
             let recovers = environment.crashes > 0 && environment.recovery;
-            // If all processes fail while undecided (total failure), none knows the outcome.
+            // A recovered process learns the outcome from the others. That is guaranteed only if
+            // some process never crashes. The `+ 1` counts the coordinator.
             let somebody_never_fails =
                 usize::from(environment.crashes) < usize::from(parameters.participants) + 1;
             (recovers && is_synchronous(parameters)).then_some(somebody_never_fails)
@@ -213,7 +215,8 @@ fn is_expected(parameters: &Parameters, claim: &str) -> Option<bool> {
 pub fn fairness<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
     let environment = &parameters.environment;
     let mut fairness = vec![System::deliveries()];
-    // Timers need fairness only with failures or aborts. Otherwise no message has to be resent.
+    // Without failures and aborts, no message has to be resent. Progress then does not depend on
+    // timers, so they need no fairness assumption.
     let fails = environment.crashes > 0 || environment.drops > 0 || environment.partitions > 0;
     let aborts = parameters.aborts || parameters.requests == RequestOrder::Any;
     if environment.timers != Timers::Never && (fails || aborts) {
@@ -251,7 +254,7 @@ fn agreement_name(parameters: &Parameters, holds: bool) -> &'static str {
     } else if parameters.environment.timers == Timers::Accurate {
         AGREEMENT_PARTED
     } else if parameters.framework == Framework::ActorModel {
-        // The instance `actor-model` keeps the name `AGREEMENT` for backward compatibility.
+        // A violation is expected here too, but the plain name is kept for backward compatibility.
         AGREEMENT
     } else {
         AGREEMENT_ERRING
@@ -269,7 +272,8 @@ fn is_atomic(parameters: &Parameters) -> Option<bool> {
         OnFailure::DecideAlone if errs => Some(false),
         OnFailure::DecideAlone if !crashes => Some(true),
         // Atomicity fails only if a crash interrupts a broadcast, so that one participant gets the
-        // message and another does not. That cannot happen with `NetworkKind::Set`.
+        // message and another does not. With `NetworkKind::Set`, a crash never removes messages
+        // from the network, so it cannot interrupt a broadcast.
         OnFailure::DecideAlone => {
             let is_cut_short = environment.network != NetworkKind::Set;
             let is_noticed = environment.timers == Timers::Accurate;

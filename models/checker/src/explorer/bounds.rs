@@ -1,8 +1,9 @@
-//! Finds the actions that a bound disables.
+//! Finds the actions that are disabled only by a bound of the model, such as `--crashes 1`.
 //!
-//! A model does not say why an action is disabled. This module therefore changes one parameter at a
-//! time, replays the run, and compares the enabled actions. This works for every model, and
-//! confirms that the parameter's new value enables the action.
+//! A model does not say why an action is disabled. This module therefore builds variants of the
+//! model, changing one parameter at a time. In each variant, it replays the steps that the user has
+//! taken in the Explorer. If an additional action is then enabled, the parameter's old value must
+//! have disabled that action. The method works for every model.
 
 use std::collections::HashSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -53,7 +54,6 @@ struct Disabled {
 }
 
 impl Change {
-    /// Returns the changes to try. A number is incremented. Other types try all alternatives.
     fn of(parameter: &Parameter) -> Vec<Self> {
         let values = match &parameter.value {
             Value::Number(number) => {
@@ -75,8 +75,11 @@ impl Change {
     }
 }
 
-/// Returns the valid models that result from changing each parameter of `selection`. Those with the
-/// fewest changes come first. Ties favour numeric parameters, because most bounds are numbers.
+/// Builds variants of the model that the user has selected. Each variant changes one parameter, or
+/// several if the single change would be invalid.
+///
+/// The variants with the fewest changes come first. Among those with equally many changes, numeric
+/// changes come first, because most bounds are numbers.
 pub fn relaxations(entry: &dyn Entry, selection: &Selection) -> Vec<Relaxed> {
     let changes = parameters(entry, selection);
     let (numbers, choices): (Vec<Change>, Vec<Change>) =
@@ -138,8 +141,8 @@ impl Exhibit {
                     }
                     _ => true,
                 };
-                // If a non-numeric parameter enables a client request, it selects another scenario
-                // instead of lifting a bound. Do not report it.
+                // Report a client request only if raising a number enabled it. A non-numeric option
+                // that adds requests is not a bound: it selects a different workload.
                 let is_bound = is_number || it.action.kind != ActionKind::Request;
                 applies && is_bound && known.insert(it.key())
             });

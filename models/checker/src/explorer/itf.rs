@@ -92,16 +92,20 @@ impl Opened {
         Ok(states.collect())
     }
 
-    /// Whether two iterations of the cycle export exactly the same values. Comparing states with
-    /// `==` is not enough, because under symmetry reduction `==` compares their canonical forms.
+    /// The run `numbers` ends in a cycle that begins at step `start`. Returns whether a second pass
+    /// through the cycle exports exactly the same values as the first pass.
+    ///
+    /// Comparing the model's states with `==` is not enough, because under symmetry reduction `==`
+    /// compares their canonical forms.
     fn repeats_exactly(&self, numbers: &RunNumbers, start: usize) -> bool {
         let (end, mut twice) = (numbers.actions.len(), numbers.clone());
         twice.actions.extend_from_within(start..);
         let Ok(mut states) = self.itf_states(&twice) else {
             return false;
         };
-        // Each state records the action that led to it. For `states[start]`, that action is outside
-        // the cycle, so overwrite it before comparing the two iterations.
+        // The first pass through the cycle begins at `states[start]`, and the second at
+        // `states[end]`. Each state records the action that led to it. The first pass is entered
+        // from outside the cycle, so these two actions may differ. Ignore that difference.
         states[start][ACTION_TAKEN] = states[end][ACTION_TAKEN].clone();
         let mut states: Vec<Json> = states.into_iter().map(Json::from).collect();
         states.iter_mut().for_each(sort_unordered);
@@ -129,8 +133,9 @@ fn variables(state: &ErasedState, panels: &[Panel]) -> Variables {
     if let [panel] = panels
         && panel.name == "state"
     {
-        // By default, the Explorer shows the whole state in one panel. That panel collapses small
-        // values into text, so parse the state's `Debug` output instead.
+        // This is the Explorer's default panel, which holds the whole state. The panel flattens
+        // small values into strings, but the export needs their structure. Recover the structure
+        // from the state's `Debug` output.
         return match tree(&Tree::of(state)) {
             Json::Object(fields) if is_record(&fields) => fields,
             other => Map::from_iter([(panel.name.clone(), other)]),

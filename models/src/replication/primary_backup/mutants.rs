@@ -1,4 +1,4 @@
-//! Primary–backup mutants. Each names the property that it violates, and the instance to check.
+//! Variants of primary–backup replication with deliberate bugs, which the checker must find.
 
 use quorate::replication::Ticket;
 use quorate::replication::primary_backup::{Durable, Record, Rules, Timer};

@@ -1,5 +1,8 @@
-//! Applies actions to *tuples*: states that omit every message in flight, except the messages that
-//! `Application::is_recorded` selects. Requires `NetworkKind::Set`.
+//! Applies actions for the subsumption search. Requires `NetworkKind::Set`.
+//!
+//! That search splits a state in two: the messages in flight, and everything else. The second part
+//! is called the *tuple*. As an exception, a message stays in the tuple if
+//! `Application::is_recorded` selects it, because properties may test for its absence.
 
 use super::derived::Derived;
 use super::obsolete::Touched;
@@ -15,8 +18,11 @@ impl<'a> IdSystem<'a> {
             && !Counters::read(state).is_cut(one_way, message.from, message.to)
     }
 
-    /// Applies an enabled action, writes the successor state to `next`, and returns all sent
-    /// messages. A sent message enters the network of `next` only if it satisfies `is_recorded`.
+    /// Applies `action`, which must be enabled, to the state `tuple`. Writes the successor to
+    /// `next`, and returns all messages that the step sends.
+    ///
+    /// The subsumption search stores most messages separately from the state. `next` therefore gets
+    /// only the sent messages for which `is_recorded` returns true.
     #[inline]
     pub(super) fn step_recording(
         &self,
@@ -64,7 +70,7 @@ impl<'a> IdSystem<'a> {
         sent.map(|sent| self.tables.list(sent))
     }
 
-    /// Builds a full state by adding `messages` to those that `tuple` already holds.
+    /// Returns a copy of the state `tuple` in which `messages` are also in flight.
     pub(super) fn joined(&self, tuple: &[Id], messages: &[Id]) -> State {
         let mut state = State::from_slice(tuple);
         for (sender, outbox) in self.tables.process_ids().zip(parts_mut(&mut state).1) {

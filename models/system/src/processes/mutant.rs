@@ -1,7 +1,9 @@
 //! Injects bugs into a protocol without changing its code.
 //!
-//! To inject a wrong decision, override one of the protocol's rules. For other bugs, [`Mutated`]
-//! can rewrite a step's sends and disk writes, alter the recovered state, or suppress a timer.
+//! A protocol makes its key decisions, such as whether to grant a vote, in the methods of its
+//! `Rules` trait. To inject a wrong decision, override one of those methods. For other bugs,
+//! [`Mutated`] can rewrite a step's sends and disk writes, alter the recovered state, or suppress a
+//! timer.
 
 use std::fmt::{self, Debug};
 
@@ -165,7 +167,8 @@ impl<P: Protocol> Protocol for Mutated<P> {
 /// A bug to inject.
 #[derive_where(Clone, Copy)]
 pub enum Bug<R: Copy, P: Protocol> {
-    /// One method of the protocol's rules is wrong: `Rule(method name, faulty rules)`.
+    /// The protocol makes a wrong decision in one method of its `Rules` trait. Holds the name of
+    /// that method, and the faulty implementation of the trait.
     Rule(&'static str, R),
     /// A step's effects, such as sends and disk writes, are altered or reordered.
     Effects(RewriteEffects<P>),
@@ -176,8 +179,9 @@ pub enum Bug<R: Copy, P: Protocol> {
 }
 
 impl<R: Copy, P: Protocol> Bug<R, P> {
-    /// Builds the mutant. The constructor `protocol` receives the faulty rules, or `None` if it
-    /// should use the correct rules.
+    /// Builds a protocol that has this bug. The closure `protocol` constructs the underlying
+    /// protocol. Its argument is the faulty `Rules` implementation for a `Bug::Rule`, and `None`
+    /// for any other bug.
     pub fn put_into(&self, protocol: impl FnOnce(Option<R>) -> P) -> Mutated<P> {
         let rules = match self {
             Bug::Rule(_, wrong) => Some(*wrong),
@@ -205,7 +209,8 @@ impl<R: Copy, P: Protocol> Debug for Bug<R, P> {
     }
 }
 
-/// Turns each forced write (`Persist`) into a lazy one (`Append`) if `is_lazy` accepts its record.
+/// Replaces `Persist` with `Append` for the records that `is_lazy` selects. Messages and outputs
+/// then no longer wait until those records are durable.
 pub fn unforced<P: Protocol>(
     effects: Vec<Effect<P>>,
     is_lazy: fn(&RecordOf<P>) -> bool,

@@ -15,14 +15,15 @@ use crate::environment::Environment;
 use crate::ids::interned::content_hash;
 use crate::ids::state::{Counters, cut_set};
 
-/// Formats values, using the overrides of [`Application::shown`](crate::Application::shown).
+/// Formats values for display. The field is a function such as
+/// [`Application::shown`](crate::Application::shown), which may return a more readable value to
+/// print in place of the original.
 #[derive(Clone, Copy)]
 pub(crate) struct Notation(pub fn(&dyn Any) -> Option<Box<dyn Debug>>);
 
 impl Notation {
     pub const PLAIN: Self = Self(|_| None);
 
-    /// Applies `format` to the application's replacement for `value`, or else to `value` itself.
     pub fn with<T>(self, value: &(impl Any + Debug), format: fn(&&dyn Debug) -> T) -> T {
         let shown = (self.0)(value);
         format(&shown.as_deref().unwrap_or(value))
@@ -160,7 +161,8 @@ pub(crate) struct StateText {
     pub counters: Counters,
 }
 
-/// Formats a partition as `a | b`, or as `a ↛ b` if only messages from `a` to `b` are blocked.
+/// Lists the processes on the two sides of a partition, as in `a, b | c`. The processes in `cut`
+/// are on the right. A one-way partition blocks only left to right, and is written `a, b ↛ c`.
 pub(crate) fn sides(cut: ProcessSet, is_one_way: bool, names: &[String]) -> String {
     let side = |is_beyond: bool| {
         let all = (0..).map(ProcessId).zip(names);
@@ -234,7 +236,8 @@ impl Narrator<'_> {
             EventText::PushedOut(Envelope { from, to, message }) => {
                 let (from, to) = (name(from), name(to));
                 match self.environment.link_max {
-                    // Links are unbounded, so only stabilisation can have dropped the message.
+                    // This event has two causes: a link overflows, or the system stabilises and
+                    // drops all messages in flight. 0 means unbounded links, which never overflow.
                     0 => format!("{message} from {from} to {to} is lost"),
                     _ => format!("{message} from {from} to {to} is lost: {LINK_IS_FULL}"),
                 }

@@ -1,6 +1,7 @@
 //! The data behind the Explorer's picture of a cluster.
 //!
-//! A process is identified by the position of its [`Panel`](super::Panel) in the state.
+//! The Explorer shows a state as a list of panels, with one [`Panel`](super::Panel) for each
+//! process. The types here identify a process by its index in that list.
 
 use serde::Serialize;
 
@@ -27,7 +28,7 @@ pub struct InFlight {
     pub from: usize,
     /// The receiver.
     pub to: usize,
-    /// The message as text. The picture labels it with the first word.
+    /// The message as text. The Explorer uses the first word as the message's label.
     pub words: String,
 }
 
@@ -40,7 +41,6 @@ impl InFlight {
 }
 
 /// A delivery, fault or repair that the user can trigger in the Explorer's picture of the cluster.
-/// The variant determines which element of the picture triggers it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[serde(tag = "type", rename_all = "kebab-case")]
 #[non_exhaustive]

@@ -1,7 +1,9 @@
 //! Defines the steps of [`PartialSynchrony`] when its timers have durations.
 //!
-//! Time passes in whole ticks. All time bounds are inclusive integers, so this preserves verdicts
-//! and worst-case times (Henzinger, Manna and Pnueli, *What good are digital clocks?*, 1992).
+//! Time is discrete: it passes in whole ticks. Every time constraint has the form `t <= n` or
+//! `t >= n` for an integer `n`. With such constraints, discrete time gives the same verdicts and
+//! worst-case times as continuous time (Henzinger, Manna and Pnueli, *What good are digital
+//! clocks?*, 1992).
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -17,10 +19,11 @@ use super::{Mark, PartialSynchrony, PhasedAction, State, is_quiescent, running};
 use crate::search::actors::model::span::{Span, Ticks};
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 
-/// Maps each timer that a step sets, and does not cancel, to the last duration range given for it.
+/// The timers that a step starts, each with its minimum and maximum duration. If the step sets or
+/// cancels the same timer several times, only the last command counts.
 pub type SetTimers<T> = BTreeMap<T, Span>;
 
-/// The lengths in ticks of the `Wait` actions that the model offers: 1, 2, 5, 10, 20 and so on.
+/// The durations of the model's `Wait` actions, in ticks: 1, 2, 5, 10, 20 and so on, up to `most`.
 pub fn waits(most: Ticks) -> impl Iterator<Item = Ticks> {
     let powers = std::iter::successors(Some(1), |it: &Ticks| it.checked_mul(10));
     let lengths = powers.flat_map(|power| [1, 2, 5].map(|digit| power.checked_mul(digit)));
@@ -55,8 +58,10 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         next.or_else(|| is_step.then(|| actors.clone()))
     }
 
-    /// Returns the timers that `action` sets, with their duration ranges. The `ActorModel` discards
-    /// the ranges, so this function calls the handler a second time.
+    /// Returns the timers that `action` sets, with their duration ranges.
+    ///
+    /// Stateright has already run the actor's handler for `action`, but it discards the ranges.
+    /// This function runs the handler again to get them.
     fn timers_set_by(
         &self,
         before: &ActorModelState<A, H>,
@@ -102,11 +107,13 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         spans.collect()
     }
 
-    /// Returns an actor's pending timers after a step. The step started the timers in `set`, so
-    /// they get new clocks. The function `kept` returns the existing clock of any other timer.
+    /// Returns the timers of `actor` that are running in the state `after`, each with its clock.
     ///
-    /// `after` and `set` come from separate calls of the handler. If they disagree, the handler is
-    /// nondeterministic, and an error is recorded.
+    /// `set` holds the timers that the last step started. These get new clocks. Every other timer
+    /// keeps its old clock, which `kept` looks up.
+    ///
+    /// The actor's event handler has run twice: once to compute `after`, and once to compute `set`.
+    /// If the two results disagree, this function records an error about nondeterminism.
     fn pending_timers(
         &self,
         (after, actor): (&ActorModelState<A, H>, usize),
@@ -172,7 +179,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Returns the retry interval and requests of the client that `property` declares, if any.
+    /// A liveness property may come with a client that resends its requests at a fixed interval.
+    /// Returns that interval and those requests for `self.liveness[property]`.
     pub(in crate::search::actors) fn client_of(
         &self,
         property: usize,
@@ -184,8 +192,10 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some((span, envelopes()))
     }
 
-    /// Prepares `clocks` for stabilisation. If `client` names a liveness property, also starts the
-    /// client that the property declares. That client sends requests periodically.
+    /// Updates `clocks` at the moment when the system stabilises.
+    ///
+    /// A liveness property may come with a client that resends its requests at a fixed interval. To
+    /// start such a client, pass the name of its property as `client`.
     pub(super) fn stabilise_clocks(
         &self,
         clocks: &mut Clocks<A::Timer>,
@@ -215,7 +225,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     }
 
     /// Lists the actions that are enabled once the system has stabilised and the network is empty.
-    /// A timeout is listed at its earliest and latest time. `Wait` actions reach the times between.
+    ///
+    /// A timer may fire at any time in a range, but the list offers only the earliest and the
+    /// latest time. To fire the timer in between, a run first lets time pass with `Wait` actions.
     pub(super) fn timed_actions(
         &self,
         state: &State<A, H>,
@@ -248,7 +260,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         fired.chain(waits).collect()
     }
 
-    /// Advances `clocks` by `time`. Returns `None` if a timer must fire sooner, or none is running.
+    /// Advances `clocks` by `time`. Fails if that would skip a timer's deadline, or if no timer is
+    /// running.
     pub(super) fn pass(&self, clocks: &mut Clocks<A::Timer>, time: Duration) -> Option<()> {
         let ticks = Ticks::try_from(self.durations().ticks(time)).ok()?;
         (ticks <= clocks.soonest()?).then(|| clocks.pass(ticks))
@@ -299,8 +312,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some(next)
     }
 
-    /// Guesses whether the actors give their timers real durations. It searches the first few
-    /// states for a timer whose minimum duration is positive.
+    /// Guesses whether the model specifies how long its timers run. A Stateright model that ignores
+    /// time sets its timers to zero, so this function searches the first few states for a timer
+    /// whose minimum duration is positive.
     pub(crate) fn sets_durations(&self) -> bool {
         const STATES_MAX: usize = 200;
         let probe = Self {
@@ -310,7 +324,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             tally: Arc::default(),
             ..self.clone()
         };
-        // Compare with 1 instead of 0, because `Durations::span` rounds a zero up to one tick.
+        // `Durations::span` rounds a duration of zero up to one tick. Only a minimum above one tick
+        // therefore shows that the actor asked for a positive duration.
         let has_one = |state: &State<A, H>| {
             let mut timers = state.clocks.iter().flat_map(|it| it.timers.values());
             timers.any(|it| it.span.least > 1)

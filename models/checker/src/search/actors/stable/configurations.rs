@@ -1,5 +1,9 @@
-//! Stores post-stabilisation *configurations*, and caches the actors' steps. A configuration
-//! consists of the local states, the history and the set of actors that stay down.
+//! Stores states and caches steps for the searches that start at stabilisation, the moment when the
+//! system becomes synchronous.
+//!
+//! A *configuration* is a state without its network. It consists of each actor's local state, the
+//! model's history variable, and the set of crashed actors. A parameter named `encoded` holds a
+//! configuration as `width` ids, which may be followed by the ids of the messages in flight.
 
 use foldhash::HashMap;
 use smallvec::SmallVec;
@@ -17,22 +21,28 @@ use crate::search::synchronous::Mask;
 
 /// With more messages than this in flight, the search assumes that their number grows forever.
 pub const IN_FLIGHT_MAX: usize = 256;
-/// A report shows this many steps of an endless sequence that has no cycle.
+/// A run that keeps reaching new states has no end and no cycle, so a report must cut it short. The
+/// report shows this many steps of the endless part.
 pub const SHOWN_STEPS: usize = 40;
 /// The search checks its resource limits once per this many states.
 pub const CHECK_EVERY: u32 = 1 << 12;
 
-/// The position at which a configuration stores the index of its set of crashed actors. It takes
-/// the place of the last delivered message, which this search does not need.
+/// In an encoded state, `encoded[DOWN]` says which actors have crashed. The value is an index into
+/// `Configurations::downs`.
+///
+/// Before stabilisation, the same position holds the last delivered message. That message is not
+/// needed afterwards, so the position is reused.
 const DOWN: usize = LAST_DELIVERED;
 
 pub type IdList = SmallVec<[Id; 24]>;
 
-/// The id of an interned configuration: the local states, the history and the crashed actors. A
-/// liveness search resets the history, and erases the states of crashed actors.
+/// Identifies a state without its network: the actors' local states, the model's history variable
+/// and the set of crashed actors.
+///
+/// Liveness properties read neither the history nor the local states of crashed actors. A liveness
+/// search therefore replaces both with constants.
 pub type Configuration = u32;
 
-/// The safety properties that are checked after stabilisation.
 #[derive(Clone, Copy)]
 pub struct Safety {
     /// The properties that have no example or counterexample yet.
@@ -41,14 +51,15 @@ pub struct Safety {
     pub sees_crashes: bool,
 }
 
-/// The result of one actor's step. `sent` and `set` are indexes into [`Configurations::lists`].
-/// They identify the envelopes that the step sends and the timers that it sets.
+/// The result of one actor's step.
 #[derive(Clone, Copy)]
 pub struct Step {
     local: Id,
     history: Id,
-    /// The sent envelopes, except those addressed to a nonexistent actor.
+    /// The list of sent envelopes, as an index into `Configurations::lists`. The list omits
+    /// envelopes that are addressed to a nonexistent actor.
     sent: u32,
+    /// The list of timers that the step sets, as an index into `Configurations::lists`.
     pub set: u32,
     pub violated: Mask,
 }
@@ -67,26 +78,29 @@ pub struct Configurations {
     pub cache: Cache,
     pub downs: Vec<Down>,
     pub safety: Option<Safety>,
-    /// The number of ids that encode one configuration.
+    /// The length of each list in `all`.
     pub width: usize,
     pub all: Lists,
-    /// The status of the liveness properties in each configuration. Empty in a safety search.
+    /// The status of the liveness properties, indexed by `Configuration`. Empty in a safety search.
     goals: Vec<Goals>,
-    /// Each configuration's violated properties. Covers only properties that read the whole state.
+    /// The properties for which a `Configuration` is an example or a counterexample. This map is
+    /// filled only while some property needs to read the whole state.
     witnessed: HashMap<Configuration, Mask>,
     /// True once the search has seen a local state with a pending random choice.
     pub may_choose: bool,
     /// The timeouts and random choices of each local state.
     inputs: HashMap<Id, Vec<Input>>,
     spans: HashMap<Id, Vec<(Id, Span)>>,
-    /// One representative state of a crashed actor for each equivalence class. Two states are
-    /// equivalent if no property can tell them apart.
+    /// A crashed actor takes no more steps, so its local state matters only to the properties.
+    /// Local states that no property can tell apart form a class. This maps `(actor, class)` to the
+    /// one local state that stands for the whole class.
     representatives: HashMap<(usize, u32), Id>,
-    /// The cached step for each history, local state and input.
+    /// Caches `step`. The key is `(history variable, actor's local state, input)`.
     steps: HashMap<(Id, Id, Input), Option<Step>>,
     /// The interned lists of envelopes and of timeouts. Lists of timeouts are sorted.
     pub lists: Lists,
-    /// Detects messages that their receivers will ignore forever. If `None`, they stay in flight.
+    /// Detects messages that the receiver will ignore forever, so that the search can drop them.
+    /// `None` disables this reduction.
     pub obsolete: Option<ObsoleteMessages>,
     routes: Vec<Route>,
     envelopes: u32,
@@ -95,7 +109,8 @@ pub struct Configurations {
 }
 
 impl Configurations {
-    /// Creates an empty store. `downs[0]` must contain no actors.
+    /// `downs` lists the sets of actors that may be down after stabilisation. The first set must be
+    /// empty.
     pub fn new(cache: &Cache, downs: Vec<Down>, safety: Option<Safety>) -> Self {
         Self {
             cache: cache.fork(safety.map_or(0, |it| it.open)),
@@ -128,7 +143,6 @@ impl Configurations {
         &self.downs[encoded[DOWN] as usize].actors
     }
 
-    /// Copies the configuration, replacing the local state of each crashed actor with `NONE`.
     pub fn running(&self, encoded: &[Id]) -> Tuple {
         let mut running = Tuple::from_slice(&encoded[..self.width]);
         (self.down(encoded).iter()).for_each(|actor| running[LOCALS + actor] = NONE);
@@ -157,9 +171,12 @@ impl Configurations {
         self.open() & self.cache.properties.unscoped != 0
     }
 
-    /// Returns the undecided state properties for which a configuration is an example or a
-    /// counterexample. Only the changes since `before` are evaluated, so that configuration must
-    /// have decided nothing. Pass an empty `before` to evaluate everything.
+    /// Returns the safety properties for which the state `encoded` is an example or a
+    /// counterexample. Omits the properties that already have a verdict.
+    ///
+    /// `before` is an earlier state. To save time, the parts of `encoded` that are the same in
+    /// `before` are not checked again. This is sound only if `before` is neither an example nor a
+    /// counterexample. Pass an empty `before` to check all parts.
     #[inline]
     pub fn witnessed(&mut self, before: &[Id], encoded: &[Id]) -> Mask {
         if self.open() == 0 {
@@ -202,7 +219,7 @@ impl Configurations {
         all
     }
 
-    /// Returns the route of `envelope`, which must be registered by `step` or `add_route` first.
+    /// `add_route` must have been called for `envelope`. `step` calls it for every sent envelope.
     #[inline]
     pub fn route(&self, envelope: Id) -> Route {
         self.routes[envelope as usize]
@@ -219,7 +236,6 @@ impl Configurations {
         *route
     }
 
-    /// Interns the first `width` ids of `encoded` as a configuration.
     pub fn intern(&mut self, encoded: &[Id]) -> Configuration {
         let (encoded, known) = (&encoded[..self.width], self.all.len());
         let (number, down) = (
@@ -242,8 +258,9 @@ impl Configurations {
         number
     }
 
-    /// Interns the configuration in which the actors `downs[down]` have crashed. Keeps only the
-    /// data that properties may read.
+    /// Takes the encoded state `tuple`, marks the actors in `downs[down]` as crashed, and interns
+    /// the result. Erases data that neither a step nor a property will read, so that equivalent
+    /// states get the same id.
     pub fn of(&mut self, down: usize, tuple: &[Id]) -> Configuration {
         let mut encoded = Tuple::from_slice(tuple);
         encoded[DOWN] = down as Id;
@@ -265,7 +282,8 @@ impl Configurations {
         self.intern(&encoded)
     }
 
-    /// Returns the canonical form of a configuration, and the permutations that produce that form.
+    /// Symmetry reduction: returns the canonical form of the state `of`, and the permutations of
+    /// the actors that turn `of` into that form.
     pub fn canonical(&mut self, of: Configuration) -> (Configuration, SmallVec<[Permutation; 8]>) {
         let (encoded, mut least) = (self.all.get(of), self.cache.group.all().collect());
         let own = &self.downs[encoded[DOWN] as usize].actors;
@@ -304,8 +322,10 @@ impl Configurations {
             self.cache.note(Mark::TakenLater, (actor, input));
         }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
-        // Record the step, so that `ObsoleteMessages::check` can verify that obsolete messages stay
-        // obsolete. Skip timeouts, because they fire only when no message is in flight.
+        // The search drops a message in flight if it expects the receiver to ignore that message
+        // forever. Record this step, so that `ObsoleteMessages::check` can verify that the actor
+        // still ignores such messages afterwards. Timeouts need no check, because they fire only
+        // when no message is in flight.
         if let Some(obsolete) = self
             .obsolete
             .as_mut()
@@ -352,8 +372,8 @@ impl Configurations {
         }
     }
 
-    /// Applies `step` to the configuration in `encoded`. Appends each sent envelope to `encoded`,
-    /// unless its receiver is down.
+    /// Applies `step` to the state `encoded`, which ends with the envelopes in flight. Drops the
+    /// envelopes that the step sends to crashed actors.
     #[inline]
     pub fn apply(&self, encoded: &mut Vec<Id>, actor: usize, step: Step) {
         (encoded[HISTORY], encoded[LOCALS + actor]) = (step.history, step.local);

@@ -1,5 +1,9 @@
-//! Searches the states that follow stabilisation. Timers have no durations here, and fire in turn.
-//! The semantics match [`PartialSynchrony`](crate::PartialSynchrony), without a history variable.
+//! Searches the states after stabilisation, for models whose timers have no durations.
+//!
+//! A timer fires only when no message is in flight. Timers fire in rounds: a timer may fire again
+//! only after every other enabled timer has fired. The steps are those of
+//! [`PartialSynchrony`](crate::PartialSynchrony), except that the model's history variable is not
+//! updated.
 
 use super::Context;
 use super::configurations::{CHECK_EVERY, Configuration, IN_FLIGHT_MAX, IdList, SHOWN_STEPS};
@@ -12,8 +16,11 @@ use crate::search::actors::verdicts::findings::{
 use crate::search::synchronous::{Edge, Mask, Node, Stop, Synchronous, SynchronousSearch, Trace};
 
 pub struct Turns {
-    /// Each state is a list of ids: its `Configuration`, the set of timers that have already had
-    /// their turn to fire, and then the in-flight messages in sorted order.
+    /// Each state is a list of ids:
+    ///
+    /// * `[0]` is the `Configuration`, which holds the actors' local states.
+    /// * `[1]` is the set of timers that have fired in this round. A timer fires once per round.
+    /// * `[2..]` are the messages in flight, sorted.
     states: Lists,
     pub search: SynchronousSearch,
     /// For each violated property, where stabilisation occurs in the counterexample.
@@ -111,7 +118,7 @@ impl Turns {
 struct Stepping<'a, 'b>(&'a mut Lists, Context<'b>);
 
 impl Stepping<'_, '_> {
-    /// `encoded` must be the list of ids that encodes the configuration of `state`.
+    /// `encoded` must equal `configurations.encoded(state[0])`.
     fn enabled(&mut self, state: &[Id], encoded: &[Id]) -> Vec<Event> {
         let all = &mut *self.1.configurations;
         let envelopes = state[2..].chunk_by(Id::eq).map(|copies| copies[0]);

@@ -7,19 +7,23 @@ use crate::search::actors::stable::configurations::SHOWN_STEPS;
 use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::synchronous::{Mask, Node};
 
-/// A report truncates a run that keeps reaching new states after this many timeouts.
+/// If a run keeps reaching new states, the report shows only this many of the run's timeouts.
 const SHOWN_SEGMENTS: usize = 12;
 
-/// The test for an infinite state space starts once a path has this many new states, for liveness
-/// and for safety. Safety's limit is lower, because the model's history may keep growing.
+/// `grown` detects an infinite state space by adding up the sizes of the states on a path. It
+/// starts to measure sizes only after this many states.
+///
+/// The first value is for liveness searches, and the second is for safety searches. The second is
+/// lower, because a safety search stores the model's history variable, which may keep growing.
 const COUNTED_MAX: [usize; 2] = [2_000, 200];
 /// The estimated fixed cost of storing a state, in bytes.
 const OVERHEAD: usize = 256;
-/// A path is assumed to be infinite once its new states exceed this many bytes. A higher memory
-/// limit raises the threshold.
+/// The search assumes that the state space is infinite once the states that it has discovered along
+/// a single path occupy more than this many bytes. A higher memory limit raises the threshold.
 const NOVELTY_MAX: usize = 8 << 20;
 
-/// The steps that a run takes once the system is synchronous, and the start of its cycle, if any.
+/// The steps of a run after stabilisation. If the run ends in a cycle, the second field is the
+/// index of the cycle's first step.
 pub type Steps = (Vec<TimedEvent>, Option<usize>);
 
 /// Why the check of a property ended early.
@@ -30,7 +34,8 @@ pub enum Ending {
     Violated(Option<Steps>),
     /// A run keeps reaching new states.
     Grows(Steps),
-    /// A run delivers messages in an endless cycle, so no timer fires again.
+    /// A run delivers messages in an endless cycle. Timers fire only when the network is empty, so
+    /// no timer fires again.
     Cascade(Steps),
     /// A run violates the safety properties in the mask.
     Unsafe(Steps, Mask),
@@ -42,8 +47,10 @@ pub enum Ending {
 }
 
 impl Walker<'_, '_> {
-    /// Rebuilds the first `count` edges of the run to `node`. Fails on a reduced graph, whose paths
-    /// may not be real runs.
+    /// Rebuilds the first `count` edges of the run to `node`.
+    ///
+    /// Fails if `omits_timers` is set. That flag enables state-space reductions, so a path in the
+    /// graph may not be a run of the model.
     pub fn run_to(&mut self, node: Node, count: usize) -> Result<Vec<Segment>, Ending> {
         match self.graph.omits_timers {
             true => Err(Ending::NotReplayable),
@@ -81,9 +88,13 @@ impl Walker<'_, '_> {
         })
     }
 
-    /// Detects an infinite state space. Adds the size of `node` to `novelty`, the total size of the
-    /// new states on the current path, and fails if that is too large. A new clock zone alone does
-    /// not count, because there are finitely many zones.
+    /// Guesses whether the state space is infinite, and fails if so.
+    ///
+    /// `novelty` estimates the total size of the states that the search has discovered along the
+    /// current path. Returns that estimate with `node` added.
+    ///
+    /// Callers skip a node that differs from a known node only in its clock zone. There are
+    /// finitely many zones, so they cannot make the state space infinite.
     pub fn grown(&mut self, novelty: usize, node: Node) -> Result<usize, Ending> {
         let all = &*self.context.configurations;
         if novelty > self.context.monitor.settings.scaled_by_memory(NOVELTY_MAX) {
