@@ -23,7 +23,8 @@ pub struct Event {
 }
 
 impl Event {
-    /// The event, with its `[key value]` pair split into a key and a value.
+    /// In a history of several objects, an event's value may be a pair `[key value]`. This function
+    /// splits that pair into the fields `key` and `value`.
     ///
     /// # Errors
     ///
@@ -39,7 +40,8 @@ impl Event {
                 self.key = pair.next().unwrap_or_default();
                 self.value = pair.next().unwrap_or_default();
             }
-            // A completion may have a bare result or an error instead of a pair.
+            // Only an invocation must have a `[key value]` pair. A completion may have just a
+            // result or an error.
             other if self.kind != EventKind::Invoke => self.value = other,
             other => return Err(format!("--keyed requires [key value], not {other}")),
         }

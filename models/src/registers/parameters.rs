@@ -44,7 +44,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// 3 nodes, 2 writers and one round of ballots, in an asynchronous network without crashes.
+    /// 3 nodes, 2 writers and one ballot per proposer, in an asynchronous network without crashes.
     fn default() -> Self {
         Self {
             nodes: 3,

@@ -1,4 +1,5 @@
-//! The atlas: the computed guarantees of each replicated object in each environment.
+//! Computes the *atlas*, a table of the guarantees that each replicated object gives in each
+//! environment.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
@@ -36,7 +37,7 @@ pub struct Row {
     pub name: &'static str,
     /// The model that checks this replicated object.
     pub model: &'static dyn AnyReplication,
-    /// The name of the model instance that configures the protocol and its clients.
+    /// The name of the preset parameters with which `model` is checked.
     pub instance: &'static str,
 }
 
@@ -46,7 +47,9 @@ impl Debug for Row {
     }
 }
 
-/// One model per replication technique. This is a static so that the models are compiled only once.
+/// One model per replication technique.
+///
+/// This is a `static` because a `const` would compile the models again in each crate that uses it.
 pub static WAYS: [&dyn AnyReplication; 7] = [
     PRIMARY,
     CENTRE,
@@ -94,8 +97,8 @@ const fn row(index: usize) -> Row {
     }
 }
 
-/// Tabulates the guarantees of `model` on an asynchronous network, with a row for each replicated
-/// object that has a report in `checked`.
+/// Tabulates the guarantees of one replication technique on an asynchronous network. `model` is the
+/// technique's name in `WAYS`. Each replicated object with a report in `checked` gets a row.
 pub fn lines(model: &str, checked: &[CheckReport]) -> Vec<AddedTable> {
     atlas_table::of_model(model, checked, &|instance| {
         let way = WAYS.iter().find(|way| way.name() == model);

@@ -97,7 +97,8 @@ impl<O: Object> View<O> {
             let operations = self.history.operations();
             let models = Consistency::ALL.into_iter().enumerate();
             let satisfied = models.filter(|(_, model)| {
-                // An inapplicable consistency model is recorded as `false`. Its bit is never read.
+                // If a consistency model does not support this data type, record `false`. Callers
+                // never ask about such a model.
                 let holds = satisfies(*model, &object, operations, BUDGET).unwrap_or(Some(false));
                 holds.expect("the history of a model is small")
             });
@@ -171,8 +172,9 @@ impl<O: Object> Clients<O> {
 
     /// Returns the ticket (request id) for the next request of `session` at `process`.
     ///
-    /// Tickets at a process must increase. They are dealt round-robin to its clients, so that a
-    /// ticket also identifies its client.
+    /// The tickets that a process receives must increase. Clients that share a process own its
+    /// tickets in turn, so a ticket also identifies its client. With two clients, for example, one
+    /// gets the odd tickets and the other gets the even tickets.
     fn next_ticket(&self, view: &View<O>, process: ProcessId, session: Session) -> Ticket {
         let clients = self.clients_of(view, process);
         let last = view.tickets.get(&process).copied().unwrap_or(0);

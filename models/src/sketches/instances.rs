@@ -1,4 +1,4 @@
-//! Named instances of the sketches (textbook protocols), each with the properties it violates.
+//! Preset parameters for the textbook protocols. Each preset lists the properties that it violates.
 
 use quorate_checker::instances::Instance;
 
@@ -82,7 +82,8 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ],
         ..Parameters::of(sketch, members)
     };
-    // With 2 nodes, the flawed majority rule lets a node elect itself, so `CAN_ELECT` holds.
+    // With 2 nodes, the flawed majority rule lets a node elect itself. `CAN_ELECT` then holds, so
+    // remove it from the expected violations (`breaks`).
     let elects_itself = |mut parameters: Parameters| {
         parameters.breaks.retain(|claim| *claim != CAN_ELECT);
         parameters

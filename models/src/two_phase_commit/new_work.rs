@@ -1,4 +1,5 @@
-//! After stabilisation, a client runs one new transaction that involves all running participants.
+//! A client for liveness checks. Once the network is stable, the client runs one new transaction
+//! that involves all running participants.
 
 use quorate::atomic_commit::{Decision, Output, Request};
 use quorate::protocol::ProcessId;
@@ -9,8 +10,8 @@ use crate::system::{NewWork, Process};
 
 type Requests = Vec<(ProcessId, Request)>;
 
-/// The model adds a post-stabilisation transaction only if there are at most this many
-/// participants. With more, that transaction's interleavings would dominate the search.
+/// The model includes the client below only if there are at most this many participants. With more,
+/// the interleavings of the client's transaction would dominate the search.
 pub(super) const PARTICIPANTS_MAX: u16 = 4;
 
 /// A client that runs one transaction, which must commit. The client makes each request before the
@@ -30,8 +31,8 @@ fn coordinator<'a, P: AnyTwoPhaseCommit>(running: &[&'a Process<P>]) -> Option<&
     })
 }
 
-/// Requests `Begin` once no other transaction is collecting votes. Without this wait, the client
-/// could mistake another transaction's commit for its own.
+/// Requests `Begin` once no other transaction is collecting votes. The client takes the
+/// coordinator's next commit for its own, so no earlier transaction may still be able to commit.
 fn begin<P: AnyTwoPhaseCommit>(running: &[&Process<P>]) -> Requests {
     let is_idle =
         |it: &Coordinator| (it.transactions.values()).all(|it| it.phase() != Phase::Voting);

@@ -70,7 +70,8 @@ enum Command {
     Mutants,
 }
 
-/// The command that the user typed. Cargo sets `CARGO_PKG_NAME` for the programs that it runs.
+/// The command that the user typed. If `CARGO_PKG_NAME` names this package at run time, then Cargo
+/// started the program.
 fn name() -> &'static str {
     match std::env::var_os("CARGO_PKG_NAME") {
         Some(package) if package == env!("CARGO_PKG_NAME") => "cargo actors",
@@ -236,8 +237,8 @@ fn note_unused_flags(matches: &ArgMatches) {
     }
 }
 
-/// Users may try `--stateright`, which only `cargo models explore` has. This function replaces
-/// clap's misleading suggestion of `--search`.
+/// Gives a useful tip to a user who passes `--stateright`, a flag that only `cargo models explore`
+/// has. By default, clap would suggest the unrelated flag `--search`.
 fn with_better_tip(mut error: clap::Error) -> clap::Error {
     if error.get(ContextKind::InvalidArg) == Some(&ContextValue::String("--stateright".into())) {
         let tip =

@@ -1,4 +1,5 @@
-//! Mutants that only a check with timer durations, deadlines or new client requests can detect.
+//! Mutants whose bugs appear only if the check models timer durations, deadlines or new client
+//! requests.
 
 use std::time::Duration;
 
@@ -28,8 +29,10 @@ fn stretch<P: Protocol>(
     }
 }
 
-/// Makes a leader's heartbeat interval seven times longer (350 ms with default settings). Leaves a
-/// follower's `Timer::Heartbeat` unchanged, because it measures the minimum election timeout.
+/// Makes a leader's heartbeat interval seven times longer (350 ms with default settings).
+///
+/// A follower reuses `Timer::Heartbeat` to measure the minimum election timeout. To leave followers
+/// unchanged, this function stretches the timer only if it is shorter than that timeout.
 fn slow_heartbeat<P: Protocol<Timer = Timer>>(
     _: &P::State,
     _: &Input<P>,

@@ -30,7 +30,6 @@ pub struct TitledMutant {
     breaks_title: &'static str,
 }
 
-/// Serialises like [`About`], but the mutant also has the title of the property that it violates.
 #[derive(Serialize)]
 struct TitledAbout {
     #[serde(flatten)]

@@ -30,7 +30,8 @@ pub struct Space<'a> {
     pub levels: &'a [usize],
     /// The parent of each state in the breadth-first tree.
     pub parents: &'a Segmented<Number>,
-    /// `(weak or strong, sort key)` for each class of fair actions. The key is deterministic.
+    /// For each class of fair actions: whether its fairness is weak or strong, and a sort key. The
+    /// key puts the classes in a deterministic order when a counterexample is built.
     pub classes: &'a [(Strength, usize)],
     /// Whether some step leads to a state that `Model::within_boundary` rejects.
     pub has_boundary: bool,
@@ -70,8 +71,10 @@ pub enum Finding {
     Vacuous,
     /// This fair run violates the property.
     Fails(Lasso),
-    /// No violation was found, but a bound or the model's boundary cuts some runs short. In the
-    /// case of a bound, the field is a shortest path to it.
+    /// No violation was found, but some runs were cut short: either a bound (on terms, for example)
+    /// disabled a step, or `Model::within_boundary` rejected a state.
+    ///
+    /// If a bound disabled a step, the field is a shortest path to a state where that happened.
     Bound(Option<Vec<Number>>),
 }
 
@@ -120,8 +123,8 @@ impl Space<'_> {
         let entry = *stem.last().expect("a way has a state");
         let members = component_of(self.graph, &fair.all, entry);
         let cycle = self.cycle(entry, &members, without_goal.as_ref());
-        // Prefer a run that ends by stuttering, because it is easier to read than a cycle. The run
-        // must not have more states than the stem and cycle together.
+        // A counterexample that ends by stuttering is easier to read than one with a cycle. Look
+        // for such a counterexample that is no longer than the one just found.
         let length = stem.len() + cycle.len();
         let dead_end = match cycle.is_empty() {
             true => None,
@@ -134,7 +137,8 @@ impl Space<'_> {
             },
             None => Lasso { stem, cycle },
         };
-        // `path_to` allocates a table as large as `parents`, which may exceed the earlier peak.
+        // `bytes` is the peak memory use of `fair_states`. `path_to` may have used more, because it
+        // allocates a table as large as `parents`.
         (Finding::Fails(lasso), bytes.max(self.parents.bytes()))
     }
 
@@ -157,7 +161,8 @@ impl Space<'_> {
         is_allowed && self.graph.is_expanded(state)
     }
 
-    /// Returns the states reachable from an `is_root` state through `is_allowed` states only.
+    /// Returns the states that a run can visit while it violates `property`. The violation begins
+    /// in a state that satisfies `is_root`, and continues through states that satisfy `is_allowed`.
     fn region(&self, property: &LivenessProperty<'_>) -> BitSet {
         let states = self.graph.states();
         let mut region = BitSet::new(states);
@@ -206,7 +211,9 @@ impl Space<'_> {
     }
 
     /// Finds a shortest path from an initial state to one of `targets`. The path must pass through
-    /// a state where a violation can begin (`is_root`), and then stay in `is_allowed` states.
+    /// a state where a violation can begin (`is_root`). From there on, it may visit only states in
+    /// which the violation can continue (`is_allowed`).
+    ///
     /// Returns `None` if no such path has at most `length` states.
     fn path_to(
         &self,

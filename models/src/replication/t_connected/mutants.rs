@@ -1,4 +1,5 @@
-//! Mutants of t-connected registers. Each must violate a given guarantee in a given instance.
+//! Mutants of t-connected registers. Each mutant names the guarantee that it must violate, and the
+//! parameters that expose the violation.
 
 use quorate::replication::t_connected::{Rules, Timer};
 use quorate::replication::{Durable, VectorClock};

@@ -84,7 +84,8 @@ pub struct Counted<P: Protocol + 'static, A: Application<P> + 'static> {
     /// Counting begins when this predicate first becomes true. The step that makes it true is
     /// counted.
     pub begins: fn(&SystemState<P, A>) -> bool,
-    /// True once all waiting processes know the decision. `Cost::delays` then stops growing.
+    /// True once the decision has reached the processes that need it, such as the learner in Paxos.
+    /// Later messages do not count towards `Cost::delays`.
     pub ends: fn(&SystemState<P, A>) -> bool,
     /// Maps a process to the node that hosts it. Several processes may share a node.
     pub node: fn(&P, ProcessId) -> usize,
@@ -115,7 +116,8 @@ where
         network: NetworkKind::Bag,
         // Count a retransmission even while an earlier copy is in flight.
         copies_max: u8::MAX,
-        // Timers fire only until `is_ready` holds, and never in the measured run.
+        // This setting matters only for reaching a state where `is_ready` holds. No timer fires in
+        // the measured run that follows.
         timers: Timers::Accurate,
         ..Environment::default()
     };

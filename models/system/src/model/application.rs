@@ -113,8 +113,10 @@ pub trait Application<P: Protocol> {
         0
     }
 
-    /// Whether the sender's state allows `rule` to discard a message as obsolete. Once this is true
-    /// for a sent message, it must stay true. See also `spent_rules`.
+    /// Each rule for obsolete messages (see `spent_rules`) has a condition on the sender's state.
+    /// Returns whether that condition of rule number `rule` holds for this message.
+    ///
+    /// Once the condition holds for a sent message, it must hold forever.
     fn is_past_for_sender(
         &self,
         _rule: usize,
@@ -124,7 +126,10 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Like `is_past_for_sender`, but tests the receiver's state. Once true, it must stay true.
+    /// Each rule for obsolete messages (see `spent_rules`) has a condition on the receiver's state.
+    /// Returns whether that condition of rule number `rule` holds for this message.
+    ///
+    /// Once the condition holds, it must hold forever.
     fn is_past_for_receiver(
         &self,
         _rule: usize,
@@ -137,7 +142,9 @@ pub trait Application<P: Protocol> {
     /// Set this to true if the application overrides `is_past_for_view`.
     const SPENDS_BY_VIEW: bool = false;
 
-    /// Like `is_past_for_sender`, but tests the application's state. Once true, it must stay true.
+    /// A rule for obsolete messages (see `spent_rules`) may have a condition on the application's
+    /// state. Returns whether that condition of rule number `rule` holds for this message. Once the
+    /// condition holds, it must hold forever.
     ///
     /// Use this if processes forget old requests, so that only the application knows whether a
     /// request can be submitted again.
@@ -151,7 +158,8 @@ pub trait Application<P: Protocol> {
     }
 
     /// If the model renumbers ballots or terms, this must return every possible renumbering of the
-    /// messages in `sent`. `System::check_forgetting` tests the obsolescence rules on them too.
+    /// messages in `sent`. `System::check_forgetting` verifies that discarded messages would have
+    /// had no effect, and it must cover the renumbered messages too.
     fn with_other_numbers(
         &self,
         _sent: &[Interned<Envelope<P::Message>>],
@@ -159,16 +167,20 @@ pub trait Application<P: Protocol> {
         Vec::new()
     }
 
-    /// Whether [`scoped::recorded`](crate::scoped::recorded) properties can see this message. Those
-    /// properties may test for a message's absence. One state therefore subsumes another only if
-    /// both contain the same recorded messages.
+    /// Whether [`scoped::recorded`](crate::scoped::recorded) properties can see this message.
+    ///
+    /// The search may normally skip a state if another state differs only by having more messages.
+    /// But these properties may test for a message's absence, so the two states must then agree on
+    /// every message for which this function returns true.
     fn is_recorded(&self, _envelope: &Envelope<P::Message>) -> bool {
         false
     }
 
-    /// Controls the precision of an over-approximating search. That search merges two states only
-    /// if their messages have the same set of keys. A good key is a hash of the facts that the
-    /// message reveals about the run so far.
+    /// Assigns a key to a message, to control the precision of the over-approximating search. That
+    /// search merges states that differ only in their messages, provided that those messages yield
+    /// the same set of keys. A message without a key never prevents a merge.
+    ///
+    /// A good key is a hash of the facts that the message reveals about the run so far.
     ///
     /// Any choice is sound. Too few distinct keys cause spurious violations, and too many leave
     /// more states to search.

@@ -2,9 +2,11 @@
 //!
 //! The [`Application`] supplies rules. A rule tests a message against its sender, its receiver and
 //! the *view* (the history of requests and outputs). The message is obsolete if it passes all three
-//! tests of some rule ([`System::is_spent`]). The *reduced model* removes obsolete messages at
-//! once. The *unreduced model* keeps them in flight, but counts them separately for the `link_max`
-//! limit.
+//! tests of some rule ([`System::is_spent`]).
+//!
+//! The *reduced model* removes obsolete messages at once. The *unreduced model* keeps them in
+//! flight. There, a link's capacity (`link_max`) applies separately to obsolete messages, so they
+//! never displace other messages.
 //!
 //! * **Claim:** the two models differ only in obsolete messages (in flight or awaiting a disk
 //!   flush), and in the steps that deliver or drop those. The models become quiescent in the same
@@ -73,7 +75,8 @@ use crate::processes::{Action, Envelope, Process};
 /// The result of [`System::check_forgetting`].
 #[derive_where(Debug)]
 pub struct Asked<P: Protocol + 'static> {
-    /// The number of messages that are obsolete in at least one combination of visited states.
+    /// The number of messages that can be obsolete. A message counts if some rule holds for it in
+    /// some visited state of its sender, of its receiver and of the application.
     pub messages: usize,
     /// The number of distinct process states found.
     pub parts: usize,
@@ -198,7 +201,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         (self.on_ids()).is_spent(&self.ids_of(state), message, &mut Scratch::default())
     }
 
-    /// Turns this reduction off, so that obsolete messages stay in flight.
+    /// Keeps obsolete messages in flight instead of discarding them.
     pub fn whole(mut self) -> Self {
         self.tables.forgetting.keeps_spent = true;
         self

@@ -1,5 +1,7 @@
-//! Searches the asynchronous phase. Finds every reachable *tuple* (a state without its messages),
-//! and records the first example or counterexample of each property.
+//! Searches the states that are reachable before the network stabilises, and records the first
+//! example or counterexample of each property.
+//!
+//! In this module, a *tuple* is a state without its messages: the actors' states and the history.
 
 use itertools::Itertools;
 
@@ -22,7 +24,8 @@ use crate::search::synchronous::{Mask, each};
 #[derive(Clone, Copy)]
 pub struct Witness(pub Number, pub Option<StepId>);
 
-/// An optional heuristic that guides the search. States with a lower distance are expanded first.
+/// An optional heuristic that estimates how far a state is from an example or counterexample. The
+/// search expands the nearest states first.
 type Distance<'a> = Option<&'a mut dyn FnMut(&mut Cache, &[Id]) -> u16>;
 
 pub struct Prefix<'a> {
@@ -31,10 +34,11 @@ pub struct Prefix<'a> {
     pub steps: Steps,
     pub search: Subsumption,
     pub obligations: Obligations,
-    /// The first state found with each tuple of local states and history. `None` if it is outside
-    /// the boundary.
+    /// States that differ only in their messages share a `TupleId`. This maps each `TupleId` to the
+    /// first such state found, or to `None` if `within_boundary` rejects that state.
     pub first_states: Vec<Option<Number>>,
-    /// Whether each step has been recorded for the report: `[without, with]` a change of the
+    /// Whether the search has already taken a step, indexed by `StepId`. Each step has two flags:
+    /// `[0]` for when it leaves the model's history unchanged, and `[1]` for when it changes the
     /// history.
     is_noted: Vec<[bool; 2]>,
     /// The first witness found for each property.
@@ -61,8 +65,8 @@ impl<'a> Prefix<'a> {
             witnessed: 0,
             messages_max: 0,
         };
-        // Discard obsolete messages only in a complete search, which can verify that this is sound.
-        // A search that is guided by distances stops early.
+        // Only a complete search can verify that it was sound to discard obsolete messages. A
+        // search with a `distance` heuristic stops early, so it must keep those messages.
         prefix.steps.forgets_obsolete = prefix.distance.is_none();
         prefix.evaluate_tuple(0)?;
         prefix.search.keep(&mut prefix.steps)?;
@@ -123,7 +127,6 @@ impl<'a> Prefix<'a> {
         self.witnessed |= witnessed;
     }
 
-    /// Evaluates the model's boundary and the properties on the newly found state.
     fn evaluate_tuple(&mut self, id: TupleId) -> Result<(), Declined> {
         let (cache, tuple) = (&mut self.steps.cache, self.search.tuple.clone());
         let (is_within, witnessed) = cache.evaluate((&tuple, &[]), &[], !self.witnessed);
@@ -140,17 +143,20 @@ impl<'a> Prefix<'a> {
                 Ok(())
             }
             (false, true) => self.check_network(&tuple, &self.search.network.clone()),
-            // The boundary rejected the state without its messages, but might accept it with them.
-            // The user has not declared that the boundary ignores the network.
+            // `within_boundary` was evaluated above with an empty network, and rejected the state.
+            // It might accept the state with its real messages, so dropping the state would be
+            // unsound.
             (false, false) => Err(Declined::new(
                 "`within_boundary` may read the network: see `ModelCheck::ignore_network`",
             )),
         }
     }
 
-    /// Checks that the model's boundary does not depend on this state's messages. If the user has
-    /// declared `ignore_network`, also checks the model's own properties, and checks that no result
-    /// depends on which actors are down.
+    /// The search evaluates `within_boundary` with an empty network. This function checks that the
+    /// result is the same with the messages in `network`.
+    ///
+    /// If the user has declared `ignore_network`, the check also covers the properties defined on
+    /// the `ActorModel`. In that case, crashing some actors must not change the results either.
     fn check_network(&mut self, tuple: &[Id], network: &[u32]) -> Result<(), Declined> {
         if !self.plan.has_ignore_network && bits::count(network) <= self.messages_max {
             return Ok(());
@@ -159,8 +165,8 @@ impl<'a> Prefix<'a> {
         let envelopes = bits::members(network).map(|it| self.search.moves.envelopes[it as usize]);
         let envelopes = envelopes.collect_vec();
         if !self.plan.has_ignore_network {
-            // Repeat the test whenever the network is larger than ever before. The boundary may
-            // limit the number of messages, and this search would not notice that and might never
+            // `within_boundary` may limit the number of messages, so evaluate it whenever the
+            // network is larger than ever before. A search that missed such a limit might never
             // end.
             self.messages_max = bits::count(network);
             let (is_within, _) = cache.model.evaluate((tuple, &envelopes), &[], 0);

@@ -30,28 +30,30 @@ use crate::search::synchronous::Mask;
 const CHUNKS_MAX: usize = 1 << 10;
 const CHUNK: usize = 16;
 
-/// The destination of a path through one round.
+/// What `Guide::add` searches for within one round (a term or ballot).
 pub enum Target<'a> {
     /// The abstract state in which the next round begins.
     Start(&'a [Id]),
     Property(usize),
 }
 
-/// A state's distance from the target, and the next step towards it. The flag is true if that step
-/// delivers a message from another round.
+/// `(distance, Some((step, is_cross_round)))`: a state's distance from the target, the next step
+/// towards the target, and whether that step delivers a message from another round.
 type NextHop = (u16, Option<(Step, bool)>);
 
-/// The paths to an unconfirmed example or counterexample. For each round, last round first, it
-/// stores each state's distance from the target and its next step.
+/// Steers the exact search towards an example or counterexample that may be spurious. Holds one
+/// table for each round, last round first. A table gives each state's distance from that result.
 #[derive(Default)]
 pub struct Guide {
     rounds: Vec<(Round, HashMap<Tuple, NextHop>)>,
     farthest: u16,
 }
 
-/// Returns a lookup key that is the same for a real state and its abstraction in `round`, under any
-/// permutation of the actors. Of the history, and of actors in earlier rounds, it covers only the
-/// parts that later rounds can observe.
+/// Returns the key under which `Guide` stores a state of `round`. A real state must get the same
+/// key as the abstract state that represents it, even if the actors are permuted.
+///
+/// The key contains the full state of each actor that has reached `round`. For the other actors and
+/// for the history, the key contains only the data that can affect later rounds.
 fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> Tuple {
     let tuple = map_tuple(tuple, |_, id| cache.first_member(id));
     let images = cache.group.all().map(|by| {
@@ -64,7 +66,9 @@ fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> 
 }
 
 impl Guide {
-    /// Searches one round, and records the paths to `target`. Add rounds in descending order.
+    /// Searches one round, and records the paths to `target`. The caller must start with the last
+    /// round and work backwards, because each round's distances continue from those of the next
+    /// round.
     pub fn add(
         &mut self,
         steps: &mut RoundSteps<'_>,

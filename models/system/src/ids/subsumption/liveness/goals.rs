@@ -11,8 +11,8 @@ use crate::ids::state::{Counters, State, VIEW, parts_mut};
 use crate::ids::subsumption::admission::Declined;
 use crate::ids::{Id, IdSystem, ViewUpdate};
 
-/// Goals are tested for symmetry under all permutations if there are at most this many. Otherwise
-/// only swaps of two processes are tested.
+/// If the symmetry group has at most this many permutations, `is_asymmetric_in` tries them all. In
+/// a larger group, it tries only the swaps of two processes.
 const PERMUTATIONS_MAX: usize = 6;
 
 /// The goals and triggers that hold in a state.
@@ -57,18 +57,27 @@ pub struct Goals<'a> {
     pub subject: &'a dyn Subject,
     /// The search checks only the first `checked` properties of `subject`.
     pub checked: usize,
-    /// For each liveness property, its index in `subject` and the mask of its goal bits.
+    /// For each liveness property: its index in `subject`, and a mask that selects its goals. Bit
+    /// `i` of a mask stands for `goals[i]`.
     pub properties: Vec<(usize, Mask)>,
     goals: Vec<Predicate>,
-    /// The trigger of each goal. An entry is ignored unless its bit is set in `with_trigger`.
+    /// `triggers[i]` is the trigger of `goals[i]`. It is ignored unless bit `i` of `with_trigger`
+    /// is set, because only leads-to properties have triggers.
     triggers: Vec<Predicate>,
     pub with_trigger: Mask,
-    /// The bits of the *eventually always* properties. A cycle violates such a property if the goal
-    /// is false in some state of the cycle. For other properties, it must be false in every state.
+    /// The goals of the *eventually always* properties. A cycle violates such a property if the
+    /// goal is false in any of the cycle's states. A cycle violates other kinds of property only if
+    /// the goal is false in all of the cycle's states.
     pub eventually_always: Mask,
-    /// Fixed values that replace data which no goal reads, so that more states become equal. The
-    /// first list has an application state for each step of the client. The second has a crashed
-    /// state for each process. `None` if a property or a retry may depend on that data.
+    /// `forget` overwrites data that no goal reads with these values, so that more states are
+    /// equal.
+    ///
+    /// The first list replaces the application's state. It is indexed by `IdSystem::stage`, the
+    /// progress of the client that starts once the network is stable. The second list replaces the
+    /// states of crashed processes, and is indexed by process id.
+    ///
+    /// `None` if the data must be kept, because a property may read it or clients may retry
+    /// requests.
     pub placeholders: Option<(Vec<Id>, Vec<Id>)>,
     pub empty_outbox: Id,
 }
@@ -143,8 +152,10 @@ impl<'a> Goals<'a> {
         }
     }
 
-    /// Whether the goals can tell `state` from a permutation of it. A permutation may reorder a
-    /// property's goals, so this compares only how many goals and triggers hold.
+    /// Whether permuting the processes of `state` changes the value of some liveness property.
+    ///
+    /// A property may have one goal per process, and a permutation harmlessly reorders those goals.
+    /// This function therefore compares only how many of a property's goals and triggers hold.
     pub fn is_asymmetric_in(&self, system: &IdSystem<'_>, state: &[Id], marks: Marks) -> bool {
         let Some(symmetry) = &system.tables.symmetry else {
             return false;
@@ -169,22 +180,30 @@ impl<'a> Goals<'a> {
         })
     }
 
-    /// Reduces `mask` to one bit per property. Unlike the bits of single goals, the result does not
-    /// change when the processes are permuted.
+    /// Turns a set of goals into the set of properties that own those goals. Each property is
+    /// represented by the bit of its first goal.
+    ///
+    /// Permuting the processes may reorder the goals within a property, but does not change this
+    /// set.
     pub fn without_cases(&self, mask: Mask) -> Mask {
         let present = self.properties.iter().filter(|(_, bits)| mask & bits != 0);
         present.map(|(_, bits)| 1 << bits.trailing_zeros()).sum()
     }
 
-    /// Combines the unmet goals of two consecutive segments of a run. Takes the union for
-    /// *eventually always* goals, and the intersection for all other goals.
+    /// `first` and `second` are the goals that two consecutive parts of a run fail to meet. Returns
+    /// the goals that the whole run fails to meet.
+    ///
+    /// An *eventually always* goal must hold throughout, so it fails if it fails in either part.
+    /// Any other goal needs to hold only once, so it fails only if it fails in both parts.
     #[inline]
     pub fn joined(&self, first: Mask, second: Mask) -> Mask {
         (first | second) & self.eventually_always | first & second
     }
 
-    /// Whether `outputs` could affect the post-stabilisation client. False before that client
-    /// starts, and if there are no placeholders.
+    /// A model may have a client (`NewWork`) that starts once the network is stable. Returns
+    /// whether that client has started and could react to `outputs`.
+    ///
+    /// Always false if `self.placeholders` is `None`.
     #[inline]
     pub fn concern_client(&self, system: &IdSystem<'_>, state: &[Id], outputs: Option<Id>) -> bool {
         let (Some(outputs), Some((views, _))) = (outputs, &self.placeholders) else {
@@ -195,8 +214,7 @@ impl<'a> Goals<'a> {
     }
 
     /// Shrinks the state space by erasing data that no goal reads: the fault counts, the
-    /// application's history and the states of crashed processes. Does nothing if there are no
-    /// placeholders.
+    /// application's history and the states of crashed processes.
     pub fn forget(&self, system: &IdSystem<'_>, state: &mut [Id]) {
         let Some((views, placeholders)) = &self.placeholders else {
             return;

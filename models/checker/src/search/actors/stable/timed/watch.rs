@@ -3,12 +3,12 @@
 use crate::search::actors::ids::Goals;
 use crate::search::actors::ids::table::Id;
 
-/// The status of a liveness property during the deliveries between two timeouts.
+/// What has happened to a liveness property since a timer last fired.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Status {
-    /// The eventually-always property's goal has been true in every state so far.
+    /// For "eventually always P": P has been true in every state since the last timeout.
     Inside,
-    /// The eventually-always property's goal has been false in some state.
+    /// For "eventually always P": P has been false in some state since the last timeout.
     Left,
     /// The leads-to property is not waiting for its goal.
     Idle,
@@ -39,9 +39,11 @@ impl Watch {
         Self { status, ..self }
     }
 
-    /// Packs `self` into one integer. Omits the index of an eventually-always property once its
-    /// goal has been false, because no step can change that status. Different properties can then
-    /// share cached states.
+    /// Packs `self` into one integer, which becomes part of a cached state.
+    ///
+    /// No step changes `Status::Left`, so in that status it does not matter which property is being
+    /// tracked. The property's index is then stored as 0, which lets properties share cached
+    /// states.
     pub fn pack(self) -> Id {
         let property = self.property as u8 * u8::from(self.status != Status::Left);
         Id::from_le_bytes([property, self.status as u8, self.is_ordered.into(), 0])
