@@ -80,7 +80,7 @@ pub fn names<P: Protocol + Clone>(nodes: &[Node<P>]) -> Vec<String> {
         .collect()
 }
 
-/// Wraps each of `requests` in an envelope from the client to its receiver.
+/// Turns each `(process, request)` pair into a message from the client to that process.
 pub fn envelopes<P: Protocol>(
     nodes: &[Node<P>],
     requests: impl Iterator<Item = (ProcessId, P::Request)>,
@@ -122,8 +122,11 @@ where
 }
 
 impl<P: Protocol + Clone> Node<P> {
-    /// Creates one actor for each process. A process handles a request only if
-    /// `admits(state, request)` is true, so that duplicate requests cannot create endless states.
+    /// Creates one actor for each process.
+    ///
+    /// A process ignores a client request unless `admits(state, request)` is true. Use `admits` to
+    /// keep the state space finite: the network may deliver a request any number of times, and each
+    /// delivery could otherwise lead to a new state.
     pub fn all(
         protocol: &P,
         admits: fn(&P::State, &P::Request) -> bool,
@@ -198,7 +201,8 @@ impl<P: Protocol + Clone> Node<P> {
         }
     }
 
-    /// Applies a step's result. An unchanged state stays borrowed, as Stateright expects.
+    /// Applies a step's result. Stateright takes `Cow::Owned` to mean that the state has changed,
+    /// so `state` is assigned only if `next` differs from it.
     fn apply((next, timers): Stepped<P>, state: &mut Cow<P::State>, out: &mut Out<Self>) {
         for (timer, range) in timers {
             match range {
@@ -265,7 +269,7 @@ struct Commands<'a, P: Protocol + Clone> {
     out: &'a mut Out<Node<P>>,
     node: &'a Node<P>,
     disk: &'a mut P::Durable,
-    /// Each timer, with `true` if the step sets it and `false` if the step cancels it.
+    /// The timers that the step sets (`true`) or cancels (`false`), in order.
     timers: Vec<(P::Timer, bool)>,
 }
 

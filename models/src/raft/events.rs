@@ -1,9 +1,11 @@
 //! Reachability properties for the situations that the Raft paper illustrates or guards against. A
 //! model that never reached them would check little.
 //!
-//! Each property lists the instances that must reach its situation. The property is not checked if
-//! the user changes an instance's parameters. Situations shared with Multi-Paxos are in
-//! `logs/situations.rs`.
+//! Whether a situation is reachable depends on the model's parameters. Each property therefore
+//! lists the instances (named parameter sets) that must reach its situation. The property is not
+//! checked if the user changes those parameters.
+//!
+//! Situations shared with Multi-Paxos are in `logs/situations.rs`.
 
 use derive_where::derive_where;
 use itertools::Itertools;
@@ -53,7 +55,7 @@ properties! {
         title "A re-elected leader with a pending read gets a stale response";
 }
 
-/// A situation from the Raft paper, and the instances that must reach it.
+/// A situation from the Raft paper, and the instances (named parameter sets) that must reach it.
 #[derive_where(Debug)]
 pub struct Event<M: stateright::Model> {
     /// The reachability property. Its name cites the section or figure of the paper.
@@ -62,8 +64,9 @@ pub struct Event<M: stateright::Model> {
     pub instances: &'static [&'static str],
 }
 
-/// The reachability properties of the named instances that match `parameters`. The comparison
-/// ignores the fields `symmetry` and `framework`.
+/// Looks for an instance (a named parameter set) that equals `parameters`, apart from `symmetry`
+/// and `framework`. Returns a reachability property for each situation that the instance must
+/// reach.
 pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let plain = |parameters: &Parameters| Parameters {
         symmetry: false,
@@ -71,8 +74,9 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         ..parameters.clone()
     };
     let mut parameters = plain(parameters);
-    // Also expect Figure 8 of the Raft paper on an unordered network (`Set`), which allows every
-    // run that the instance's FIFO links allow.
+    // The instance `figure-8` has 4 terms and FIFO links of capacity 1. An unordered network
+    // (`Set`) allows every run that those links allow, so it must reach the same situations.
+    // Substitute the FIFO links here, so that the comparison below still matches `figure-8`.
     if parameters.terms >= 4 && parameters.environment.network == NetworkKind::Set {
         (
             parameters.environment.network,
@@ -225,7 +229,8 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
     ]
 }
 
-/// If the server crashes in this step, returns its last state and what remains on its disk.
+/// If the server crashes between `before` and `now`, returns its state before the crash and its
+/// disk after the crash.
 fn crashed<'a, P: AnyRaft>(
     before: &'a Process<P>,
     now: &'a Process<P>,
@@ -241,7 +246,8 @@ fn a_candidate_gives_way<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> b
     })
 }
 
-/// Whether one server leads the other's term, and their logs satisfy `holds` (the leader's first).
+/// Whether both servers are in the same term, one of them is the leader, and
+/// `holds(leader's log, other server's log)` is true.
 fn of_a_follower<P: AnyRaft>(
     one: &Process<P>,
     other: &Process<P>,
@@ -287,7 +293,6 @@ fn a_crash_takes_an_entry<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> 
     crashed(before, now).is_some_and(|(knew, has)| knew.log.last().index > has.log.last().index)
 }
 
-/// Whether a majority of the servers has an entry of `term` at `index`.
 fn is_on_majority<P: AnyRaft>(state: &ModelState<P>, index: Index, term: Option<Term>) -> bool {
     let having = logs(state).filter(|log| log.term(index) == term);
     2 * having.count() > state.processes.len()

@@ -11,8 +11,8 @@ use crate::mutant::Like;
 use crate::other_words::hold_back_in_other_words;
 use crate::system::{Envelope, Interned, Process};
 
-/// Copies each message once for every term from 0 to the highest term in `sent`. The copy with term
-/// 0 represents an arbitrarily old message.
+/// Returns copies of the messages in `sent`, with the sender's term replaced by every value from 0
+/// to the highest term in `sent`. A copy with term 0 represents an arbitrarily old message.
 pub fn with_other_terms(
     sent: &[Interned<Envelope<Message<Register>>>],
 ) -> Vec<Envelope<Message<Register>>> {
@@ -44,7 +44,7 @@ pub type Rename<'a> = &'a mut dyn FnMut(Kind, Term) -> Term;
 
 /// Reads and renames the terms in a protocol's states, records and messages.
 pub trait HaveTerms<P: Protocol> {
-    /// Yields the process's durable current term. A running process also yields its volatile one.
+    /// Yields the current term on the process's disk and, if the process is up, the one in memory.
     fn current(process: &Process<P>) -> impl Iterator<Item = Term>;
 
     /// Renames the terms in a process.

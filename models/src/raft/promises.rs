@@ -75,7 +75,8 @@ pub(crate) fn add<M: StateMachine, P: Server<M>, A: Application<P> + 'static>(
     promise(checked, REPLIES, replies_on_commit);
 }
 
-/// Adds the step property of CheckQuorum, for a static membership. `period` is in heartbeats.
+/// Adds the property that `CheckQuorum` does not depose a leader too early: the leader must first
+/// go `period` heartbeats without hearing from a majority. Assumes a static membership.
 pub(super) fn add_check_quorum<P: AnyRaft>(
     checked: &mut Claimed<Model<P>>,
     servers: u16,
@@ -107,8 +108,8 @@ fn current_from<'a, M: StateMachine, P: Server<M>>(
     (from == server && message.term() == step.after.term).then_some(message)
 }
 
-/// Whether the servers that satisfy `has` form a quorum, either before or after `step`. Joint
-/// consensus requires majorities of both the old and the new voters.
+/// Whether the servers that satisfy `has` form a quorum, under the membership either before or
+/// after `step`. `first_voters` are the cluster's initial voters.
 fn is_quorum<M: StateMachine, P: Server<M>>(
     step: &ProtocolStep<'_, P>,
     first_voters: ProcessSet,
@@ -229,8 +230,8 @@ fn reported<M: StateMachine, P: Server<M>>(
 
 fn sends_what_it_has<M: StateMachine, P: Server<M>>(step: &ProtocolStep<'_, P>) -> bool {
     let (before, after) = (step.before, step.after);
-    // Fall back to the role before the step. A leader that was removed from the cluster sends its
-    // last messages as it steps down.
+    // A leader that was removed from the cluster sends its last messages as it steps down. So if
+    // the server is not the leader after the step, use its leader state from before the step.
     let leader = leader(after).or(leader(before).filter(|_| before.term == after.term));
     let is_round = |round: &u64| leader.is_some_and(|leader| *round == leader.round);
     step.sent().all(|(to, message)| match message {
@@ -302,8 +303,9 @@ fn responds_truthfully<M: StateMachine, P: Server<M>>(step: &ProtocolStep<'_, P>
         };
         match response {
             Message::Appended { matched, round, .. } => {
-                // The follower may acknowledge sent entries that are now in its log. It may also
-                // acknowledge its committed entries, because every later leader has them.
+                // The follower may acknowledge the entries of the leader's request, if they are now
+                // in its log. It may also acknowledge any index up to its own commit index, because
+                // every later leader has the committed entries.
                 let is_shown = previous.zip(sent).is_some_and(|(previous, sent)| {
                     has(log, previous, sent) && *matched <= previous.index + sent.len() as Index
                 });

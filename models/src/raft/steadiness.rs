@@ -1,6 +1,8 @@
 //! Properties of Raft's [extensions](quorate::raft::Extensions) that keep leadership stable. A
-//! leader should stay in office if and only if a quorum keeps acknowledging its heartbeats. The
-//! properties allow network partitions, but assume accurate timers.
+//! leader should stay in office if and only if a quorum keeps acknowledging its heartbeats.
+//!
+//! The properties allow network partitions. They assume `Timers::Accurate`, under which a server
+//! suspects only peers that have crashed or are partitioned from it.
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{Message, Role};
@@ -14,7 +16,8 @@ use crate::presentation::properties;
 use crate::system::{Action, Timers};
 
 properties! {
-    /// Despite a partition, a majority follows a leader with which it has two-way connections.
+    /// Despite a partition, a majority eventually follows one leader, and can both send to it and
+    /// receive from it.
     pub LED_DESPITE_CUT =
         "once the network is cut for good, a majority comes to follow a leader that hears it",
         title "A majority eventually has a leader (permanent partition)",
@@ -49,8 +52,8 @@ pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
     let is_accurate = environment.timers == Timers::Accurate && environment.crashes == 0;
-    // The property relies on `servers <= 3`: if two servers support the leader, the third cannot
-    // win a pre-vote.
+    // The property is checked only for up to three servers. With three, the leader and one follower
+    // both refuse a pre-vote, so the remaining server cannot start an election.
     let is_claimed = parameters.pre_vote
         && parameters.heartbeats
         && parameters.transfers == 0
@@ -86,8 +89,12 @@ fn is_followed<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>, leader: Proc
     2 * followers(model, state, leader).len() > state.processes.len()
 }
 
-/// Returns the leader that a majority follows, provided that it has no rival. A rival has a later
-/// term, or holds a peer's vote or pre-vote, or may gain such a vote through a message in flight.
+/// Returns the leader that a majority follows. Returns `None` if there is no such leader, or if
+/// another server could still depose it, because that server:
+///
+/// * has a later term,
+/// * is campaigning, and already has a vote or pre-vote from a peer, or
+/// * may get a vote or pre-vote through a message that is in flight.
 fn settled_leader<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> Option<ProcessId> {
     let (leader, leads) = leaders(state).find(|(leader, _)| is_followed(model, state, *leader))?;
     let followers = followers(model, state, leader);

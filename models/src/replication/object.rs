@@ -43,7 +43,8 @@ pub trait Object: Clone + Copy + Debug + Eq + Hash + Send + Sync + 'static {
         its.next().expect("objects that can be changed")
     }
 
-    /// Converts a workload's action to an operation, or to `None` if this data type lacks it.
+    /// Converts `action` to an operation on this data type. Returns `None` if the data type does
+    /// not support the action, such as `Increase` on a register.
     fn operation(action: Action) -> Option<Operation<Self::Write>>;
 
     /// Converts an operation to its form in a history.
@@ -110,7 +111,8 @@ impl Object for Registers {
     }
 }
 
-/// Write-once registers, which hold 0 initially and keep the first written value.
+/// Write-once registers, which keep the first written value. An unwritten register holds `None`,
+/// which a history records as 0.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct WriteOnceRegisters;
 

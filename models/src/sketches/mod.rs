@@ -1,9 +1,10 @@
-//! One-page textbook sketches of protocols. Each is checked, flaws included, against the properties
-//! of the real protocol. The sketches are not reference implementations.
+//! Models of *sketches*: the simplified, one-page versions of protocols that textbooks give. Each
+//! sketch is checked, flaws included, against the properties of the real protocol. The sketches are
+//! not reference implementations.
 //!
-//! Each sketch is transcribed rule for rule. Where the text is ambiguous, both interpretations are
-//! modelled. A method call becomes a request and a response, and the caller waits without a
-//! timeout. Nothing is durable.
+//! Each sketch is transcribed rule for rule. Where the textbook is ambiguous, both interpretations
+//! are modelled. A remote method call becomes a request and a response, and the caller waits
+//! without a timeout. Nothing is durable.
 //!
 //! * [`two_phase_commit`]: the coordinator calls the participants one at a time.
 //! * [`raft`]: a vote is not tied to a term, and a received log replaces the node's own.
@@ -29,7 +30,7 @@ pub mod two_phase_commit;
 use crate::system::{Application, System};
 use parameters::Parameters;
 
-/// A sketch of a protocol. Its processes have no disks: a crash erases their state.
+/// A simplified textbook protocol. Its processes have no disks: a crash erases their state.
 pub trait Sketch: Sized {
     /// The state of a process.
     type State: Clone + Debug + Eq + Hash;
@@ -48,7 +49,8 @@ pub trait Sketch: Sized {
     /// The process's display name.
     fn name(&self, process: ProcessId) -> String;
 
-    /// A process's initial state. `start` counts the process's boots, and is 0 before the first.
+    /// The state in which process `me` boots. `start` is 1 for the first boot, 2 after the first
+    /// restart, and so on. With `start == 0`, this is the state of a process that has not booted.
     fn initial(&self, me: ProcessId, start: u8) -> Self::State;
 
     /// Handles a message.
@@ -83,9 +85,9 @@ pub trait Sketch: Sized {
     fn timers(&self, state: &Self::State) -> Vec<Self::Timer>;
 }
 
-/// Adapts a sketch to [`Protocol`]. A crash erases everything except the number of times that the
-/// process has started. This number acts as a connection id: it lets the process ignore responses
-/// to calls that it made before the crash.
+/// Implements [`Protocol`] for a `Sketch`. A crash erases everything except the process's boot
+/// count. A process can tag its RPCs with that count, and so ignore responses to calls that it made
+/// before the crash.
 #[derive(Clone, Copy, Debug)]
 pub struct Volatile<S>(pub S);
 
@@ -199,8 +201,6 @@ impl<S: Sketch> Protocol for Volatile<S> {
     }
 }
 
-/// Builds a sketch's model, with its properties and their expected verdicts. Fairness is assumed
-/// for deliveries, and for recoveries if the environment allows them.
 fn claimed<S, A>(
     parameters: &Parameters,
     sketch: S,

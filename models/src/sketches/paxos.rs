@@ -1,8 +1,8 @@
-//! A simplified textbook sketch of Paxos. An acceptor stores one ballot, and handles `Prepare` and
-//! `Accept` only for higher ballots. A `Promise` carries the accepted value without its ballot. No
-//! rule restricts the proposer's choice between its own value and the values in those responses.
+//! A simplified textbook version of Paxos. An acceptor stores one ballot, and handles `Prepare` and
+//! `Accept` only for higher ballots. A `Promise` carries the accepted value without its ballot. The
+//! proposer is free to propose either its own value or any value from a `Promise`.
 //!
-//! Rejections are not sent, since no rule of the sketch reacts to them.
+//! Acceptors send no rejections, because the textbook's proposer does not react to them.
 
 use std::any::Any;
 use std::collections::BTreeSet;
@@ -120,8 +120,8 @@ pub enum Message {
 pub enum Request {
     /// Starts phase 1 with the proposer's ballot for this round number.
     Prepare(u64),
-    /// Proposes this value. The sketch allows the proposer's own value or any value returned in a
-    /// promise. Other values are ignored.
+    /// Starts phase 2 with this value. The proposer ignores the request unless the value is its own
+    /// or came in a `Promise`.
     Propose(Value),
 }
 
@@ -322,7 +322,7 @@ impl Sketch for Paxos {
     }
 }
 
-/// The application. It starts each proposer's rounds, and picks the values to propose.
+/// The clients of the proposers. They tell each proposer when to start a round and what to propose.
 #[derive(Clone, Copy, Debug)]
 pub struct Clients {
     proposers: u16,

@@ -1,4 +1,4 @@
-//! Describes the transactions of the coordinator and of each participant for the Explorer.
+//! Tells the Explorer how to display each transaction's status at a coordinator or a participant.
 
 use quorate::atomic_commit::name;
 use quorate::two_phase_commit::{Coordinator, Participant, Progress, State, Status, TransactionId};

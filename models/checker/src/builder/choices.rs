@@ -26,7 +26,7 @@ pub struct Flags {
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trust_hash: Option<bool>,
-    /// Print the slowest run of each liveness property that holds with durations
+    /// Print the slowest run of each liveness property that holds (needs timer durations)
     #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1, default_missing_value = "true")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub worst_run: Option<bool>,
@@ -60,7 +60,8 @@ pub struct Choices {
 }
 
 impl Choices {
-    /// Applies the builder's choices. A limit given on the command line takes precedence.
+    /// Returns a copy of `settings` with these choices applied. If `settings` already has a limit
+    /// on time, memory or states from the command line, that limit is kept.
     pub fn applied_to<'a>(&self, settings: &Settings<'a>) -> Settings<'a> {
         let (mut settings, defaults) = (settings.clone(), Settings::default());
         let options = &mut settings.options;

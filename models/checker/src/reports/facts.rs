@@ -55,8 +55,9 @@ pub(super) fn of<M: Model>(
             }
         }
     };
-    // For an expected violation that ends by stuttering, print the final state. The report of an
-    // unexpected violation already shows that state.
+    // If the cycle has no steps, the run stays in its final state, and `of_cycle` prints that
+    // state. When the property was expected to hold, the report already shows the final state
+    // elsewhere, so the sentence alone is enough.
     match property.expected && begins >= report.steps.len() {
         true => vec![format!("{sentence}.")],
         false => of_cycle(&sentence, report, begins),

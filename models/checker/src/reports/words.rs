@@ -1,8 +1,8 @@
 //! Human-readable values. `Debug` output is parsed into a [`Tree`], and printed without Rust's
 //! syntax.
 //!
-//! The checker can rely only on [`Debug`] to show states and actions. Output that is already
-//! readable, such as `Prepare(t1.1)`, is unchanged.
+//! [`Debug`] is the only formatting trait that the checker requires of states and actions. Output
+//! that is already readable, such as `Prepare(t1.1)`, is unchanged.
 
 use std::fmt::{self, Debug, Display, Write};
 
@@ -175,7 +175,7 @@ impl Tree {
             return leaf();
         };
         // Derived `Debug` prints `Name { .. }` with a space, and `Name(..)` without one. Text with
-        // any other spacing is prose, and becomes a leaf.
+        // any other spacing was not derived, so do not split it into fields.
         let has_space = body.len() < behind_name.len();
         let is_struct = name.starts_with(char::is_uppercase) && brackets == Brackets::Curly;
         let Some(parts) = inside(body, brackets).filter(|_| has_space == is_struct) else {
@@ -218,7 +218,7 @@ impl Part {
     }
 }
 
-/// Strips Rust syntax from values embedded in prose: `Some(1 tagged 2)` becomes `1 tagged 2`.
+/// Strips Rust syntax from values embedded in prose: `voted for Some(2)` becomes `voted for 2`.
 fn plain(text: &str) -> String {
     let mut plain = String::new();
     let mut rest = text;
@@ -293,7 +293,7 @@ fn split(text: &str, separator: char) -> impl Iterator<Item = &str> {
     })
 }
 
-/// The scanner's state: the bracket depth, and whether it is inside quotation marks.
+/// Tracks whether a left-to-right scan of a text is outside all brackets and quotation marks.
 #[derive(Default)]
 struct Outside {
     depth: usize,

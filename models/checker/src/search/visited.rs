@@ -107,8 +107,8 @@ impl<F: StoredFingerprint> Entry<F> {
     }
 }
 
-/// The table for one range of fingerprints. Sharding reduces both contention and the extra memory
-/// needed during growth. Slots are in fingerprint order, and collisions use linear probing.
+/// A hash table with linear probing, for one range of fingerprints. Splitting the visited states
+/// into shards reduces both lock contention and the extra memory needed during growth.
 struct Shard<F: StoredFingerprint> {
     entries: Vec<Entry<F>>,
     /// The maximum number of entries before the shard must grow.
@@ -129,7 +129,6 @@ struct Filling<F> {
 #[repr(align(128))]
 struct CachePadded<T>(T);
 
-/// The error for a shard that must grow before it can take another entry.
 struct ShardFull;
 
 impl<F: StoredFingerprint> Shard<F> {
@@ -212,8 +211,9 @@ impl<F: StoredFingerprint> Shard<F> {
         vacant.resize_with(new, Entry::vacant);
         let entries = std::mem::replace(&mut self.entries, vacant);
         self.room = (new as f64 * LOAD_MAX) as usize;
-        // The old entries are almost sorted by home slot, so consecutive insertions often probe the
-        // same slots. Probing therefore skips `run`, a range of slots known to be occupied.
+        // The old entries are almost sorted by `place`, the slot at which their probing starts.
+        // Consecutive insertions would therefore probe the same occupied slots again and again. To
+        // avoid that, `run` remembers a range of occupied slots, and probing skips the range.
         let mut run = 0..0;
         for entry in entries {
             if entry.number.load(Ordering::Relaxed) == VACANT {
@@ -238,8 +238,11 @@ impl<F: StoredFingerprint> Shard<F> {
         ((new - old) * bytes, old * bytes)
     }
 
-    /// Numbers this level's new states in fingerprint order, starting at `first`. Returns the final
-    /// numbers in insertion order, and the states' parents in fingerprint order.
+    /// Renumbers the states that the current breadth-first level added to this shard. They are
+    /// numbered in fingerprint order, starting at `first`. Returns two lists:
+    ///
+    /// 1. Each state's new number, in the order in which the states were inserted.
+    /// 2. Each state's parent, in the order of the new numbers.
     fn settle(&self, first: usize) -> (Vec<Number>, Vec<Number>) {
         let fresh = std::mem::take(&mut self.filling().fresh);
         let mut order: Vec<(F, u32)> = fresh.into_iter().zip(0..).collect();
@@ -293,7 +296,7 @@ pub struct Visit {
     pub is_new: bool,
 }
 
-/// The final numbers of the new states on one breadth-first level.
+/// The result of `Visited::settle`, which renumbers the new states of one breadth-first level.
 pub struct Level {
     numbers: Vec<Vec<Number>>,
     /// The parent of each new state, ordered by state number.
@@ -301,7 +304,8 @@ pub struct Level {
 }
 
 impl Level {
-    /// Maps a provisional number to the final one. A final number is returned unchanged.
+    /// Translates a state number that `Visitor::visit` returned during this level into the state's
+    /// final number. States from earlier levels keep their numbers.
     #[inline]
     pub fn number(&self, number: Number) -> Number {
         if number & PROVISIONAL == 0 {
@@ -324,7 +328,7 @@ enum Bits<T64, T128> {
     Bits128(T128),
 }
 
-/// Evaluates an expression on the table, whichever fingerprint width it has.
+/// Evaluates the same expression for either variant of `Bits`.
 macro_rules! of_either {
     ($bits:expr, $fingerprint:ident: $known:expr, |$table:ident| $does:expr) => {
         match $bits {
@@ -373,7 +377,8 @@ impl Visited {
         of_either!(&self.0, |table| table.pack())
     }
 
-    /// Ends a breadth-first level, and gives its new states final numbers, starting at `first`.
+    /// Ends a breadth-first level. Until now, the level's new states had provisional numbers that
+    /// depend on thread scheduling. This renumbers them in fingerprint order, starting at `first`.
     pub fn settle(&self, first: usize, threads: usize) -> Level {
         of_either!(&self.0, |table| table.settle(first, threads))
     }
@@ -395,8 +400,8 @@ impl Visitor<'_> {
         of_either!(&mut self.0, stored: fingerprint, |visitor| visitor.contains(stored))
     }
 
-    /// Records that a state is reached from `parent`, which is on the previous level. If the state
-    /// has several parents there, the lowest-numbered one is kept.
+    /// Records that the state with `fingerprint` is a successor of `parent`. If several states of
+    /// the previous breadth-first level lead to it, the table keeps the lowest-numbered parent.
     #[inline]
     pub fn visit(&mut self, fingerprint: Fingerprint, parent: Number) -> Visit {
         of_either!(&mut self.0, stored: fingerprint, |visitor| visitor.visit(stored, parent))

@@ -13,7 +13,8 @@ type Range = (i128, i128);
 /// The most ranges that `possible_sums` keeps. If there are more, it merges them all into one.
 const RANGES_MAX: usize = 256;
 
-/// Prefix sums of the adds, sorted by time. Negative and positive amounts are summed separately.
+/// Running totals of a counter's `add` operations, in time order. Each `Range` is
+/// `(sum of the negative amounts so far, sum of the positive amounts so far)`.
 struct Totals(Vec<(Moment, Range)>);
 
 impl Totals {

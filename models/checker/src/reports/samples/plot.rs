@@ -1,4 +1,5 @@
-//! Plots the fraction of runs that have not reached their goal, on a log scale to show the tail.
+//! Plots, over time, the fraction of sampled runs that still wait for a liveness property's goal.
+//! The fraction is on a log scale, so that the few slowest runs are visible.
 
 use std::time::Duration;
 

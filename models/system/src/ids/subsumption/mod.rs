@@ -10,8 +10,8 @@
 //! * **Checked:** by `admission` before the search, and by `probe` during it.
 //!
 //! States are expanded in batches. Worker threads only read the stored states, and their results
-//! are inserted in batch order. The number of threads therefore affects only the point at which the
-//! liveness search reaches the state limit (see `TRANSIENT_PER_STATE`).
+//! are inserted in batch order. The outcome is therefore the same for any number of threads, with
+//! one exception: the liveness search may hit the state limit at a different point.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -68,15 +68,15 @@ pub struct Subsumed<'a> {
     pub grown: Option<Number>,
 }
 
-/// Towards the state limit, this many intermediate states of the liveness search count as one. They
-/// are not stored, but can dominate the running time.
+/// The liveness search stores only the states with no message in flight. The *transient* states
+/// between them are not stored, but visiting them can dominate the running time. The limit on the
+/// number of states therefore applies to them too: this many transient states count as one state.
 const TRANSIENT_PER_STATE: usize = 50;
 
-/// The result of expanding a chunk of states.
 #[derive(Default)]
 struct Expansion {
     candidates: Vec<Candidate>,
-    /// `(property index, state)`: expanding the state found an example or a counterexample.
+    /// The examples and counterexamples found, as `(property index, state being expanded)`.
     witnesses: Vec<(usize, Number)>,
     generated: usize,
 }
@@ -89,13 +89,14 @@ struct Search<'a> {
     message_cache: MessageCache<'a>,
     queue: Queue,
     monitor: Monitor<'a>,
-    /// The number of intermediate (non-quiescent) states that the liveness search has visited.
+    /// The number of states that the liveness search has passed through without storing them.
     transient: AtomicUsize,
     result: Subsumed<'a>,
 }
 
-/// A callback that receives the result of the safety search. It runs before the liveness search
-/// adds more transitions to the shared caches.
+/// A callback that receives the result of the safety search. The safety and liveness searches share
+/// a cache of transitions. The callback runs between the two searches, so it does not see the
+/// transitions that the liveness search adds.
 pub type Inspect<'i> = Option<&'i mut dyn FnMut(&Subsumed<'_>)>;
 
 /// Runs the subsumption search on the first `count` properties of `subject`.
@@ -171,15 +172,18 @@ pub fn search<'a>(
         }
     }
     search.monitor.report(progress);
-    // A merged state may be unreachable. `End::Found` makes the caller recheck without merging.
+    // The search has run out of memory, but it may already have found a violation. In
+    // `Mode::Merging` that violation may be spurious, because merged states can be unreachable.
+    // Return `End::Found`, so that the caller rechecks the violation without merging.
     if mode == Mode::Merging && search.result.end == End::Memory && search.suspects_violation() {
         search.result.end = End::Found;
     }
     Ok(search.result)
 }
 
-/// Whether an exact search should stop after a result for this property. `is_witness` is true for
-/// an example or a counterexample, and false for an inconclusive result.
+/// Whether the search should stop, now that it has a result for the property `outline`.
+/// `is_witness` is true if that result is an example or a counterexample, and false if it is
+/// inconclusive.
 fn ends_search(settings: &Settings<'_>, outline: &Outline, is_witness: bool) -> bool {
     settings.options.stop_at == Some(outline.name)
         || is_witness && Growth::ends_search(settings, outline.name)
@@ -277,7 +281,6 @@ impl Search<'_> {
         }
     }
 
-    /// Expands `batch` in parallel. Returns one result per chunk, in batch order.
     fn expand(&mut self, batch: &[Number]) -> Result<Vec<Expansion>, Declined> {
         let Subsumed {
             witnesses, kept, ..
@@ -300,8 +303,8 @@ impl Search<'_> {
             let outline = &self.outlines[property];
             if result.witnesses[property].is_none() {
                 result.witnesses[property] = Some(number);
-                // Announce the violation at once, except when merging: a merged state may be
-                // unreachable.
+                // `Mode::Merging` combines the messages of several states into one state, which may
+                // be unreachable. A violation in that mode may be spurious, so it is not announced.
                 if self.mode != Mode::Merging
                     && matches!(outline.kind, Kind::Always | Kind::EveryStep)
                 {

@@ -78,8 +78,9 @@ where
         Ok(())
     }
 
-    /// Checks that the permuted `input` yields the permuted `outcome`. `at` is the index of the
-    /// permutation. `other` is the process's state before the step, already permuted.
+    /// The search saw a process handle `input` and produce `outcome`. This function checks that the
+    /// step is symmetric under `self.permutation(at)`. `other` is the permuted process before the
+    /// step. Given the permuted input, `other` must produce the permuted outcome.
     fn compare_step(
         &self,
         other: InternedProcess<P>,
@@ -154,7 +155,8 @@ where
         outputs.iter().map(|output| output.permuted(to)).collect()
     }
 
-    /// Checks that permuting the application's state also permutes its requests and successors.
+    /// Compares the application state `id` with each permuted copy of it. The copy must enable the
+    /// same requests and have the same successors, apart from the permutation of process ids.
     fn compare_view(&self, id: Id) -> Difference {
         let (system, stores, record) = (self.on_ids(), &self.stores, self.tables.view(id));
         for at in system.symmetry().others(record.hash) {

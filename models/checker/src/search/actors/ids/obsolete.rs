@@ -21,7 +21,8 @@ pub struct ObsoleteMessages {
     is_declared: HashMap<(Id, Id), bool>,
     /// The pairs for which the message is declared obsolete, in order of discovery.
     pairs: Vec<(Id, Id)>,
-    /// Indexed by local state. Lists `(successor, an event that causes the step)`.
+    /// `successors[s]` lists the local states that an actor reaches from local state `s` in one
+    /// step. Each comes with an event that causes the step, for use in error messages.
     successors: Vec<Vec<(Id, Event)>>,
 }
 
@@ -50,7 +51,8 @@ impl ObsoleteMessages {
 
     pub fn check(&mut self, cache: &mut Cache) -> Result<(), Declined> {
         let mut positions = 0..;
-        // `contains` appends to `self.pairs` during the loop, so the new pairs are checked too.
+        // Iterate by index, because the loop body may append to `self.pairs`, and the new pairs
+        // must be checked too.
         while let Some(&(local, envelope)) = positions.next().and_then(|it| self.pairs.get(it)) {
             let wrong = |cache: &Cache, what: &str| {
                 let delivery = cache.model.describe((0, Input::Deliver(envelope)));

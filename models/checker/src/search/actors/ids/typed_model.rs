@@ -33,7 +33,8 @@ pub struct TypedModel<A: CheckableActor, C, H: History> {
     pub model: PartialSynchrony<A, C, H>,
     properties: Vec<Property<PartialSynchrony<A, C, H>>>,
     parts: Mirrors<A, H>,
-    /// A reusable decoded state, for properties that may read any part of the state.
+    /// The search stores a state as ids, but some properties need the whole state as a Rust value.
+    /// The ids are decoded into this buffer, which is reused between evaluations.
     evaluated: Option<Typed<A, H>>,
     initial: (Vec<Id>, Vec<Id>),
 }
@@ -107,8 +108,10 @@ impl<A: CheckableActor, C, H: History> TypedModel<A, C, H> {
         Ok(typed)
     }
 
-    /// Interns `state`, and returns two lists of ids. The first has the history and each actor's
-    /// local state. The second has the messages in flight, and preserves the order on each link.
+    /// Interns the parts of `state`, and returns two lists of ids:
+    ///
+    /// 1. The history, `NONE` in place of the last delivered message, and each actor's state.
+    /// 2. The messages in flight. Messages on the same link keep their order.
     pub fn ids_of(&mut self, state: &State<A, H>) -> (Vec<Id>, Vec<Id>) {
         let actors = 0..self.model.model.actors.len();
         let mut tuple = vec![
@@ -141,8 +144,10 @@ impl<A: CheckableActor, C, H: History> TypedModel<A, C, H> {
         }
     }
 
-    /// Calls the actor's handler for `input`, as `ActorModel::next_state` does. Returns the new
-    /// local state, or `None` if the step is skipped as a no-op. The caller must apply `out`.
+    /// Runs an actor's handler for `input` in the state `local`, as `ActorModel::next_state` does.
+    /// Returns the actor's new state, or `None` if the step is skipped as a no-op.
+    ///
+    /// The handler writes its commands, such as sends, to `out`. The caller must execute them.
     fn handle(&self, local: Id, input: Input, out: &mut Out<A>) -> Option<Cow<'_, Local<A>>> {
         let (model, old) = (&self.model.model, self.parts.locals.get(local));
         let (id, actor) = (old.actor.into(), &model.actors[old.actor]);

@@ -29,7 +29,8 @@ pub fn empty_exploration<M: stateright::Model>() -> Exploration<M> {
         steps: 0,
         classes: 0,
         memory: Memory::default(),
-        // Only `timed::memo` compares states by fingerprint, and its keys have 96 bits.
+        // The callers compare states exactly, except in the cache in `timed::memo`. That cache
+        // identifies a state by a 96-bit fingerprint.
         fingerprint_bits: 96,
         panic: None,
     }
@@ -55,7 +56,8 @@ pub struct Facts {
 pub struct Refusal {
     pub name: &'static str,
     pub why: String,
-    /// True if the cause is a state-space reduction, so `--search full` would avoid the problem.
+    /// True if the property is undecided because of a state-space reduction, which `--search full`
+    /// would turn off.
     pub is_of_tuples: bool,
 }
 
@@ -76,7 +78,8 @@ pub struct Settled {
     /// `None` means that timers have durations, so `measured.time` gives the wait instead.
     pub timeouts: Option<Option<u16>>,
     pub deadline: Option<Duration>,
-    /// The interval between client retries, if the property declares a client.
+    /// A liveness property may declare a client that keeps resending requests. This is the time
+    /// between that client's attempts.
     pub client: Option<Duration>,
     /// The sets of actors that may stay down.
     pub down: Vec<Vec<usize>>,
@@ -98,8 +101,10 @@ pub struct Conclusions<'a, A: CheckableActor, C, H: History> {
     pub facts: Facts,
 }
 
-/// Truncates `run` after the first step that is an example or counterexample of `property`. That
-/// step may not be the last, because replay expands a restart into a crash and a recovery.
+/// Truncates `run` after the first step that is an example or a counterexample of `property`.
+///
+/// The search treats a restart as one step, but `run` has two steps for it: a crash and a recovery.
+/// If the crash already violates the property, for example, the recovery must be cut off.
 fn first_witness<M: stateright::Model>(
     model: &M,
     property: &Property<M>,
@@ -190,8 +195,9 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
             Within::Ticks(ticks, run) => (None, ticks, run),
         };
         let time = ticks.map(|it| model.durations().duration(it));
-        // The reduced search assumes an empty network at stabilisation. A lossless network might
-        // never become empty, so a replayed run must confirm the worst-case time.
+        // The subsumption search (which sets `facts.tuples`) assumes that no message is in flight
+        // when the network becomes synchronous. A lossless network might never be empty. With such
+        // a network, accept the worst-case time only if a replayed run confirms it.
         if timeouts.is_none() && run.is_none() && self.facts.tuples.is_some() && !model.is_lossy() {
             return Err(unconfirmed(liveness.name));
         }

@@ -7,15 +7,18 @@ use crate::search::subsumption::Number;
 pub const GROWS: &str = "After stabilisation, this run keeps reaching new states. If it ends, a \
                          higher --memory follows it further:";
 
-/// `(delay, step)`: a step after stabilisation, and the time that passes before it. The delay is
-/// `Some` only for a client request or for the expiry of a timer that has a duration.
+/// A step in the synchronous part of a run, as `(delay before the step, step)`. The delay is `Some`
+/// only if the step is a client request, or the expiry of a timer that has a duration.
 pub type TimedEvent = (Option<Ticks>, Event);
 
-/// The point at which a run stabilises: the last state before stabilisation, and an index. The
-/// index selects the crashed actors in a subsumption search, and an action in a full search.
+/// The point at which a run stabilises, that is, becomes synchronous. The first field is the last
+/// asynchronous state. The second field depends on the search:
+///
+/// * In a subsumption search, it says which actors stay down. It indexes `Configurations::downs`.
+/// * In a full search, it says which action the run takes next. It indexes the state's actions.
 pub type Origin = (Number, usize);
 
-/// A run as a list of interned events, which `replay` turns into a run of the model.
+/// A run whose steps are stored as ids. The `replay` module rebuilds its states and actions.
 #[derive(Clone)]
 pub struct Script {
     pub prefix: Vec<Event>,
@@ -27,10 +30,11 @@ pub struct Script {
 pub struct Stabilised {
     /// The actors that stay down.
     pub down: Vec<usize>,
-    /// The client in this run, given as the index of the liveness property that declares it.
+    /// A liveness property may declare a client that keeps resending requests. If this run has such
+    /// a client, this field is the index of that property.
     pub client: Option<usize>,
     pub steps: Vec<TimedEvent>,
-    /// The index in `steps` at which the cycle begins.
+    /// If the run ends in a cycle, the index in `steps` at which that cycle begins.
     pub cycle: Option<usize>,
 }
 
@@ -60,12 +64,13 @@ pub enum Finding<R> {
     Open(String, Option<R>),
 }
 
-/// The longest wait for a goal.
+/// The longest that any run waits until the goal of a liveness property becomes true.
 #[derive(Clone)]
 pub enum Within<R> {
-    /// A number of timeouts, or `u16::MAX` if the wait is unbounded.
+    /// The number of timers that fire during the wait, or `u16::MAX` if the wait is unbounded.
     Timeouts(u16),
-    /// The wait in ticks (`None` if unbounded), and a run that waits that long, if one was built.
+    /// The first field is the length of the wait in ticks, or `None` if it is unbounded. The second
+    /// field is a run that waits this long, if the search built such a run.
     Ticks(Option<u64>, Option<R>),
 }
 
