@@ -53,7 +53,8 @@ pub fn model(
     size: Size,
     code: Code<MultiPaxos, dyn Rules>,
 ) -> ActorModel<Node<MultiPaxos>, (), History> {
-    // Use a minimal flow-control window, so that a failure to free capacity blocks a command.
+    // Make the flow-control window just large enough for the commands. If a bug leaks space in the
+    // window, a later command then gets stuck, which the liveness check detects.
     let limits = Limits {
         in_flight_messages_max: size.commands.max(1).into(),
         message_bytes_max: MESSAGE_BYTES_MAX,
@@ -181,8 +182,12 @@ pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The ballot that `--ballots` limits. A new pre-candidate counts as being in its next ballot, so
-/// the limit stops it before it requests pre-votes. Stopping it later would block deliveries.
+/// Returns the ballot of `server` that is compared with the `--ballots` bound.
+///
+/// The checker disables any step that exceeds the bound. Liveness checking allows it to disable a
+/// timeout, but not a delivery. With pre-voting, however, a server enters its next ballot when a
+/// pre-vote is delivered. So this function returns the next ballot early, at the timeout that makes
+/// the server a pre-candidate.
 fn target_ballot(server: &Server, size: Size) -> Ballot {
     match server.role {
         // A new pre-candidate has only its own pre-vote.
@@ -216,9 +221,11 @@ fn has_adopted(server: &Server) -> bool {
 
 // Liveness
 
-/// The liveness deadline: the time for one rejected ballot, one successful ballot, and a heartbeat
-/// that spreads the commit index. With `--deployed`, an old leader first needs four election
-/// timeouts to step down, and the election timeout doubles after each failed ballot.
+/// The time within which the servers must agree on a log after the network stabilises. It allows
+/// for one rejected ballot, one successful ballot, and a heartbeat that spreads the commit index.
+///
+/// `--deployed` needs more time for two reasons. An old leader takes four election timeouts to step
+/// down, and the election timeout doubles after each failed ballot.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let ballots = 2 * size.settings.election_max();
@@ -229,8 +236,9 @@ fn deadline(size: Size) -> Duration {
         }
 }
 
-/// True if every running server has promised the leader's ballot and committed the leader's whole
-/// log. False without a leader. The log need not hold a command, because all requests may be lost.
+/// True if there is a leader, and every running server has promised the leader's ballot and
+/// committed the leader's whole log. An empty log is acceptable, because the network may have lost
+/// all the client's requests.
 fn is_settled(running: &Running<'_, Node<MultiPaxos>>) -> bool {
     let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
         return false;

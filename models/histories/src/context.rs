@@ -47,7 +47,8 @@ pub(crate) struct Hints {
     pub without_nil_reads: Option<WithoutNilReads>,
 }
 
-/// The verdict with `--ignore-nil-reads`, for a violation that depends on a read of nil.
+/// A violation may depend on a read that returned nil. This is the verdict that the same history
+/// gets if such reads are ignored (`--ignore-nil-reads`).
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum WithoutNilReads {

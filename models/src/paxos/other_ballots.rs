@@ -13,8 +13,11 @@ use crate::other_words::hold_back_in_other_words;
 use crate::register::Value;
 use crate::system::{Envelope, Interned, Process};
 
-/// Returns copies of the messages in `sent`, with their ballots moved to other rounds in every way
-/// that preserves their order. Rounds range from 0 to the highest round in `sent`.
+/// Returns every variant of the messages in `sent` that results from renumbering their ballots.
+///
+/// A ballot is a round number and a proposer. The proposer stays the same, and the round takes each
+/// value from 0 to the highest round in `sent`. If a message holds two ballots, the lower ballot
+/// must remain the lower one.
 pub fn with_other_ballots(
     sent: &[Interned<Envelope<Message<Value>>>],
 ) -> Vec<Envelope<Message<Value>>> {

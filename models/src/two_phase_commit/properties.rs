@@ -29,7 +29,8 @@ pub(super) type Model<P> = System<P, Clients>;
 pub(super) type ModelState<P> = SystemState<P, Clients>;
 
 properties! {
-    /// The safety part of AC4: only a failure, a timeout or the application causes an abort.
+    /// Only a failure, a timeout or the application causes an abort. This is the safety part of the
+    /// atomic commitment condition AC4 of Bernstein, Hadzilacos and Goodman.
     pub NO_ABORT_WITHOUT_CAUSE = "no abort without cause (AC4)",
         title "No transaction aborts without a cause (AC4)";
     /// The coordinator does not go back on a decision while it is up.
@@ -111,8 +112,9 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
     // The next two reachability properties are required only if timers can fire at any time. With
     // accurate timers they depend on message loss, which the instance might not allow.
     let timeouts = environment.timers == Timers::Asynchronous;
-    // A presumed abort is visible only after a lost message or a recovery. Without those faults,
-    // the coordinator answers an inquiry with a decision that it has already sent.
+    // `presumed_abort` looks for an inquiry that puts a new abort message in flight. That takes a
+    // lost message or a recovery. Without those faults, the coordinator's answer only duplicates
+    // the decision that it has already sent.
     if timeouts && (environment.drops > 0 || (crashes && environment.recovery)) {
         properties.push(Property::holds(
             PRESUMES_ABORT,

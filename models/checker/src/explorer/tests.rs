@@ -288,7 +288,8 @@ fn each_claim_says_how_it_stands_at_each_state_of_a_run() {
         [Holds, Elsewhere, Violated, Pending, Met],
     ];
     assert_eq!(standings("0/0/0/0/0"), round);
-    // Making the run infinite violates only the property whose goal is still pending.
+    // `?cycle=0` repeats the run forever. The fourth property then never reaches its goal, so it
+    // changes from `Pending` to `Violated`.
     let forever = round.map(|[one, two, three, _, five]| [one, two, three, Violated, five]);
     assert_eq!(standings("0/0/0/0/0?cycle=0"), forever);
     assert_eq!(standings("0/1").pop().expect("a state")[3], Met);
@@ -381,7 +382,6 @@ fn serve_square() -> String {
     url
 }
 
-/// Sends a request, and returns the status and body of the response.
 fn ask(request: ureq::RequestBuilder<ureq::typestate::WithoutBody>) -> (u16, serde_json::Value) {
     let request = request.config().http_status_as_error(false).build();
     let mut answer = request.call().expect("it answers");

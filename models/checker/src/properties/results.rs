@@ -37,7 +37,7 @@ pub enum End {
     /// The search was interrupted.
     Interrupted,
     /// Every state within the model's boundary and the depth limit has been visited. The field
-    /// counts how often a state was cut off.
+    /// counts how often the search skipped a state that lay beyond the boundary or the limit.
     Boundary(usize),
     /// The model's own code panicked: see [`Exploration::panic`].
     Panicked,
@@ -68,8 +68,11 @@ pub struct Panic<M: Model> {
     /// A shortest run to the state in which the model panicked. `None` if the panic came before the
     /// first state was built, or if the search does not record runs.
     pub run: Option<Run<M>>,
-    /// The action whose execution or result caused the panic. `None` if the panic occurred while
-    /// checking the last state of `run`, or while listing its actions.
+    /// The action that the search was trying from the last state of `run`. The panic occurred while
+    /// applying this action, or while checking the resulting state.
+    ///
+    /// `None` if the panic occurred while checking the last state of `run`, or while listing that
+    /// state's actions.
     pub action: Option<M::Action>,
 }
 
@@ -225,7 +228,8 @@ pub struct Exploration<M: Model> {
     /// The number of stored transitions between distinct states. It is 0 without liveness
     /// properties.
     pub steps: usize,
-    /// The number of fairness classes found. Each is a set of actions that must be treated fairly.
+    /// The number of fairness classes that the search found. A fairness class is a set of actions
+    /// to which weak or strong fairness applies as a whole, such as all steps of one process.
     pub classes: usize,
     /// The peak memory use, excluding the frontier.
     pub memory: Memory,

@@ -8,9 +8,10 @@ use super::ceilings::Ceilings;
 /// The minimum interval between readings of the resident memory. Each reading costs a system call.
 const READ_EVERY_MICROS: u64 = 2_000;
 
-/// Limits the growth of resident memory during one search. The limit is on growth because earlier
-/// searches leave interned values behind. `is_exceeded` also returns true when the process nears a
-/// memory limit of the operating system.
+/// Limits how much the resident memory may grow during one search. A limit on the total would also
+/// count the interned values that earlier searches have left behind.
+///
+/// The limit also counts as exceeded when the process nears a memory limit of the operating system.
 #[derive(Debug)]
 pub struct MemoryLimit {
     bytes_max: usize,
@@ -58,7 +59,7 @@ impl MemoryLimit {
         Ceilings::of_process().address_space()
     }
 
-    /// Returns the lower of `bytes_max` and the usable system limit, divided by `divisor`.
+    /// Returns `1 / divisor` of the memory that a search may use, in bytes.
     pub(crate) fn share(bytes_max: usize, divisor: usize) -> usize {
         let lowest = Ceilings::of_process().lowest();
         bytes_max.min(lowest.map_or(usize::MAX, |ceiling| ceiling.usable())) / divisor

@@ -66,8 +66,10 @@ pub(super) trait Initial: Notation + NilReads {
         None
     }
 
-    /// Swaps two values throughout an operation: the register's initial value in `OwnValues`, and
-    /// the specification's default initial value. `_key` identifies the operation's object.
+    /// The specification assumes that all registers start at one default value. If `OwnValues`
+    /// gives a register another initial value, this method swaps the two values in an operation on
+    /// that register. `_key` is the key of the operation's object. Types without registers do
+    /// nothing.
     fn exchange(&self, _: &mut Call<Self>, _key: DatumId, _: &OwnValues) {}
 
     /// The keys of the registers that an operation uses. `key` is the object's key.
@@ -75,8 +77,9 @@ pub(super) trait Initial: Notation + NilReads {
         vec![key]
     }
 
-    /// Guesses initial values that may fit the earliest responses better than the configured value
-    /// does. `_keys` holds the key of each object.
+    /// A history may look incorrect only because the check assumed the wrong initial value. This
+    /// method guesses other initial values from the earliest responses. `_keys[i]` is the key by
+    /// which the history names object `i`.
     fn alternatives(
         &self,
         _: &[Call<Self>],
@@ -188,8 +191,9 @@ impl Initial for MultiRegister<DatumId> {
         call.request.iter().map(key).collect()
     }
 
-    /// Guesses each register's initial value: the first value that was read before anyone tried to
-    /// write it. Falls back to the result of the register's first read.
+    /// Guesses each register's initial value. If a read returns `v` before any write of `v` to that
+    /// register has begun, then `v` must be the initial value. The guess comes from the first such
+    /// read. If a register has no such read, the guess is the result of its first read.
     fn alternatives(
         &self,
         operations: &[Call<Self>],
@@ -314,8 +318,9 @@ pub(super) fn as_in_json(datum: Datum) -> Datum {
     }
 }
 
-/// Interns `entries`, which are `(key, initial value)` pairs. Also returns the keys that are not in
-/// `registers`. The EDN keyword `:x` and the string `"x"` count as the same key.
+/// Builds a map from `entries`, which are `(key, initial value)` pairs. Returns the map, and the
+/// keys that name none of `registers`. The EDN keyword `:x` and the string `"x"` count as the same
+/// key.
 pub(super) fn own_values(
     entries: Vec<(Datum, Datum)>,
     registers: &HashSet<DatumId>,

@@ -94,8 +94,11 @@ fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
     describe_turns(model, run, 1)
 }
 
-/// Runs the requested check. Calls `inspect` right after the safety search, before a liveness
-/// search adds steps to the cache. Its argument says whether the safety search was exhaustive.
+/// Runs the requested check.
+///
+/// Calls `inspect(is_exhausted)` right after the safety search, where `is_exhausted` says whether
+/// that search visited every state. At that point, no liveness search has added to the model's
+/// cache of transitions yet.
 fn run_on_ids<'a>(
     request: &Request<'_>,
     mode: Option<Mode>,
@@ -110,8 +113,8 @@ fn run_on_ids<'a>(
     let settles = tables.settles.is_some() && parts.1.iter().any(|it| is_liveness(it.name));
     let is_on_orbits = settles && tables.symmetry.is_some();
     let leaves_bounds = settles && !is_on_orbits;
-    // Only the subsumption search can check liveness under symmetry reduction. Choose that search
-    // if the request is to find a liveness violation.
+    // Only the subsumption search can check liveness under symmetry reduction. So if the request is
+    // to find a liveness violation, select that search by setting `mode`.
     let needs_tuples = is_on_orbits && request.target.is_some_and(is_liveness);
     let mode = mode.or(needs_tuples.then_some(Mode::Exact));
     let mut report = run(request, parts, describe, |settings| {
@@ -136,8 +139,9 @@ fn run_on_ids<'a>(
             if let Some(symmetry) = &tables.symmetry {
                 symmetry.states.store(0, Ordering::Relaxed);
             }
-            // The soundness checks (`inspect`) read all cached steps, but apply only to steps
-            // before stabilisation. Run a safety-only search for them first.
+            // `inspect` checks the reductions against every cached transition, but the reductions
+            // apply only before the network stabilises. The liveness search below also caches later
+            // transitions. So first run a search without liveness, and call `inspect` on that.
             if let Some(inspect) = inspect
                 .as_mut()
                 .filter(|_| leaves_bounds && !is_inspected.get())
@@ -218,8 +222,10 @@ fn admits(subject: &dyn Subject) -> bool {
     admit(subject, usize::MAX).is_ok()
 }
 
-/// Chooses the kind of subsumption search, if any. If a violation is expected, the search must be
-/// exact, because a merging search cannot confirm one.
+/// Chooses the kind of subsumption search, if any.
+///
+/// `Mode::Merging` over-approximates the reachable states, so its counterexamples may be spurious.
+/// A request to find a violation (`request.target`) therefore gets `Mode::Exact`.
 fn mode(request: &Request<'_>) -> Option<Mode> {
     match request.settings.search {
         Search::Merging if request.target.is_none() => Some(Mode::Merging),
@@ -293,16 +299,17 @@ impl SystemModel {
         let built = self.selected(&request.settings);
         let subject = &*built.subject();
         let (mut symmetry, mut obsolete) = (None, None);
-        // Check the reductions in a callback right after the safety search. These checks read all
-        // cached steps, so they must run before a later search caches more.
+        // This callback checks that the reductions are sound on every cached transition. It runs
+        // right after the safety search, because a liveness search also caches transitions to which
+        // the reductions do not apply.
         let mut inspect = |is_exhausted| {
             let (tables, options) = (subject.system().tables, &request.settings.options);
             symmetry = reduction::symmetry(tables, is_exhausted, || subject.check_symmetry());
             let shows = mode != Some(Mode::Merging) || !admits(subject);
             obsolete = self.check_obsolete(subject, is_exhausted, shows.then_some(options));
         };
-        // A confirming search follows a merging search, which has already checked the reductions.
-        // Do not repeat those checks if they would delay a liveness verdict.
+        // `Mode::Confirming` is the second search of `run_merging`, and the first search has
+        // already checked the reductions. Skip those checks if they would delay a liveness verdict.
         let is_urgent =
             mode == Some(Mode::Confirming) && outlines(subject).any(|it| it.kind.is_liveness());
         let inspect = (!is_urgent).then_some(&mut inspect as &mut dyn FnMut(bool));
@@ -314,8 +321,9 @@ impl SystemModel {
         symmetry.iter().for_each(|it| add_time(it.seconds));
         obsolete.iter().for_each(|it| add_time(it.0));
         if let Some(symmetry) = symmetry {
-            // Report the number of states without symmetry reduction only if each orbit was counted
-            // once. That is not so after random walks, or if the symmetry is unsound.
+            // `symmetry.states` sums the sizes of the visited orbits, which gives the size of the
+            // unreduced state space. The sum is right only if each orbit was counted once, so omit
+            // it after random walks or if the symmetry is unsound.
             let same_steps = check.properties.iter().find(|it| it.name == SAME_STEPS);
             let is_counted = same_steps.is_some_and(|it| it.holds != Some(false))
                 && request.settings.options.walks.is_none();
@@ -332,14 +340,18 @@ impl SystemModel {
         report
     }
 
-    /// Proves invariants on an over-approximation that merges states. Examples and counterexamples
-    /// may be spurious, so a second search rechecks the undecided properties without merging.
+    /// Checks the properties with up to two searches. The first search merges similar states, and
+    /// so over-approximates the reachable states. It can prove invariants, but its examples and
+    /// counterexamples may be spurious. The second search does not merge states, and checks the
+    /// properties that are still undecided.
     ///
-    /// The second search covers all properties if a reduction did not pass its soundness check. It
-    /// also does so if an invariant failed after stabilisation, which only a liveness search sees.
+    /// In two cases, the second search checks all properties again. One is that a reduction did not
+    /// pass its soundness check. The other is that an invariant seemed to fail after the network
+    /// stabilised: the search reaches such states only if it also checks the liveness properties.
     fn run_merging(&self, request: &Request<'_>) -> Report {
         let mut merged = self.run_instance(request, Some(Mode::Merging));
-        // Merging cannot confirm unbounded state growth or a queue overflow, so search exactly.
+        // A merged state may be unreachable. So if the search reports unbounded state growth or a
+        // queue overflow, the report may be spurious. Search again without merging.
         if merged.is_merged() && (merged.has_grown() || merged.stopped == End::Found.stopped()) {
             return self.run_instance(request, Some(Mode::Exact));
         }
@@ -382,8 +394,8 @@ impl SystemModel {
             && (self.0)().prefers_merging()
     }
 
-    /// Checks a mutant in which a supposedly obsolete message has an effect. This needs an
-    /// exhaustive search.
+    /// Checks a mutant in which a supposedly obsolete message has an effect. `check_obsolete` needs
+    /// all reachable states to detect the bug, so the search must not stop early.
     fn run_spent_mutant(&self, mut request: Request<'_>) -> Report {
         request.settings.options.stop_at = None;
         let built = (self.0)();
@@ -404,8 +416,9 @@ impl SystemModel {
         report
     }
 
-    /// Builds the model in which to search for a violation of `property`. If the property is about
-    /// obsolete messages, the model keeps them in flight.
+    /// Builds the model in which to search for a violation of `property`. The property `SPENT` says
+    /// that obsolete messages have no effect. A counterexample must deliver such a message, so the
+    /// model for `SPENT` does not discard them.
     fn showing(&self, property: Option<&str>) -> Box<dyn Built> {
         match property {
             Some(SPENT) => (self.0)().whole(false),
@@ -428,7 +441,8 @@ impl Runner for SystemModel {
             }
             target => {
                 let mut built = self.showing(target);
-                // Check only `target`, because the subsumption search may not support the others.
+                // The subsumption search does not support every kind of property. If that search is
+                // used, remove all properties except `target`.
                 let only = target.filter(|_| mode(request).is_some());
                 built.select(only.as_ref().map(std::slice::from_ref));
                 run_on_ids(request, mode(request), claimed(&*built.subject()), None)

@@ -6,8 +6,8 @@ use serde::Serialize;
 
 use super::{Disk, Environment, Timers};
 
-/// The maximum number of process permutations in a symmetry reduction (7 factorial). Each one needs
-/// its own copy of every interned value.
+/// The maximum number of process permutations in a symmetry reduction (7 factorial). The limit
+/// exists because the search stores a permuted copy of every interned value for each permutation.
 const PERMUTATIONS_MAX: usize = 5040;
 
 /// The framework that provides the environment of the processes.

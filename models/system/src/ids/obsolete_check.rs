@@ -1,5 +1,5 @@
-//! The search discards obsolete messages. This module checks that they would have had no effect.
-//! The four conditions and their proof are in `reductions::forgetting`.
+//! The search discards obsolete messages. This module checks that those messages would have had no
+//! effect. `reductions::forgetting` lists the conditions to check, and proves that they suffice.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -11,7 +11,6 @@ use super::link::Handle;
 use super::tables::Tables;
 use super::{Id, IdSystem, Input, Message, RuleOperand};
 
-/// The result of `check_forgetting`. Like [`crate::Asked`], but with interned ids.
 pub struct ObsoleteCheckResult {
     pub messages: usize,
     pub parts: usize,
@@ -46,7 +45,8 @@ impl IdSystem<'_> {
     /// Checks that discarded messages have no effect. Requires a prior exhaustive search.
     pub fn check_forgetting(&self) -> ObsoleteCheckResult {
         if self.tables.symmetry.is_some() {
-            // Intern the permuted messages too, because the unreduced model would send them.
+            // Symmetry reduction skips messages that differ from a known message only by a
+            // permutation of process ids. A real run can send them, so add them to the check.
             for message in 0..self.tables.messages.count() as Id {
                 self.permuted_messages(message);
             }
@@ -96,7 +96,8 @@ impl Bits {
     }
 }
 
-/// Interned sets of states. Interning pays off because many discard rules select the same states.
+/// Interned sets of states. Interning pays off because many messages are obsolete in exactly the
+/// same states.
 #[derive(Default)]
 struct Sets {
     all: Vec<Bits>,
@@ -138,8 +139,11 @@ impl Checked {
     }
 }
 
-/// A rule, applied to one message. Each index identifies a set of states. The message is obsolete
-/// while its sender, its receiver and the application are all in their sets.
+/// The model supplies rules that declare messages obsolete. This struct records the states in which
+/// one rule matches one message.
+///
+/// `sender`, `receiver` and `view` are the ids of three sets: of sender states, receiver states and
+/// application states. The message is obsolete while all three current states are in these sets.
 #[derive(Clone, Copy)]
 struct Rule {
     sender: u32,
@@ -160,8 +164,7 @@ struct ObsoleteCheck<'a> {
     numbers: HashMap<Id, usize>,
     /// Pairs of a message and a reply to it, as indexes into `messages`.
     answers: BTreeSet<(usize, usize)>,
-    /// Caches `is_reply_obsolete`. The key is
-    /// `(message, the message's rule, reply, mask of the rules that may match the reply)`.
+    /// Caches the results of `is_reply_obsolete`.
     obsolete_replies: HashMap<(usize, usize, usize, u64), bool>,
     deliveries: usize,
 }
@@ -241,7 +244,8 @@ impl<'a> ObsoleteCheck<'a> {
             rules
         };
         let receivers = past(RuleOperand::Receiver, &self.parts[to].all);
-        // Test the states of the sender and the application only if some receiver state matches.
+        // If no receiver state lets the message be obsolete, then the states of the sender and the
+        // application do not matter, so skip testing them.
         let is_possible = receivers.iter().any(|rules| *rules != 0);
         let senders = match is_possible {
             true => past(RuleOperand::Sender, &self.parts[from].all),
@@ -296,8 +300,11 @@ impl<'a> ObsoleteCheck<'a> {
         Ok(())
     }
 
-    /// Finds a step of `process` that leaves the states in `set`. A client request counts only if
-    /// the application can submit it in one of the states in `views`.
+    /// An obsolete message must stay obsolete. `set` identifies the states of `process` in which a
+    /// given message is obsolete, and this function looks for a step from inside `set` to outside.
+    ///
+    /// A step that handles a client request counts only if the application can submit that request
+    /// in one of the application states in `views`.
     fn revived(&self, process: ProcessId, set: u32, views: &Bits) -> Option<Fault> {
         let (tables, parts) = (self.tables(), &self.parts[process.index()]);
         let set = parts.sets.get(set);
@@ -372,7 +379,9 @@ impl<'a> ObsoleteCheck<'a> {
         }
     }
 
-    /// Lists the receiver states in `group` in which a message may be obsolete, each with its rule.
+    /// `group` lists states of process `at`, which is the receiver of `self.messages[number]`.
+    /// Yields `(rule index, state)` whenever one of the model's rules may declare the message
+    /// obsolete in one of those states.
     fn obsolete_at(
         &self,
         at: usize,
@@ -388,9 +397,13 @@ impl<'a> ObsoleteCheck<'a> {
         })
     }
 
-    /// Checks that the reply to an obsolete message is itself obsolete, in every state of the
-    /// reply's receiver. If that is the original sender, only its states that match `rule` count.
-    /// `part` is the state of the process that replies.
+    /// Checks that the reply to an obsolete message is itself obsolete.
+    ///
+    /// Message `number` is obsolete according to the model's rule with index `rule`. A process in
+    /// state `part` has handled that message, and replied with message `answer`.
+    ///
+    /// The reply must be obsolete in every state of its destination. If the reply goes back to the
+    /// original sender, the check covers only the sender states in which `rule` matches.
     fn is_reply_obsolete(
         &mut self,
         (number, rule): (usize, usize),
@@ -422,7 +435,8 @@ impl<'a> ObsoleteCheck<'a> {
         is_always_obsolete
     }
 
-    /// Detects a cycle of replies by repeatedly removing the messages that get no reply.
+    /// Checks that obsolete messages cannot trigger each other forever, that is, that the graph of
+    /// `(message, reply)` edges has no cycle.
     fn check_that_replies_end(&self) -> Result<(), Violation> {
         let mut left = self.answers.clone();
         loop {

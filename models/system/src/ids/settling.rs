@@ -1,7 +1,8 @@
 //! The transitions of a system that *settles*: its unreliable network becomes synchronous.
 //!
 //! 1. At first, the system runs in its [`Environment`](crate::Environment), within all bounds.
-//! 2. Processes may then crash beyond the crash limits, if the model tolerates their loss.
+//! 2. More processes may then crash, even beyond the crash limits, as long as the protocol is
+//!    expected to stay live without them.
 //! 3. The system stabilises. This loses the messages in flight, and crashed processes stay down.
 //! 4. From then on, each message to a running process arrives once, in any order. Timeouts, retries
 //!    and [new requests](crate::NewWork) occur only while no message is in flight. The model's
@@ -20,8 +21,11 @@ use super::tables::{PartialSynchrony, Tables};
 use super::{Action, Id, IdEvent, IdSystem, Input, Scratch, ViewUpdate, link};
 
 impl Tables {
-    /// True if a partially synchronous system has stabilised or exceeded its crash limits. Safety
-    /// is then not checked, except for the invariants on running processes after stabilisation.
+    /// True if a partially synchronous system has stabilised or exceeded its crash limits.
+    ///
+    /// Such states exist for the sake of liveness checks, so most safety properties are not checked
+    /// in them. The exception is that running processes must still satisfy their invariants after
+    /// stabilisation.
     pub fn has_left_bounds(&self, counters: Counters, down: usize) -> bool {
         let environment = &self.environment;
         self.settles.is_some()
@@ -30,8 +34,8 @@ impl Tables {
                 || down > environment.down_max.into())
     }
 
-    /// Runs `search` on a system that never stabilises and never exceeds its crash limits. Only
-    /// liveness checks need those transitions.
+    /// Runs `search` with two kinds of transition disabled: stabilisation of the network, and
+    /// crashes beyond the crash limits. Only liveness checks need these transitions.
     pub fn within_bounds<T>(&self, search: impl FnOnce() -> T) -> T {
         let pause = |is_paused| {
             let settles = self.settles.as_ref();
@@ -45,8 +49,9 @@ impl Tables {
 }
 
 impl IdSystem<'_> {
-    /// True if the system uses `settle` and has stabilised. Always false for the other kind of
-    /// partial synchrony, `Environment::stabilises`.
+    /// True if the system was made partially synchronous by the function `settle`, and its network
+    /// has stabilised in `state`. Always false if the system uses `Environment::stabilises`
+    /// instead.
     #[inline]
     pub fn has_settled(&self, state: &[Id]) -> bool {
         self.tables.settles.is_some() && Counters::read(state).stable
@@ -59,14 +64,16 @@ impl IdSystem<'_> {
             && (self.tables).has_left_bounds(Counters::read(state), self.down(state).len())
     }
 
-    /// Counts the requests and responses of the post-stabilisation client (`NewWork`).
+    /// A model may add a scripted client (`NewWork`) that starts once the network has stabilised.
+    /// Returns that client's position in its script: requests sent plus responses received.
     #[inline]
     pub fn stage(&self, state: &[Id]) -> u8 {
         self.view(state[VIEW]).stage
     }
 
-    /// True if `action` submits a request from the post-stabilisation client (`NewWork`). A retry
-    /// of an application request does not count. `state` must have stabilised.
+    /// Once the network has stabilised, a request is either a retry by the application, or a new
+    /// request from a scripted client (`NewWork`). Returns true if `action` submits a new request.
+    /// The network must have stabilised in `state`.
     #[inline]
     pub fn is_new_work(&self, state: &[Id], action: Action) -> bool {
         let Action::Submit(to, request) = action else {
@@ -97,8 +104,8 @@ impl IdSystem<'_> {
             }
             let mut new = Vec::new();
             self.callbacks.new_requests(state, &mut new);
-            // Once the post-stabilisation client has started, its requests take priority over
-            // timeouts and retries.
+            // `new` holds the requests that the scripted client (`NewWork`) can send now. Timeouts
+            // and retries may delay the client's first request (stage 0), but not its later ones.
             if new.is_empty() || self.stage(state) == 0 {
                 self.timeouts(state, scratch, actions);
                 let mut requests = Vec::new();

@@ -54,7 +54,7 @@ pub fn serve(listener: &TcpListener, methods: Methods, route: &Route<'_>) -> ! {
 fn exchange(mut stream: &TcpStream, methods: Methods, route: &Route<'_>) -> io::Result<()> {
     stream.set_write_timeout(Some(PATIENCE))?;
     let mut input = BufReader::new(Timed(stream, Instant::now() + PATIENCE));
-    // Browsers open spare connections. An idle connection gets no response.
+    // Browsers open spare connections and may never use them, so send no error if no bytes arrive.
     if input.fill_buf()?.is_empty() {
         return Ok(());
     }

@@ -26,7 +26,8 @@ pub(super) struct Searched {
     pub memory: Memory,
 }
 
-/// The result for a liveness property, combined over all its trigger/goal pairs.
+/// The result for a liveness property. A property may consist of several "P leads to Q" conditions,
+/// such as one per process, and this result covers all of them.
 pub(super) struct Decision {
     /// The shortest counterexample.
     pub lasso: Option<Lasso>,
@@ -43,7 +44,8 @@ pub(super) struct Decision {
 type Case = (usize, usize);
 
 impl Decision {
-    /// Combines the findings for one property. `None` means that a check was skipped.
+    /// Combines the findings for one property. An item of `findings` is `None` if that part of the
+    /// property was not checked.
     fn of(findings: impl Iterator<Item = Option<Finding>>) -> Self {
         let mut decision = Self {
             lasso: None,

@@ -5,14 +5,15 @@ use std::collections::BinaryHeap;
 
 use super::antichains::{Antichains, Number};
 
-/// A batch holds one state per `BATCH_DIVISOR` states expanded so far. A larger batch would waste
-/// work on states that are about to be subsumed.
+/// The search expands states in batches. The batch size is the number of states expanded so far,
+/// divided by this constant. A larger batch would waste work on states that are about to be
+/// subsumed.
 const BATCH_DIVISOR: usize = 256;
 const BATCH_MAX: usize = 4096;
 
-/// One pick in `BY_DEPTH_EVERY` takes the shallowest state. The other picks take the state with the
-/// least protocol progress. Picking by progress alone might never reach a violation, because a
-/// buggy protocol can have infinitely many low-progress states.
+/// The queue normally pops the state in which the protocol has advanced least. A buggy protocol can
+/// have infinitely many states in which it barely advances, so that order alone might never reach a
+/// violation. Once in this many pops, the queue therefore takes the shallowest state instead.
 const BY_DEPTH_EVERY: usize = 32;
 /// Beyond this depth, the state space is probably infinite, so the queue turns breadth-first.
 const DEPTH_MAX: u32 = 256;
@@ -20,8 +21,8 @@ const DEPTH_MAX: u32 = 256;
 /// A priority queue of unexpanded states.
 #[derive(Debug, Default)]
 pub struct Queue {
-    /// Pops the state with the lowest `Candidate::progress`. Ties go to the state with the most
-    /// messages, and then to the state that was stored first.
+    /// Pops the state in which the protocol has advanced least (`Candidate::progress`). Ties go to
+    /// the state with the most messages, and then to the state that was stored first.
     by_progress: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
     by_depth: BinaryHeap<Reverse<(u32, Number)>>,
     is_taken: Vec<bool>,

@@ -1,5 +1,8 @@
-//! Checks liveness for timers that have durations. This module enumerates the states of the
-//! asynchronous phase, without reduction. From each, `stable::timed` checks the synchronous phase.
+//! Checks liveness in models whose timers have durations, without state-space reductions.
+//!
+//! A run is asynchronous until the network stabilises, and synchronous afterwards. This module
+//! enumerates the states in which the network can stabilise. It passes each of these states to
+//! `stable::timed`, which checks the rest of the run.
 
 use itertools::Itertools;
 use stateright::Model;
@@ -25,8 +28,10 @@ use crate::search::actors::verdicts::replay;
 use crate::search::model_stepper::explore_model;
 use crate::search::monitor::Monitor;
 
-/// The states of the asynchronous phase, in breadth-first order. Here an [`Origin`] is a step,
-/// encoded as `(source state index, action index)`.
+/// The states that are reachable before the network stabilises, in breadth-first order.
+///
+/// This type identifies a step by an [`Origin`]: the index of the source state in `all`, and the
+/// index of the action among that state's enabled actions.
 struct States<'a, A: CheckableActor, C, H: History> {
     model: &'a PartialSynchrony<A, C, H>,
     all: Mirror<State<A, H>>,
@@ -41,7 +46,8 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
         }
     }
 
-    /// Expands a state. Returns the successors that have stabilised, and queues the others.
+    /// Generates the successors of the state with index `number`. If the network has stabilised in
+    /// a successor, that successor is returned. The other successors are added to `self.all`.
     fn expand(&mut self, number: Id, progress: &mut Progress) -> Vec<(Origin, State<A, H>)> {
         let (state, mut actions) = (self.all.get(number).clone(), Vec::new());
         self.model.actions(&state, &mut actions);
@@ -78,8 +84,11 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
     }
 }
 
-/// Checks the synchronous phase of each run. Supports only [`Liveness`](crate::Liveness)
-/// properties, [`DELIVERIES_END`], and the safety properties that apply after stabilisation.
+/// Checks the part of each run that follows the stabilisation of the network.
+///
+/// Only these properties are supported: [`Liveness`](crate::Liveness) properties, the built-in
+/// check for endless message exchanges ([`DELIVERIES_END`]), and safety properties that also apply
+/// after stabilisation.
 fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     parts @ (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
     scopes: &Scopes,
@@ -122,8 +131,9 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
                 state.actors.crashed.iter().positions(|it| *it),
                 0..model.liveness.len(),
             );
-            // Safety has its own entry, after those of the liveness properties. It covers the runs
-            // in which no liveness property has started a client.
+            // `covering` is a bit mask of the checks to run from this state. It has one bit per
+            // liveness property, and then one bit for a safety-only check. A liveness property may
+            // add its own client to a run. The safety-only check covers runs without such a client.
             let plain = (plan.throughout != 0 && !state.has_client()).then_some(own.end);
             let covering = mask(
                 own.clone()
@@ -168,8 +178,8 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     })
 }
 
-/// Runs the unreduced search on a model with timer durations. Returns `None` if the model has no
-/// durations, or if no property needs them.
+/// Checks a model whose timers have durations, without state-space reductions. Returns `None` if
+/// the timers have no durations, or if no property depends on the durations.
 ///
 /// This module's `search` checks the [`Liveness`](crate::Liveness) properties, with their deadlines
 /// and worst-case times. `explore_model` checks the other properties.
@@ -218,8 +228,9 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + '
                     found.progress = exploration.progress;
                 }
             }
-            // If the model panicked, `explore_model` can report the run, so fall back to it. It
-            // ignores deadlines, so a `Liveness` property that passes there is still undecided.
+            // The timed search gave up, for example because the model panicked. Fall back to
+            // `explore_model`, which can report the run that leads to a panic. `explore_model`
+            // ignores deadlines, so it cannot prove that a `Liveness` property holds.
             Err(Declined(why)) => {
                 found = explore_model(parts, None, settings);
                 for it in

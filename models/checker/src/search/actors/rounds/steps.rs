@@ -15,19 +15,20 @@ use crate::search::actors::ids::{Cache, Input, Part};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::scopes::Round;
 
-/// The steps of one protocol round, such as a ballot. Until an actor enters the round, the search
-/// represents it by a set of possible states, and takes steps from each of them. Messages from
-/// other rounds are always available for delivery.
+/// Computes and caches the steps of one protocol round, such as a ballot.
+///
+/// Earlier rounds may have left an actor in any of several states. The search keeps that whole set
+/// until the actor takes its first step in this round, and that step may start from any state in
+/// the set. Messages from other rounds can be delivered at any time.
 pub struct RoundSteps<'a> {
     pub worker: &'a mut Worker,
     pub round: Round,
-    /// The messages from other rounds, indexed by receiver.
+    /// The messages from rounds other than `round`, indexed by receiver.
     pub cross_round_messages: &'a [Vec<Id>],
     pub recorder: Recorder,
     pub all: Vec<(Step, Effect)>,
     known: HashMap<(Id, Option<Id>), Range<StepId>>,
-    /// Caches the result of updating a set of histories. The result is split into sets that look
-    /// the same to later rounds.
+    /// Caches the results of the method `histories`.
     pub histories: HashMap<(Id, Effect), SmallVec<[Id; 2]>>,
 }
 

@@ -13,17 +13,21 @@ const LAPS_MAX: usize = 1 << 12;
 /// A part of a run that takes no time: a timeout (or stabilisation) and the deliveries that follow.
 #[derive(Clone)]
 pub struct Segment {
-    /// The timers that are pending before the segment, and the index of the timer that fires.
+    /// The timeout that begins this `Segment`: a list of the timers that were pending, and the
+    /// position in that list of the timer that fires. `None` if no timer fires.
     pub fired: Option<(TimerList, usize)>,
     /// The timers that the segment sets.
     pub set: Vec<Id>,
-    /// Whether this segment restarts the clock that measures the wait for a leads-to goal.
+    /// The checker measures how long a run takes to reach the goal of a liveness property. If this
+    /// flag is set, that measurement starts again from zero here.
     pub restarts: bool,
     pub moves: Vec<TimedEvent>,
 }
 
-/// Finds the segment that last set each timer. Entry `[i][j]` is for the `j`th timer that is
-/// pending when segment `i` begins. It is `None` if that timer was set before stabilisation.
+/// Finds out when each pending timer was last set.
+///
+/// `result[i][j] == Some(k)` means that the `j`th timer pending before `segments[i]` was last set
+/// during `segments[k]`. `None` means that the timer was set before the network stabilised.
 fn setters(segments: &[&Segment]) -> Vec<Vec<Option<usize>>> {
     let mut last = HashMap::default();
     let of_segments = segments.iter().enumerate().map(|(at, segment)| {
@@ -38,8 +42,10 @@ fn setters(segments: &[&Segment]) -> Vec<Vec<Option<usize>>> {
     of_segments.collect()
 }
 
-/// Schedules each segment as late as possible, using Bellman-Ford. Times are relative to the last
-/// segment that has `restarts` set, or to the first segment if none has.
+/// Returns the latest time at which each of `segments` can occur, given the timers' minimum and
+/// maximum durations. Uses the Bellman-Ford algorithm.
+///
+/// Time 0 is at the last `Segment` whose `restarts` flag is true, or else at `segments[0]`.
 fn times(segments: &[&Segment]) -> Vec<i64> {
     // A constraint `(a, b, most)` means `times[a] - times[b] <= most`.
     let mut constraints: Vec<(usize, usize, i64)> = Vec::new();
@@ -90,8 +96,12 @@ pub fn finite(segments: &[Segment]) -> Vec<TimedEvent> {
     moves(&segments, &times(&segments))
 }
 
-/// Returns the steps of a run that repeats `cycle` forever, and the index at which the repetition
-/// begins. `cycle` is unrolled until the delays between timeouts also repeat.
+/// Assigns times to a run that follows `stem` and then repeats `cycle` forever. Returns the timed
+/// steps, and the index of the first step of the repeating part.
+///
+/// The delays between timeouts may differ from one iteration of `cycle` to the next, so the
+/// repeating part may span several iterations. Returns `None` if the delays do not repeat within
+/// `LAPS_MAX` iterations.
 pub fn lasso(stem: &[Segment], cycle: &[Segment]) -> Option<(Vec<TimedEvent>, usize)> {
     let counts = std::iter::successors(Some(4), |laps| Some(laps * 2));
     counts
