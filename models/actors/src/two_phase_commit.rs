@@ -79,8 +79,9 @@ pub fn model(
 pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhaseCommit, History> {
     let model = model(size, code);
     let (names, timeouts) = (names(&model.actors), size.settings.timeouts());
-    // The coordinator may wait one `timeouts.deadline` for the commit request and another for the
-    // votes. A lost decision then adds one resend period.
+    // The time limit for the liveness properties below. The coordinator may wait one
+    // `timeouts.deadline` for the commit request and another for the votes. If its decision is
+    // lost, resending takes another `timeouts.resend`.
     let deadline = 2 * timeouts.deadline + timeouts.resend;
     let mut check = ModelCheck::new(model)
         .stop_early(true)
@@ -170,7 +171,8 @@ fn admits(state: &State, request: &Request) -> bool {
 }
 
 // Safety: the atomic commitment (AC) conditions of Bernstein, Hadzilacos and Goodman (1987, §7.3).
-// AC4 (all commit if nothing fails) assumes no false timeouts, so only `cargo models` checks it.
+// AC4 (all commit if nothing fails) is omitted, because timers in this model may fire prematurely.
+// The model in `models/src/two_phase_commit/` checks AC4.
 
 /// AC1: all processes that reach a decision reach the same one.
 fn agreement(history: &History) -> bool {
@@ -194,7 +196,7 @@ fn all_voted_yes(size: Size, history: &History) -> bool {
 
 // Liveness
 
-/// AC5 (termination), restricted to participants that voted Yes: none still awaits the decision.
+/// Part of AC5 (termination): no participant that voted Yes is still waiting for the decision.
 fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Participant(it) => {

@@ -1,7 +1,8 @@
 //! The refinement mapping from the ledger's steps to the actions of the abstract two-phase commit.
 //!
-//! The refinement also checks that the ledger uses two-phase commit correctly. For example, sending
-//! `Work` to a shard makes it a participant, even if the commit request omits that shard.
+//! The refinement also checks that the ledger uses two-phase commit correctly. For example, the
+//! mapping treats every shard that was sent `Work` as a participant. If the ledger commits without
+//! the vote of such a shard, the refinement check fails.
 
 use quorate::atomic_commit::Decision;
 use quorate::ledger::{Ledger, Message, Output, Record};

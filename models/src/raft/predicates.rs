@@ -17,11 +17,10 @@ pub(crate) trait RaftOf<M: StateMachine>:
 }
 impl<M: StateMachine, P: Protocol<State = State<M>, Durable = Durable<M>>> RaftOf<M> for P {}
 
-/// Maps a committed entry's index and term to the earliest term in which a server committed it. In
-/// a correct run, each index has just one entry.
+/// `committed[index][entry_term]` is the earliest term in which a server committed the log entry
+/// with that index and term. In a correct run, each index has just one `entry_term`.
 pub(crate) type Committed = BTreeMap<Index, BTreeMap<Term, Term>>;
 
-/// Updates `leaders` or `committed` if a server's output announces an election win or a commit.
 pub(crate) fn record<M: StateMachine>(
     leaders: &mut BTreeMap<Term, ProcessSet>,
     committed: &mut Committed,
@@ -123,8 +122,9 @@ pub(crate) fn log_terms_grow<M: StateMachine, P: RaftOf<M>>(process: &Process<P>
     std::iter::once(log.before().term).chain(terms).is_sorted()
 }
 
-/// Checks Log Matching: from their first difference onwards, the logs must have different terms at
-/// every index. Compacted entries are ignored.
+/// Checks Log Matching: if two logs have the same term at an index, they are identical up to that
+/// index. So once the logs have diverged, their terms must differ at every index. Compacted entries
+/// are ignored.
 fn match_up<C: Eq>(one: &Log<C>, other: &Log<C>) -> bool {
     let compacted = one.before().index.max(other.before().index);
     let behind = |log| entries(log).skip_while(move |(index, ..)| *index <= compacted);

@@ -32,8 +32,9 @@ pub(super) fn liveness<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Mode
         0
     };
     let losses = u16::from(environment.drops) + u16::from(crashes);
-    // These options need election timers on the other servers. With Pre-Vote or leader stickiness,
-    // a follower abandons its leader only on a timeout. A leadership transfer adds a candidate.
+    // The properties below assume that only `CANDIDATE` has an election timer, which rules out
+    // three options. With Pre-Vote or leader stickiness, a follower needs its own timer to abandon
+    // an old leader. A leadership transfer makes a second server campaign.
     let needs_other_timers =
         parameters.pre_vote || parameters.ignores_candidates || parameters.transfers > 0;
     if !parameters.has_one_campaigner()
@@ -52,7 +53,8 @@ pub(super) fn liveness<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Mode
     );
     let mut properties = vec![Property::holds(ELECTED, elected)];
     let is_lossy = losses > 0 || environment.link_max > 0;
-    // Asynchronous heartbeats can flood a bounded link and evict all other messages.
+    // With asynchronous timers, heartbeats can flood a bounded link and evict all other messages.
+    // The log may then never be committed.
     let is_flooded = environment.link_max > 0 && environment.timers == Timers::Asynchronous;
     if parameters.replicates && !is_flooded && (parameters.heartbeats || !is_lossy) {
         let committed = Condition::leads_to(

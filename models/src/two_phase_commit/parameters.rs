@@ -31,7 +31,7 @@ pub struct Parameters {
     /// Order of the application's requests
     #[arg(long, value_enum)]
     pub requests: RequestOrder,
-    /// Use symmetry reduction over participants (skips liveness without --settles)
+    /// Use symmetry reduction over participants (liveness checks then need --settles)
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub symmetry: bool,
     #[serde(flatten)]
@@ -110,7 +110,8 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// The named instances that use the full search and need only the flags in `Parameters`.
+/// The named instances, except those that need a flag outside `Parameters` or that select a special
+/// search algorithm, such as subsumption.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

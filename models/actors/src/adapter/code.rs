@@ -5,14 +5,16 @@ use std::fmt::{self, Debug};
 use quorate::protocol::{Input, Protocol};
 use quorate::timing::{Durations, Timeouts};
 
-/// A step's timer changes, in order. `Some(durations)` sets a timer, and `None` cancels it.
+/// The changes that a step makes to timers, in order. `Some(durations)` sets a timer, and `None`
+/// cancels it.
 pub type Timers<P> = Vec<(<P as Protocol>::Timer, Option<Durations>)>;
 pub type Stepped<P> = (<P as Protocol>::State, Timers<P>);
 
 /// Changes the state or the input before a step.
 pub type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
-/// A hook that changes a step's timers. It receives the state before the step, and each timer's
-/// normal range of durations in the state after the step.
+/// A hook with which a mutant edits the list of timers that a step sets or cancels. The hook
+/// receives the state before the step, the input, and that list. The last argument looks up the
+/// range of durations that the correct code would give a timer after the step.
 pub type Retime<P> = fn(&<P as Protocol>::State, &Input<P>, &mut Timers<P>, &Ranges<'_, P>);
 pub type Ranges<'a, P> = dyn Fn(&<P as Protocol>::Timer) -> Durations + 'a;
 

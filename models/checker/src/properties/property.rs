@@ -204,7 +204,6 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// Evaluates the `trigger` of a `LeadsTo`. False for any other condition.
     pub(crate) fn is_trigger(&self, model: &M, state: &M::State, case: usize) -> bool {
         match self {
             Condition::LeadsTo { trigger, .. } => trigger(model, state, case),
@@ -242,9 +241,12 @@ pub struct Property<M: Model> {
     pub condition: Condition<M>,
     /// Whether the property is expected to hold. It is false for an impossibility result.
     pub expected: bool,
-    /// True in the states where a bound, such as a maximum term, disables a protocol step. A cycle
-    /// through such a state is not a real counterexample. If there is no other, the property is
-    /// undecided. Only liveness properties use this field.
+    /// True in the states where a bound, such as a maximum term, disables a protocol step. Only
+    /// liveness properties use this field.
+    ///
+    /// A cycle through such a state is not a real counterexample, because the unbounded protocol
+    /// might make progress there. If all violating cycles are of that kind, the property is
+    /// undecided.
     pub bound: Option<OnState<M>>,
 }
 
@@ -349,7 +351,8 @@ impl<M: Model> Fairness<M> {
     }
 }
 
-/// The fairness class of an action: an assumption's index, and a class number within it.
+/// Finds the first assumption that covers `action`. Returns the assumption's index in `fairness`,
+/// and the class number that the assumption gives to the action.
 pub(crate) fn class_of<M: Model>(
     fairness: &[Fairness<M>],
     model: &M,

@@ -4,7 +4,8 @@
 
 use serde::Serialize;
 
-/// The worst-case counts and the assumptions of a liveness property that holds after stabilisation.
+/// The report for a liveness property that holds after stabilisation. It says how many timeouts the
+/// system may need to reach the goal, and under which assumptions.
 #[derive(Clone, Debug, Serialize)]
 pub struct Settled {
     /// The name of the property.
@@ -16,7 +17,8 @@ pub struct Settled {
     pub campaigns: u16,
     /// The maximum number of processes that stay down.
     pub down_max: usize,
-    /// The number of quiescent post-stabilisation states that the search stored.
+    /// The number of states that the liveness search stored. The search stores only states with no
+    /// message to deliver and no disk write to flush.
     pub states: usize,
     /// The assumptions, each worded as a clause of a sentence.
     pub assumptions: Vec<String>,

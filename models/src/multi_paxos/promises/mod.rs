@@ -173,8 +173,9 @@ fn matches_snapshot(state: &State<Register>, span: &Span) -> bool {
     (state.snapshot.iter()).any(|it| it.last.term == span.ballot && it.last.index <= span.through)
 }
 
-/// The slot after which `span` must be compared with the log. Compacted slots need no comparison if
-/// the snapshot matches `span`.
+/// `span` describes a range of slots whose votes have the same ballot. To confirm that a server has
+/// those votes, the caller checks the server's log after the slot that this function returns. If
+/// the server's snapshot matches `span`, the check can skip the compacted slots.
 fn backed_from(state: &State<Register>, span: &Span) -> Slot {
     match matches_snapshot(state, span) {
         true => span.after.max(state.log.before()),

@@ -10,7 +10,8 @@ use super::{Step, current, current_from, in_ballot, leader, matches_snapshot};
 
 type Chunks = Vec<Chunk<Register>>;
 
-/// If `step` receives a snapshot chunk, returns `(sender, received part, all chunks so far)`.
+/// A snapshot is sent in chunks, one per message. If `step` receives such a message, returns its
+/// sender, its payload, and all chunks of that snapshot that have arrived in order so far.
 fn assembled<'a>(step: &Step<'a>) -> Option<(ProcessId, &'a Part<Register>, Chunks)> {
     let (from, Message::Install { part, .. } | Message::Compacted { part, .. }) = current(step)?
     else {
@@ -74,9 +75,14 @@ pub(super) fn asks_before_it_resends(step: &Step<'_>) -> bool {
         || (step.sent()).all(|(_, it)| !matches!(it, Message::Install { .. }))
 }
 
-/// Checks that servers avoid needless snapshot transfers. An acceptor must not send its snapshot to
-/// a candidate that has the same votes. If a new leader's snapshot covers all chosen slots, the
-/// leader must remember which votes the snapshot replaced.
+/// Checks two rules that avoid needless snapshot transfers.
+///
+/// First, an acceptor must not send its snapshot to a candidate that already has the votes that the
+/// snapshot replaced.
+///
+/// Second, if a new leader's snapshot covers all chosen slots, the leader must describe the
+/// replaced votes in `inherited`. A follower with the same votes can then commit them without the
+/// snapshot.
 pub(super) fn offers_spans(step: &Step<'_>) -> bool {
     let after = step.after;
     match current(step) {

@@ -1,8 +1,9 @@
 //! A *scope* declares which parts of a state a predicate reads.
 //!
-//! `Condition` holds plain functions, and a new field would break the public API. So the predicate
-//! itself stores its [`Scope`]. To get the scope, [`ask`] sets a thread-local flag and calls the
-//! predicate. The predicate sees the flag, reports its scope and returns early.
+//! A `Condition` holds its predicates as plain functions, and adding a field for the scope would
+//! break the public API. So the predicate itself stores its [`Scope`]. To get the scope, [`ask`]
+//! sets a thread-local flag and calls the predicate. The predicate sees the flag, reports its scope
+//! and returns early.
 //!
 //! A wrapper around a scoped predicate does not inherit the scope, because the wrapper may read
 //! more of the state or negate the result.
@@ -11,17 +12,21 @@ use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Arc, Weak};
 
-/// The parts of a state that a predicate reads. The search may skip the predicate if it has already
-/// met the same value of those parts. With the `Each` variants, one process, pair or message must
-/// suffice for an example or a counterexample.
+/// The parts of a state that a predicate reads. The search may skip the predicate in a state if it
+/// has already checked another state in which those parts were the same.
+///
+/// With the `Each` variants, the search tracks each process, pair or message separately. That is
+/// sound only if a single process, pair or message is enough to make a state an example or a
+/// counterexample. For instance, one pair of processes can refute "there is at most one leader".
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Reads {
     /// The whole state. The predicate's results are not cached.
     Everything,
     /// The whole state except the messages in flight.
     AllButNetwork,
-    /// The running processes, and the progress of the post-stabilisation client. Only for
-    /// eventually-always goals.
+    /// The running processes. If `Settling::serving` has added a client, the predicate may also
+    /// read how far that client has got through its requests. Valid only in a
+    /// `Condition::EventuallyAlways`.
     Running,
     View,
     EachProcess,
@@ -35,9 +40,10 @@ pub enum Reads {
     ProcessStep,
     /// Only the result of one [assertion on protocol steps](crate::promises).
     Promise,
-    /// Marks the built-in check that renumbering ballots or terms preserves transitions. The search
-    /// has a faster version of this check, which it uses if the fairness assumptions match. The
-    /// vector holds the addresses of the assumptions' functions.
+    /// Marks the built-in predicate which checks that renumbering ballots or terms preserves
+    /// transitions. The vector identifies the fairness assumptions with which the predicate was
+    /// built, by the addresses of their functions. If the search uses the same assumptions, it runs
+    /// its own faster version of the check.
     SameSteps(Vec<usize>),
 }
 
@@ -56,7 +62,8 @@ impl Reads {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Scope {
     pub reads: Reads,
-    /// Whether the predicate reads the canonical form instead of the state that the search found.
+    /// A reduction may map equivalent states to one canonical state, for example by renumbering
+    /// terms. If this is true, the predicate reads that canonical state instead of the original.
     pub of_canonical: bool,
 }
 
@@ -86,14 +93,17 @@ pub enum Reply {
     Opaque,
     /// The predicate does not declare what it reads, but calls a predicate that does.
     Wrapper,
-    /// The scope, and the kind of property for which it is valid. `None` means every kind.
+    /// The predicate declares what it reads. If a `Purpose` is given, the declaration is valid only
+    /// in that kind of property.
     Scoped(Scope, Option<Purpose>),
 }
 
 impl Reply {
-    /// Drops the scope if the predicate was built for another kind of property. For example, a
-    /// single process can show that "some process leads" is reachable, but cannot refute it as an
-    /// invariant.
+    /// A predicate's declaration of what it reads may be valid for only one kind of property. If
+    /// `purpose` is another kind, this function discards the declaration.
+    ///
+    /// Take "some process leads". As a reachability goal, it can be checked one process at a time.
+    /// As an invariant it cannot, because a violation depends on all processes together.
     pub fn used_for(self, purpose: Option<Purpose>) -> Self {
         match self {
             Self::Scoped(_, built @ Some(_)) if built != purpose => Self::Opaque,
@@ -103,7 +113,7 @@ impl Reply {
 }
 
 thread_local! {
-    /// The address of the predicate that this thread is asking what it reads, if any.
+    /// During a call of `ask`, the address of the predicate that should reply.
     static ASKED: Cell<Option<usize>> = const { Cell::new(None) };
     static REPLY: Cell<Reply> = const { Cell::new(Reply::Opaque) };
 }
@@ -113,8 +123,10 @@ pub fn address<F: ?Sized>(function: &Arc<F>) -> usize {
     Arc::as_ptr(function).addr()
 }
 
-/// Asks the predicate at this [`address`] which parts of a state it reads. `call` must pass valid
-/// arguments, because an ordinary predicate ignores the question and runs normally.
+/// Asks the predicate at this [`address`] which parts of a state it reads.
+///
+/// `call` is a closure that calls the predicate. It must pass valid arguments, because an ordinary
+/// predicate ignores the question and runs normally.
 pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
     let outer = (ASKED.replace(Some(predicate)), REPLY.take());
     let called = catch_unwind(AssertUnwindSafe(call));
@@ -123,8 +135,10 @@ pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
     called.map_or_else(|panic| resume_unwind(panic), |_| reply)
 }
 
-/// Answers [`ask`] if it is querying this predicate, and returns whether it was. A predicate that
-/// declares what it reads calls this first, and skips its own body if the result is `true`.
+/// If [`ask`] is currently querying `predicate`, stores `reply()` as the answer and returns true.
+///
+/// A predicate that declares what it reads calls this function first, with its own address. If the
+/// result is true, the predicate skips its body.
 pub fn replies(predicate: usize, reply: &dyn Fn() -> Reply) -> bool {
     let Some(asked) = ASKED.get() else {
         return false;

@@ -1,5 +1,6 @@
 //! Lays out a state as a slice of `u32`s. The id of the application's state comes first. Then come
-//! two `u32`s that encode [`Counters`], one id per process, and one id per outbox.
+//! two `u32`s that encode [`Counters`], one id per process, and one id per outbox. An outbox holds
+//! the messages in flight from one process.
 
 use std::hash::{Hash, Hasher};
 
@@ -114,7 +115,6 @@ pub fn cut_set(bits: u16) -> ProcessSet {
     members.map(ProcessId).collect()
 }
 
-/// The content hashes of a state's processes, outboxes and `Application::View`, in this order.
 pub fn part_hashes(tables: &Tables, state: &[Id]) -> impl Iterator<Item = u128> {
     let (processes, outboxes) = parts(state);
     let processes = processes.iter().map(|id| tables.process(*id).hash);

@@ -90,7 +90,6 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Adds drops, crashes, recoveries, partitions, healing and stabilisation.
     pub(super) fn faults(&self, state: &[Id], actions: &mut Vec<Action>) {
         let environment = &self.tables.environment;
         let (counters, (processes, outboxes)) = (Counters::read(state), parts(state));
@@ -142,7 +141,6 @@ impl IdSystem<'_> {
         self.apply(state, action, next, scratch) && !self.overflows(next)
     }
 
-    /// Like [`step`](Self::step), but returns the next state. `None` if `step` returns `false`.
     pub fn after(&self, state: &[Id], action: Action, scratch: &mut Scratch) -> Option<State> {
         let mut next = State::from_slice(state);
         self.step(state, action, &mut next, scratch).then_some(next)
@@ -155,7 +153,6 @@ impl IdSystem<'_> {
         !self.apply(state, action, &mut next, &mut Scratch::default())
     }
 
-    /// Like [`IdSystem::after`], but also returns the events of the step.
     pub fn explain(&self, state: &[Id], action: Action) -> Option<(State, Vec<IdEvent>)> {
         let mut scratch = Scratch::recording();
         let next = self.after(state, action, &mut scratch)?;
@@ -223,7 +220,7 @@ impl IdSystem<'_> {
     }
 
     /// Whether delivering `message` changes nothing. That is common with `NetworkKind::Set`, which
-    /// redelivers messages, so this test runs before the state is copied.
+    /// redelivers messages. Detecting it early saves copying the state.
     #[inline]
     fn is_ignored(&self, state: &[Id], message: Message) -> bool {
         self.tables.environment.network == NetworkKind::Set && {
@@ -249,8 +246,9 @@ impl IdSystem<'_> {
         sent.map(|message| self.send(in_flight, *message)).collect()
     }
 
-    /// Applies `action` to the network, the counters and the application, but to no process.
-    /// Returns the input for a process, if any, which the caller must apply.
+    /// Applies the part of `action` that affects the network, the counters and the application. If
+    /// the action also makes a process take a step, returns that process and its input. The caller
+    /// must then run the step.
     #[inline]
     pub(super) fn apply_to_environment(
         &self,
@@ -337,17 +335,18 @@ impl IdSystem<'_> {
             && outboxes.any(|outbox| self.outbox(*outbox).is_overfull)
     }
 
-    /// Drops the oldest messages of overfull links, if the environment says so. The caller must
-    /// discard obsolete messages first, so that they do not displace useful ones.
+    /// Implements `FullLinks::PushOut`: a link that exceeds its capacity drops its oldest messages.
+    /// The caller must first discard the messages that can no longer have an effect, so that they
+    /// do not displace useful ones.
     #[inline(always)]
     fn push_out(&self, state: &mut [Id], actor: Option<ProcessId>, scratch: &mut Scratch) {
         let (tables, link_max) = (self.tables, self.tables.environment.link_max);
         if link_max == 0 || tables.environment.full_links != FullLinks::PushOut {
             return;
         }
-        // Normally, only the acting process's outgoing links can overflow. If obsolete messages are
-        // kept, check every link: they have their own limit, and any message may have become
-        // obsolete.
+        // Normally, only the acting process's outgoing links can overflow. With `keeps_spent`,
+        // however, a link also holds obsolete messages, and limits their number separately. A step
+        // can make a message on any link obsolete, so every link must then be checked.
         let senders = match actor.filter(|_| !tables.forgetting.keeps_spent) {
             Some(actor) => actor.index()..actor.index() + 1,
             None => 0..tables.process_count,

@@ -68,8 +68,9 @@ impl<P: Protocol> Settling<P> {
         self
     }
 
-    /// Makes the safety search merge states that differ only in their messages, by default. Merging
-    /// over-approximates. It is useful if the application defines [`Application::merge_key`].
+    /// Changes the default safety search to one that merges states which differ only in their
+    /// messages. That search may visit unreachable states. It is useful if the application limits
+    /// the merging with [`Application::merge_key`].
     pub fn merging(mut self) -> Self {
         self.prefers_merging = true;
         self
@@ -106,7 +107,8 @@ impl Environment {
 ///
 /// After stabilisation, no faults occur, no message is duplicated, and `settling` determines which
 /// requests are made. Timers then fire only while no message is in flight, and ignore
-/// [`Application::permits`] and [`Application::withholds`]. `checked.fairness` is overwritten.
+/// [`Application::permits`] and [`Application::withholds`]. This function replaces the assumptions
+/// in `checked.fairness` with those of partial synchrony.
 ///
 /// Before stabilisation, safety is checked as usual. Afterwards, only invariants built with
 /// [`processes`](crate::scoped::processes) or [`pairs`](crate::scoped::pairs) are checked. The
@@ -196,9 +198,12 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
 
 /// Adapts a property to partial synchrony.
 ///
-/// A safety property applies before stabilisation, within the crash limits. Afterwards it applies
-/// only if it is an invariant on one running process or a pair. A liveness property can no longer
-/// blame a violation on the model's bounds.
+/// Before stabilisation, the liveness search may crash more processes than the environment allows.
+/// Safety properties ignore those states. After stabilisation, the only safety properties that
+/// apply are invariants on one running process or on a pair of them.
+///
+/// A liveness property loses its `bound`. A counterexample therefore counts even if it reaches a
+/// limit of the model, such as the maximum term.
 fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
@@ -215,8 +220,8 @@ fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     };
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // `ask` calls the predicate to learn which parts of a state it reads. The call needs a real
-        // state, because a predicate that declares no such parts will run its body.
+        // `ask` calls the predicate to learn which parts of a state it reads. Pass a real state,
+        // because an ordinary predicate ignores the question and evaluates its argument.
         let is_of_processes = move |holds: &OnState<System<P, A>>, system: &System<P, A>| {
             *known.get_or_init(|| {
                 let call = || {

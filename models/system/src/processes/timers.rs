@@ -1,12 +1,13 @@
-//! Checks that a step's effects set and cancel timers in agreement with `Protocol::timers`.
+//! A protocol describes its timers twice: its steps emit `SetTimer` and `CancelTimer`, and
+//! `Protocol::timers` lists the timers that run in a state. This module checks that the two agree.
 
 use quorate::protocol::{Effect, Input, Protocol};
 
-/// A process's running timers. Like a real node, this type follows `SetTimer` and `CancelTimer`.
+/// The timers that a real node would have running, given the `SetTimer` and `CancelTimer` effects.
 pub(crate) struct TimersRunning<P: Protocol>(Vec<P::Timer>);
 
 impl<P: Protocol> TimersRunning<P> {
-    /// The timers of a process in `state`. A process that has not started has none.
+    /// `state` is `None` if the process has not started.
     pub(crate) fn of(protocol: &P, state: Option<&P::State>) -> Self {
         Self(state.map_or_else(Vec::new, |state| protocol.timers(state)))
     }

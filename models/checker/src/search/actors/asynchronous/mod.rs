@@ -1,4 +1,4 @@
-//! Searches the asynchronous phase, which ends at stabilisation, on a duplicating network.
+//! Searches the states before stabilisation, when the network may delay and duplicate messages.
 //!
 //! | module | job |
 //! | --- | --- |

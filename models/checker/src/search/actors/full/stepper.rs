@@ -44,7 +44,8 @@ pub struct ActorStepper<'a, A: CheckableActor, C, H: History> {
     parts: Mirrors<A, H>,
     /// Caches steps by `(actor state, history, input)`. A step with no successor maps to `None`.
     outcomes: HashMap<(Id, Id, Input), Option<Outcome>>,
-    /// Each actor state's actions, as a range of `listed`. The crash or recovery comes first.
+    /// Maps the id of an actor state to the range of `listed` that holds the actor's actions. The
+    /// first action in a range is always `Crash`, or `Recover` if the actor is down.
     local_actions: Vec<Range<usize>>,
     listed: Vec<Id>,
     classes: HashMap<Input, Option<ClassName>>,
@@ -67,8 +68,9 @@ fn action<A: CheckableActor, H: History>(parts: &Mirrors<A, H>, input: Input) ->
     }
 }
 
-/// Calls the model to compute a step. To isolate the messages that the step sends, runs it on an
-/// ordered network that holds only the message to deliver, if any.
+/// Calls the model to compute a step. The step runs on an ordered network that is empty except for
+/// the message to deliver. Afterwards, the network therefore holds exactly the messages that the
+/// step sent.
 #[cold]
 fn outcome<A: CheckableActor, C, H: History>(
     model: &ActorModel<A, C, H>,

@@ -21,37 +21,41 @@ use crate::search::synchronous::{Mask, each};
 #[derive(Clone)]
 pub struct Properties {
     pub names: Vec<&'static str>,
-    /// The names of all of the model's liveness properties.
     pub liveness: Vec<&'static str>,
-    /// The predicates into which properties are split, each with its property's bit.
+    /// A property may be split into predicates (`Clause`s) that each read a small part of a state.
+    /// This list pairs each predicate with a one-bit mask that identifies its property.
     pub clauses: Vec<(Mask, Clause)>,
-    /// The state properties that are not split into clauses, and so must read whole states.
+    /// The state properties that must be evaluated on the whole state, because they do not declare
+    /// which parts they read.
     pub unscoped: Mask,
 }
 
-/// Identifies an equivalence class of actor states: those that look the same to every clause, under
-/// every permutation of the actors.
+/// Identifies an equivalence class of actor states. A property may declare that it reads only part
+/// of an actor's state, such as the log. Two actor states are equivalent if they agree on all such
+/// parts, under every permutation of the actors.
 type Class = u32;
 
 pub struct Views {
-    /// The clauses that read part of an actor's state.
     of_actors: Vec<(Mask, Clause)>,
     of_history: Vec<(Mask, Clause)>,
-    /// The clauses that must hold for every actor, as an index into `of_actors` and a property's
-    /// bit.
+    /// Lists each `Clause::Every` as `(its index in of_actors, the mask of its property)`.
     pub(super) of_all: Vec<(usize, Mask)>,
     values: Mirror<Vec<ErasedState>>,
-    /// For each actor state, the id of the values that the clauses read, and its equivalence class.
+    /// Maps the id of an actor state to two lazily computed ids. The first points into `values`, at
+    /// the parts of that state that the properties read. The second is the state's `Class`.
     of_locals: Vec<[Option<Id>; 2]>,
-    /// For each equivalence class and permutation, the id of the values that the clauses read.
+    /// Maps a `Class` to one id per permutation of the actors. The id points into `values`, at the
+    /// parts of the permuted actor state that the properties read.
     classes: Lists,
-    /// This field and the next three cache the results of one kind of clause each. A property's bit
-    /// is set if one of its clauses is true.
+    /// Caches the properties for which each history is an example or a counterexample. The next
+    /// three fields cache the same for one actor, for a pair of actors, and for all actors
+    /// together.
     histories: Vec<Option<Mask>>,
     actors: HashMap<(Class, Id), Mask>,
     pairs: HashMap<(Class, Class), Mask>,
     joint: HashMap<(Tuple, Id), Mask>,
-    /// Caches one actor's result for a clause that must hold for every actor.
+    /// Caches whether an actor in a `Class` satisfies the `Clause::Every` at an index of
+    /// `of_actors`. The mask is zero if the actor does not.
     satisfied: HashMap<(Class, usize), Mask>,
 }
 
@@ -210,11 +214,11 @@ impl Cache {
         })
     }
 
-    /// Evaluates the clauses on a state, given as a `tuple` of ids. Returns the properties for
-    /// which that state is an example or a counterexample.
+    /// Returns the properties for which the state `tuple` is an example or a counterexample.
+    /// Considers only the properties that declare which parts of a state they read.
     ///
-    /// A clause may be skipped if its arguments are the same as in the predecessor `before`. Pass
-    /// an empty `before` to evaluate every clause.
+    /// `before` is the previous state, which has already been checked. Parts that are the same in
+    /// both states may be skipped. Pass an empty `before` to check every part.
     pub fn witnessed_in_scopes(&mut self, before: &[Id], tuple: &[Id]) -> Mask {
         let (history, mut witnessed) = (tuple[HISTORY], 0);
         let is_new_history = before.get(HISTORY) != Some(&history);
@@ -255,9 +259,11 @@ impl Cache {
         witnessed
     }
 
-    /// Evaluates the properties in `open` that read whole states. Returns whether the state is
-    /// within the model's boundary, and the properties for which it is an example or
-    /// counterexample.
+    /// Returns whether the state passes Stateright's `within_boundary`, and the properties for
+    /// which the state is an example or a counterexample.
+    ///
+    /// `open` is the set of properties that still need a verdict. Of those, this function evaluates
+    /// only the ones that read the whole state.
     pub fn evaluate(
         &mut self,
         (tuple, envelopes): (&[Id], &[Id]),
@@ -266,8 +272,9 @@ impl Cache {
     ) -> (bool, Mask) {
         let open = open & self.properties.unscoped;
         let own = self.model.evaluate((tuple, envelopes), down, open);
-        // With no property to evaluate, check symmetry only if the boundary rejects the state.
-        // Wrongly accepting a symmetric state is safe, because it only makes the search cover more.
+        // The loop below checks that permuting the actors does not change the result. Skip the loop
+        // if there is no property to evaluate and `within_boundary` accepts the state. Even if it
+        // would reject a permuted copy, the search merely covers more states than it needs to.
         if open == 0 && own.0 {
             return own;
         }
@@ -305,7 +312,6 @@ impl Cache {
         own
     }
 
-    /// Fills in `outcome.violated`. `from` is the actor's state before the step.
     pub(super) fn evaluate_step(&self, from: Id, outcome: Outcome) -> Outcome {
         let [before, after] = [from, outcome.local].map(|it| self.model.state(it));
         let violated = witnessed(&self.properties.clauses, |_, it| {

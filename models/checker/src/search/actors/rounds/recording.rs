@@ -4,8 +4,11 @@
 //! none of the histories reached so far. If a record leaves the initial history unchanged, the
 //! search guesses that the record is a no-op. After a wrong guess, the round is searched again.
 //!
-//! Suppose that the run `A B` is sorted, and that with one more step `e`, `A B e` sorts to `A e B`.
-//! Sorting preserves the history if `e` commutes with each step `f` of `B`. The search reaches the
+//! Suppose that the steps `A B` are sorted by round, and that the run continues with a step `e`.
+//! Sorting turns `A B e` into `A e B`. This preserves the history if `e` commutes with each step
+//! `f` of `B`.
+//!
+//! Write `e(h)` for the result of applying step `e` to the history `h`. The search reaches the
 //! histories of all sorted runs, including `A B` and `A e B`. So it suffices to check
 //! `e(f(h)) == f(e(h))` for each history `h` such that `f(h)`, `e(h)` and `f(e(h))` were reached.
 
@@ -24,17 +27,19 @@ use crate::search::actors::model::scopes::Round;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 
-/// The commutation check handles this many pairs of a history and an update in a few seconds.
+/// `check_commutation` can process this many `(history, Effect)` pairs in a few seconds.
 const QUICK_PAIRS_MAX: usize = 1 << 24;
 
-/// One step's updates to the history variable. Updates at either end are omitted if they are
-/// assumed to change nothing.
+/// The updates that one step makes to Stateright's `history`, in order: one for each message that
+/// the step receives or sends. Updates that are believed to be no-ops are trimmed from the start
+/// and the end of the list.
 pub type Effect = SmallVec<[Record; 2]>;
 
 #[derive(Clone, Default)]
 pub struct Recorder {
-    /// Whether each history update is assumed to change nothing. Symmetric updates have the same
-    /// flag.
+    /// The search's current guess, for each update to Stateright's `history`, of whether the update
+    /// leaves every history unchanged. Updates that differ only by a permutation of the actors
+    /// share the same guess.
     is_no_op: HashMap<Record, bool>,
     /// The lowest and the highest round in which each sequence of updates occurred.
     effects: HashMap<Effect, (Round, Round)>,
@@ -92,7 +97,6 @@ impl Recorder {
         own
     }
 
-    /// Copies the no-op flags of `other`, and notes that `effects` occurred in `round`.
     pub fn absorb(&mut self, cache: &mut Cache, other: Self, round: Round, effects: &[Effect]) {
         self.is_no_op.extend(other.is_no_op);
         for (effect, by) in iproduct!(effects, cache.group.all()) {
@@ -102,7 +106,9 @@ impl Recorder {
         }
     }
 
-    /// Corrects each wrong guess that an update changes no history. Returns true if there was one.
+    /// The search guesses that an update is a no-op if it leaves the initial history unchanged.
+    /// This function tests those guesses on all histories reached so far, and corrects the wrong
+    /// ones. Returns true if any guess was wrong.
     pub fn corrects_guesses(&mut self, cache: &mut Cache) -> bool {
         let wrong = self
             .is_no_op
@@ -128,8 +134,9 @@ impl Recorder {
             && (!has_stopped || pairs <= QUICK_PAIRS_MAX)
     }
 
-    /// Checks that updates from different rounds commute on the first `histories` interned
-    /// histories. Returns `Ok(false)` if `may_continue` has stopped the check.
+    /// Checks that two history updates from different rounds give the same result in either order.
+    /// Tries them on each history whose id is in `0..histories`. Returns `Ok(false)` if the check
+    /// stopped early because `may_continue` returned false.
     pub fn check_commutation(
         &self,
         workers: &mut [Worker],
@@ -168,7 +175,8 @@ impl Recorder {
         };
         let all = effects.iter().zip(tables.iter().flatten());
         for ((early, after_early), (late, after_late)) in iproduct!(all.clone(), all) {
-            // Check the resource limits once per row of pairs.
+            // The test `early == late` limits the calls of `may_continue` to one per value of
+            // `early`.
             if early == late && !may_continue() {
                 return Ok(false);
             }

@@ -19,8 +19,10 @@ fn maximal(kept: &Antichains) -> impl Iterator<Item = (&[Id], &[Id])> {
 }
 
 /// Looks for a delivery or disk flush that can trigger itself through a chain of messages. Such a
-/// cycle could keep the network from draining after stabilisation. Messages that were discarded as
-/// obsolete are ignored here, because `check_forgetting` verifies that they have no effect.
+/// cycle could keep the network from draining after stabilisation.
+///
+/// The search discards messages that the model declares obsolete. They cannot be part of a cycle,
+/// because `check_forgetting` verifies that delivering them has no effect.
 pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> {
     let tables = system.tables;
     let (mut steps, mut known) = (Vec::new(), HashSet::default());
@@ -87,9 +89,11 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
     })
 }
 
-/// Records whether each leads-to goal is ever triggered but unmet, and whether its trigger can then
-/// become false before the goal is reached. Covers all steps before the first timeout or request
-/// after stabilisation.
+/// Answers two questions for each property "P leads to Q". Is there a state in which P holds but Q
+/// does not? From such a state, can P become false before Q holds?
+///
+/// Examines all steps before stabilisation, and the deliveries and disk flushes that directly
+/// follow stabilisation.
 pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let (system, mut seen) = (&goals.subject.system(), Seen::default());
     let (tables, mut cache) = (system.tables, Cache::default());
@@ -115,8 +119,9 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
             }
         }
     };
-    // The safety search does not store the state after a crash that no other process can notice.
-    // Rebuild those states, by crashing each set of processes that may be down together.
+    // If a crash enables no timeout and does not affect the application, the safety search does not
+    // store the resulting state. Rebuild those states from the stored ones, by crashing each set of
+    // processes that may be down together.
     let environment = &tables.environment;
     let down_max = usize::from(environment.down_max.min(environment.crashes));
     let sets = (0..=down_max).flat_map(|size| tables.process_ids().combinations(size));
