@@ -1,4 +1,5 @@
-//! Translates formulas to SMT-LIB. Names have prefixes, so they never clash with a solver's own.
+//! Translates formulas to SMT-LIB. Generated names have prefixes, so that they cannot clash with
+//! the solver's built-in names.
 
 use std::ops::Range;
 
@@ -12,7 +13,8 @@ pub(crate) const OLD: &str = "old";
 /// The name prefix for the relations of the state after the action.
 pub(crate) const NEW: &str = "new";
 
-/// The SMT constant for an element of a bounded sort. Ordered elements are numbered in order.
+/// The name of the SMT constant for an element of a bounded sort. If the sort is ordered, the
+/// script asserts that element 0 ≤ element 1 ≤ element 2, and so on.
 pub(crate) fn constant(sort: usize, element: Element) -> String {
     format!("e{sort}.{element}")
 }
@@ -53,7 +55,8 @@ fn bindings(variables: &[(String, usize)]) -> String {
 const FORALL: [&str; 2] = ["forall", "and"];
 const EXISTS: [&str; 2] = ["exists", "or"];
 
-/// An SMT-LIB script. A state is identified by a prefix on the names of its relations.
+/// An SMT-LIB script. A script can describe several states, so it has one copy of each relation per
+/// state. For example, `old.vote` is the relation `vote` in the state named `old`.
 pub(crate) struct Script<'a> {
     specification: &'a Specification,
     sizes: Option<&'a [Element]>,
@@ -113,7 +116,7 @@ impl<'a> Script<'a> {
 
     /// Declares the state `to`, which either equals `from` or results from the action.
     pub fn optional_step(&mut self, action: &Action, from: &str, to: &str) {
-        // The hyphen prevents name clashes, because a relation's name cannot contain one.
+        // Relation names contain no hyphen, so this name cannot clash with a relation's name.
         let is_taken = format!("{to}-taken");
         self.lines.push(format!("(declare-const {is_taken} Bool)"));
         let mut parameters = Vec::new();
@@ -154,7 +157,7 @@ impl<'a> Script<'a> {
         self.assert(&joined("or", changes));
     }
 
-    /// Asserts that a relation's tuples in the first state are also in the second.
+    /// Asserts that `relation` in `states[0]` is a subset of `relation` in `states[1]`.
     pub fn assert_subset(&mut self, relation: usize, states: [&str; 2]) {
         let [smaller, larger] = states.map(|state| self.holds(state, relation));
         let implication = format!("(=> {smaller} {larger})");
@@ -238,7 +241,7 @@ impl Script<'_> {
         (self.lines).push(format!("(declare-fun {state}.{name} ({sorts}) Bool)"));
     }
 
-    /// The variables `x0`, `x1` and so on, which stand for a tuple of the relation.
+    /// Names the relation's arguments `x0`, `x1` and so on, and pairs each name with its sort.
     fn arguments(&self, relation: usize) -> Vec<(String, usize)> {
         let sorts = self.specification.relations[relation].sorts.iter();
         (sorts
@@ -247,14 +250,14 @@ impl Script<'_> {
         .collect()
     }
 
-    /// The formula stating that `relation` contains the tuple [`Self::arguments`] in `state`.
+    /// Returns a formula that is true if `relation(x0, x1, …)` holds in `state`.
     fn holds(&self, state: &str, relation: usize) -> String {
         let name = &self.specification.relations[relation].name;
         let arguments = self.arguments(relation).into_iter();
         applied(&format!("{state}.{name}"), arguments.map(|it| it.0))
     }
 
-    /// Defines `relation` in `state` as `body`, a formula over [`Self::arguments`].
+    /// Defines `relation(x0, x1, …)` in `state` as the formula `body`.
     fn define(&mut self, state: &str, relation: usize, body: &str) {
         let name = &self.specification.relations[relation].name;
         let arguments = bindings(&self.arguments(relation));
@@ -263,7 +266,7 @@ impl Script<'_> {
         ));
     }
 
-    /// The formula stating that `relation` contains the tuple [`Self::arguments`] after `action`.
+    /// Returns a formula that is true if `relation(x0, x1, …)` holds after `action`.
     fn updated(&self, relation: usize, action: &Action, from: &str) -> String {
         let [removed, added] = [false, true].map(|adds| {
             let updates = action.updates.iter();
@@ -274,7 +277,8 @@ impl Script<'_> {
         format!("(or {added} (and {before} (not {removed})))")
     }
 
-    /// The formula stating that `update` applies to the tuple `(x0, x1, …)`.
+    /// An update sets a relation to true or false for some arguments. Returns a formula that is
+    /// true if `update` does so for the arguments `(x0, x1, …)`.
     fn covers(&self, update: &Update, state: &str) -> String {
         let mut covers = self.formula(&update.condition, state);
         for (at, &argument) in update.arguments.iter().enumerate() {

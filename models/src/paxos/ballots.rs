@@ -24,8 +24,8 @@ use super::properties::AnyPaxos;
 use crate::system::renumbering::{Faults, Numbering, Renaming};
 use crate::system::{Number, Process, SystemState};
 
-/// Renumbers ballots as low as possible. Preserves their order, their owners, and the gaps between
-/// them that can still affect behaviour.
+/// Renumbers ballots as low as possible, preserving their order and their owners. The gap between
+/// two ballots is preserved as far as its size can still affect behaviour.
 pub fn canonical<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -33,8 +33,10 @@ pub fn canonical<P: AnyPaxos>(
     model.renamed(state, &BallotNumbering, canonical_rounds)
 }
 
-/// Returns an equivalent state in which all ballots are one round higher. Changes nothing if a
-/// proposer may still pick its first ballot.
+/// Returns an equivalent state in which all ballots are one round higher.
+///
+/// If a proposer may still pick its first ballot, the state is returned unchanged. That ballot has
+/// a fixed round, so raising the other ballots could change how it compares with them.
 pub fn raised<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -53,8 +55,9 @@ pub fn canonical_with_gaps<P: AnyPaxos>(
     })
 }
 
-/// A marker for a proposer that has no ballot on disk, and may therefore still pick its first one.
-/// Markers are listed among the ballots, encoded as `(proposer, marker)`.
+/// The ballots in a state are collected as `(round, proposer)` pairs. The same list also records
+/// facts about proposers, as `(proposer, marker)` pairs. This marker means that the proposer has no
+/// ballot on disk, and may therefore still pick its first ballot.
 const MAY_TAKE_THE_FIRST: u16 = u16::MAX;
 /// A marker for a proposer that knows no rival's ballot.
 const BLIND: u16 = u16::MAX - 1;

@@ -34,7 +34,7 @@ pub struct Parameters {
     /// Additional terms allowed after the system stabilises
     #[arg(long, value_name = "COUNT")]
     pub terms_left: u64,
-    /// With --terms 0: how many terms a candidate may run ahead of the slowest server
+    /// With unbounded terms (--terms 0): how many terms a candidate may be ahead of any server
     #[arg(long, value_name = "COUNT")]
     pub ahead_max: u64,
     /// Number of commands
@@ -105,8 +105,8 @@ pub struct Parameters {
     pub forgets_spent: bool,
     /// Order of the application's requests
     ///
-    /// With `any`, the first --commands servers receive one command each, even if they are not
-    /// leaders.
+    /// With `any` and --commands N, the first N servers receive one command each, even if they are
+    /// not leaders.
     #[arg(long, value_enum)]
     pub requests: RequestOrder,
     /// Reduce the state space by symmetry of interchangeable processes
@@ -130,10 +130,10 @@ pub(crate) struct Added {
     #[serde(flatten)]
     #[command(flatten)]
     pub settles: Settles,
-    /// Let clients also propose all remaining commands, or request all remaining reads, at once
+    /// Let clients batch all remaining commands, or all remaining reads, into one request
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub batches: bool,
-    /// Let a follower notice entries and chunks while they arrive, as on a slow link
+    /// Model a slow link: a follower receives keep-alives while a long message is arriving
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub keep_alives: bool,
     /// Let a pre-candidate defer to a rival with a better log or a lower id
@@ -297,7 +297,8 @@ impl Parameters {
     /// Whether the network topology and the initial logs allow some server to win an election.
     pub fn has_voters(&self) -> bool {
         // In a star network, the hub cannot win if its log is behind. Every other server gets at
-        // most two votes: its own and the hub's. That is a majority only of up to three servers.
+        // most two votes: its own and the hub's. Two votes are a majority only if the cluster has
+        // at most three servers.
         !(self.hub && self.first_lags) || self.servers <= 3
     }
 
@@ -424,7 +425,8 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// The named instances that use the full search and set only the flags in `Parameters`.
+/// Returns the named instances of this model. Omits those that need a reduced search, or a flag
+/// that `Parameters` has no field for.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

@@ -41,7 +41,10 @@ pub fn raised<P: AnyRaft>(
 }
 
 /// Like `canonical`, but shrinks each gap between successive terms to at most `gap_max` unused
-/// numbers. A `gap_max` of 0 is unsound, because it preserves only the order of the terms.
+/// numbers.
+///
+/// A `gap_max` of 0 is unsound, because the size of a gap determines how many elections a lagging
+/// server must start before its term overtakes another server's term.
 pub fn canonical_with_gaps<P: AnyRaft>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -52,8 +55,8 @@ pub fn canonical_with_gaps<P: AnyRaft>(
     })
 }
 
-/// A marker for the current term of a server that is up or may recover, encoded as `(term,
-/// OF_SERVER)`. All terms below the lowest marked term are stale.
+/// The terms in a state are collected as `(term, tag)` pairs. This tag marks the current term of a
+/// server that is up or may recover. Any term below all of those current terms is stale.
 const OF_SERVER: u16 = u16::MAX;
 
 /// Finds and renames the terms in Raft servers and messages.
@@ -172,7 +175,6 @@ impl Terms {
     }
 }
 
-/// Collects the terms that `visit` passes to its callback, with their kinds.
 fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
     let mut terms = BTreeSet::new();
     visit(&mut |kind, term| {
@@ -185,7 +187,8 @@ fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
 /// A mapping from terms to canonical terms.
 #[derive(Debug, Hash)]
 pub(super) struct Names {
-    /// The log entries' terms that are below the lowest current term, in ascending order.
+    /// The stale terms that occur in log entries, in ascending order. A term is stale if it is
+    /// below every server's current term.
     past: Vec<Term>,
     /// The canonical values of the lowest current term and all higher terms.
     names: BTreeMap<Term, Term>,

@@ -3,7 +3,8 @@
 //! * [`object`] defines the kinds of objects, and [`workload`] the operations of clients.
 //! * [`clients`] runs a workload and records its history.
 //! * [`promise`] defines the guarantees, and [`claims`] turns each into a property.
-//! * [`atlas`] tabulates verdicts. [`cap`] covers partitions, and [`delays`] covers latency.
+//! * [`atlas`] tabulates which guarantees each object provides in each environment.
+//! * [`cap`] covers partitions, and [`delays`] covers latency.
 //! * [`quorum`], [`primary_backup`], [`log_based`], [`operation_based`], [`state_based`],
 //!   [`t_connected`] and [`write_once`] are the models.
 
@@ -71,11 +72,13 @@ pub trait Replicated<O: Object>:
     /// Whether a running process has received this request and has not yet responded.
     fn is_pending(state: &Self::State, ticket: Ticket) -> bool;
 
-    /// The client request that a message belongs to, if any, as a process and a request id.
+    /// Identifies the client request that a message belongs to, if any. Returns the process that
+    /// received the request from the client, and the request's id.
     fn request_of(envelope: &Envelope<Self::Message>) -> Option<(ProcessId, Ticket)>;
 
-    /// Whether the sender's state allows the message to be discarded as obsolete. `rule` is
-    /// [`BY_REQUEST`] or [`BY_COPIES`]. See [`Application::is_past_for_sender`].
+    /// Whether the sender's state allows the message to be discarded as obsolete. `rule` selects
+    /// the reason for discarding: the client request has finished ([`BY_REQUEST`]), or the data has
+    /// been replicated ([`BY_COPIES`]). See [`Application::is_past_for_sender`].
     fn is_past_for_sender(
         rule: usize,
         envelope: &Envelope<Self::Message>,

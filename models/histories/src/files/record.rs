@@ -8,7 +8,8 @@ use super::FileError;
 use crate::datum::Datum;
 use crate::event::{Event, Function, Process};
 
-/// The maximum time of an event, in nanoseconds. It leaves room in a `u64` to add an offset.
+/// The maximum time of an event, in nanoseconds. It is far below `u64::MAX`, so that later
+/// additions to a time do not overflow.
 const TIME_MAX: u64 = 1 << 62;
 
 /// The position of an event in its file.
@@ -204,7 +205,8 @@ fn transactional(function: &str, value: &Datum) -> Option<&'static str> {
         match (name.trim_start_matches(':'), arguments.len(), function) {
             ("append", 2, _) => Some("list-append"),
             ("send" | "poll", _, "txn" | "") => Some("kafka"),
-            // Reads and writes inside a `txn` are supported, as a multi-register operation.
+            // `txn` is excluded, because its reads and writes are supported: they are checked as
+            // one operation on several registers.
             ("r" | "w", 2, function) if function != "txn" => Some("read-write transaction"),
             _ => None,
         }

@@ -67,8 +67,9 @@ impl Replicated<object::Registers> for AnyLogBased {
     }
 
     /// A forwarded write is obsolete once its sender stops waiting for it, because the write has
-    /// then been committed and applied. This holds only without crashes, as the rule [`BY_COPIES`]
-    /// assumes.
+    /// then been committed and applied. However, a sender also stops waiting if it crashes. The
+    /// message is therefore discarded only under [`BY_COPIES`], the rule for models without
+    /// crashes.
     fn is_past_for_sender(
         rule: usize,
         envelope: &Envelope<Message<Key, Value>>,
@@ -128,7 +129,6 @@ impl Replicated<object::Registers> for AnyLogBased {
         canonical_on_each_side::<Self, A, Replicas>(system, state)
     }
 
-    /// Whether there is a leader with a non-empty log, and all processes have committed that log.
     fn are_ready(states: &[&State<Key, Value>]) -> bool {
         let leads = |state: &&&State<Key, Value>| matches!(state.server.role, Role::Leader(_));
         states.iter().find(leads).is_some_and(|leader| {

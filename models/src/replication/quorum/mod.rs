@@ -102,8 +102,8 @@ enum PhaseOf {
     Propagation,
 }
 
-/// True if `coordinator` awaits a response from `replica`, now or later. `ticket` and `phase`
-/// identify the operation and the phase that the response belongs to.
+/// Whether `coordinator` still needs a response from `replica` for the given `phase` of the
+/// operation `ticket`. This is also true if the operation has not yet reached that phase.
 fn awaits(
     coordinator: Knowledge<'_, AnyQuorumRegisters>,
     ticket: Ticket,

@@ -1,7 +1,8 @@
 //! Computes canonical forms of states by renumbering their ballots or terms.
 //!
-//! A `Number` is a ballot or a term. Canonicalisation collects a state's numbers, maps them to new
-//! values (a `Renaming`), and rewrites each process and message. All three results are cached.
+//! A `Number` is a ballot or a term. Canonicalisation has three stages: collect a state's numbers,
+//! choose their new values (a `Renaming`), and rewrite each process and message. The result of each
+//! stage is cached.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,8 +33,8 @@ pub trait NumberCallbacks {
 #[derive(Clone, Copy, Debug)]
 pub enum Form {
     Canonical,
-    /// An equivalent state with higher ballots or terms. The soundness check compares its steps
-    /// with those of the canonical state.
+    /// An equivalent state with higher ballots or terms. To test that renumbering is sound, the
+    /// checker verifies that this state has the same transitions as the canonical state.
     Raised,
 }
 
@@ -67,12 +68,10 @@ pub struct Renumberer<'a> {
 }
 
 impl Renumberer<'_> {
-    /// Renumbers `state` in place, with either canonical or higher numbers, as `form` specifies.
     pub fn to_form(self, form: Form, state: &mut [Id]) {
         self.rename(state, self.renaming(form, state));
     }
 
-    /// Writes the canonical form of `state` to `canonical`.
     pub fn write_canonical(self, cache: &mut NumberCache, state: &[Id], canonical: &mut [Id]) {
         let (processes, outboxes) = parts(state);
         let counters = Counters::read(state);

@@ -24,7 +24,8 @@ use crate::processes::{Action, Event, InternedProcess, Process};
 type Promise<P> = Box<dyn Fn(&ProtocolStep<'_, P>) -> bool + Send + Sync>;
 type Stepped<P> = (Process<P>, Vec<Event<P>>);
 type Cause<P> = (InternedProcess<P>, TypedInput<P>);
-/// A predicate on one process transition. A transition makes zero or more `Protocol::step` calls.
+/// An assertion about everything that a process does in response to one input. In contrast, a
+/// `Promise` sees a single call of `Protocol::step`, and one input can cause zero or more calls.
 type Audit<P> = Box<dyn Fn(Cause<P>, &Stepped<P>) -> bool + Send + Sync>;
 
 /// Adds a *promise*: an assertion that every call of `Protocol::step` must satisfy, even a call
@@ -50,13 +51,14 @@ pub fn promise<P: Protocol + 'static, A: Application<P> + 'static>(
 #[derive_where(Default)]
 pub(crate) struct Promises<P: Protocol + 'static> {
     all: Vec<Promise<P>>,
-    /// An assertion on whole process transitions, with the index of its bit in `broken`.
+    /// The `usize` is the index of this assertion's bit in the masks of `broken`.
     audit: Option<(usize, Audit<P>)>,
     /// The assertions that each step violates, as a bit mask. A step is a process state and an
     /// input.
     broken: Mutex<HashMap<(Id, Input), u64>>,
-    /// True if the search bypasses the transition cache, as an `ActorSystem` does. Each step must
-    /// then be cached explicitly, because assertions run only when a step enters the cache.
+    /// Assertions run only when a step is added to the transition cache. This flag is true if the
+    /// search bypasses that cache, as an `ActorSystem` does. `keeps_promise` then adds each step to
+    /// the cache itself, so that the assertions still run.
     pub misses_steps: bool,
 }
 
@@ -65,7 +67,6 @@ impl<P: Protocol + 'static> Promises<P> {
         self.broken.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Executes a process step through the callback `take`. Records failed assertions in `broken`.
     pub fn watch(
         &self,
         tables: &Tables,

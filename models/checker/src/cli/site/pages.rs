@@ -88,7 +88,8 @@ fn totals<'a>(reports: impl Iterator<Item = &'a Report> + Clone) -> String {
     )
 }
 
-/// The front page. It lists the key properties only if every default instance was run (`is_whole`).
+/// Renders the front page. `is_whole` means that the results include every instance that runs by
+/// default. Only then does the page show verdicts for each model's main properties.
 pub fn summary(models: &[ModelPages<'_>], outcome: Outcome, is_whole: bool) -> String {
     let all = totals(models.iter().flat_map(|model| model.reports));
     let mut body = vec![

@@ -1,9 +1,11 @@
-//! Instances that are generated from a model's features and faults.
+//! Generates instances of a model that test its features and faults in combination.
 //!
-//! A `Declaration` turns a `Combination` of features into flags. The `Matrix` has one cell per
-//! (feature, feature, fault) triple. An `Array` is a covering array: a list of default instances
-//! that cover these cells. `docs/evidence/combinations.md` describes the method, and
-//! `Family::FEATURES` documents the syntax of declarations.
+//! A `Declaration` turns a `Combination` of features into command-line flags. The `Matrix` lists
+//! every combination of two features and one fault. An `Array` is a covering array: a list of
+//! instances that run by default and together cover those combinations.
+//!
+//! `docs/evidence/combinations.md` describes the method, and `Family::FEATURES` documents the
+//! syntax of declarations.
 
 use super::entry::Entry;
 
@@ -26,8 +28,10 @@ pub(crate) use matrix::{Coverage, Matrix};
 
 pub use crate::search::together::{Sign, occur_together};
 
-/// Lists the required feature combinations that no generated instance covers. A combination is
-/// exempt if it is listed in `Array::too_large`, or extends one that is.
+/// Lists the feature combinations that a generated instance should cover, but none does.
+///
+/// The combinations in `Array::too_large` have too many states to check by default. They and their
+/// supersets are not reported.
 pub fn uncovered(entry: &dyn Entry) -> Vec<String> {
     let (declaration, array) = &declared(entry);
     let matrix = Matrix {
@@ -50,7 +54,9 @@ pub fn uncovered(entry: &dyn Entry) -> Vec<String> {
 }
 
 /// Finds features that an instance enables but never uses, and returns `(instance, feature)` pairs.
-/// Only the non-generated default instances are searched, each up to `states_max` states.
+///
+/// Searches the instances that run by default, except those generated from feature combinations.
+/// Each search stops after `states_max` states.
 pub fn unexercised(entry: &dyn Entry, states_max: usize) -> Vec<(&'static str, &'static str)> {
     let (declaration, array) = &declared(entry);
     let is_written = |name| array.rows.iter().all(|row| row.name != name);

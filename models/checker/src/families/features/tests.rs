@@ -12,7 +12,8 @@ use crate::properties::{Claimed, Condition, Property};
 use crate::reports::report::Engine;
 use crate::search::Settings;
 
-/// A model whose runs take a few steps. Each step is an enabled feature or a crash.
+/// A toy model whose features are named after colours. Each step of a run either uses one enabled
+/// feature or crashes.
 #[derive(Args, Clone, Copy, Default, Serialize)]
 struct Steps {
     #[arg(long)]

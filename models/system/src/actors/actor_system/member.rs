@@ -41,7 +41,8 @@ impl<P: Protocol + 'static> Debug for MemberState<P> {
     }
 }
 
-/// A message between [`Member`]s. It is interned, because every step copies the whole network.
+/// A message between [`Member`]s. Every step copies the whole network, so messages are interned to
+/// make them cheap to copy.
 #[derive_where(Clone, Copy, Eq, Hash, PartialEq)]
 pub struct Sent<M: Data>(pub(super) Interned<Envelope<M>>);
 

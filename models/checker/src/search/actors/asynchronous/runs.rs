@@ -11,7 +11,8 @@ use crate::search::actors::ids::{Cache, Event, Input, Part, Tuple, locals};
 use crate::search::actors::verdicts::findings::{Script, Stabilised};
 use crate::search::subsumption::{NO_PARENT, Number};
 
-/// Decides whether a shortened run's final state (given first) can replace the original one.
+/// Decides whether a run is still acceptable after steps were removed from it. The first slice is
+/// the final state of the shortened run. The second is the final state of the original run.
 type IsWanted<'a> = dyn Fn(&mut Cache, &[Id], &[Id]) -> bool + 'a;
 
 /// A run under construction: its events so far, and the state that they lead to.
@@ -108,8 +109,10 @@ impl Walk {
 }
 
 impl Prefix<'_> {
-    /// Returns a run that reaches state `number` and then takes `last`. The search is not
-    /// breadth-first, so this removes steps as long as `is_wanted` accepts the state reached.
+    /// Rebuilds the run to the state with id `number`, shortens the run, and appends `last`.
+    ///
+    /// The search is not breadth-first, so its runs can contain needless steps. A step is removed
+    /// if, without it, `is_wanted` still accepts the final state and `last` is still enabled.
     fn shortened(
         &mut self,
         (number, last): (Number, Option<Event>),
@@ -156,9 +159,11 @@ impl Prefix<'_> {
         })
     }
 
-    /// Builds a run that reaches state `number`, stabilises, and continues with the steps in
-    /// `stable`. Shortens the part before stabilisation, but preserves the running actors' final
-    /// states. If `is_whole`, also preserves the history and the crashed actors.
+    /// Builds a run that reaches the state with id `number`, stabilises there, and continues with
+    /// the steps in `stable`.
+    ///
+    /// Needless steps before stabilisation are removed. Every running actor still reaches the same
+    /// state. If `is_whole` is true, the history and the crashed actors' states stay the same too.
     pub fn script(&mut self, number: Number, stable: Stabilised, is_whole: bool) -> Script {
         let prefix = self.shortened((number, None), &|_, tuple, target| {
             let mut differing = locals(tuple)

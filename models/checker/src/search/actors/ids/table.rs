@@ -1,4 +1,5 @@
-//! Interns values. Ids depend on thread timing, so sort by hash to get a deterministic order.
+//! Interns values. The id that a value gets depends on thread timing. Callers that need a
+//! deterministic order must therefore sort values by hash, not by id.
 
 use std::hash::Hash;
 use std::sync::{Arc, Mutex};

@@ -60,7 +60,8 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// The safety properties that are checked both before and after stabilisation.
     pub(crate) throughout: Vec<&'static str>,
     tally: Arc<Tally<A::Timer>>,
-    /// If `None`, timers have no durations, and fire in rounds after stabilisation.
+    /// The durations of the timers. If `None`, the timers take turns after stabilisation: every
+    /// enabled timer fires once before any timer fires again.
     pub(crate) durations: Option<Durations>,
     pub(super) liveness: Vec<Liveness<A>>,
     /// For each leads-to property, the index of its trigger and goal in `obligations`. `None` for
@@ -74,9 +75,10 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// Whether the system stabilises in its initial state, with freshly set timers.
     pub(crate) is_timed_from_start: bool,
     pub(crate) host: Option<NewHost<A>>,
-    /// Whether to omit actions that drop a message, where never delivering it has the same effect.
-    /// Drops remain if the message could arrive after stabilisation, or if the model's boundary
-    /// blocks another action.
+    /// Whether to omit `Drop` actions. Dropping a message usually has the same effect as never
+    /// delivering it. There are two exceptions, in which the `Drop` is kept:
+    /// * The system may stabilise later, and would then deliver the message.
+    /// * `within_boundary` blocks another action, which dropping the message might unblock.
     omits_drops: bool,
 }
 
@@ -90,9 +92,12 @@ pub struct Phased<S, T> {
     pub(crate) has_history: bool,
     /// The timers that have fired in this round. A round ends when all enabled timers have fired.
     fired: BTreeSet<(Id, T)>,
-    /// For each pair of a trigger and a goal, whether the trigger has fired and the goal is unmet.
+    /// A leads-to property requires that a trigger is eventually followed by a goal. This has one
+    /// flag for each such requirement: true if the trigger has occurred and the goal is still
+    /// unmet.
     pending: Vec<bool>,
-    /// The liveness property whose client (`Liveness::with_client`) is active in this run.
+    /// A liveness property can add a client that sends requests after stabilisation. If such a
+    /// client is running, this is the name of the property that added it.
     client: Option<&'static str>,
     /// The clocks of the timers, or `None` if timers have no durations.
     pub(super) clocks: Option<Box<Clocks<T>>>,
@@ -122,7 +127,8 @@ pub enum PhasedAction<T> {
         down: Vec<Id>,
         /// If true, all messages in flight are lost. If false, each is delivered once.
         loses_messages: bool,
-        /// The name of the property whose [client](Liveness::with_client) starts now.
+        /// A liveness property can add a [client](Liveness::with_client) that sends requests after
+        /// stabilisation. If such a client starts now, this is the name of its property.
         client: Option<&'static str>,
     },
     /// Time passes, and then a timer fires or a client's request arrives. This action occurs only
@@ -187,8 +193,11 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         &self.model
     }
 
-    /// Copies the model. If `stabilises` is false, the copy never stabilises. `hides_network` lets
-    /// the copy omit `Drop` actions, which is sound only if no property reads the network.
+    /// Returns a variant of this model with fewer actions.
+    ///
+    /// If `stabilises` is false, the variant has no `Stabilise` action. If `hides_network` is true,
+    /// the variant may omit `Drop` actions. Omitting drops is sound only if no property reads the
+    /// network.
     pub(crate) fn narrowed(&self, stabilises: bool, hides_network: bool) -> Self {
         let is_ordered = matches!(self.model.init_network, Network::Ordered(_));
         Self {
@@ -199,7 +208,6 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Copies the model. If `stabilises` is false, the copy never stabilises.
     pub(super) fn stabilising(&self, stabilises: bool) -> Self {
         Self {
             stabilises: self.stabilises && stabilises,
@@ -214,7 +222,6 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// True if some action leads outside the `ActorModel`'s boundary, which may read the network.
     fn meets_boundary(&self, actors: &ActorModelState<A, H>, actions: &[Action<A>]) -> bool {
         let mut steps = actions
             .iter()
@@ -268,7 +275,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let down = crashed(&state.actors);
         let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
         let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
-        // The wrapped model's own properties need a way to stabilise without starting a client.
+        // The wrapped model's properties may also be checked after stabilisation. They have no
+        // client, so add `None`, which stands for stabilising without a client.
         let own = (self.keeps_history() && down.is_empty()).then_some(None);
         let clients = own.into_iter().chain(clients);
         let may_lose =
@@ -285,8 +293,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Returns each timer that is set, satisfies `is_due` and would have an effect if it fired. The
-    /// result may include timers that have already fired in this round.
+    /// Returns each timer that is set, satisfies `is_due` and would have an effect if it fired.
     fn due(&self, state: &State<A, H>) -> Vec<(Id, A::Timer)> {
         let running = running(state);
         let timers = running.iter().flat_map(|(id, _)| {
@@ -356,7 +363,6 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some(next)
     }
 
-    /// A step of the `ActorModel` in which no time passes.
     fn untimed_step(
         &self,
         state: &State<A, H>,
@@ -480,7 +486,8 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
                     next
                 }
                 None => {
-                    // Timers take turns, so a timer that fires again starts a new round of turns.
+                    // After stabilisation, each timer fires at most once per round. If this timer
+                    // has already fired, a new round has begun.
                     if let (ActorModelAction::Timeout(id, timer), true) = (&action, is_stable)
                         && !fired.insert((*id, timer.clone()))
                     {

@@ -27,11 +27,11 @@ pub enum Mark {
     Outside,
     /// Removed by `postpone`.
     Postponed,
-    /// The timer was pending after stabilisation.
+    /// The timer was running at some point after stabilisation, whether or not it fired.
     Pending,
     /// The timer fired after stabilisation.
     TakenLater,
-    /// The `due` predicate blocked the timer after stabilisation.
+    /// After stabilisation, the user's guard on timeouts (`ModelCheck::due`) blocked the timer.
     HeldBack,
 }
 
@@ -45,7 +45,8 @@ impl Mark {
 pub struct Tally<T> {
     /// A bit set of `Mark`s for each timer.
     timers: RwLock<BTreeMap<T, u8>>,
-    /// The kinds of steps that were removed by a bound on an actor's state, and by
+    /// Descriptions of the removed steps, such as "deliveries of Vote". The first set is for steps
+    /// that exceed a bound on an actor's state. The second is for steps that fail
     /// `within_boundary`.
     removed: Mutex<[BTreeSet<String>; 2]>,
     has_changed: AtomicBool,
@@ -56,24 +57,27 @@ pub struct Tally<T> {
     pub due: Mutex<BTreeSet<&'static str>>,
 }
 
-/// The effects of a model's restrictions on a whole search.
+/// Describes which steps a search left out because of the model's restrictions, such as
+/// `within_boundary`, and which properties may be vacuous.
 pub struct Restrictions {
     /// The lines to print in the report, one for each effect.
     pub lines: Vec<String>,
     /// True if the restrictions removed all progress before stabilisation: they removed some steps,
     /// and no remaining step changed an actor's state or the history.
     pub remove_all: bool,
-    /// The liveness properties for which `tolerating` was called, but never with an actor.
+    /// The liveness properties that are meant to tolerate crashes, but name no actor that may
+    /// crash: every call of `Liveness::tolerating` passed an empty list.
     pub tolerate_nobody: Vec<&'static str>,
-    /// The properties with an untested crash scenario: they let some set of actors stay down, but
-    /// no run stabilises with exactly that set down. Valid only after an unreduced search.
+    /// The liveness properties with an untested crash scenario. Such a property should hold while
+    /// some set of actors stays down, but no run stabilised with exactly that set down. This list
+    /// is valid only after an unreduced search.
     pub lack_crashes: Vec<&'static str>,
-    /// The eventually-always properties whose goal is never false after stabilisation. Valid only
-    /// after an unreduced search, and empty if timers have durations.
+    /// The eventually-always properties that hold vacuously, because their goal is never false
+    /// after stabilisation. This list is valid only after an unreduced search. It is empty if
+    /// timers have durations.
     pub never_due: Vec<&'static str>,
 }
 
-/// Returns the variant name of `value`, or its whole `Debug` text if there is no name.
 fn kind(value: &impl Debug) -> String {
     let text = format!("{value:?}");
     let name = text.split(['(', '{']).next().unwrap_or_default().trim_end();

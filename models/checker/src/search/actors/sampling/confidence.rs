@@ -1,6 +1,7 @@
 //! Decides, with the exact binomial test, whether a given percentage of runs meets a deadline.
 
-/// The significance level of each of the two one-sided tests.
+/// The significance level. It applies separately to two one-sided tests: that enough runs meet the
+/// deadline, and that too few do.
 const ERROR: f64 = 0.05;
 
 /// The binomial CDF: P(X ≤ `count`) for X ~ Binomial(`runs`, `chance`).

@@ -1,5 +1,8 @@
-//! Builds the graph of a stabilised system's quiescent states. Each edge is an *exchange*: one
-//! timeout or request, followed by all the resulting deliveries and disk flushes.
+//! Builds the state graph on which liveness is checked after the system stabilises.
+//!
+//! The nodes are the *quiescent* states, in which no delivery or disk flush is pending. An edge
+//! stands for one timeout or request, followed by all the resulting deliveries and disk flushes.
+//! The code calls such a sequence an *exchange*.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -24,8 +27,9 @@ const USUAL_DEPTH: u16 = 24;
 const CHUNK: usize = 16;
 
 struct Vertex {
-    /// The quiescent state. `None` for a vertex that was inserted in the middle of an edge, to
-    /// record the liveness goals that are unmet along that edge.
+    /// The state, or `None` for a dummy vertex. A liveness goal can be unmet partway along an edge,
+    /// but only vertices record unmet goals. A dummy vertex is inserted into such an edge to record
+    /// the goal.
     quiescent: Option<QuiescentState>,
     due: Mask,
     /// The vertex from which the search first reached this one.
@@ -59,7 +63,6 @@ impl Graph {
         self.quiescent_states.len()
     }
 
-    /// The id of the node's state, or `None` if the node only splits an edge.
     pub fn state(&self, node: Node) -> Option<Id> {
         self.vertices[node as usize].quiescent.map(|it| it.state)
     }
@@ -76,7 +79,6 @@ impl Graph {
         path
     }
 
-    /// Finds or adds the node of a quiescent state.
     pub fn node(&mut self, quiescent: QuiescentState, parent: Option<Node>) -> Node {
         *self.quiescent_states.entry(quiescent).or_insert_with(|| {
             let node = self.vertices.len() as Node;
@@ -106,8 +108,10 @@ impl Graph {
         })
     }
 
-    /// Expands nodes until none is left or `limit` returns `Some`. The arguments of `limit` are the
-    /// total number of quiescent states, and the number of newly visited non-quiescent states.
+    /// Expands nodes until the graph is complete.
+    ///
+    /// The callback `limit` can stop the search early by returning `Some`. It receives the number
+    /// of quiescent states in the graph, and the number of newly visited states between them.
     pub fn complete(
         &mut self,
         goals: &Goals<'_>,
