@@ -1,5 +1,8 @@
-//! Implements [`Family`] for public types such as `RegistersEntry`, for backward compatibility.
-//! These impls omit parameters added since the type was released. New models need no impl here.
+//! Keeps the released API working. Public types such as `RegistersEntry` were released with an impl
+//! of [`Family`], so this module derives that impl from the type's `Declaration`.
+//!
+//! Each impl exposes only the model parameters that existed at the release. A new model needs no
+//! impl here.
 
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;

@@ -1,10 +1,10 @@
 //! Checks that every action *takes effect* in some run. An action with updates takes effect when it
 //! changes the state. An action without updates only needs to be enabled.
 //!
-//! Reachability is undecidable, so both methods here are incomplete. A bounded search can show that
-//! an action takes effect. An over-approximation of the reachable states can show that it never
-//! does, for sorts of every size. The approximation is exact if only the initial states are
-//! reachable.
+//! Reachability is undecidable, so this module combines two incomplete methods. A bounded search
+//! can show that an action takes effect. An over-approximation of the reachable states can show
+//! that an action never takes effect, however many elements each sort has. The approximation is
+//! exact if only the initial states are reachable.
 
 use std::time::Duration;
 
@@ -35,7 +35,6 @@ const PATIENCE: Duration = Duration::from_secs(10);
 /// The prefix of the SMT names of the initial state's relations.
 const INITIAL: &str = "initial";
 
-/// Tries to show that each action takes effect in some run, and warns about each one that may not.
 pub(crate) fn check(
     specification: &Specification,
     solver: &Solver,
@@ -84,7 +83,6 @@ struct Runs<'a> {
 }
 
 impl Runs<'_> {
-    /// Whether the action takes effect after some run within the bounds.
     fn reach(&self, action: &Action, bounds: Bounds) -> Result<bool, SolverError> {
         let sizes = vec![bounds.size; self.specification.sorts.len()];
         let mut script = Script::new(self.specification, Some(&sizes));
@@ -138,7 +136,8 @@ impl Runs<'_> {
         script
     }
 
-    /// Finds the first of `candidates` that may take effect after a run of the actions in `live`.
+    /// Over-approximates the states that are reachable using only the actions in `live`. Returns
+    /// the index of the first candidate that can take effect in one of those states.
     fn first_possible(
         &self,
         candidates: &[&Action],

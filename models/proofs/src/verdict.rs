@@ -10,7 +10,8 @@ use crate::{Counterexample, SolverError};
 pub struct Proof {
     /// The number of actions. Each is enabled in some state that satisfies the invariant.
     pub actions: usize,
-    /// The number of actions shown to take effect in some run. The rest each get a [`Warning`].
+    /// The number of actions that were shown to change some reachable state. An action without
+    /// updates counts if a reachable state enables it. Every other action gets a [`Warning`].
     pub reached: usize,
     /// The number of conjuncts of the invariant.
     pub conjuncts: usize,
@@ -54,7 +55,8 @@ pub enum Failure {
     Unreachable {
         /// The action's name.
         action: String,
-        /// The description of the blocking guard, which is false whenever the earlier guards hold.
+        /// The description of the guard that blocks the action. No reachable state satisfies this
+        /// guard together with the guards declared before it.
         guard: String,
     },
 }

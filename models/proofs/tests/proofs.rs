@@ -154,7 +154,8 @@ fn a_cycle_of_quantifier_alternations_is_refused() {
     );
     let initial = cycle(r#"initially "Membership." exists Q. N in Q"#);
     assert!(initial.contains("a quorum: Membership."), "{initial}");
-    // A property is negated for the solver, so this `exists forall` becomes a `forall exists`.
+    // The solver gets the negation of a property, so this `exists forall` becomes a `forall
+    // exists`. Both variables have the sort `term`, so that alternation alone forms a cycle.
     let negated = cycle(r#"property "A last term." exists T. forall S. S <= T"#);
     assert!(
         negated.contains("for each term there is a term: A last term."),
@@ -288,7 +289,7 @@ fn disjoint_quorums_violate_the_axiom() {
     assert!(paxos(MAJORITIES, &[0b001]).violated_axiom().is_some());
 }
 
-/// Performs random runs. Returns the actions that were taken and the statements that were violated.
+/// Returns the actions that random runs took, and the invariants and properties that they violated.
 fn random_runs(
     specification: &Specification,
     sorts: &[(&str, Vec<Element>)],

@@ -93,19 +93,19 @@ pub enum Start {
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Parameters {
-    /// The first voters, such as 1,2,3
+    /// The initial voters, such as 1,2,3
     #[arg(long, value_name = "SERVERS")]
     pub voters: Servers,
     /// The voters that the operator asks for, such as 1,2,4; separate several goals by /
     ///
     /// The operator proposes each goal once, in any order and at any time, even if the leader must
-    /// refuse it. A goal that equals the first voters cancels or reverses another change.
+    /// refuse it. To cancel or reverse a change, list the initial voters as another goal.
     #[arg(long, value_name = "SERVERS")]
     pub goals: Goals,
     /// The first state of all runs
     #[arg(long, value_enum)]
     pub start: Start,
-    /// The servers whose election timers may fire early, while timers are not accurate
+    /// The servers that may have spurious election timeouts, if timers are inaccurate
     #[arg(long, value_name = "SERVERS")]
     pub early: Servers,
     /// Maximum term
@@ -163,7 +163,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// A cluster of one server adds a second server, within two terms.
+    /// By default, a cluster grows from one server to two, and the maximum term is 2.
     fn default() -> Self {
         let servers = |count| Servers((0..count).map(ProcessId).collect());
         Self {

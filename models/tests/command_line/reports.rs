@@ -66,7 +66,8 @@ fn bounds_use_the_words_of_each_protocol() {
 #[test]
 fn an_unfinished_search_shows_holds_only_for_a_witness() {
     let command = "check 2pc --instance large --memory 8";
-    // First confirm that the search runs long enough to satisfy a reachability property.
+    // The last assertion would be vacuous if no property held. So first confirm that the search
+    // proves some property before it runs out of memory.
     let json = report(command);
     let mut properties = json["properties"].as_array().unwrap().iter();
     assert!(properties.any(|p| p["holds"] == true), "{json}");

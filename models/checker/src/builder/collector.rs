@@ -18,8 +18,10 @@ const BATCH: usize = 128;
 /// The report prints at most this many states of the slowest run.
 const SHOWN_MAX: usize = 300;
 
-/// Selects the liveness properties to measure. Of each property's sets of crashed actors, keeps
-/// those of the requested size, or by default the largest.
+/// Returns the indices in `targets` of the liveness properties to measure.
+///
+/// Each property lists in `downs` the sets of crashed actors that it tolerates. This function keeps
+/// only the sets with `settings.down` actors, or by default only the largest sets.
 fn select(targets: &mut [Target], settings: &Sampling) -> Result<Vec<usize>, String> {
     let (known, mut names) = (
         Vec::from_iter(targets.iter().map(|it| (it.name, it.name))),
@@ -157,8 +159,10 @@ impl<'a> Collector<'a> {
             }
             all.push((own, trial));
         }
-        // Drop the empty distributions, in which no run had to wait for the goal. A liveness
-        // property keeps them if the user chose how runs begin, or if it has no other result.
+        // `all` has one distribution of waiting times for each way to begin a run. A distribution
+        // is empty if no run had to wait for the goal. Hide the empty distributions. When measuring
+        // a liveness property, there are two exceptions: the user asked for these distributions
+        // through `settings.from`, or all of them are empty.
         if target.is_none() || settings.from.is_empty() && all.iter().any(|it| it.0.runs > 0) {
             all.retain(|it| it.0.runs > 0);
         }
@@ -215,8 +219,9 @@ impl<'a> Collector<'a> {
 
     /// Simulates one run per seed. Returns `(seed, wait)` for each run that waited for its goal.
     ///
-    /// Most runs stop early, once the goal has held for a while. A few continue to the time limit.
-    /// If such a run reaches the goal and then loses it, all seeds are rerun to the time limit.
+    /// To save time, most runs stop once the goal has held for a while, on the assumption that it
+    /// will keep holding. A few runs continue to the time limit to test that assumption. If the
+    /// goal becomes false again in such a run, all seeds are rerun to the time limit.
     fn run_all(&mut self, trial: &mut Trial<'a>) -> Result<Vec<(u64, Wait)>, String> {
         let seeds = Vec::from_iter(
             (0..self.settings.runs).map(|it| self.settings.seed.wrapping_add(it.into())),

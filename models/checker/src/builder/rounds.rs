@@ -16,8 +16,9 @@ where
     C: Send + Sync + 'static,
     H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
-    /// Declares the hints for [`by_rounds`](Self::by_rounds) and `--rounds`. A bad hint costs time
-    /// or leaves a property undecided, but never causes a wrong verdict.
+    /// Describes the protocol's rounds, so that [`by_rounds`](Self::by_rounds) and `--rounds` can
+    /// search one round at a time. Both arguments are only hints. A bad hint costs time or leaves a
+    /// property undecided, but never causes a wrong verdict.
     ///
     /// * `round` is an actor's term, ballot or view. No step or restart may lower it.
     /// * `key` is the part of an actor's state that later rounds can observe, such as its log.
@@ -36,7 +37,9 @@ where
         self
     }
 
-    /// Declares which part of the history `H` matters in later rounds. The default is all of `H`.
+    /// Gives a hint to the search that explores one round (term, ballot or view) at a time. `key`
+    /// receives the history `H` that the actor model records, and returns the part that later
+    /// rounds depend on, such as the committed log entries. The default is the whole history.
     ///
     /// # Panics
     ///
@@ -58,8 +61,10 @@ where
     /// more rounds and actors. It checks only safety and reachability, in a fully asynchronous
     /// model. Each property must declare [which state it reads](ModelCheck::invariant).
     ///
-    /// The rounds must be [bounded](Self::bound), and history updates must commute across rounds.
-    /// If a precondition fails, the checker names it and falls back to the subsumption search.
+    /// The number of rounds must be [bounded](Self::bound). The search reorders steps of different
+    /// rounds, so swapping two such steps must not change the history `H` that the model records.
+    /// If a precondition fails, the checker reports which one, and falls back to the subsumption
+    /// search, which explores all rounds together.
     ///
     /// # Panics
     ///
@@ -73,8 +78,8 @@ where
 }
 
 impl<M: Checkable> Check<M> {
-    /// If `--rounds` applies, returns a copy of this check for the round-by-round search. The copy
-    /// has no liveness properties, and its model never stabilises.
+    /// Adapts this check to the round-by-round search, which supports only asynchronous models and
+    /// no liveness properties. Returns `None` if that search was not requested or cannot be used.
     pub(super) fn in_rounds(&self) -> Option<Self> {
         let phases = self
             .phases

@@ -18,9 +18,11 @@ where
     H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
     /// Samples runs with message delays, as the command `sample` does. Delays, timer durations and
-    /// the actors' choices are random. Invariants are checked at every step. The state space may be
-    /// arbitrarily large. The model's bounds restrict only the [random
-    /// walk](crate::Beginning::Faults) that injects faults at the start of a run.
+    /// the actors' choices are random. Invariants are checked at every step.
+    ///
+    /// The state space may be arbitrarily large. A run may begin with a [random
+    /// walk](crate::Beginning::Faults) that injects faults. That walk stays within the model's
+    /// bounds, but the rest of the run ignores them.
     ///
     /// # Errors
     ///
@@ -34,7 +36,8 @@ where
     /// and reachability properties are checked on these runs. Use this if safety depends on clocks,
     /// as with leases.
     ///
-    /// The exhaustive search assumes zero message delay, so also [sample](Self::sample) the model.
+    /// The exhaustive search assumes that messages arrive instantly. To test the effect of message
+    /// delays, also [sample](Self::sample) the model.
     pub fn timed_from_start(self) -> Self {
         let mut own = self.with_durations();
         let model = Arc::make_mut(&mut own.check.model);

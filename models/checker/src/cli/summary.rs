@@ -1,4 +1,4 @@
-//! Prints the summary at the end of a run, with each model's headline properties and the totals.
+//! Prints the final summary: the verdicts of each model's main properties, and the totals.
 
 use std::time::Duration;
 
@@ -29,7 +29,6 @@ pub struct Judged<'a> {
 }
 
 impl<'a> Judged<'a> {
-    /// Combines the verdicts that `reports` give for the property `headline`, if there are any.
     pub fn of(headline: Headline, reports: &'a [Report]) -> Option<Self> {
         let is_named = |report: &&Report| {
             (headline.instance).is_none_or(|instance| instance == report.instance)
@@ -126,8 +125,8 @@ pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     in_full(line, entry, reports);
     let shares = |entry: &&dyn Entry| entry.presentation().shared.is_some();
     let is_last = shares(&entry) && !all[checked.len()..].iter().any(shares);
-    // Separate the models with blank lines, unless some have one-line summaries. That compact form
-    // is meant to fit on one screen.
+    // Print a blank line after the model only if no model has a one-line summary (`name_width` is
+    // `None`). Output with one-line summaries is meant to fit on one screen.
     match shared_line(line, checked).filter(|_| is_last) {
         Some(shared) => paragraph(&shared),
         None if name_width.is_none() => print(""),
@@ -135,7 +134,6 @@ pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     }
 }
 
-/// Whether the summary covers several models and shows at least one liveness property.
 pub fn shows_liveness(checked: &[Checked<'_>]) -> bool {
     let has_line = |&(entry, reports): &Checked<'_>| {
         let headlines = entry.presentation().headlines.into_iter();
@@ -155,7 +153,8 @@ pub fn legend(all: &[&dyn Entry]) {
     }
 }
 
-/// Formats one verdict for a property that several models share. `None` if it was not checked.
+/// Several models may check the same property. Returns one line with their combined verdict, or
+/// `None` if no model in `checked` has a verdict for such a property.
 fn shared_line(line: &CommandLine, checked: &[Checked<'_>]) -> Option<String> {
     let judged = checked.iter().filter_map(|&(entry, reports)| {
         let presentation = entry.presentation();

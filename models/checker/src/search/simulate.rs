@@ -116,8 +116,8 @@ where
     (simulation.result(stopped), taken)
 }
 
-/// Runs `work` on all threads. Its argument is true only on the calling thread. Returns the
-/// resource limit that a thread has hit, if any.
+/// Calls `work(true)` on the current thread, and `work(false)` on each additional thread. Returns
+/// the resource limit that a thread has hit, if any.
 fn on_all_threads(
     options: &Options<'_>,
     work: &(dyn Fn(bool) -> Option<End> + Sync),
@@ -202,7 +202,8 @@ struct Simulation<'a, M: Model> {
     caught: Mutex<Option<(u64, CaughtPanic<M>)>>,
     /// The seed of the next walk.
     next: AtomicU64,
-    /// The exclusive upper bound on seeds. It is lowered when a walk ends the simulation early.
+    /// Only walks with a seed below `end` count. A walk stops the simulation early by lowering
+    /// `end`.
     end: AtomicU64,
     steps: AtomicUsize,
     longest: AtomicUsize,
@@ -356,8 +357,8 @@ where
         None
     }
 
-    /// Records `walk` as the example or counterexample of each property for which `is_shown` is
-    /// true. Each property keeps the walk with the lowest seed.
+    /// Records `walk` as an example or a counterexample. `is_shown` says for which properties. If
+    /// several walks qualify for a property, the walk with the lowest seed wins.
     fn judge(&self, walk: &mut Walk<M>, is_shown: impl Fn(&Property<M>) -> bool) {
         for (property, shown) in self.properties.iter().zip(&self.shown) {
             let is_known = |shown: &Option<Walk<M>>| {
@@ -440,7 +441,6 @@ where
         }
     }
 
-    /// Converts a witness walk to a run. A counterexample is shrunk first.
     fn run(&self, property: &Property<M>, mut walk: Walk<M>) -> Run<M> {
         if !property.condition.witness_is_example() {
             self.make_smaller(property, &mut walk);
@@ -457,7 +457,7 @@ where
         run
     }
 
-    /// Shrinks a witness by removing unnecessary actions, within a time limit.
+    /// Removes actions from `walk` while it still violates `property`, up to a time limit.
     fn make_smaller(&self, property: &Property<M>, walk: &mut Walk<M>) {
         let begin = Instant::now();
         let mut part = walk.actions.len().div_ceil(2);
@@ -486,7 +486,8 @@ where
         }
     }
 
-    /// Returns the shortest prefix of the replayed run that is an example or a counterexample.
+    /// Replays `actions` from `initial`, and stops as soon as the run is an example or a
+    /// counterexample of `property`. Returns `None` if that never happens.
     fn shows(
         &self,
         property: &Property<M>,
@@ -684,7 +685,8 @@ mod tests {
         };
         let walked = simulate(&model, &properties, walks, &Options::default());
         assert_eq!(walked.progress.generated, 1008);
-        // Examples are replayed, so this also checks the path that a walk records after branching.
+        // `simulate` replays the recorded path to each goal. This test therefore also fails if the
+        // walk records a wrong path after it backtracks from a dead end.
         assert!(walked.verdicts.iter().all(Verdict::holds));
     }
 

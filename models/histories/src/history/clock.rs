@@ -79,8 +79,8 @@ impl Clock {
 
     /// Orders the events totally, by giving each a distinct `Moment`.
     ///
-    /// Moments are timestamps if `uses_times` is set and every event has an integer timestamp.
-    /// Equal timestamps are moved 1 ns apart. Otherwise moments are sequence numbers.
+    /// By default, a `Moment` is a sequence number. If `uses_times` is set and every event has an
+    /// integer timestamp, a `Moment` is the timestamp instead, with ties moved 1 ns apart.
     pub fn finish(
         self,
         uses_times: bool,

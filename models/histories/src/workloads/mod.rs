@@ -1,5 +1,5 @@
-//! Checks eventual consistency as Jepsen's and Maelstrom's checkers define it. None of these checks
-//! needs a search.
+//! Checks eventual consistency as Jepsen's and Maelstrom's checkers define it. Unlike a
+//! linearizability check, these checks do not search for an order of the operations.
 
 mod counters;
 mod queues;
@@ -57,7 +57,8 @@ pub(crate) struct Summary {
     /// How many items of each kind were checked, such as `("read", 12)`. The noun is singular.
     pub counts: Vec<(&'static str, usize)>,
     pub anomalies: Vec<Anomaly>,
-    /// Why the check was inconclusive, if it was. Any violation found still fails the check.
+    /// Why the check was inconclusive, if it was. A violation in `anomalies` fails the check even
+    /// if this field is set.
     pub undecided: Option<&'static str>,
     /// Whether the check passed only because there was nothing to check.
     pub is_vacuous: bool,
@@ -65,7 +66,8 @@ pub(crate) struct Summary {
     pub hints: Hints,
 }
 
-/// One kind of anomaly, with the affected elements or reads. `items` is empty if none is affected.
+/// The result of looking for one kind of anomaly, such as lost elements. `items` lists the
+/// occurrences, and may be empty.
 #[derive(Debug)]
 pub(crate) struct Anomaly {
     pub name: &'static str,

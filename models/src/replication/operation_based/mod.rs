@@ -1,4 +1,4 @@
-//! Models operation-based CRDTs, whose operations reach all copies in causal order.
+//! Models operation-based CRDTs, whose operations reach all replicas in causal order.
 
 use std::collections::BTreeMap;
 
@@ -89,8 +89,11 @@ where
     }
 }
 
-/// Whether a process knows that its first `number` updates have reached `other`. Volatile state
-/// counts only under the rule `BY_COPIES`, which assumes no crashes.
+/// Whether the process `me` knows that its first `number` updates have reached `other`.
+///
+/// The answer is used to discard obsolete messages, so a crash must not be able to undo it. This
+/// function therefore reads volatile state only if `rule` is `BY_COPIES`. Models with crashes never
+/// use that rule.
 fn is_told<T: DataType>(
     rule: usize,
     process: Knowledge<'_, AnyOperationBased<T>>,

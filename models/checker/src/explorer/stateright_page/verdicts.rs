@@ -43,8 +43,8 @@ impl Listed<'_> {
 }
 
 impl Verdicts<'_> {
-    /// Pairs each property with its verdict. The state properties come first, so that they have the
-    /// same positions as in Stateright's own list.
+    /// Pairs each property with its verdict. The `always` and `sometimes` properties come first, so
+    /// that they have the same positions as in Stateright's own list of properties.
     fn listed(&self) -> impl Iterator<Item = Listed<'_>> {
         let all = self.exhibit.claims().into_iter().zip(&self.search.verdicts);
         let all = all.map(|(property, verdict)| Listed(property, verdict.as_ref()));
@@ -98,15 +98,16 @@ impl Verdicts<'_> {
         }
     }
 
-    /// The response of `/.status`. Stateright's format cannot say *undecided*, so `verdicts` adds a
-    /// text for each property.
+    /// Builds the response to `/.status`. Stateright's format cannot say that a property is
+    /// undecided, so the response has an additional field, `verdicts`, with each verdict in words.
     pub fn status(&self, model: &str) -> Value {
         let search = &self.search;
         let target: Option<RunNumbers> = (search.claim)
             .and_then(|claim| search.verdicts[claim].as_ref()?.run.as_ref()?.parse().ok());
         json!({
             "is_running": search.running,
-            // When a mutant is checked, the page opens its counterexample automatically.
+            // A search may target one property, such as the one that a mutant should violate. The
+            // page automatically opens the run that was found for that property.
             "opens": target.map(|run| run.for_stateright().to_string()),
             "done": search.exhausted || self.is_bounded(),
             "model": model,
@@ -149,8 +150,11 @@ impl Verdicts<'_> {
         }
     }
 
-    /// Labels the next step of a counterexample if it enters the cycle, closes the cycle or misses
-    /// a deadline. `steps` lists all possible steps after the path `before`.
+    /// Helps the user to follow the counterexample of the property `listed`. `before` is the path
+    /// that the user has taken so far, and `steps` lists the possible next steps.
+    ///
+    /// If the counterexample starts with `before`, it continues with one of `steps`. That step gets
+    /// a label if it starts the counterexample's cycle, closes the cycle or misses a deadline.
     fn mark_cycle(&self, listed: &Listed<'_>, before: &[usize], steps: &mut [Value]) -> Option<()> {
         let run = listed.run()?;
         let path = [&[run.initial], &run.actions[..]].concat();

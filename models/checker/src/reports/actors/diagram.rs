@@ -23,8 +23,7 @@ struct Builder<'a> {
     in_flight: Vec<Sending>,
 }
 
-/// Builds the sequence diagram of `run`. The model must have at least one actor, and `names` may
-/// have more entries than there are actors.
+/// Builds the sequence diagram of `run`. The model must have at least one actor.
 pub(super) fn sequence(names: &[String], run: &ReadRun) -> Sequence {
     let mut builder = Builder {
         names,
@@ -79,8 +78,8 @@ impl Builder<'_> {
         id < self.sequence.lanes.len()
     }
 
-    /// Chooses the lane (lifeline) beside which a message's text appears. This is the sender's
-    /// lane, or the receiver's if the sender is not an actor.
+    /// Chooses the lifeline beside which a message's text appears. This is normally the sender's
+    /// lifeline. If the sender's id belongs to no actor in the model, the receiver's is used.
     fn lane_of(&self, envelope: &Envelope) -> usize {
         let mut ends = [envelope.from, envelope.to].into_iter();
         ends.find(|id| self.has_lane(*id)).unwrap_or(0)

@@ -70,7 +70,7 @@ fn wrapped(text: &str, characters_max: usize) -> Vec<String> {
         .collect()
 }
 
-/// The vertical extent of one row of the diagram, which shows one `Beat`.
+/// The vertical extent of one row of the diagram.
 #[derive(Clone, Copy)]
 struct Band {
     /// The y coordinate at which arrows arrive.
@@ -81,7 +81,6 @@ struct Band {
     bottom: i32,
 }
 
-/// A `Line` with its position. `texts` holds its text after wrapping.
 struct Placed<'a> {
     line: &'a Line,
     texts: Vec<String>,
@@ -264,7 +263,6 @@ impl Sequence {
     }
 }
 
-/// Draws the background of one row of the diagram, and tags it with the step number.
 fn draw_ground(svg: &mut Svg, layout: &Layout<'_>, beat: &Beat, band: Band) {
     svg.leaf(
         "rect",
@@ -454,7 +452,7 @@ fn held_back(svg: &mut Svg, (x, y): Point) {
     );
 }
 
-/// The CSS classes of a process's output, as `(icon, text)`. Commits are green, and aborts are red.
+/// Returns two CSS classes for the output `text`: one for its icon, and one for its label.
 fn told(text: &str) -> (&'static str, &'static str) {
     if text.contains("Commit") {
         ("quorate-commit", "quorate-commit-text")

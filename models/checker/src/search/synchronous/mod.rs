@@ -7,8 +7,9 @@
 //!   trigger) stays true until Q (the goal) holds. `docs/evidence/reductions.md` has the full list.
 //! * **Check:** `cascades` tests that the network drains. The caller checks bounds and triggers.
 //!
-//! The search assumes strong fairness. If a [`Class`] of actions is enabled in some state of a fair
-//! cycle, the cycle takes one of those actions. Round-robin timers need no fairness classes.
+//! The search assumes strong fairness, which applies to groups of actions (see [`Class`]). If some
+//! state of a cycle enables an action of a group, the cycle is fair only if it takes an action of
+//! that group. Timers that fire in round-robin order are already fair, so they need no group.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 
@@ -57,8 +58,10 @@ pub trait Synchronous {
     }
 }
 
-/// The worst-case number of timeouts until a liveness goal holds. Timeouts on a cycle do not count
-/// if fairness applies to them.
+/// The worst-case number of timeouts until a liveness goal holds.
+///
+/// Fairness can force a run to leave a cycle, but does not say how soon. The count therefore omits
+/// a timeout that lies on a cycle and is subject to fairness.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Wait {
     /// The number of timeouts, or `u16::MAX` if the number is unbounded.
@@ -107,7 +110,8 @@ pub struct Findings {
     waits: Vec<Option<Wait>>,
 }
 
-/// A search that shares its visited states among all start states.
+/// A liveness search. Call `visit` once for each start state. Each call skips the states that
+/// earlier calls have explored.
 #[derive(Debug)]
 pub struct SynchronousSearch {
     tarjan: Tarjan,
@@ -116,7 +120,8 @@ pub struct SynchronousSearch {
 }
 
 impl SynchronousSearch {
-    /// Creates a search. `properties` is a count. `leads_to` has a bit for each leads-to property.
+    /// Creates a search. `properties` is the number of liveness properties. Bit `i` of `leads_to`
+    /// is set if property `i` is a leads-to property.
     pub fn new(properties: usize, leads_to: Mask) -> Self {
         Self {
             tarjan: Tarjan::default(),
@@ -206,8 +211,11 @@ impl<S: Synchronous> Judge<'_, S> {
         &mut self.found.waits[state as usize * self.found.properties.len() + property]
     }
 
-    /// Records the worst-case `Wait` of `property` for the states in `members`. These must be
-    /// sorted and strongly connected. Their successors outside `members` must already be counted.
+    /// Records how many timeouts a run from the states in `members` may need to reach the goal of
+    /// `property`.
+    ///
+    /// `members` must be sorted, and its states must be strongly connected. The result builds on
+    /// the results for successor states outside `members`, so call `count` on those states first.
     fn count(&mut self, component: &Component<'_>, members: &[usize], property: usize) {
         let is_pending = (members.iter()).any(|it| self.is_pending(component.node(*it), property));
         if !is_pending && self.is_leads_to(property) {
@@ -226,8 +234,8 @@ impl<S: Synchronous> Judge<'_, S> {
                 }
             }
         }
-        // A run can repeat a cycle arbitrarily often. If it contains a timeout to which no fairness
-        // applies, the number of timeouts is unbounded.
+        // A run can repeat a cycle arbitrarily often. The number of timeouts is therefore unbounded
+        // if the cycle contains a timeout that is not subject to fairness.
         if let Some(wait) = wait.as_mut().filter(|_| is_endless) {
             wait.timeouts = u16::MAX;
         }
@@ -238,8 +246,9 @@ impl<S: Synchronous> Judge<'_, S> {
         *most = Wait::longer(*most, wait);
     }
 
-    /// Checks a component that is a single state without a self-loop. The state violates the
-    /// property if it has no successor and the goal is still pending.
+    /// Checks a strongly connected component that is a single state without a self-loop. If the
+    /// state has no successor, a run stays there forever. That run violates `property` if the state
+    /// is still waiting for the property's goal.
     fn judge_state(&mut self, component: &Component<'_>, property: usize) -> Option<Trace> {
         self.count(component, &[0], property);
         (component.edges(0).is_empty() && self.is_pending(component.node(0), property)).then(|| {
@@ -252,8 +261,10 @@ impl<S: Synchronous> Judge<'_, S> {
         })
     }
 
-    /// Looks for a fair cycle that violates `property`. The goal must be pending in all of the
-    /// cycle's states (leads-to), or in at least one of them (eventually-always).
+    /// Looks for a fair cycle that violates `property`.
+    ///
+    /// A cycle violates "P leads to Q" if P is true and Q is false in all of its states. A cycle
+    /// violates "eventually always Q" if Q is false in at least one of its states.
     fn judge_cycles(&mut self, component: &Component<'_>, property: usize) -> Option<Trace> {
         let is_pending = |member| self.is_pending(component.node(member), property);
         let members =

@@ -1,7 +1,8 @@
-//! Checks that the trigger of a leads-to property stays true until its goal is true.
+//! Checks a rule for each property "P leads to Q": once P is true, P stays true until Q is true.
 //!
-//! The liveness search relies on this rule, because that search starts at stabilisation and cannot
-//! see earlier triggers. A step that breaks the rule *drops an obligation*.
+//! The liveness search sees a run only from stabilisation, the moment at which faults stop. If P
+//! became true and then false again before that moment, the search would not know that Q is still
+//! required. A step that breaks the rule *drops an obligation*.
 
 use super::subsumption::TupleId;
 use crate::search::actors::ids::network::NONE;
@@ -11,11 +12,13 @@ use crate::search::actors::plan::Down;
 use crate::search::synchronous::Mask;
 
 pub struct Obligations {
-    /// The sets of crashed actors under which leads-to properties are checked. The first is empty.
+    /// Leads-to properties are checked once for each of these sets of crashed actors. `downs[0]` is
+    /// the case in which no actor has crashed.
     downs: Vec<Down>,
-    /// The status of the properties in each state, combined over all sets of crashed actors.
+    /// For each state, which properties "P leads to Q" are waiting for Q (`pending`), and which
+    /// have both P and Q false (`idle`). Each mask is the union over all the cases in `downs`.
     tuples: Vec<Goals>,
-    /// The properties whose trigger became false again before their goal was reached.
+    /// The properties "P leads to Q" for which P went from true to false while Q was still false.
     pub dropped: Mask,
 }
 
@@ -38,8 +41,9 @@ impl Obligations {
         }
     }
 
-    /// A quick test of whether a step between these states might clear a trigger before its goal is
-    /// reached. If so, the caller must check the step with `note_step`.
+    /// Whether a step from state `from` to state `to` might make P false while a property "P leads
+    /// to Q" is waiting for Q. This test is fast but has false positives, so the caller must
+    /// confirm a `true` result with `note_step`.
     #[inline]
     pub fn may_drop(&self, from: TupleId, to: TupleId) -> bool {
         let [from, to] = [from, to].map(|it| self.tuples.get(it as usize));
@@ -47,8 +51,8 @@ impl Obligations {
             .is_some_and(|(from, to)| from.pending & to.idle != 0)
     }
 
-    /// Records the status of the properties in a new state. Also checks whether crashing some
-    /// actors there would clear a trigger before its goal is reached.
+    /// Evaluates each property "P leads to Q" in `tuple`, a newly found state. Also checks whether
+    /// a crash in that state would make P false while the property is waiting for Q.
     pub fn note_tuple(&mut self, model: &dyn IdModel, tuple: &[Id], id: TupleId) {
         let mut first = None;
         for down in &self.downs {
@@ -59,8 +63,9 @@ impl Obligations {
     }
 
     pub fn note_step(&mut self, model: &dyn IdModel, from: &[Id], input: Input, to: &[Id]) {
-        // Actors may crash at stabilisation while a delivery or a random choice is pending. Check
-        // those steps with every set of crashed actors, and all other steps with no actor crashed.
+        // A delivery or a random choice may be pending when actors crash at stabilisation. Such a
+        // step then happens after the crashes, so check it with every set of crashed actors. Check
+        // any other step only with `downs[0]`, in which no actor has crashed.
         let may_be_in_flight = matches!(input, Input::Deliver(_) | Input::Choose(_));
         let downs = self
             .downs

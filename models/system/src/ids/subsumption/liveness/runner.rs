@@ -1,5 +1,8 @@
-//! Computes the nodes and edges of the liveness graph on one thread. The start nodes are the states
-//! just after stabilisation, and each edge leads to the next quiescent state.
+//! Computes the nodes and edges of the graph in which the liveness check looks for cycles. Each
+//! thread needs its own `Runner`.
+//!
+//! A node is a *quiescent* state: no message is in flight and no disk write is pending. The start
+//! nodes are the states just after stabilisation, the moment at which faults stop.
 
 use quorate::protocol::{Permute, ProcessSet};
 use quorate_checker::synchronous::{Class, Mask};
@@ -24,12 +27,13 @@ pub struct QuiescentState {
 /// A liveness graph edge: a timeout or request, plus the resulting deliveries and disk flushes.
 pub struct Exchange {
     pub to: QuiescentState,
-    /// The liveness goals that this edge misses.
+    /// The liveness goals that stay unmet in every state along this edge. The goal of an
+    /// *eventually always* property is included even if it is unmet in only one of those states.
     pub due: Mask,
     pub class: Class,
     pub is_campaign: bool,
-    /// False for a request of the post-stabilisation client. Reports count all other edges as
-    /// timeouts.
+    /// Whether reports count this edge as a timeout. After stabilisation, a client (`NewWork`) may
+    /// submit new requests. Only the edges for those requests do not count.
     pub is_timeout: bool,
 }
 
@@ -40,11 +44,11 @@ pub struct Runner<'a> {
 
 struct Steps<'a> {
     deliveries: Deliveries<'a>,
-    /// The states already seen before and after stabilisation, so that duplicates can be skipped.
+    /// Lets `starts` skip duplicates. Holds both the states that `starts` has received and the
+    /// stabilised states that it has derived from them.
     started: Cache<()>,
 }
 
-/// The fairness class of a timeout or a request.
 pub fn class(action: Action, is_campaign: bool) -> Class {
     let (kind, process, id) = match action {
         Action::Timeout(process, timer) => (u8::from(is_campaign), process, timer),
@@ -66,8 +70,10 @@ pub fn stabilisation(system: &IdSystem<'_>, state: &[Id], down: ProcessSet) -> O
     (already.without(down).is_empty()).then(|| crashes.chain([Action::Stabilise]).collect())
 }
 
-/// Crashes the processes in `down`, and stabilises the system. Returns `None` if another process is
-/// down or has unflushed writes. The search covers the latter case after the flush.
+/// Crashes the processes in `down`, and stabilises the system.
+///
+/// Returns `None` if a process outside `down` has crashed or has unflushed writes. Skipping a state
+/// with unflushed writes is sound, because the search also starts from the state after the flush.
 pub fn start(
     goals: &Goals<'_>,
     system: &IdSystem<'_>,
@@ -81,8 +87,9 @@ pub fn start(
     let mut state = State::from_slice(state);
     parts_mut(&mut state).1.fill(goals.empty_outbox);
     match &goals.placeholders {
-        // A shortcut for the general case below: write the placeholders for crashed processes
-        // directly.
+        // No property reads the state of a crashed process here, so `forget` would replace that
+        // state with a fixed placeholder. Save time by writing the placeholder directly, instead of
+        // executing the crash as the next arm does.
         Some((_, placeholders)) if system.down(&state).without(down).is_empty() => {
             (down.iter())
                 .for_each(|id| parts_mut(&mut state).0[id.index()] = placeholders[id.index()]);
@@ -99,8 +106,9 @@ pub fn start(
 }
 
 impl<'a> Runner<'a> {
-    /// If `is_symmetric` is false, the runner explores every permutation of each state. If true, it
-    /// uses symmetry reduction, and a [`Round`] tracks which processes have started an election.
+    /// `is_symmetric` turns on symmetry reduction. Processes normally take turns to start elections
+    /// in id order, but that order is not symmetric. With the reduction, the runner therefore
+    /// tracks only which processes have had their turn (see [`Round`]).
     pub fn new(goals: Goals<'a>, is_symmetric: bool) -> Self {
         let steps = Steps {
             deliveries: Deliveries::new(goals, is_symmetric),
@@ -130,8 +138,9 @@ impl<'a> Runner<'a> {
         )
     }
 
-    /// Stabilises the system in the given state, once for each tolerated set of crashed processes.
-    /// May omit states that an earlier call has returned.
+    /// Returns the states in which the liveness search starts if faults stop in the state `tuple`.
+    /// Tries each set of crashed processes that the protocol should tolerate. May omit states that
+    /// an earlier call has returned.
     pub fn starts(&mut self, tuple: &[Id]) -> Vec<QuiescentState> {
         self.with_system(|steps, system| steps.starts(system, tuple))
     }
@@ -180,7 +189,7 @@ impl Steps<'_> {
         is_new
     }
 
-    /// Interns a quiescent state. Also returns whether canonicalisation permuted it.
+    /// Interns `state`. The returned flag is true if symmetry reduction renamed the processes.
     fn intern(
         &mut self,
         system: &IdSystem<'_>,
@@ -231,8 +240,8 @@ impl Steps<'_> {
                 continue;
             };
             if let Some(id) = campaigner.filter(|_| self.deliveries.is_symmetric) {
-                // Put all election timeouts in one fairness class. The rule that processes campaign
-                // in turn already provides fairness among them.
+                // `Round::after` makes the processes take turns to start elections, so no process
+                // is starved. Fairness can therefore treat all election timeouts as one action.
                 (class.action, rounds) = (
                     0,
                     from.round.after(id, able, tables.process_ids().collect()),
