@@ -52,7 +52,8 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
     let protocol = Paxos::with_rules(size.proposers.into(), LEARNERS, quorums, code.rules)
         .expect("there is a proposer");
     let requests = protocol.proposers().zip(('A'..).map(Request::Propose));
-    // Admit every request, because a proposer ignores or refuses duplicates itself.
+    // The network duplicates client requests. `admits` could filter out the duplicates, but there
+    // is no need, because a proposer already ignores or refuses them.
     let admits = |_: &_, _: &_| true;
     let nodes = code.planted(Node::all(&protocol, admits, size.settings.timeouts()));
     let network = Network::new_unordered_duplicating(envelopes(&nodes, requests));
@@ -90,7 +91,8 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
             });
     }
 
-    // This is not a `leads_to` property, because a proposal is lost if its proposer stays down.
+    // "A proposal leads to a decision" would be too strong here, because the only proposer with a
+    // value may crash and stay down. Require a decision only if a running proposer has a value.
     let mut survives = Liveness::eventually_always("one running proposer is enough", |running| {
         !is_proposed(running) || is_decided(running)
     });
@@ -124,7 +126,8 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
         check = check.safety_after_stabilisation();
     }
     if !size.early_timers {
-        // Inquiries before stabilisation would multiply the number of states.
+        // The learner asks for the result whenever its `Inquire` timer fires. Disable that timer
+        // until the network stabilises, because the requests would multiply the number of states.
         check = check.postpone("the learner's inquiries", |timer| *timer == Timer::Inquire);
     }
     with_hints(check, acceptors)
@@ -153,7 +156,7 @@ fn proposer(state: &State<char>) -> Option<&Proposer<char>> {
     }
 }
 
-/// The value that a proposer has received from the client. It is on the proposer's disk.
+/// The value that a proposer has received from the client. The value survives a crash.
 fn proposal(state: &State<char>) -> Option<char> {
     proposer(state)?.campaign.map(|(_, value)| value)
 }
@@ -177,7 +180,8 @@ fn validity(proposals: &[&Option<char>], chosen: &Chosen) -> bool {
     chosen.is_subset(&proposed)
 }
 
-/// A proposer asks the acceptors to accept a value that is not its own (P2c).
+/// Whether a proposer asks the acceptors to accept another proposer's value. Invariant P2c of
+/// *Paxos Made Simple* can force it to do so.
 fn has_adopted(state: &State<char>) -> bool {
     let progress = proposer(state).map(|it| &it.progress);
     matches!(progress, Some(Progress::Accepting { value }) if proposal(state) != Some(*value))
@@ -185,8 +189,11 @@ fn has_adopted(state: &State<char>) -> bool {
 
 // Liveness (§2.4)
 
-/// The time allowed for a decision. It covers `ballots + proposers` rounds of back-off, one timeout
-/// to resend a lost message, and one timeout before the learner asks for the result.
+/// The time allowed for a decision, which is the sum of:
+///
+/// - the back-off delays of `size.ballots + size.proposers` consecutive ballots;
+/// - one timeout before a lost message is resent;
+/// - one timeout before the learner asks for the result.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let rounds = 0..u32::from(size.ballots) + u32::from(size.proposers);
@@ -194,7 +201,8 @@ fn deadline(size: Size) -> Duration {
     2 * timeouts.resend + timeouts.campaign * factors.sum()
 }
 
-/// Some proposer has a value. This may never happen, because the network may lose every request.
+/// Whether a running proposer has received a value from the client. The network may lose every
+/// client request, so the liveness properties require a decision only once this is true.
 fn is_proposed(running: &Running<'_, Node<Paxos>>) -> bool {
     running.iter().any(|(_, state)| proposal(state).is_some())
 }
@@ -237,9 +245,11 @@ pub struct Size {
 /// Adds hints that speed up the search. The checker verifies them, so none can cause a wrong pass.
 fn with_hints(check: Check<Paxos, Chosen>, acceptors: Range<usize>) -> Check<Paxos, Chosen> {
     check
-        // Proposers are not interchangeable, because their ids order their ballots.
+        // Only the acceptors are symmetric. Proposers are not, because their ids break ties between
+        // ballots.
         .interchangeable_by(acceptors, renamed)
-        // A proposer ignores these responses from now on, so the search can forget them.
+        // Once a proposer has stopped waiting for a `Promise` or `Rejected` message, it ignores
+        // that message forever. The search can therefore discard the message.
         .spent(|state, message| {
             use quorate::paxos::Message::{Promise, Rejected};
             let Some(own) = proposer(state) else {

@@ -22,7 +22,8 @@ pub(crate) fn escaped(text: &str) -> String {
     replace_unsafe(text, |character| character.escape_default().to_string())
 }
 
-/// Escapes the unsafe characters that JSON serialisation leaves unescaped, as `\uXXXX`.
+/// Makes a line of JSON safe to print to a terminal. JSON serialisation lets some dangerous
+/// characters through, such as bidirectional overrides, so this function writes them as `\uXXXX`.
 pub(crate) fn escaped_json(line: &str) -> String {
     replace_unsafe(line, |character| format!("\\u{:04x}", u32::from(character)))
 }

@@ -1,4 +1,4 @@
-//! The application and the properties that all atomic commit protocols share.
+//! The client workload and the properties that all atomic commit protocols share.
 //!
 //! AC1–AC4 are the conditions of Bernstein, Hadzilacos, Goodman: *Concurrency Control and Recovery
 //! in Database Systems*, 1987, §7.3.
@@ -64,7 +64,8 @@ properties! {
     /// Transaction ids are unique.
     pub NAMES_ARE_UNIQUE = "a transaction's name is never reused",
         title "Transaction ids are never reused";
-    /// A participant votes Yes only if it still has the transaction's work.
+    /// A participant votes Yes only if it has executed its part of the transaction, and has not
+    /// lost the result in a crash.
     pub PROMISE_NEEDS_WORK = "a promise is made only for work at hand",
         title "A participant votes Yes only if its work is not lost";
     pub(crate) COMMITS = "a commit",
@@ -117,7 +118,8 @@ pub(crate) fn bounds(parameters: &Value) -> Bounds {
     }
 }
 
-/// The settings with which the Explorer runs an unbounded two-phase or three-phase commit.
+/// The settings of two-phase and three-phase commit for free play (the Explorer with relaxed
+/// bounds).
 pub(crate) fn play(parameters: &Value) -> Play {
     Play {
         processes: Play::sum(parameters, &["participants"]).saturating_add(1),

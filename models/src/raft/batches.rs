@@ -51,8 +51,9 @@ fn proposals(
         _ => None,
     });
     if clients.proposals > 0 {
-        // `requests` may have two proposals for one command: one opens a new session, and the other
-        // reuses the previous command's session. Keep only one of them.
+        // A command can be submitted in two ways: a new client opens a session for it, or an
+        // existing client sends it in its current session. `requests` may offer both, so keep one
+        // proposal per command. The `OpenSession` with ticket `n` belongs to command `n + 1`.
         let value = |proposal: &&Proposal<u8>| match **proposal {
             Proposal::OpenSession { ticket, .. } => ticket + 1,
             Proposal::Command { command, .. } => command.into(),

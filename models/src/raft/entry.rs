@@ -32,8 +32,8 @@ use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, REQUESTS, Sizes
 use crate::refinable::settles::symmetric_choices;
 use crate::system::refinement::refine;
 
-/// Returns the keep-alive that the receiver sees while a large `message` is still in transit. Small
-/// messages, such as heartbeats, have none.
+/// While a large message is still arriving, its receiver handles a small keep-alive message so that
+/// it does not time out. Returns the keep-alive for `message`, or `None` if `message` is small.
 fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
     match message {
         Message::AppendEntries { entries, .. } if entries.is_empty() => None,
@@ -199,7 +199,8 @@ impl Declaration for RaftEntry {
         let protocol = move |parameters: &Parameters| {
             let mut raft =
                 mutant.map_or_else(|| unmutated(parameters), |it| it.protocol(parameters));
-            // Keep-alives use the `effects` hook, so omit them if a mutant already uses that hook.
+            // The model adds keep-alive messages through `raft.effects`, a function that rewrites
+            // each step's effects. If a mutant has already set that function, omit the keep-alives.
             if keep_alives && raft.effects.is_none() {
                 raft.effects = Some(|_, _, effects| announce(effects, keep_alive));
             }

@@ -68,7 +68,8 @@ impl<R: Replication> AnyReplication for ReplicationEntry<R> {
         let written = |name| instance(R::NAME, name, R::Parameters::instances());
         let parameters = match written(name) {
             Ok(instance) => instance.parameters,
-            // A generated instance is the default instance with different flags.
+            // `name` is not a hand-written instance, but it may be a generated one. A generated
+            // instance is a list of flags, which are applied to the default instance's parameters.
             Err(unknown) => {
                 let mut listed = Entry::instances(self).into_iter();
                 let generated = listed.find(|it| it.instance == name).ok_or(unknown)?;

@@ -1,4 +1,5 @@
-//! Tests `coverage`, `--deep`, and instances that are named by their features.
+//! Tests the `coverage` command, `check --deep`, and `check --instance` with a comma-separated list
+//! of features.
 
 use std::collections::BTreeSet;
 

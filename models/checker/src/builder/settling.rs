@@ -1,4 +1,5 @@
-//! Describes how soon a liveness property reaches its goal, and under which faults.
+//! Formats the details of a liveness verdict: how soon the system reaches the goal, and which
+//! actors may be down.
 
 use std::time::Duration;
 
@@ -15,7 +16,8 @@ fn start(measured: &Measured) -> &'static str {
     }
 }
 
-/// The line printed below a property that holds. `names` are the actors' names.
+/// Builds the line that is printed below a liveness property that holds, such as "within 2 timeouts
+/// after stabilisation". `names` are the actors' names.
 pub fn reason(settled: &Settled, names: &[String], is_ordered: bool) -> String {
     let start = start(&settled.measured);
     let mut line = match (settled.timeouts, settled.measured.time) {

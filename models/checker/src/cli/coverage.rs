@@ -136,9 +136,10 @@ struct JsonCell<'a> {
     features: Vec<&'static str>,
     fault: Option<&'static str>,
     kind: &'static str,
-    /// The test tier that covers this combination: `default` or `deep`. Null if neither does.
+    /// When `features` and `fault` are checked together: `default` means in an ordinary check,
+    /// `deep` means only with `--deep`, and null means never.
     tier: Option<&'static str>,
-    /// The instance that covers this combination, if `tier` is `default`.
+    /// If `tier` is `default`, the model instance that checks `features` and `fault` together.
     instance: Option<&'static str>,
     reason: Option<&'a str>,
 }
@@ -165,8 +166,8 @@ impl<'a> JsonCell<'a> {
     }
 }
 
-/// Adds instances to `file` for the uncovered combinations of features and faults. Creates the file
-/// if necessary. Writes nothing if a combination violates a property.
+/// Generates model instances for the combinations of features and faults that are not yet checked,
+/// and adds them to `file`. If a property is violated during generation, `file` is left unchanged.
 fn write(
     line: &CommandLine,
     entry: &dyn Entry,

@@ -159,7 +159,6 @@ fn is_taken(line: &CommandLine, flag: &Arg) -> bool {
     commands.any(|command| has_flag(&command, flag))
 }
 
-/// Adds `flags` to a model's command. Skips a flag if the model has a parameter of the same name.
 fn with_flags(model: Command, flags: impl IntoIterator<Item = Arg>) -> Command {
     flags
         .into_iter()
@@ -178,8 +177,10 @@ fn without_flags(line: &CommandLine, command: Command, search_flags: &[Arg]) -> 
     command.args(hidden)
 }
 
-/// Whether `command` rejects `flag`, a search option such as `--threads`. `command` must not be
-/// `check`, `mutants` or `simulate`.
+/// Whether `command` rejects `flag`, a search option such as `--threads`.
+///
+/// The commands `check`, `mutants` and `simulate` accept the search options. This function does not
+/// handle those commands, so the caller must exclude them.
 pub fn is_refused(line: &CommandLine, flag: &Arg, command: &str) -> bool {
     match (command, flag.get_id().as_str()) {
         ("list", "verbose") => false,
@@ -340,7 +341,7 @@ fn explore(line: &CommandLine) -> Command {
         .global(true);
     let added = [stateright, allowed_hosts].into_iter();
     let added = added.filter(|flag| !is_taken(line, flag));
-    // `explore` also accepts these flags of `check`, before or after the model's name.
+    // Accept the flags of `check`, so that a user can replace `check` with `explore` in a command.
     let unused = [property_argument(), engine_argument()].map(|flag| flag.hide(true));
     let flags = [&[liveness_argument()][..], &unused].concat();
     let explore = explore.arg(address).args(added).arg(instance_argument());
@@ -379,8 +380,6 @@ fn draw(line: &CommandLine) -> Command {
     with_models(line, draw, &arguments)
 }
 
-/// Gives `command` a subcommand for each model. Each subcommand accepts `--instance`, `--mutant`
-/// and `arguments`.
 fn with_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Command {
     let model = |entry: &&dyn Entry| {
         let model = model_command(*entry).arg(instance_argument()).arg(
@@ -399,7 +398,6 @@ fn with_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Comma
         .subcommands(line.models.iter().map(model))
 }
 
-/// Builds the subcommand of a model, with a flag for each of its parameters.
 fn model_command(entry: &dyn Entry) -> Command {
     // Adding the flags overwrites the description, so set the description afterwards.
     with_parameters(entry)
@@ -467,8 +465,6 @@ fn coverage() -> Command {
         )
 }
 
-/// Whether the built-in `coverage` command is available. Some model must declare features, and the
-/// program must not define its own `coverage` command.
 pub fn offers_coverage(line: &CommandLine) -> bool {
     (line.models.iter()).any(|model| !model.features().is_empty())
         && !(line.commands.iter()).any(|added| added.command().get_name() == COVERAGE)

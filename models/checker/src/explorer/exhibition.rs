@@ -83,7 +83,9 @@ impl Exhibition {
         self.trail.follow(&self.opened.exhibit, numbers, from)
     }
 
-    /// The response of `/api/graph`. The graph always includes the last state of the given run.
+    /// Builds the state graph for `/api/graph`. `numbers` identifies the run that the user is
+    /// viewing. If the whole graph is too large, returns only the part around that run's last
+    /// state.
     pub fn graph(&self, numbers: &RunNumbers) -> Result<Value, NoSuchRun> {
         let exhibit = &self.opened.exhibit;
         let end = self.follow(numbers, numbers.actions.len().saturating_sub(STEPS_BEFORE))?;

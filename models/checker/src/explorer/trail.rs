@@ -1,5 +1,8 @@
-//! Replays runs incrementally, because a run of an unbounded model can have thousands of steps.
-//! Consecutive HTTP requests name runs that differ only at the end, so the common prefix is reused.
+//! Replays runs incrementally for the Explorer.
+//!
+//! HTTP requests identify a run by its actions, and a run can have thousands of them. Consecutive
+//! requests usually differ only in the last few actions, so the common prefix is not replayed
+//! again.
 
 use std::sync::Mutex;
 
@@ -9,13 +12,14 @@ use crate::reports::exhibit::Exhibit;
 use crate::search::distinct::lock;
 use crate::search::erased::ErasedModel;
 
-/// Caches the most recently replayed run of one model, together with its encoding.
+/// Caches the most recently replayed run of one model.
 #[derive(Default)]
 pub struct Trail(Mutex<Option<(RunNumbers, Run<ErasedModel>)>>);
 
 impl Trail {
-    /// Replays the run that `numbers` encodes, and returns the part after the first `from` steps.
-    /// If `from` is past the end, returns only the last state. Ignores `numbers.cycle`.
+    /// Replays the run whose action indices are `numbers`, and returns it without its first `from`
+    /// steps. If the run is shorter than that, returns only its last state. Ignores
+    /// `numbers.cycle`.
     pub fn follow(
         &self,
         exhibit: &Exhibit,

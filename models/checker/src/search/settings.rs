@@ -52,22 +52,26 @@ pub struct Settings<'a> {
     /// The names of the properties to check, or `None` (the default) for all. The soundness checks
     /// of state-space reductions always run, because every verdict depends on them.
     pub properties: Option<&'a [&'static str]>,
-    /// If true, an unexpected safety violation stops Quorate's search at the end of the current
-    /// breadth-first level. The default is false.
+    /// If true, the search stops early when it finds an unexpected safety violation. It first
+    /// finishes the current breadth-first level. The default is false.
+    ///
+    /// This setting applies only to Quorate's own search engine.
     pub fails_fast: bool,
     /// The seed of the first random walk (default 0). Each further walk increments the seed.
     pub first_seed: u64,
-    /// Receives the number of random walks taken. If a violation ends the simulation, the count
-    /// runs up to and including the walk that found it.
+    /// Receives the number of random walks taken. If the nth walk finds a violation that ends the
+    /// simulation, the number is n.
     pub walks_taken: Option<&'a AtomicU64>,
     /// Receives the number of distinct states visited while checking a mutant.
     pub mutant_states: Option<&'a AtomicUsize>,
-    /// If true, verdicts cover only the states that pass `Model::within_boundary`, as in
-    /// Stateright. A liveness property is undecided if a run can cross that boundary before
-    /// reaching the goal.
+    /// Whether a property can pass although `Model::within_boundary` has excluded some states from
+    /// the search.
     ///
-    /// If false (the default) and the boundary excludes some state, every property without an
-    /// example or a counterexample is undecided.
+    /// If false (the default), a property is then undecided, unless the search has found an example
+    /// or a counterexample.
+    ///
+    /// If true, the excluded states are ignored, as in Stateright. A liveness property is still
+    /// undecided if a run can enter an excluded state before it reaches the goal.
     pub decides_within_boundary: bool,
     /// The kind of search.
     pub search: Search,
@@ -75,8 +79,9 @@ pub struct Settings<'a> {
     pub(crate) explains_search: bool,
     /// The state limit. A search that exceeds it stops with `End::Memory`.
     pub(crate) states_max: usize,
-    /// The search sets this flag when it exceeds `states_max`. Callers cannot infer this from the
-    /// reported state count, which omits the post-stabilisation states.
+    /// The search sets this flag when it exceeds `states_max`. The reported state count may still
+    /// be below the limit, because that count omits the states visited after the network
+    /// stabilises.
     pub(crate) exceeds_states_max: Option<&'a AtomicBool>,
     /// The depth limit. States this many steps from an initial state are not expanded, and the
     /// search ends with `End::Boundary`.
@@ -88,8 +93,8 @@ pub struct Settings<'a> {
     /// Whether a nondeterministic step is reported as a violation. If false, the search panics.
     pub(crate) names_nondeterminism: bool,
     pub(crate) comparison: Comparison,
-    /// Whether random walks treat an action without a next state as a stuttering step, and check
-    /// the step properties on it.
+    /// Controls how random walks treat an action for which `Model::next_state` returns `None`. If
+    /// true, the action is a stuttering step, and step properties are checked on it.
     pub(crate) judges_stuttering: bool,
     /// Whether the user gave `--memory`. That flag overrides a limit set through `ModelCheck`.
     pub(crate) has_memory_flag: bool,
@@ -119,7 +124,8 @@ impl<'a> Settings<'a> {
         self.phases = Some(Listener(to));
     }
 
-    /// Scales `limit` by `memory_max` / 8 GiB if `memory_max` exceeds its default of 8 GiB.
+    /// Raises `limit` in proportion to the memory budget, but never lowers it. For example, a
+    /// budget of 16 GiB doubles `limit`, because the default budget is 8 GiB.
     #[doc(hidden)]
     pub fn scaled_by_memory(&self, limit: usize) -> usize {
         limit.saturating_mul((self.options.memory_max >> 30).max(8)) / 8
@@ -137,7 +143,7 @@ impl<'a> Settings<'a> {
         }
     }
 
-    /// Makes the search stop if its depth keeps growing while its frontier does not.
+    /// Makes the search stop early if the state space looks infinite. `Growth` has the heuristic.
     #[doc(hidden)]
     #[must_use]
     pub fn stopping_at_growth(mut self) -> Self {
@@ -145,8 +151,9 @@ impl<'a> Settings<'a> {
         self
     }
 
-    /// Makes random walks check step properties on actions that have no next state. Such an action
-    /// then counts as a stuttering step instead of as disabled.
+    /// Makes random walks check step properties on stuttering steps too. If `Model::next_state`
+    /// returns `None`, the action then counts as a stuttering step. By default it counts as
+    /// disabled.
     #[doc(hidden)]
     #[must_use]
     pub fn with_stuttering(mut self) -> Self {
@@ -162,7 +169,7 @@ impl<'a> Settings<'a> {
         }
     }
 
-    /// Prints why the full search replaces subsumption, if `explains_search` is set.
+    /// Tells the user why the checker falls back from the subsumption search to the full search.
     #[doc(hidden)]
     pub fn decline(&self, why: &str) {
         if self.explains_search && self.search != Search::Full {

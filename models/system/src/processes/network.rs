@@ -1,7 +1,7 @@
 //! The messages in flight between processes.
 //!
-//! Messages are stored by sender, in one [`Outbox`] per process. Sends by other processes do not
-//! affect an outbox, so there are few distinct outboxes to intern.
+//! Each process has an [`Outbox`] with the messages that it has sent. Outboxes are interned. This
+//! is cheap because a send changes only one outbox, so many states share the same outboxes.
 
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
@@ -47,8 +47,8 @@ pub struct Network<M: 'static> {
     pub(crate) outboxes: SmallVec<[InternedOutbox<M>; 8]>,
 }
 
-// This is not derived, because every read must go through `outboxes()`. That method detects code
-// that reads the network without being allowed to.
+// The checker needs to know whether a property reads the network, and `outboxes()` detects such
+// reads. A derived `PartialEq` would bypass that method.
 impl<M: PartialEq> PartialEq for Network<M> {
     fn eq(&self, other: &Self) -> bool {
         self.outboxes() == other.outboxes()
@@ -70,7 +70,8 @@ impl<M: Debug> Debug for Network<M> {
 }
 
 impl<M> Network<M> {
-    /// A placeholder for code that must not read the network. A read unwinds, like a panic.
+    /// Creates a dummy network that unwinds the stack when it is read. The checker passes the dummy
+    /// to a predicate to detect whether the predicate reads the messages in flight.
     pub(crate) fn hidden() -> Self {
         let outboxes = SmallVec::new();
         Self { outboxes }
@@ -85,7 +86,8 @@ impl<M> Network<M> {
 }
 
 impl<M: Data> Network<M> {
-    /// All messages, with duplicates. Sorted by link, then by value (by send order if FIFO).
+    /// All messages in flight, including duplicates, sorted by link. The messages of a FIFO link
+    /// are in the order in which they were sent. On other links, they are sorted by value.
     pub fn in_flight(&self) -> impl Iterator<Item = Interned<Envelope<M>>> {
         let outboxes = self.outboxes().iter();
         outboxes.flat_map(|outbox| outbox.in_flight())
@@ -132,7 +134,8 @@ impl<M: Data> Outbox<M> {
         Self { in_flight }
     }
 
-    /// Adds a message. Returns `false` instead if `copies_max` copies of it are already in flight.
+    /// Adds a message and returns `true`. If `environment.copies_max` identical messages are
+    /// already in flight, drops the message and returns `false`.
     pub fn send(&mut self, environment: &Environment, envelope: Interned<Envelope<M>>) -> bool {
         link::send(&mut self.in_flight, environment, envelope, |one, other| {
             Envelope::cmp(&one, &other)
@@ -172,13 +175,17 @@ impl<M: Data> Outbox<M> {
         beyond
     }
 
-    /// Lists every combination of messages that may be lost when the sender crashes. A `Bag`
-    /// network may lose any subset, and `Fifo` may lose a suffix per link. `Set` loses nothing.
+    /// Lists every combination of messages that may be lost when the sender crashes.
+    ///
+    /// - `NetworkKind::Bag` may lose any of the messages.
+    /// - `NetworkKind::Fifo` may lose the newest messages of each link.
+    /// - `NetworkKind::Set` loses none, because it may already leave any message undelivered.
     pub fn parts(&self, kind: NetworkKind) -> Vec<Vec<Interned<Envelope<M>>>> {
         link::crash_losses(&self.in_flight, kind)
     }
 
-    /// Removes the newest copy of each of `envelopes`. This models loss in a crash of the sender.
+    /// Removes `envelopes`, the messages that were lost when the sender crashed. If a message has
+    /// several copies in flight, removes the newest copy.
     pub fn remove_last(&mut self, envelopes: &[Interned<Envelope<M>>]) {
         link::remove_last(&mut self.in_flight, envelopes);
     }

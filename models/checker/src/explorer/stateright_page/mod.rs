@@ -30,7 +30,8 @@ const SCRIPT: &str = include_str!("../page/stateright.js");
 const TRIES_MAX: usize = 8;
 /// The polling interval while Stateright's server starts.
 const PAUSE: Duration = Duration::from_millis(5);
-/// The size limit of a proxied response, in bytes. A response has a diagram per enabled step.
+/// The size limit of a response from Stateright, in bytes. The limit is high because a response
+/// includes a diagram for every enabled step.
 const ANSWER_MAX: u64 = 256 << 20;
 
 /// Stateright's Explorer for one model, served on a loopback port.
@@ -61,8 +62,9 @@ pub struct Answered {
 }
 
 impl StaterightPage {
-    /// Starts the server. Stateright binds its own socket, so this retries with a new port if
-    /// another program takes the port first.
+    /// Starts the server. Stateright takes an address rather than a socket, so this function finds
+    /// a free port and releases it for Stateright to bind. If another program takes the port in
+    /// between, the function tries a new port.
     pub(super) fn serve(exhibit: &Exhibit, limits: Limits) -> Result<Self, ServeError> {
         for _ in 0..TRIES_MAX {
             let free =
@@ -127,7 +129,8 @@ impl StaterightPage {
             search: self.searches.view(),
             titles,
         };
-        // `/.step/RUN/N` returns only step N of `/.states/RUN`, to omit the other steps' diagrams.
+        // Stateright's `/.states/RUN` returns every step that can follow RUN, each with a diagram.
+        // This proxy adds the path `/.step/RUN/N`, which returns only step N of that list.
         let single = path
             .strip_prefix("/.step/")
             .and_then(|it| it.rsplit_once('/'));
@@ -149,7 +152,8 @@ impl StaterightPage {
         Ok(answered)
     }
 
-    /// Sends a `POST` request with an empty body to Stateright's Explorer.
+    /// Sends a `POST` request with an empty body to Stateright's Explorer. The exception is
+    /// `/.runtocompletion`, which starts Quorate's own search instead.
     pub fn post(&self, path: &str) -> Result<Answered, ureq::Error> {
         if path == "/.runtocompletion" {
             self.complete();

@@ -27,7 +27,8 @@ pub struct SampleReport {
     pub stopped: Option<String>,
     /// If the model has panicked, the panic message and the seed of the run.
     pub panic: Option<String>,
-    /// The times to reach each liveness goal, with one entry for each way in which runs begin.
+    /// How long the runs took to reach each liveness goal. A goal has one distribution per
+    /// scenario, such as a fresh start or a failover.
     pub distributions: Vec<Distribution>,
     /// The results for the invariants and the reachability properties.
     pub observations: Vec<Observation>,
@@ -53,9 +54,10 @@ pub struct Observation {
     pub counterexample: Option<RunReport>,
 }
 
-/// The distribution of the time to reach a goal. A run is *stuck* if it does not reach the goal
-/// within the time horizon. Stuck runs count as the slowest, and any statistic that depends on a
-/// stuck run is `None`.
+/// The distribution of the time to reach a goal.
+///
+/// Each run is simulated for a limited time, and is *stuck* if it has not reached the goal by then.
+/// Stuck runs count as the slowest. A statistic is `None` if it would need a stuck run's time.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Distribution {
@@ -90,10 +92,12 @@ pub struct Distribution {
     pub is_met: Option<bool>,
     /// The seed of the slowest run.
     pub slowest_seed: Option<u64>,
-    /// The slowest run, truncated if it is long. Only a property's slowest distribution has one.
+    /// The slowest run, truncated if it is long. A property can have several distributions, but
+    /// only its slowest run overall is recorded. This field is `None` in the other distributions.
     #[serde(skip)]
     pub slowest: Option<RunReport>,
-    /// The times in ascending order. A stuck run has [`Duration::MAX`].
+    /// The time that each run took to reach the goal, in ascending order. [`Duration::MAX`] means
+    /// that the run did not reach it.
     #[serde(skip)]
     pub(crate) times: Vec<Duration>,
 }
@@ -135,7 +139,8 @@ impl Distribution {
         }
     }
 
-    /// The overall result. Without a deadline, it is undecided if a run did not reach the goal.
+    /// Whether enough runs met the deadline. If there is no deadline, the outcome is a pass if
+    /// every run reached the goal, and is undecided otherwise.
     pub fn outcome(&self) -> Outcome {
         match self.is_met {
             Some(true) => Outcome::AsExpected,

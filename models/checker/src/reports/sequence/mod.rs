@@ -13,8 +13,8 @@ pub(crate) use style::style;
 /// Both are numbered from 0.
 #[derive(Debug)]
 pub struct Sequence {
-    /// True if the diagram has an extra lifeline for the application, which submits requests. The
-    /// legend then also has extra entries, such as those for buffered disk writes.
+    /// True if the diagram has a lifeline for the application that submits requests to the
+    /// processes. If false, the legend also omits the symbols that actor models never use.
     pub has_application: bool,
     /// The processes' names.
     pub lanes: Vec<String>,
@@ -23,7 +23,7 @@ pub struct Sequence {
     pub outages: Vec<Outage>,
 }
 
-/// One row of the diagram, which shows the events of one process at one moment.
+/// One row of the diagram. A row shows the events of one process at one moment.
 #[derive(Debug, Default)]
 pub struct Beat {
     /// The number of the step that this row belongs to. The initial state is step 0.
@@ -107,10 +107,10 @@ pub struct Flight {
 /// The fate of a message.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum End {
-    /// The message was received. The field is the index of the diagram row.
+    /// The message was received in the diagram row with this index.
     Delivered(usize),
-    /// The message was lost by the network or in a crash of its sender. The field is the index of
-    /// the diagram row.
+    /// The message was lost in the diagram row with this index. Either the network dropped it, or
+    /// its sender crashed.
     Lost(usize),
     /// The message was lost as it was sent.
     LostAtOnce,
@@ -140,7 +140,8 @@ impl TurningPoint {
 }
 
 impl Beat {
-    /// Adds a line for an undelivered message, or appends `to` to that message's existing line.
+    /// Notes that the process `to` has not received `message`. If several processes have not
+    /// received the same message, they share one line of text: "message ⇢ p1, p2".
     pub fn not_received(&mut self, kind: LineKind, message: &str, to: &str) {
         let start = format!("{message} ⇢ ");
         let mut lines = self.lines.iter_mut();

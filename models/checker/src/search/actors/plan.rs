@@ -28,8 +28,8 @@ pub struct Down {
 pub enum Kind {
     EventuallyAlways,
     LeadsTo,
-    /// No liveness condition. The search checks only that every chain of deliveries ends, and that
-    /// safety still holds after stabilisation.
+    /// Not a property of the user's. The search checks only two things after the network
+    /// stabilises: safety still holds, and the actors do not answer each other's messages forever.
     DeliveriesEnd,
 }
 
@@ -44,16 +44,19 @@ pub struct Goal {
     pub ends_search: bool,
     /// The deadline in ticks.
     pub deadline: Option<i64>,
-    /// The client's retry interval, and the envelopes that it sends.
+    /// A liveness property may assume that a client keeps resending requests. This field holds that
+    /// client's retry interval and the ids of its messages.
     pub client: Option<(Span, Vec<Id>)>,
-    /// Whether links are FIFO once the system is stable: `[before the first timeout, after it]`.
+    /// Whether links are FIFO after the network stabilises. Element 0 applies until the first timer
+    /// fires, and element 1 applies from then on.
     pub is_ordered: [bool; 2],
     /// True if all timers have just been set when the system stabilises.
     pub has_fresh_timers: bool,
 }
 
 impl Goal {
-    /// Returns a copy that keeps the client and timing assumptions, but has no goal or deadline.
+    /// Returns a copy with the same assumptions, but without the liveness condition and its
+    /// deadline.
     pub fn never_due(&self) -> Self {
         Self {
             kind: Kind::DeliveriesEnd,
@@ -73,24 +76,28 @@ pub struct Plan {
     /// The invariants and step properties. Reachability properties are not included.
     pub safety: Mask,
     pub expected: Mask,
-    /// The safety properties that are checked both before and after stabilisation.
+    /// The safety properties that are checked both before and after the network stabilises.
     pub throughout: Mask,
     pub crashes_max: usize,
-    /// True if the search discards obsolete messages while it explores the deliveries between two
-    /// timeouts. Requires timer durations, and `ModelCheck::spent` to identify those messages.
+    /// True if the search discards messages that can no longer have an effect, while it explores
+    /// the deliveries between two timeouts. The model must give its timers durations, and must
+    /// identify such messages with `ModelCheck::spent`.
     pub forgets_in_exchanges: bool,
     /// True if the user declared that the model's predicates ignore the network.
     pub has_ignore_network: bool,
     /// The leads-to properties. Bit `i` stands for the model's liveness property `i`.
     pub leads_to: Mask,
-    /// The sets of crashed actors under which liveness is checked. `downs[0]` has no actors.
+    /// Liveness is checked once for each of these sets of crashed actors. The first set is empty.
     pub downs: Vec<Down>,
-    /// The sets of crashed actors under which safety is checked after stabilisation. They come from
-    /// all liveness properties, even unchecked ones. Here, each bit of a set's mask selects the
-    /// client of one goal, and the last goal has no client.
+    /// After the network stabilises, safety is checked with each of these sets of actors crashed.
+    /// The sets are collected from all liveness properties, even those that are not being checked.
+    ///
+    /// A liveness property may also declare a client that keeps sending requests. In this list,
+    /// `Down::properties` says which clients to try: bit `i` selects `goals[i].client`. The bit for
+    /// the last element of `goals` selects a check without any client.
     pub safety_downs: Vec<Down>,
-    /// One entry per liveness property, plus a last entry that checks that deliveries end. Empty in
-    /// untimed models.
+    /// The model's liveness properties, followed by one built-in check that the actors do not
+    /// answer each other's messages forever. Empty if the model's timers have no durations.
     pub goals: Vec<Goal>,
     pub rounds: Option<RoundHints>,
 }
@@ -126,7 +133,8 @@ fn method<A: CheckableActor, C, H: History>(
     }
 }
 
-/// Groups the properties by set of crashed actors. Each input is `(property index, its sets)`.
+/// Each property lists the sets of crashed actors that it tolerates. This function inverts that
+/// mapping: it returns each set with the properties that tolerate it.
 fn downs<'a>(properties: impl Iterator<Item = (usize, &'a [Vec<actor::Id>])>) -> Vec<Down> {
     let mut all = vec![Down {
         actors: Vec::new(),
@@ -253,7 +261,8 @@ impl Plan {
         })
     }
 
-    /// True if the search can stop. `witnessed` holds the properties that have a witness so far.
+    /// True if the search can stop. `witnessed` is the set of properties for which the search has
+    /// found an example or a counterexample.
     pub fn is_ended_by(&self, witnessed: Mask, settings: &Settings<'_>) -> bool {
         let wanted = mask(
             self.methods

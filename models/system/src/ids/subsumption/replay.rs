@@ -31,8 +31,10 @@ pub fn run_to(
     Some((initial, state, actions))
 }
 
-/// Rebuilds an example or counterexample of `property`. The search found it while expanding the
-/// stored state `number`. Returns `None` if the unreduced system cannot reproduce it.
+/// Rebuilds the example or counterexample of `property` that the search found. `number` is the
+/// index of the state that the search was expanding at the time.
+///
+/// Returns `None` if the run cannot be reproduced in the unreduced system.
 pub fn witness(
     subject: &dyn Subject,
     kept: &Antichains,
@@ -67,8 +69,10 @@ pub fn shortened(subject: &dyn Subject, property: usize, run: IdRun) -> IdRun {
     )
 }
 
-/// Removes one action at a time from `run`, last first, until no removal succeeds. `replay` builds
-/// a run from the remaining actions, or returns `None` to reject the removal.
+/// Shortens `run` by removing one action at a time, until no action can be removed.
+///
+/// After each removal, `replay` builds a run from the remaining actions. If `replay` returns
+/// `None`, the removed action is put back.
 pub(super) fn shorten<R>(
     mut run: R,
     actions_of: impl Fn(&R) -> Vec<Action>,
@@ -89,8 +93,10 @@ pub(super) fn shorten<R>(
     }
 }
 
-/// Lists the successors of `state`, each with the actions that reach it. As in the search, a
-/// successor that would be stored also takes all steps that only send messages.
+/// Lists the successors of `state`, each with the actions that reach it.
+///
+/// Before the search stores a state, it takes every step whose only effect is to send messages.
+/// This function does the same, so that its results can be compared with the stored states.
 fn successors(
     steps: &mut Steps<'_>,
     system: &IdSystem<'_>,
@@ -119,7 +125,8 @@ fn is_node(steps: &mut Steps<'_>, system: &IdSystem<'_>, state: &Split, node: No
     candidate.key == node.key && images.any(|(summary, _)| summary.hash == node.hash)
 }
 
-/// Replays `actions` until the run is a witness of `property`. Skips disabled actions.
+/// Replays `actions`, and stops as soon as the run is an example or counterexample of `property`.
+/// Skips any action that is not enabled.
 fn to_witness(
     subject: &dyn Subject,
     property: usize,

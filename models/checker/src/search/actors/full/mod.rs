@@ -1,4 +1,5 @@
-//! The unreduced searches, which visit every state including its messages.
+//! The unreduced searches. They visit every reachable combination of actor states and messages in
+//! flight.
 //!
 //! The module `stepper` adapts an `ActorModel` to the generic breadth-first search, using interned
 //! states. The module `timed` checks liveness with timer durations, from every reachable state.

@@ -10,7 +10,6 @@ use crate::search::actors::model::span::Ticks;
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 use crate::search::actors::model::{PartialSynchrony, PhasedAction, State, waits};
 
-/// Appends `action` to `run`, if the action is enabled.
 fn take<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     run: &mut Run<PartialSynchrony<A, C, H>>,
@@ -25,8 +24,10 @@ fn take<A: CheckableActor, C, H: History>(
     Some(())
 }
 
-/// Crashes the `down` actors, stabilises, and empties the network. A lossy network drops its
-/// messages. A lossless network must deliver them, which may make the rest of the replay fail.
+/// Appends the steps that crash the `down` actors, stabilise the network, and empty it.
+///
+/// A lossy network is emptied by dropping its messages. A lossless network has to deliver them.
+/// Those deliveries can change the actors' states, so later steps may then fail to replay.
 fn stabilise<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     run: &mut Run<PartialSynchrony<A, C, H>>,
@@ -80,8 +81,8 @@ fn take_timed<A: CheckableActor, C, H: History>(
     }
 }
 
-/// Finds a deliverable message that the timed search would have discarded as obsolete. Such a
-/// message satisfies a predicate in `model.obsolete`, and has no effect on its receiver.
+/// Finds a message that the model declares obsolete and that has no effect on its receiver. The
+/// search discards such messages after the network stabilises, if timers have durations.
 fn obsolete_message<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     state: &State<A, H>,
@@ -119,8 +120,8 @@ fn follow<A: CheckableActor, C, H: History>(
                 None => take(model, run, PhasedAction::Actors(action))?,
             }
         }
-        // The search discarded obsolete messages, so `moves` never delivers them. Deliver
-        // them here to remove them from the model's network. Their receivers ignore them.
+        // The search discards messages that can no longer have an effect, but the model keeps them
+        // in its network. Deliver those messages now to get rid of them.
         while let Some(Envelope { src, dst, msg }) = obsolete_message(model, run.last()) {
             take(
                 model,
@@ -140,14 +141,15 @@ pub fn continued<A: CheckableActor, C, H: History>(
 ) -> Option<Run<PartialSynchrony<A, C, H>>> {
     let (stem, lap) = steps.split_at(cycle.unwrap_or(steps.len()));
     follow(typed, &mut run, stem)?;
-    // The first lap of the cycle may not return to its starting state, because the search ignores
-    // some data, such as the `Network` variant or the status of other leads-to properties. Replay
-    // up to three laps, until one does return.
+    // The search ignores some parts of a model state, such as the `Network` variant and the status
+    // of other leads-to properties. Those parts may change during the first lap of a cycle that the
+    // search found. Replay up to three laps, until a lap ends in the state where it began.
     for _ in 0..3 * usize::from(cycle.is_some()) {
         let (first, mut lap) = (run.last().clone(), lap.to_vec());
         run.cycle = Some(run.steps.len());
-        // The fairness check would mistake a one-step cycle for stuttering, which is unfair if
-        // another timer can fire. Split the step in two: wait one tick, and then take the timeout.
+        // A cycle may consist of one timeout that leads back to the same state. The fairness check
+        // would take that for stuttering, and would reject the run if another timer can fire. To
+        // avoid this, split the step in two: wait one tick, and then take the timeout.
         let is_other = |(action, next): &(_, _)| {
             matches!(action, PhasedAction::Timed { .. }) && *next != first
         };
@@ -169,7 +171,7 @@ pub fn continued<A: CheckableActor, C, H: History>(
     Some(run)
 }
 
-/// Replays `script` from the initial state. Returns `None` if a step is not enabled.
+/// Replays the events in `script` from the initial state. Returns `None` if a step is not enabled.
 pub fn run_of<A: CheckableActor, C, H: History>(
     typed @ TypedModel { model, .. }: &TypedModel<A, C, H>,
     script: &Script,
