@@ -19,7 +19,7 @@ use crate::settings::LogSettings;
 use crate::spawn::Cluster;
 use crate::{multi_paxos, paxos, raft, sizes, two_phase_commit};
 
-/// The instance name under which `cargo models` lists these models.
+/// `cargo models` lists each actor model as an instance of its protocol, under this name.
 pub const INSTANCE: &str = "actors";
 
 /// A model with its size.
@@ -41,7 +41,7 @@ pub enum Model {
 pub struct Flags<S: Args> {
     #[command(flatten)]
     size: S,
-    /// Plant a bug, by default at a size that detects it; `cargo actors mutants` lists them
+    /// Plant a bug from `cargo actors mutants`, by default at a size that detects the bug
     #[arg(long, value_name = "NAME")]
     mutant: Option<String>,
 }
@@ -62,11 +62,14 @@ pub struct Names {
 pub struct SampledLine {
     /// The flags that select the size of the sampled model.
     pub size: &'static str,
-    /// The time within which [`Self::PERCENT`] of the runs must reach the goal.
+    /// The deadline: [`Self::PERCENT`] percent of the runs must reach the liveness goal, such as
+    /// electing a leader, within this time.
     pub within: Duration,
-    /// A mutant that misses this deadline. The property that it violates is the one to measure.
+    /// A mutant that misses the deadline. Its `breaks` field also names the liveness property whose
+    /// latency the check measures.
     pub mutant: MutantSummary,
-    /// How runs begin, such as after a failover. An empty list selects every applicable way.
+    /// The situations in which the sampled runs start, such as a failover. An empty list selects
+    /// all situations that apply to the model.
     from: Vec<Beginning>,
 }
 
@@ -74,7 +77,7 @@ impl SampledLine {
     /// The percentage of runs that must reach the goal in time.
     pub const PERCENT: f64 = 95.0;
 
-    /// Selects the sampled property in `settings`, and sets its required quantile.
+    /// Makes `settings` perform this latency check.
     pub fn apply_to(&self, settings: &mut Sampling) {
         (settings.percent, settings.within) = (Self::PERCENT, Some(self.within));
         if settings.from.is_empty() {
@@ -134,8 +137,9 @@ impl Model {
         ]
     }
 
-    /// The models that `cargo models` checks, each with its flags. Multi-Paxos and Raft get cheaper
-    /// checks than by default, because other instances cover them too.
+    /// The models that `cargo models` checks, each with its flags. The flags make the checks of
+    /// Multi-Paxos and Raft cheaper, because `cargo models` also checks other models of those two
+    /// protocols.
     pub fn instances() -> [(Self, &'static str); 4] {
         Self::all().map(|mut model| match &mut model {
             Self::MultiPaxos(flags) => {
@@ -157,7 +161,8 @@ impl Model {
         Self::from_arg_matches(&matches).expect("the flags are valid")
     }
 
-    /// The larger instances that `cargo actors` checks, as `(model, flags, checks liveness)`.
+    /// The larger sizes of this model that `cargo actors` checks. Each item holds the resized
+    /// model, the flags that select its size, and whether to check liveness too.
     pub fn larger(&self) -> Vec<(Self, &'static str, bool)> {
         let all: &[&str] = match self {
             Self::TwoPhaseCommit(_) => &[],
@@ -195,7 +200,8 @@ impl Model {
         }
     }
 
-    /// If `is_early` is true, safety is checked only before stabilisation.
+    /// If `is_early` is true, safety is checked only in the first phase of each run, before the
+    /// network becomes synchronous.
     #[must_use]
     pub fn with_early_safety(mut self, is_early: bool) -> Self {
         *match &mut self {
@@ -373,8 +379,8 @@ impl Model {
             within: u64,
         ) -> SampledLine {
             SampledLine {
-                // Measure 2PC from its initial state. After a period of random faults, its only
-                // transaction has usually ended already.
+                // Measure 2PC only from its initial state. It has a single transaction, which would
+                // usually be over already if the measurement began after a period of random faults.
                 from: Vec::from_iter(
                     matches!(model, Model::TwoPhaseCommit(_)).then_some(Beginning::Start),
                 ),
@@ -487,7 +493,8 @@ impl Model {
                     .map_err(text)?;
                 let model = multi_paxos::model(flags.size(), code);
                 let mut cluster = Cluster::new(&model, &addresses(model.actors.len())?)?;
-                // Send every command to every server, because with unbounded ballots any may lead.
+                // Over UDP, ballots are unbounded, so any server may become the leader. Every
+                // server therefore gets every command.
                 let commands = cluster.requests.iter().map(|it| it.1.clone());
                 cluster.requests = itertools::iproduct!(0..model.actors.len(), commands).collect();
                 Ok(cluster)

@@ -19,7 +19,7 @@ use super::{clients, protocol};
 use crate::actor::ProcessActor;
 use crate::system::Application;
 
-/// An `ActorModel` with one actor per Paxos process, and `Clients` as its configuration.
+/// An `ActorModel` with one actor per Paxos process. Its `cfg` field holds the `Clients`.
 pub type Actors = ActorModel<ProcessActor<Paxos<Value>>, Clients>;
 /// A state of the actor model.
 pub type ActorsState = ActorModelState<ProcessActor<Paxos<Value>>>;
@@ -73,7 +73,7 @@ pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
     }
 }
 
-/// Rebuilds the clients' observations from the actors' outputs, as a `System` would record them.
+/// Returns what the clients have observed in `state`, by replaying every actor's outputs.
 pub fn view(state: &ActorsState) -> View {
     let mut view = View::default();
     for (process, actor) in (0..).map(ProcessId).zip(&state.actor_states) {

@@ -17,7 +17,8 @@ pub(crate) const OPERATIONS: usize = 16;
 /// to partition `n` processes is a separate action.
 const PARTITIONED_MAX: u64 = 9;
 
-/// The model-specific part of a [`FreePlay`], which runs a model without bounds in the Explorer.
+/// In free play, the Explorer runs a model without bounds. This struct holds the settings that
+/// differ from model to model.
 #[derive(Default)]
 pub(crate) struct Play {
     pub processes: u64,
@@ -33,7 +34,8 @@ impl Play {
         counts.fold(0, u64::saturating_add)
     }
 
-    /// Adds flags that lift the environment's bounds and disable the reductions.
+    /// Combines this model's own flags with the common ones, which allow unlimited faults and
+    /// disable the state-space reductions.
     pub fn in_environment(self, parameters: &Value) -> FreePlay {
         let (mut play, any) = (FreePlay::default(), Environment::UNLIMITED);
         play.fixed = format!(

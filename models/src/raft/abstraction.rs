@@ -1,8 +1,10 @@
-//! Maps the steps of Raft to the actions of [`RAFT`].
+//! Maps the steps of the Raft implementation to the actions of its abstract specification,
+//! [`RAFT`].
 //!
-//! A vote or an entry takes effect in the abstract state as soon as the server makes it durable or
-//! reveals it in a message. Sending the message first is a bug. The check detects that, because the
-//! disk then differs from the abstract state.
+//! A vote or a log entry enters the abstract state as soon as the server either makes it durable or
+//! reveals it in a message. A server that sends its vote before the vote is durable has a bug. The
+//! refinement check detects that bug, because the abstract state then has a vote that the disk
+//! lacks.
 
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
@@ -38,7 +40,8 @@ enum Meaning<'a> {
     Term(Term, Option<ProcessId>),
     RequestsVotes(Term, Position),
     Leads(Term),
-    /// The leader of the term sends the entries that follow this index.
+    /// A leader sends log entries. The fields are the leader's term, the log index just before the
+    /// entries, and the entries.
     Sends(Term, Index, &'a Entries<u8>),
     /// The entries that follow this index are durable.
     Stores(Index, &'a Entries<u8>),
@@ -105,8 +108,8 @@ fn of_message(envelope: &Envelope<Message<Register>>) -> Option<Meaning<'_>> {
     })
 }
 
-/// Encodes a log entry as a number that is unique within the model. Command `n` is encoded as `n`
-/// if it has no client session.
+/// Encodes a log entry as a number. Different entries of a model get different numbers. A command
+/// without a client session is encoded as its own `u8` value.
 pub(crate) fn value_of(entry: &Entry<u8>) -> Element {
     number(match *entry {
         Entry::NoOp => 0,
@@ -118,7 +121,8 @@ pub(crate) fn value_of(entry: &Entry<u8>) -> Element {
     })
 }
 
-/// Performs the abstract actions of one server. Log positions are passed as `[index, term]`.
+/// Performs the specification's actions on behalf of one server. The methods take a log position as
+/// `[index, term]`.
 struct Server<'a, 'b> {
     state: &'a mut AbstractState<'b>,
     id: Element,
@@ -140,8 +144,9 @@ impl Server<'_, '_> {
         }
     }
 
-    /// Performs an abstract action that refers to a vote request. `request` is `[candidate, term]`.
-    /// The action's arguments are `first`, then the last log index and term in that request.
+    /// Performs an `action` whose last two arguments are a candidate's last log index and term.
+    /// Looks up those two in the vote request that `request`, a `[candidate, term]` pair,
+    /// identifies. `first` holds the action's other arguments.
     fn with_request(&mut self, action: &'static str, first: &[Element], request: [Element; 2]) {
         let request = self.state.tuples("request", &request).first();
         let arguments = [first, request.map_or(&[], |request| &request[2..])].concat();
@@ -157,8 +162,8 @@ impl Server<'_, '_> {
         self.with_request("grant_vote", &vote, [candidate, term]);
     }
 
-    /// Performs the abstract action `append` for each new entry of `term`. An entry therefore
-    /// enters the abstract state when its leader first sends or stores it.
+    /// Performs the specification's `append` action for each log entry that was created in `term`
+    /// and is not yet in the abstract state. `after` is the log index just before `entries`.
     fn create(&mut self, term: Element, after: Index, entries: &Entries<u8>) {
         let entries = (entries.batches()).flat_map(|it| it.iter().map(|entry| (it.term(), entry)));
         for (index, (of, entry)) in (number(after) + 1..).zip(entries) {
@@ -174,8 +179,9 @@ impl Server<'_, '_> {
         self.state.perform("acknowledge", &arguments);
     }
 
-    /// Performs `commit` for an entry that the leader is about to apply. Does nothing if this
-    /// server is not the leader, or if an earlier commit already covers the entry.
+    /// The specification lets a server apply only committed log entries. If this server is the
+    /// leader and the entry at `index` is not committed yet, performs the `commit` action for that
+    /// entry.
     fn commit(&mut self, term: Element, [index, of]: [Element; 2]) {
         let is_leader = self.state.has("leader", &[self.id, term]);
         if is_leader && !self.state.allows("apply", &[term, index, of]) {
@@ -240,13 +246,15 @@ impl<P: AnyRaft> Abstraction<P> for Mapping {
         if let (Meaning::Term(term, _), Some(Meaning::RequestsVotes(same, _))) = (&own, next)
             && *term == same
         {
-            // The server begins a campaign. Wait for its vote request, because the abstract action
-            // needs the log position in that request.
+            // The server has stored its new term, and the next event is its vote request. Skip this
+            // event and handle both there, because the specification's `campaign` action needs the
+            // log position from the request.
             return;
         }
         if let Meaning::Applies(term, _, last) = own {
-            // A commit that covers entries of several terms produces one output per term. Look
-            // ahead to the last of these outputs, which has the new commit index.
+            // When a server commits log entries of several terms at once, it emits one
+            // `Output::Committed` per term. Look ahead to the last one, which has the new commit
+            // index.
             let outputs = later.iter().map_while(|event| match meaning(event)?.1 {
                 Meaning::Applies(same, _, last) if same == term => Some(last),
                 _ => None,
@@ -263,8 +271,9 @@ impl<P: AnyRaft> Abstraction<P> for Mapping {
     }
 }
 
-/// Whether `log` matches an abstract log up to the index `through`. The abstract log is either a
-/// server's, `("log", server)`, or that of a term's leader, `("leader_log", term)`.
+/// Whether `log` matches a log in the abstract state, up to the index `through`. The second
+/// argument selects the abstract log: pass `("log", server)` for a server's log, or
+/// `("leader_log", term)` for the log of that term's leader.
 fn agrees(
     state: &AbstractState<'_>,
     (relation, of): (&str, Element),

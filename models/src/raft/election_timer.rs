@@ -1,8 +1,9 @@
-//! Checks which deliveries restart the election timer (Figure 2, "Rules for Servers").
+//! Checks that a server restarts its election timer on exactly the messages that the Raft paper
+//! specifies (Figure 2, "Rules for Servers").
 //!
-//! The models have no clock, so restarting a timer does not change the state. A model with accurate
-//! timers simply assumes that a leader's heartbeats keep its followers from campaigning. This
-//! property checks that the implementation restarts the timer as assumed.
+//! The models have no clock, so restarting a timer does not change the state. With
+//! `--timers accurate`, a model simply assumes that a leader's heartbeats keep its followers from
+//! campaigning. This module checks that the implementation justifies that assumption.
 
 use quorate::protocol::Effect;
 use quorate::raft::{Message, Register, Role, State, Timer};
@@ -21,8 +22,9 @@ properties! {
         title "The election timer restarts exactly when Figure 2 says so";
 }
 
-/// Returns the property if heartbeats are on and obsolete messages are discarded. Keeping those
-/// messages would make the check too slow, because it tries to deliver every message in flight.
+/// Returns the property `RESTARTS` if the model has heartbeats and discards obsolete messages. The
+/// property tries out every message in flight, so it would be too slow in a model that keeps
+/// obsolete messages.
 pub(super) fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let condition = || scoped::deliveries(All, restarts_correctly);
     (parameters.heartbeats && parameters.forgets_spent)
@@ -37,7 +39,8 @@ fn restarts_correctly<P: AnyRaft>(
     if let (Message::RequestPreVote { .. }, Role::PreCandidate { .. }) =
         (&envelope.message, &receiver.role)
     {
-        // Skip competing pre-candidates, because the property `ties::DEFERS` checks them.
+        // The sender and the receiver are both asking for pre-votes. A separate property,
+        // `ties::DEFERS`, covers that case.
         return true;
     }
     let is_from_leader = match envelope.message {

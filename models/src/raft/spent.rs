@@ -1,17 +1,15 @@
 //! Obsolete (spent) messages, whose delivery can no longer have any effect. Models discard them,
 //! and each search [checks](crate::system::System::check_forgetting) that this is sound.
 //!
-//! Terms never decrease, even across a crash. A message that is obsolete because of its old term
-//! therefore stays obsolete, and causes no new response.
+//! A server's durable term never decreases, even across a crash. Once a message's term is too old
+//! for its receiver, it therefore stays too old.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Durable, Message, Role, State, StateMachine, Term};
 
-/// Whether `message` is a *late* response, which can no longer affect its receiver. `knows` is the
-/// receiver's volatile state, and `term` is its durable term.
-///
-/// A response from an earlier term is always late. In the current term, `StaleTerm` and refused
-/// votes or pre-votes are late. A granted vote is late once the receiver stops being a candidate.
+/// Whether `message` is a response that comes too late to affect its receiver, such as a vote for a
+/// server that is no longer a candidate. `knows` is the receiver's volatile state, and `term` is
+/// the receiver's durable term.
 pub fn is_late<M: StateMachine>(
     message: &Message<M>,
     knows: Option<&State<M>>,
@@ -39,8 +37,10 @@ pub fn is_late<M: StateMachine>(
     }
 }
 
-/// Whether a server with the persistent state `durable` will always reject `request`. The rejection
-/// can still affect a requester whose term is lower.
+/// Whether a server with the persistent state `durable` will always reject `request`.
+///
+/// Such a request can still have an effect: the rejection carries the server's term, and a
+/// requester with a lower term adopts it.
 pub fn is_rejected<M: StateMachine>(
     request: &Message<M>,
     from: ProcessId,

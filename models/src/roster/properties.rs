@@ -28,8 +28,9 @@ properties! {
     ACKNOWLEDGES = "a further write is acknowledged";
 }
 
-/// The maximum number of roster updates for one change. Adding a member takes five: record the
-/// member, make it a learner, register its disk, enter joint consensus, and leave joint consensus.
+/// The maximum number of updates to the roster (the replicated list of members) that one membership
+/// change needs. Adding a member takes five: record the member, make it a learner, register its
+/// disk, enter joint consensus, and leave joint consensus.
 const UPDATES_PER_CHANGE: usize = 5;
 
 pub(super) fn claimed(model: Cluster) -> Claimed<Cluster> {
@@ -95,8 +96,9 @@ fn fairness() -> Vec<Fairness<Cluster>> {
     ]
 }
 
-/// True if the setup of the initial state succeeded: the first write and every membership change in
-/// `--before`. Otherwise the search would check the wrong scenario.
+/// The model builds its initial state by performing one write and the membership changes in
+/// `--before`. Returns true if all of them succeeded. A failure would make the search start from
+/// the wrong state.
 fn is_prepared(model: &Cluster, world: &World) -> bool {
     world.client.acknowledged.includes(Written(1)) && world.prepared == model.scenario.before.len()
 }
@@ -134,8 +136,9 @@ fn stored(log: &Log<Result<u8, Update>>, snapshot: Option<&Snapshot<Machine>>) -
 fn memberships<'a>(model: &'a Cluster, world: &'a World) -> impl Iterator<Item = Membership> + 'a {
     let current = world.originals().map(|(_, process)| &process.raft);
     let version = world.roster.version;
-    // Keep the nodes whose roster version exceeds the committed `version`. Count unapplied updates
-    // in the log too, because a restarted node has not applied its log yet.
+    // Keep the nodes that hold an uncommitted roster update. Each update raises the version by one,
+    // so such a node would pass the committed `version` if it applied its whole log. An unapplied
+    // update alone proves nothing: a restarted node has yet to apply even committed ones.
     let current = current.filter(move |raft| {
         let entries = raft.log.range(raft.commit + 1, raft.log.last().index);
         let entries = entries.flat_map(|(.., entries)| entries);
@@ -158,7 +161,8 @@ fn voters_have_data(model: &Cluster, world: &World) -> bool {
     let voters = memberships(model, world).map(|membership| membership.voting());
     let voters = voters.fold(ProcessSet::default(), ProcessSet::either);
     let added = voters.without(model.first.first).iter();
-    // Skip a node whose disk was wiped, unless the roster has registered its new disk.
+    // A wiped disk gets a new id. Check a node only if the roster lists the node's current disk id,
+    // because a wiped node has lost the data on its old disk.
     let is_accepted = |node: &ProcessId| world.roster.disk(*node) == Some(&world.new_disk(*node));
     added.filter(is_accepted).all(|node| {
         let stored = match world.host(node) {
@@ -218,8 +222,11 @@ fn has_leader(model: &Cluster, world: &World) -> bool {
     !has_majority(model, world) || leaders.any(|(_, it)| it.raft.commit == it.raft.log.last().index)
 }
 
-/// True if every operator request has a response and no change is in progress. A change that waits
-/// for an unreachable learner is exempt. Also true if no majority is reachable.
+/// True if the operators have a response to every request, and no membership change is in progress.
+/// There are two exceptions, in which the cluster cannot make progress:
+///
+/// * If no majority is reachable, nothing is required.
+/// * If a learner is unreachable, a membership change may remain in progress.
 fn changes_have_ended(model: &Cluster, world: &World) -> bool {
     let mut operators = model.scenario.operators.iter().zip(&world.responses);
     let membership = world.roster.membership;

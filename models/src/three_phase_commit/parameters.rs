@@ -47,8 +47,8 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// 2 participants, one transaction and a synchronous network. The application never aborts.
-    /// Timers are accurate, and each message is delivered once unless its sender crashes.
+    /// 2 participants, one transaction and a synchronous network. No timeout suspects a process
+    /// wrongly, and each message is delivered once unless its sender crashes.
     fn default() -> Self {
         Self {
             framework: Framework::System,

@@ -113,8 +113,9 @@ fn play_stops_at_the_step_in_which_a_mutant_violates_a_property() {
 #[test]
 fn faults_remain_available_after_more_than_a_byte_can_count() {
     let explorer = Explorer::start("2pc");
-    // Crash and recover the first server 300 times. Actions 0 to 2 are the election timeouts, so
-    // the crash is action 3. While the server is down, its recovery is action 2.
+    // The query below switches to Raft, and this run crashes and recovers one server 300 times.
+    // Actions 0 to 2 are the three servers' election timeouts, so the crash is action 3. After the
+    // crash, only two timeouts remain, so the recovery is action 2.
     let run = "/3/2".repeat(300);
     let window = explorer.json(&format!(
         "GET /api/window/0{run}?model=raft&play=free&from=600"

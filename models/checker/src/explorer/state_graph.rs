@@ -20,7 +20,7 @@ use crate::search::erased::{ErasedModel, ErasedState};
 const WHOLE_MAX: usize = 120;
 /// The maximum number of states in the graph around one state.
 const NEARBY_MAX: usize = 16;
-/// The number of preceding steps to include in the graph around a run's last state.
+/// The graph around a run's last state also shows this many of the steps that led to that state.
 pub const STEPS_BEFORE: usize = 2;
 /// The maximum number of edges. Even a few states can have many transitions.
 const EDGES_MAX: usize = 400;
@@ -92,8 +92,9 @@ impl StateGraph {
         Some(graph)
     }
 
-    /// Builds the graph around a run's final state: the last few steps (`end`), plus the nearest
-    /// successors. `numbers` is the whole run, encoded as action indices.
+    /// Builds a graph of a run's last few steps and of the states that can follow soon after. `end`
+    /// holds those last steps. `numbers` encodes the whole run, so that each node can record a run
+    /// that reaches it.
     pub fn around(exhibit: &Exhibit, end: &Run<ErasedModel>, numbers: &RunNumbers) -> Self {
         let mut graph = Self {
             nodes_max: NEARBY_MAX,
@@ -160,7 +161,8 @@ impl StateGraph {
         let words = words.map(|panel| format!("{}: {}", panel.name, panel.facts.iter().join(", ")));
         let words = words.collect();
         panels.retain(|panel| !panel.around);
-        // A line for each process, one for the messages, and one for the padding.
+        // The node's height: one line per process (but at least three), one line for the messages,
+        // and one line of padding.
         let lines = panels.len().max(3) + 2;
         self.nodes.push(Node {
             violates: violates.collect(),

@@ -1,5 +1,5 @@
-//! Encodes a run for the Explorer's URLs, as the index of its initial state and the index of each
-//! action.
+//! Encodes a run for the Explorer's URLs. For example, `0/3/1` means: start in initial state 0,
+//! take action 3 of that state, and then take action 1 of the next state.
 
 use std::fmt::{self, Display};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -35,7 +35,8 @@ where
 pub struct RunNumbers {
     /// The index of the initial state.
     pub initial: usize,
-    /// For each step, the index of its action among those that change the state.
+    /// The action of each step. In each state, the actions that change the state are numbered from
+    /// 0.
     pub actions: Vec<usize>,
     /// For an infinite run, the number of steps before its cycle.
     pub cycle: Option<usize>,
@@ -180,8 +181,9 @@ pub(crate) enum Leads {
     ToPanic(String),
 }
 
-/// A stuttering step is encoded as this offset plus its index among all actions of the state. Any
-/// other step is encoded as its index among the actions that change the state.
+/// In a URL, the actions that change a state are numbered from 0. An action that leaves the state
+/// unchanged needs a number outside that range. It gets this offset plus its index in
+/// `Model::actions`.
 const STUTTERING: usize = 1_000_000;
 
 /// Returns the action that `number` encodes in `state`, and the state after that action.

@@ -1,4 +1,5 @@
-//! Explains why a run is long. Lists the recurring steps and the growing parts of the state.
+//! Helps the user find out why a state space looks unbounded. Takes one of the search's deepest
+//! runs, and lists its actions and the parts of the state that keep taking new values.
 
 use itertools::Itertools;
 
@@ -45,8 +46,11 @@ fn actions(run: &RunReport) -> Vec<String> {
     .collect()
 }
 
-/// Describes each part of the state that keeps taking new values, with its middle and last values.
-/// Parts of different states are matched by their printed label (the text before two spaces).
+/// Describes each part of the state that keeps taking new values during `run`. To show the trend,
+/// it lists two of those values: the one halfway through, and the last one.
+///
+/// A part is printed as a label, two spaces and a value. The label identifies the part from one
+/// state to the next.
 fn growing(run: &RunReport) -> Vec<String> {
     let states = (0..=run.steps.len()).map(|steps| (steps, run.state(steps)));
     let all = states.flat_map(|(steps, state)| {

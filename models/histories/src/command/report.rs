@@ -75,7 +75,8 @@ struct JsonLine<'a> {
     /// Whether the violation disappears if events with equal times are treated as concurrent.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     depends_on_ties: bool,
-    /// The verdict with `--ignore-nil-reads`, if the violation depends on a read of nil.
+    /// If the violation depends on a read that returned nil, this is the verdict that the history
+    /// would get with `--ignore-nil-reads`.
     #[serde(skip_serializing_if = "Option::is_none")]
     without_nil_reads: Option<WithoutNilReads>,
 }
@@ -224,8 +225,10 @@ impl<'a> Report<'a> {
         });
     }
 
-    /// Prints the hints that follow a verdict, or the whole verdict as one line of JSON. `part` is
-    /// the object's name and its number of operations.
+    /// Finishes the report of one verdict. The text format prints `hints`, the likely causes of a
+    /// violation. The JSON format prints `answer` and `hints` together on one line.
+    ///
+    /// `part` is (name of the checked object, number of checked operations).
     fn end(&self, part: (Option<&str>, usize), answer: Answer<'_>, hints: &Hints) {
         let initial = (hints.initial.as_ref()).map(|initial| AsEdn(initial).to_string());
         let (effect, violation) = match answer {
@@ -373,7 +376,9 @@ impl<'a> Report<'a> {
         self.end((None, self.history.operations()), answer, hints);
     }
 
-    /// Reports the smallest Δ, k or similar bound for which the consistency model `family` holds.
+    /// Δ-atomicity and k-atomicity each have a parameter that limits how stale a read may be.
+    /// Reports the smallest value of that parameter for which the history is consistent. `family`
+    /// is the name of the consistency model.
     pub fn least(&self, family: &'static str, parameter: &str, least: Least<u64>, hints: &Hints) {
         let (holds, least, text) = match least {
             Least::Is(least) => {

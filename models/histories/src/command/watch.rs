@@ -1,4 +1,5 @@
-//! Runs the work on its own thread, prints its output and progress, and enforces the limits.
+//! Checks histories on a worker thread. The calling thread prints the worker's output and progress,
+//! and enforces the time and memory limits.
 
 use std::panic::resume_unwind;
 use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
@@ -27,7 +28,8 @@ pub(super) struct Limits {
     pub mebibytes: u64,
 }
 
-/// A message from the worker thread. All text is escaped when it is printed.
+/// A message from the worker thread. The receiver escapes control characters before it prints any
+/// text.
 pub(super) enum Message {
     Line(String),
     /// Text that is wrapped to the width of the terminal.

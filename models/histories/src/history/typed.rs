@@ -80,7 +80,8 @@ pub(super) fn build<S: Initial + Workloads + 'static>(
             specification = specification.inferred(&paired.operations);
         }
         None => {}
-        // The history has no keys, so the whole map is the initial value of its only object.
+        // `--initial` is a map, which normally gives one value per key. This history has no keys,
+        // so the map itself is the initial value of the history's only object.
         Some(_) if !has_keys => specification = new(given, &mut data)?,
         Some(_) if is_a_value => {
             specification = new(given, &mut data)?;
@@ -217,8 +218,9 @@ impl<S: Initial> Typed<S> {
         ranked(told.collect())
     }
 
-    /// Tests whether a violation is due to a wrong initial value, or to the order of events with
-    /// equal timestamps. The callback `holds` repeats the check.
+    /// Tests whether a violation disappears with another initial value, or when events with equal
+    /// timestamps count as concurrent. `holds` must return whether such a modified history is
+    /// consistent.
     fn hints_by(&self, operations: &[Call<S>], uses_real_time: bool, holds: Check<'_, S>) -> Hints {
         Hints {
             initial: self.satisfying_initial(operations, holds),
@@ -286,8 +288,9 @@ impl<S: Initial> Typed<S> {
 
     /// Widens the operations' intervals so that events with equal timestamps are concurrent.
     ///
-    /// This is too permissive, because two operations of one session may then overlap. A violation
-    /// in the result is therefore real, but a pass is inconclusive.
+    /// Widening can also make two consecutive operations of one client overlap, which allows orders
+    /// that never happened. If the widened history fails a check, the violation is real. If it
+    /// passes, the real history may still be inconsistent.
     fn with_overlapping_ties(&self, operations: &[Call<S>]) -> Vec<Call<S>> {
         let ties = &self.paired.order.ties;
         let span = |moment| match ties.get(ties.partition_point(|(_, last)| *last < moment)) {

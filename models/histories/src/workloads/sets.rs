@@ -7,7 +7,6 @@ use super::{NO_FINAL_READ, Summary, Workload, Workloads, final_reads, listed, ma
 use crate::context::Origin;
 use crate::datum::{Data, DatumId};
 
-/// The observations of one element. Reads are numbered in the order of their invocations.
 #[derive(Default)]
 struct Element {
     is_attempted: bool,
@@ -15,7 +14,8 @@ struct Element {
     acknowledged: Option<Moment>,
     /// The earliest moment at which an add of the element was acknowledged or a read returned it.
     known: Option<Moment>,
-    /// The last streak of consecutive reads that returned the element, as indexes `start..end`.
+    /// The last streak of consecutive reads that returned the element, as a range `start..end`. The
+    /// successful reads are numbered from 0, in the order of their invocations.
     run: (usize, usize),
     in_final_reads: usize,
 }
@@ -45,9 +45,9 @@ impl Workloads for Set<DatumId> {
         let mut elements: HashMap<DatumId, Element> = HashMap::new();
         // The invocation time of each successful read.
         let mut reads: Vec<Moment> = Vec::new();
-        // Whether an element is lost if the last successful read omits it. If the same process
-        // later tried to read again, the element may only have been delayed. `set-full` counts it
-        // as lost even then.
+        // Whether an element counts as lost when the last successful read omits it. This is false
+        // if the reader tried another read afterwards and failed, because that read might have
+        // returned the element. The workload `set-full` makes no such exception.
         let mut is_last_read_conclusive = false;
         for (at, call) in operations.iter().enumerate() {
             match (&call.request, &call.response) {

@@ -1,4 +1,5 @@
-//! Keys for the results that are cached on an interned value, such as a process or an outbox.
+//! Each interned value, such as a process or an outbox, has a cache of the results that were
+//! computed from it. This module defines the keys of that cache.
 
 use super::Id;
 use super::atomic_map::AtomicMap;
@@ -17,7 +18,8 @@ pub enum Derived {
     PushedOut,
     /// Every set of messages that the outbox may lose if its sender crashes.
     CrashLosses,
-    /// The index of the outbox's decoded copy, which holds messages instead of their ids.
+    /// An outbox holds message ids. The store's `outboxes` table has a copy that holds the messages
+    /// themselves. This result is the copy's index in that table.
     Typed,
     /// The application's state after a request is submitted.
     Submitted,
@@ -27,16 +29,16 @@ pub enum Derived {
     Forms,
     /// The set of the ballots or terms in the value.
     Numbers,
-    /// The value after its ballots or terms are renamed.
+    /// The value after its ballots or terms are replaced by other numbers.
     Renamed,
-    /// The outbox after a send, keeping only the messages that the application records.
+    /// Like `Sent`, but adds only the messages for which `Application::is_recorded` is true.
     Recorded,
-    /// The outbox after a send on a stable network, which keeps duplicates and delivers each once.
+    /// Like `Sent`, but for a network that has become reliable. A message that is sent twice is
+    /// added twice, because that network delivers each copy exactly once.
     SentOnce,
 }
 
 impl<const INLINE: usize> AtomicMap<1, INLINE> {
-    /// Returns the id that is cached for `kind` and `argument`, and calls `compute` on a miss.
     #[inline]
     pub fn derive(&self, kind: Derived, argument: Id, compute: impl FnOnce() -> Id) -> Id {
         self.recall((kind as u32) << ID_BITS | argument, || [compute()])[0]

@@ -21,8 +21,8 @@ use crate::ids::interned::{Identity, Interned};
 pub struct Process<P: Protocol> {
     /// The id of the process.
     pub id: ProcessId,
-    /// The volatile state, or `None` while the process is down. It includes the unflushed disk
-    /// records, and the effects that are deferred until those records are flushed.
+    /// The process's volatile state, or `None` while the process is down. The driver also holds the
+    /// records that are not yet flushed to disk, and the effects that wait for that flush.
     pub driver: Option<Driver<P>>,
     /// The contents of its disk, without the pending records.
     pub durable: P::Durable,
@@ -185,7 +185,7 @@ impl<P: Protocol> Process<P> {
 }
 
 struct Surroundings<'a, P: Protocol> {
-    /// The observer, with a copy of the protocol's state from before the current step.
+    /// A callback to invoke after each step, and the state that it will receive as `before`.
     observer: Option<(Observer<'a, P>, P::State)>,
     id: ProcessId,
     protocol: &'a P,
@@ -294,12 +294,14 @@ impl<P: Protocol + 'static> Outside<P> for Surroundings<'_, P> {
         }
     }
 
-    /// Whether `effect` should join the `queue` of effects that await a disk flush, or is
-    /// redundant.
+    /// `queue` holds the effects that wait for a disk flush. Returns false if `effect` is a
+    /// redundant copy that should not be added:
     ///
-    /// An output is redundant if an equal one is queued. So is a message on a duplicating network.
-    /// On other networks, a message is redundant only if `copies_max` copies await the same flush.
-    /// Copies that await an earlier flush do not count, because they may be delivered in between.
+    /// * An output is redundant if an equal output is queued.
+    /// * On a network that duplicates messages, a message is redundant if an equal one is queued.
+    /// * On other networks, a message is redundant if `copies_max` copies wait for the same flush.
+    ///   Copies that wait for an earlier flush do not count, because they may be delivered before
+    ///   the new copy is sent.
     fn admits(&mut self, queue: &HoldBack<P>, effect: &Effect<P>) -> bool {
         let pending = queue.pending();
         match effect {

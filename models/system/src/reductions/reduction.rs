@@ -1,7 +1,9 @@
 //! Checks that each state-space reduction was sound, and reports the result like a property.
 //!
-//! For the removal of obsolete messages, [`System::check_forgetting`] runs after an exhaustive
-//! search. If that check fails, the unreduced model is searched for a counterexample.
+//! One reduction is symmetry. The other removes obsolete messages, whose delivery can no longer
+//! have any effect. After an exhaustive search, [`System::check_forgetting`] verifies that the
+//! removed messages really were obsolete. If one was not, a second search keeps all messages and
+//! looks for a counterexample.
 
 use std::hash::Hash;
 use std::sync::atomic::Ordering;
@@ -21,7 +23,8 @@ use crate::model::{Application, System, SystemState};
 
 /// The name of a property: removing obsolete messages is sound.
 pub const SPENT: &str = "spent messages change nothing";
-/// The name of a property: each step of a process commutes with permuting the processes.
+/// The name of the property that justifies symmetry reduction: permuting the process ids before a
+/// step gives the same result as permuting them after the step.
 pub const INTERCHANGEABLE: &str = "interchangeable processes take the same steps";
 /// The property kind that reports show for `SPENT` and `INTERCHANGEABLE`.
 pub const KIND: &str = "reduction";
@@ -34,13 +37,15 @@ pub trait Forgetful: Model + Sized {
     /// Whether the model has any rule for removing obsolete messages.
     fn forgets_spent(&self) -> bool;
 
-    /// Checks that the removed messages have no effect. Call this only after an exhaustive search.
+    /// Checks that the messages that the search removed as obsolete would have had no effect. Call
+    /// this only after an exhaustive search.
     fn check_forgetting(&self) -> Asked<Self::Protocol>;
 
     /// Returns the unreduced model, which keeps obsolete messages.
     fn whole(self) -> Self;
 
-    /// A property of the unreduced model: an obsolete message stays obsolete and has no effect.
+    /// Returns the property "an obsolete message stays obsolete and has no effect". Check it on the
+    /// unreduced model, which keeps those messages.
     fn spent_messages_change_nothing() -> Property<Self>;
 
     /// The process names, indexed by id.
@@ -122,7 +127,10 @@ pub struct Finding<M: Model> {
 }
 
 /// Checks that a finished search was right to remove obsolete messages. Returns `None` if the model
-/// removes none. The callback `whole` builds the unreduced model, for finding a counterexample.
+/// has no rule for removing messages.
+///
+/// If the check fails, this function calls `whole` to build a model that keeps all messages, and
+/// searches that model for a counterexample.
 pub fn check<M>(
     model: &M,
     exploration: &Exploration<M>,
@@ -152,8 +160,11 @@ where
     Some(finding(exploration.exhausted(), ask, show))
 }
 
-/// Checks that removing obsolete messages was sound. A verdict needs an exhaustive search.
-/// * `ask` returns the number of obsolete messages, and a description of the violation, if any.
+/// Checks that removing obsolete messages was sound. The result is undecided unless the search
+/// visited every state (`is_exhausted`).
+///
+/// * `ask` performs the check. It returns the number of obsolete messages, and a description of the
+///   violation, if any.
 /// * `show` runs only after a violation. It searches the unreduced model for a counterexample.
 pub(crate) fn finding<M: Model>(
     is_exhausted: bool,
@@ -214,7 +225,8 @@ pub(crate) fn witness<M: Model>(mut exploration: Exploration<M>) -> Result<Run<M
 pub struct Symmetry {
     /// The verdict on whether interchangeable processes take the same steps.
     pub claim: PropertyReport,
-    /// The number of visited states if all symmetric copies are counted. `None` if unknown.
+    /// Each visited state stands for a class of symmetric states. This is the total size of those
+    /// classes, or `None` if it is unknown.
     pub states: Option<usize>,
     /// The names of the liveness properties that were skipped.
     pub left_out: Vec<&'static str>,
@@ -228,8 +240,8 @@ pub fn check_symmetry<M: OfSystem>(model: &M, exploration: &Exploration<M>) -> O
     let mut found = symmetry(&system.tables, exploration.exhausted(), || {
         system.check_symmetry()
     })?;
-    // Report the state count only if each class of symmetric states was counted once. Random walks
-    // do not ensure that, and neither does an unsound symmetry reduction.
+    // `found.states` adds up the sizes of the visited classes of symmetric states. Discard that sum
+    // after random walks or an unsound reduction, because both may count a class twice.
     let is_counted = exploration
         .verdict(SAME_STEPS)
         .is_some_and(|verdict| verdict.answer != Answer::Fails)
@@ -238,8 +250,10 @@ pub fn check_symmetry<M: OfSystem>(model: &M, exploration: &Exploration<M>) -> O
     Some(found)
 }
 
-/// The part of [`check_symmetry`] that is independent of the model's type. The result's `states`
-/// count is valid only if the search visited each class of symmetric states exactly once.
+/// The part of [`check_symmetry`] that is independent of the model's type.
+///
+/// `Symmetry::states` adds up the sizes of the visited classes of symmetric states. The caller must
+/// discard that sum unless the search visited each class exactly once.
 pub(crate) fn symmetry(
     tables: &Tables,
     is_exhausted: bool,

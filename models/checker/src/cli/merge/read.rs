@@ -96,8 +96,8 @@ impl Search {
     fn parse(line: &str) -> serde_json::Result<Self> {
         Ok(Self {
             report: serde_json::from_str(line)?,
-            // Replacing tabs and carriage returns is safe, because valid JSON has them only between
-            // tokens.
+            // Tabs and carriage returns would be escaped when the line is printed, which would
+            // break the JSON. Valid JSON has them only between tokens, so spaces can replace them.
             line: line.replace(['\t', '\r'], " "),
             outcome: Outcome::NotExhausted,
         })
@@ -109,8 +109,9 @@ impl ShardReport {
         format!("{self} is truncated: its last line is missing, so its job did not finish")
     }
 
-    /// Validates the report against its last line, which supplies `shard` and `statuses`. Also sets
-    /// each search's outcome from the corresponding exit status in `statuses`.
+    /// The last line of a report names the shard again and lists the exit status of each search.
+    /// Checks that those values, `shard` and `statuses`, match the rest of the report. Then sets
+    /// each search's outcome from its exit status.
     fn ended(mut self, shard: Shard, statuses: &[u8]) -> Result<Self, String> {
         if shard != self.header.shard {
             return Err(self.truncated());

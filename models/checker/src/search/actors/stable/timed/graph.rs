@@ -1,18 +1,25 @@
-//! Builds the zone graph of one liveness property. A node is a `Configuration` (the actors' states)
-//! with no message in flight, plus a zone (bounds on the timers). An edge is a timeout and the
-//! deliveries that follow it.
+//! Builds the zone graph of one liveness property. The graph starts at *stabilisation*, the moment
+//! when the network becomes synchronous.
+//!
+//! A node holds the actors' states at a time when no message is in flight, and a zone (bounds on
+//! the timers). An edge fires one timer, and then delivers messages until none is left.
 //!
 //! # Free timers
 //!
-//! A timer is *idle* if firing it and delivering the resulting messages only restarts the timer. At
-//! stabilisation, each timer is *free*: its remaining time is arbitrary and independent of other
-//! timers. A timer stays free while it is idle and no other step sets it. Zones omit free timers.
-//! Otherwise, five polling timers would need 120 zones, one for each order in which they can fire.
+//! Five polling timers would need 120 zones, one for each order in which they can fire. To avoid
+//! that, zones omit free timers. A timer is *free* if its remaining time is arbitrary and
+//! independent of the other timers.
+//!
+//! Every timer is free at stabilisation. It stays free as long as it is idle and no other step sets
+//! it. A timer is *idle* if its timeout and the resulting messages have no effect except to restart
+//! the timer.
 //!
 //! # Symmetry
 //!
-//! A node is canonicalised by permuting its local states, crashed actors and zone together. No
-//! fairness is assumed, so this reduction preserves cycles and longest paths.
+//! Nodes that differ only by a permutation of the actors are merged. The same permutation must
+//! apply to the actors' states, the set of crashed actors and the zone. Merging preserves cycles
+//! and longest paths. It loses track of which actor takes a step, but that is harmless because the
+//! search assumes no fairness.
 
 use std::sync::Arc;
 
@@ -38,14 +45,15 @@ use crate::search::synchronous::tarjan::Target;
 #[derive(Clone, Copy, Debug)]
 pub struct Edge {
     pub to: Node,
-    /// The index of the timer that fires. `NONE` if the edge only delivers the messages that were
-    /// in flight at stabilisation.
+    /// The timer that fires, as an index into the `timer_list` of the source node's zone. An edge
+    /// from a start node fires no timer, and has `NONE` here.
     timer: u32,
     end: State,
-    /// True if the liveness goal is pending at some point on this edge, including its source node.
+    /// True if the liveness goal is required but does not hold, either in the source node or
+    /// somewhere along this edge.
     pub is_due: bool,
-    /// Whether a leads-to property waits for its goal along this whole edge, including both ends.
-    /// Always true for other kinds of property.
+    /// For a property "P leads to Q": true if the run is waiting for Q along this whole edge,
+    /// including both ends. Always true for other kinds of property.
     pub continues: bool,
 }
 
@@ -60,22 +68,28 @@ impl Target for Edge {
 pub struct Shared {
     pub exchanges: Exchanges,
     pub zones: Zones,
-    /// Caches the quiescent states that can follow a timeout, by configuration, timer and the
-    /// status of the liveness property.
+    /// Caches the states that the system can be in after a timer has fired and all resulting
+    /// messages are delivered. The key is (actors' states, timer, packed `Watch`). The value is the
+    /// id of a list in `exchanges.ends`.
     ends: HashMap<(Configuration, Id, Id), u32>,
     expansions: u32,
     canonical: HashMap<Configuration, (Configuration, SmallVec<[Permutation; 8]>)>,
-    /// Maps (zone, permutation, id of the permuted timer list) to the permuted zone.
+    /// Caches the result of permuting the actors in a zone. The key is (zone id, permutation, id of
+    /// the new zone's timer list). The value is the new zone's id.
     images: HashMap<(u32, Permutation, u32), u32>,
 }
 
-/// The zone graph of one property. A start node holds the state at stabilisation, with its
-/// messages. Every other node holds the actors' states and the bounds on their timers. For a
-/// leads-to property, it also records whether the goal is pending.
+/// The zone graph of one property. It has two kinds of node:
+///
+/// * A start node holds the state in which the network becomes synchronous, including the messages
+///   in flight.
+/// * Any other node holds the actors' states and the bounds on their timers. For a property
+///   "P leads to Q", the node also records whether the run is waiting for Q.
 pub struct Graph {
     pub goal: Goal,
-    /// Enables two reductions: symmetry, and the omission of free timers (see the module's docs).
-    /// With these reductions, a path in the graph may not be a run of the model.
+    /// Enables two reductions: symmetric nodes are merged, and zones may omit timers that do
+    /// nothing but restart themselves. A path in the reduced graph is not always a run of the
+    /// model.
     pub omits_timers: bool,
     nodes: Lists,
     /// The node from which each node was first reached, or `NONE`.
@@ -84,7 +98,6 @@ pub struct Graph {
     timer_lists: Vec<Option<u32>>,
 }
 
-/// A [`Graph`] together with the state that a search needs to expand it.
 pub struct Walker<'a, 'b> {
     pub graph: &'a mut Graph,
     pub shared: &'a mut Shared,
@@ -114,13 +127,12 @@ impl Graph {
         node
     }
 
-    /// Interns a node that has no parent and no pending leads-to goal.
     pub fn root(&mut self, configuration: Configuration, zone: u32) -> Node {
         self.intern(&[configuration, zone, 0], NONE)
     }
 
-    /// Decodes a node into its configuration, its zone, and whether a leads-to goal is pending. For
-    /// a start node, returns `Err` with the state at stabilisation.
+    /// Returns (actors' states, zone id, whether a leads-to property is waiting for its goal). A
+    /// start node has no zone, so its whole state is returned as `Err` instead.
     pub fn parts(&self, node: Node) -> Result<(Configuration, u32, bool), State> {
         match *self.nodes.get(node) {
             [configuration, zone, is_open] => Ok((configuration, zone, is_open == 1)),
@@ -151,7 +163,8 @@ impl<'b> Walker<'_, 'b> {
         }
     }
 
-    /// Interns the node at which the system stabilises. `network` lists the messages in flight.
+    /// Interns a start node: a state in which the network becomes synchronous. `network` lists the
+    /// messages in flight. `is_open` says whether a leads-to property is waiting for its goal.
     pub fn start(&mut self, configuration: Configuration, network: &[Id], is_open: bool) -> Node {
         let watch = self.graph.watch(is_open, self.graph.goal.is_ordered[0]);
         let exchanges = &mut self.shared.exchanges;
@@ -181,7 +194,8 @@ impl<'b> Walker<'_, 'b> {
         )
     }
 
-    /// The ticks that `node` adds to the worst-case time to reach the goal. See `Zone::wait`.
+    /// The weight of `node`, in ticks. The worst-case duration of a path is the sum of the weights
+    /// of its nodes.
     pub fn wait(&self, node: Node) -> i64 {
         (self.graph.parts(node)).map_or(0, |(_, zone, _)| self.shared.zones.get(zone).wait())
     }
@@ -196,7 +210,8 @@ impl<'b> Walker<'_, 'b> {
         })
     }
 
-    /// The events that deliver the client's requests to the actors that are up.
+    /// A liveness property can declare a client that sends requests at intervals. Returns a
+    /// delivery event for each of those requests whose receiver is up.
     fn requests(&self, configuration: Configuration) -> SmallVec<[Event; 4]> {
         let all = &*self.context.configurations;
         let envelopes = self.graph.goal.client.iter().flat_map(|it| &it.1);
@@ -215,9 +230,12 @@ impl<'b> Walker<'_, 'b> {
         })
     }
 
-    /// Returns the state in which timer `id` expires, and the events that this causes. The client's
-    /// timer sends its requests. An actor's timer causes a timeout if the model's `due` guard
-    /// allows it, and otherwise just restarts.
+    /// Returns the encoded state at the moment when timer `id` expires, and the events to run next.
+    ///
+    /// * `CLIENT` is the client's retry timer. It restarts, and the client's requests are
+    ///   delivered.
+    /// * An actor's timer normally causes a timeout event. The model can forbid the timeout through
+    ///   its `due` callback. The timer then restarts, and there is no event.
     fn causes(
         &mut self,
         (configuration, is_open): (Configuration, bool),
@@ -256,8 +274,9 @@ impl<'b> Walker<'_, 'b> {
             self.shared
                 .exchanges
                 .watched(self.context.configurations, configuration, watch);
-        // Each liveness property can have its own client, and every client's retry timer has the id
-        // `CLIENT`. Subtract the property's index to keep the cache keys distinct.
+        // All properties share this cache. Each property can declare its own client, but all
+        // clients use the timer id `CLIENT`. Subtract the property's index from that id, so that
+        // different clients get different keys.
         let key = (
             configuration,
             id - Id::from(id == CLIENT) * watch.property as Id,
@@ -277,7 +296,7 @@ impl<'b> Walker<'_, 'b> {
         Ok(IdList::from_slice(self.shared.exchanges.ends.get(ends)))
     }
 
-    /// The timers that were set by the steps leading to the quiescent state `end`.
+    /// The timers that were set along an edge whose last state is `end`.
     fn set(&self, end: State) -> &[Id] {
         self.context
             .configurations
@@ -285,8 +304,11 @@ impl<'b> Walker<'_, 'b> {
             .get(self.shared.exchanges.set(end))
     }
 
-    /// True if firing timer `id` and delivering the resulting messages only restarts the timer.
-    /// False if the deliveries never end. `Self::edges` reports that error.
+    /// True if the timeout of timer `id` and the resulting messages have no effect except to
+    /// restart the timer.
+    ///
+    /// An error, such as an endless chain of messages, counts as false here. `Self::edges` reports
+    /// such errors.
     fn is_idle(&mut self, from @ (configuration, is_open): (Configuration, bool), id: Id) -> bool {
         let goals = self.context.configurations.goals(configuration);
         let same = (
@@ -298,11 +320,15 @@ impl<'b> Walker<'_, 'b> {
         ends.is_ok_and(|ends| ends.iter().all(is_same))
     }
 
-    /// Returns a bit mask of the timers that the next zone can omit. Such a timer only restarts
-    /// itself, and its remaining time is still arbitrary.
+    /// Returns the timers that the zone at the end of an edge can omit, as a bit mask over
+    /// `timer_list`. A timer can be omitted if both conditions hold:
     ///
-    /// Timers that were just set, or that `zone` tracks, are not even tested. They may be unable to
-    /// fire here, so the test could explore unreachable states.
+    /// 1. Its remaining time is still arbitrary: the edge did not set the timer, and the previous
+    ///    zone (`zone`) does not track it.
+    /// 2. It does nothing but restart itself (`is_idle`).
+    ///
+    /// The order matters, because `is_idle` fires the timer. A timer that fails condition 1 may be
+    /// unable to expire yet, so firing it could explore unreachable states.
     fn free(
         &mut self,
         zone: Option<u32>,
@@ -372,8 +398,9 @@ impl<'b> Walker<'_, 'b> {
             timer_list,
             set,
             free,
-            // Resets the clock that measures the wait for the goal. Without a liveness goal, always
-            // reset it, because a running clock would only add zones.
+            // Whether to reset the clock that measures how long the run has waited for its goal. A
+            // `DeliveriesEnd` check has no goal, so it resets the clock on every edge. Letting the
+            // clock run would only create more zones.
             restarts: !continues || self.graph.goal.kind == Kind::DeliveriesEnd,
         };
         let zone = self.shared.zones.after(firing, timers);
@@ -399,8 +426,9 @@ impl<'b> Walker<'_, 'b> {
     ///
     /// # Errors
     ///
-    /// If the deliveries along an edge cannot be fully explored. For an edge that begins with a
-    /// timeout, the error includes the pending timers and the index of the one that fired.
+    /// If the search hits a limit, finds an endless chain of messages, or finds a safety violation.
+    /// If that happens after a timeout, the error also holds the zone's list of timers and the
+    /// position of the fired timer in that list.
     pub fn edges(
         &mut self,
         node: Node,
