@@ -41,8 +41,8 @@ pub(crate) fn find<R: Copy, P: Protocol>(
 /// Returns a constructor for the named mutant, or for the correct protocol if `name` is `None`. The
 /// name must be in `mutants`.
 ///
-/// `protocol` builds the protocol from a mutant's replacement rules. When given `None`, it must use
-/// the correct rules.
+/// Some mutants inject their bug by overriding the protocol's rules (`R`). `protocol(Some(rules))`
+/// must build the protocol with those rules, and `protocol(None)` must build the correct protocol.
 pub fn right_or_wrong<R, P>(
     name: Option<&str>,
     mutants: &'static [Mutant<R, P>],
@@ -62,8 +62,9 @@ where
 /// Some models make progress only with accurate timeouts. For them, `--liveness` adds this flag.
 pub(crate) const ACCURATE: &str = "--timers accurate";
 
-/// Returns the two sets of flags that `--liveness` tries, in order. Both select partial synchrony,
-/// and include the model's `own` flags.
+/// `--liveness` adds the flags that a model needs for a liveness check. Returns two alternative
+/// sets of such flags, the preferred set first. Both select partial synchrony, and include the
+/// model-specific flags in `own`.
 ///
 /// The first set also shrinks the state space, by replacing unbounded links with FIFO links that
 /// hold one message.

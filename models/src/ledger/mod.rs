@@ -292,7 +292,8 @@ fn properties<P: AnyLedger>(parameters: &Parameters) -> Vec<Property<Model<P>>> 
     properties.into_iter().map(without_network).collect()
 }
 
-/// The liveness property. Once faults end, the coordinator must be up, but one shard may stay down.
+/// Returns the liveness property and its assumption: once faults end, every process recovers,
+/// except that one shard may stay down.
 fn goals<P: AnyLedger>() -> (Vec<Property<Model<P>>>, Settling<P>) {
     let is_idle = |process: &&Process<P>| match process.state().map(|state| &state.role) {
         Some(Role::Shard(shard)) => {
@@ -329,8 +330,8 @@ fn balances<P: AnyLedger>(state: &SystemState<P, Clients>) -> Option<BTreeMap<St
     Some(balances)
 }
 
-/// Whether the balances result from a subset of the transfers. The subset must include all
-/// transfers that were reported as committed, and none that were reported as aborted.
+/// Whether applying some subset of the transfers yields the current balances. The subset must
+/// include every transfer that was reported as committed, and none that was reported as aborted.
 fn is_atomic<P: AnyLedger>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
     let Some(balances) = balances(state) else {
         return true;
@@ -368,8 +369,10 @@ fn has_no_debt<P: AnyLedger>(process: &Process<P>) -> bool {
     }
 }
 
-/// Whether each read reflects the transfers that were acknowledged before the read began. The
-/// balance must be at least their total, because no transfer debits the account being read.
+/// Whether each read reflects the transfers that were acknowledged before the read began.
+///
+/// The read may also see other transfers. No transfer debits the account being read, so those other
+/// transfers can only raise the balance. It therefore suffices to check a lower bound.
 fn is_up_to_date<P: AnyLedger>(model: &Model<P>, view: &View) -> bool {
     let Clients { transfers, reads } = model.application();
     let (Some((_, account)), Some(done)) = (reads, &view.reads) else {

@@ -8,7 +8,7 @@ use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use super::{AGREEMENT, ATOMIC, HAS_WORK, UNLOCKS, UP_TO_DATE};
 use crate::mutant::{self, Bug};
 
-/// A mutant of the ledger on two-phase commit. `()` means that there are no `Rules` to override.
+/// A mutant of the ledger that uses two-phase commit.
 pub type Mutant = mutant::Mutant<(), Ledger<TwoPhaseCommit>>;
 
 type State = <Ledger<TwoPhaseCommit> as Protocol>::State;

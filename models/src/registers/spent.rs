@@ -18,10 +18,12 @@ pub const PAST: usize = 1;
 /// The number of rules.
 pub const RULES: usize = 2;
 
-/// Whether the sender's state allows `rule` to discard `message` as obsolete.
+/// Whether `message` is obsolete as far as its sender is concerned. `rule` selects the criterion:
+/// `SETTLED` or `PAST`.
 ///
-/// The receiver may answer `message` by sending the chosen value. For soundness, the callback
-/// `is_answered_in_vain` may return true only if the sender would ignore that answer.
+/// A receiver that knows the chosen value may reply with that value, and discarding `message` also
+/// loses the reply. For soundness, `is_answered_in_vain` may therefore return true only if the
+/// sender would ignore such a reply.
 pub fn is_past_for_sender<'a, P: AnyRegisters>(
     rule: usize,
     message: &Message<Key, Value>,
@@ -49,7 +51,8 @@ pub fn is_past_for_sender<'a, P: AnyRegisters>(
     }
 }
 
-/// Whether the receiver's state allows `rule` to discard `message` as obsolete.
+/// Whether `message` is obsolete as far as its receiver is concerned. `rule` selects the criterion:
+/// `SETTLED` or `PAST`.
 pub fn is_past_for_receiver<P: AnyRegisters>(
     rule: usize,
     message: &Message<Key, Value>,
@@ -91,8 +94,8 @@ fn has_promised<P: AnyRegisters>(
     }
 }
 
-/// Whether `node` will never again work on `ballot` in a phase for which `progress` is true. This
-/// includes a node that has stored the chosen value.
+/// Whether the proposer at `node` has permanently left certain phases of `ballot`. The predicate
+/// `progress` selects the phases: for example, `is_preparing` selects phase 1.
 fn is_past<P: AnyRegisters>(
     node: Knowledge<'_, P>,
     key: Key,

@@ -22,8 +22,8 @@ pub struct Parameters {
     /// Changes that are made before the search begins, such as add,add (or none)
     #[arg(long, value_name = "CHANGES")]
     pub before: String,
-    /// Each operator's changes, separated by /: add, remove:ID, replace:ID, move:ID, and the
-    /// suffixes :new (another address) and :wrong (an address that is unusable)
+    /// Changes to request, with / between operators: add, remove:ID, replace:ID or move:ID. Append
+    /// :new for a new address, or :wrong for an unusable one
     #[arg(long, value_name = "CHANGES")]
     pub operators: String,
     /// Nodes that are down from the start, such as 1,2 (or none)
@@ -32,7 +32,7 @@ pub struct Parameters {
     /// Whether nodes that were added are started
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub joins: bool,
-    /// Number of writes, after the one that is acknowledged before the search
+    /// Number of writes, not counting the write that sets up the initial state
     #[arg(long, value_name = "COUNT")]
     pub commands: u8,
     /// Number of times that a leader compacts its log
@@ -44,7 +44,7 @@ pub struct Parameters {
     /// Number of crashes
     #[arg(long, value_name = "COUNT")]
     pub crashes: u8,
-    /// Whether crashed nodes restart. Nodes that are down from the start restart with --returns
+    /// Whether crashed nodes restart (for the nodes in --down, see --returns)
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub recovery: bool,
     /// Whether the nodes that are down from the start return
@@ -53,14 +53,13 @@ pub struct Parameters {
     /// Number of connections that break, and lose their messages
     #[arg(long, value_name = "COUNT")]
     pub drops: u8,
-    /// Nodes that may lose their disk, or none; at most one does, and it then starts like a new
-    /// node
+    /// Nodes of which at most one loses its disk and restarts as a new node (or none)
     #[arg(long, value_name = "IDS")]
     pub wipes: String,
     /// Whether the wiped node is cut off from its peers for some time
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub isolated: bool,
-    /// Whether the wiped node runs with the latest roster, without the leader's consent
+    /// Whether a node that lost its disk rejoins without the leader's consent
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub forced: bool,
     /// Whether nodes have a roster file

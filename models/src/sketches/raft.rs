@@ -42,7 +42,7 @@ pub struct Raft {
 /// A term.
 pub type Term = u8;
 
-/// A log entry. Only the properties read its term; the sketch does not.
+/// A log entry. The nodes never read its term, which exists only for checking properties.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Entry {
     /// The term in which a leader appended the entry.
@@ -143,7 +143,7 @@ impl Raft {
         self.ask_for_votes(me, state, 0, 1, effects);
     }
 
-    /// Calls `vote` on each peer in turn, starting at the given index.
+    /// Calls `vote` on each peer in turn, starting at index `peer` of `self.peers(me)`.
     fn ask_for_votes(
         &self,
         me: ProcessId,
@@ -178,7 +178,7 @@ impl Raft {
         self.send_append_entries(me, state, 0, effects);
     }
 
-    /// Calls `append_entries` on each peer in turn, starting at the given index.
+    /// Calls `append_entries` on each peer in turn, starting at index `peer` of `self.peers(me)`.
     fn send_append_entries(
         &self,
         me: ProcessId,
@@ -373,13 +373,13 @@ pub type Model = System<Nodes, Clients>;
 type ModelState = SystemState<Nodes, Clients>;
 
 properties! {
-    /// Without a leader, some server can still grant a vote. Real Raft ensures this by allowing a
-    /// new vote in each term (§5.2).
+    /// If there is no leader, some server can still grant a vote. Full Raft ensures this by letting
+    /// each server vote again in every term (§5.2).
     pub CAN_ELECT = "if no server leads, some server can still get a vote of another",
         title "If there is no leader, a candidate can still get a vote";
 }
 
-/// Builds the sketch's model, with the properties of the real protocol.
+/// Builds a model that checks the textbook's simplified Raft against the properties of full Raft.
 pub fn model(parameters: &Parameters, peers: Peers) -> Claimed<Model> {
     let sketch = Raft {
         nodes: parameters.members,
@@ -417,7 +417,7 @@ pub fn model(parameters: &Parameters, peers: Peers) -> Claimed<Model> {
         ));
     }
     if parameters.values > 0 {
-        // The sketch has no commit index, so no state satisfies this property.
+        // The textbook's Raft never commits an entry, so no state satisfies this property.
         properties.push(Property::holds(COMMITS, Condition::sometimes(|_, _| false)));
     }
     let properties = properties.into_iter().map(without_network).collect();
@@ -429,7 +429,7 @@ fn one_leader_a_term(_: &Model, state: &ModelState) -> bool {
 }
 
 /// False if the message grants a vote or acknowledges an append. Raft must write to disk before
-/// sending such a response, but the sketch persists nothing.
+/// sending such a response. The textbook's version has no disk, so every such response is unsafe.
 fn answers_nothing(envelope: &Envelope<Message>, _: &Process<Nodes>, _: &Process<Nodes>) -> bool {
     !matches!(
         envelope.message,
@@ -443,8 +443,10 @@ fn terms_grow(before: &Process<Nodes>, now: &Process<Nodes>) -> bool {
     term(before) <= term(now)
 }
 
-/// True if a leader exists or might still be elected. Only a crash resets a vote, so elections are
-/// stuck once every node is up, has voted, and awaits no RPC response.
+/// True if a leader exists or might still be elected.
+///
+/// In the textbook's Raft, a node votes only once, unless a crash erases its vote. No candidate can
+/// therefore gain a vote once every node is up, has voted, and awaits no RPC response.
 fn can_elect(_: &Model, state: &ModelState) -> bool {
     let mut processes = state.processes();
     processes.any(|(_, process)| {

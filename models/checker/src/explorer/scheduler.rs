@@ -12,7 +12,8 @@ use crate::reports::exhibit::Exhibit;
 use crate::reports::shown::{ActionKind, InFlight, Intervention};
 use crate::search::erased::{ErasedAction, ErasedState};
 
-/// In free play (no bounds), a blocked link loses messages once it holds more than this many.
+/// When the Explorer runs a model without bounds, messages can pile up on a link that cannot
+/// deliver. The scheduler starts to drop them once the link holds more than this many.
 const STUCK_MAX: usize = 2;
 
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
@@ -155,8 +156,11 @@ impl Scheduler<'_> {
         classes.collect()
     }
 
-    /// Whether this step newly violates a safety property. In free play (without bounds), expected
-    /// violations do not count, because a weakly consistent object has a dozen of them by design.
+    /// Whether this step newly violates a safety property.
+    ///
+    /// When the Explorer runs a model without bounds (`is_free`), properties that are expected to
+    /// fail are ignored. They would keep halting the run: a model of weak consistency violates a
+    /// dozen properties by design.
     fn violates(&self, from: &ErasedState, action: &ErasedAction, to: &ErasedState) -> bool {
         let (model, properties, _) = self.exhibit.claimed.parts();
         let mut watched = properties.iter().filter(|it| it.expected || !self.is_free);

@@ -76,14 +76,15 @@ pub(crate) struct Subsumption {
 }
 
 impl Subsumption {
-    /// A report records the use of subsumption as an extra entry in its list of properties. These
-    /// are the entry's names without and with merging.
+    /// A report has no field for subsumption, so it lists a dummy property with one of these names.
+    /// The second name means that the search also merged states, by taking the union of their
+    /// message sets.
     pub const NAMES: [&str; 2] = [
         "no guard or invariant depends on a message's absence",
         "merged states only prove invariants",
     ];
 
-    /// Encodes `self` as the `name` and `reason` of a pseudo-property in the report.
+    /// Returns the name and reason of the dummy property that stores `self` in a report.
     pub fn verdict(self) -> (&'static str, String) {
         let name = Self::NAMES[usize::from(self.is_merged)];
         (name, format!("{} tuples", self.tuples))

@@ -1,9 +1,11 @@
 //! Finds strongly connected components, and decides which of them are fair.
 //!
-//! Every state has an implicit stuttering step, so a run can stay in a one-state component. A
-//! component is *fair* if a run that repeats all its steps forever meets every fairness assumption.
-//! Fairness applies to *classes* (sets) of actions. If a class has no step in the component, it
-//! must be disabled in some state there (weak fairness) or in every state there (strong fairness).
+//! A component is *fair* if a run that repeats all its steps forever meets every fairness
+//! assumption. Every state has an implicit stuttering step, so even a single state can be fair.
+//!
+//! Fairness applies to *classes* (sets) of actions. Suppose that no step within a component belongs
+//! to a given class. The component then violates weak fairness if all its states enable the class.
+//! It violates strong fairness if any of its states enables the class.
 
 use super::graph::{Class, Graph, OUTSIDE, Step, UNFAIR};
 use super::segmented::{BitSet, Segmented};
@@ -22,8 +24,8 @@ pub struct FairStates {
     pub bytes_peak: usize,
 }
 
-/// Finds the fair components within `inside`. If `must` is given, only the components that
-/// intersect `must` count.
+/// Finds the strongly connected subsets of `inside` in which a fair run can stay forever. If `must`
+/// is given, a subset counts only if it contains a state of `must`.
 pub fn fair_states(
     graph: &Graph,
     strengths: &[Strength],
@@ -60,7 +62,7 @@ pub fn fair_states(
             Fair::No => {}
         }
     };
-    // Only components that intersect `must` matter, so it suffices to start from its states.
+    // A component matters only if it contains a state of `must`, so start from those states.
     let roots = must
         .unwrap_or(inside)
         .iter()
@@ -234,7 +236,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Lowers the low-link of a state on the depth-first path to that of its successor `target`.
+    /// `target` is a successor of the state at position `place` of the depth-first path. If
+    /// `target` has the smaller low-link, that state adopts it.
     fn reach(&mut self, place: usize, target: Number) {
         let [tagged, next] = self.way.get(place);
         let state = (tagged & !IS_NOT_ROOT) as usize;
@@ -249,12 +252,11 @@ impl<'a> Search<'a> {
 enum Fair {
     Yes,
     No,
-    /// The component starves a strongly fair action. The field lists the states that enable no such
-    /// action, which may still contain a fair component.
+    /// The component enables a strongly fair action but never takes it. The field lists the states
+    /// that enable no such action. A fair cycle may still exist among those states.
     Without(Vec<Number>),
 }
 
-/// Decides whether components are fair. The counters are indexed by fairness class.
 struct FairnessCheck<'a> {
     graph: &'a Graph,
     strengths: &'a [Strength],

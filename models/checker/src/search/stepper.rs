@@ -14,16 +14,19 @@ use super::graph::{Class, Classes, KnownClasses, UNFAIR};
 pub use super::monitor::Monitor;
 use crate::properties::{Fairness, Property};
 
-/// An action's fairness class: `(index of the fairness assumption, class within the assumption)`.
+/// Identifies a fairness class as `(index of the fairness assumption, class number)`.
+///
+/// An assumption groups actions into numbered classes, and requires fairness for each class. For
+/// example, "delivery of each message" has one class per message.
 pub type ClassName = (usize, u64);
 
 /// Generates a model's successor states. Each thread of a search has its own stepper.
 ///
-/// The frontier stores each state as a slice of `Word`s, of length [`Stepper::width`]. A
-/// *candidate* is a generated state that the stepper holds until the search knows whether it is
-/// new.
+/// The stepper holds each generated state until the search knows whether the state is new. The
+/// methods below refer to such a state by an index, `candidate`.
 pub trait Stepper<M: Model>: Send {
-    /// The element type of a stored state, such as an interned id or the whole `M::State`.
+    /// The frontier stores each state as a slice of [`Stepper::width`] values of this type. For
+    /// example, the slice may hold several interned ids, or a single `M::State`.
     type Word: Send;
 
     /// Whether [`Stepper::expand`] defers the boundary check to [`Stepper::is_within_boundary`].
@@ -53,8 +56,8 @@ pub trait Stepper<M: Model>: Send {
     /// Stores `state` temporarily, until the next `clear`. Returns an index to pass to `keep`.
     fn propose(&mut self, state: M::State) -> usize;
 
-    /// Evaluates the liveness predicates (`planes`) on `state`, and appends the indexes of the true
-    /// ones to `containing`. Every call receives the same predicates.
+    /// Appends `i` to `containing` if `state` belongs to the set `planes[i]`, such as the goal
+    /// states of a liveness property. Every call receives the same `planes`.
     fn mark(&mut self, state: &[Self::Word], planes: &[Plane], containing: &mut Vec<usize>);
 
     /// Whether to store a state's outgoing steps for the liveness check. Must return `true` for
@@ -80,8 +83,10 @@ pub trait Stepper<M: Model>: Send {
     fn clear(&mut self);
 }
 
-/// Identifies a set of states that the liveness check needs. Field 0 is the property's index. A
-/// leads-to property can have several (trigger, goal) pairs, and field 1 is the pair's index.
+/// Identifies a set of states that the liveness check needs.
+///
+/// The first field of each variant is the index of a property. A leads-to property can have several
+/// cases, each with its own trigger and goal. The second field selects the case.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Plane {
     /// The states that meet the goal.

@@ -1,4 +1,5 @@
-//! Step properties of phase 1: the votes that a candidate reports, counts and adopts.
+//! Step properties of phase 1: the messages that a candidate sends, the promises that it counts,
+//! and the votes that it adopts.
 
 use std::collections::BTreeMap;
 
@@ -37,8 +38,8 @@ fn recorded(state: Option<&State<Register>>, server: ProcessId) -> Reported {
     })
 }
 
-/// A `Promise` may arrive in parts. Returns how much of it the candidate has received from `server`
-/// by the end of `step`. The candidate must not record more than this.
+/// A server may split its promise over several messages. Returns how much of `server`'s promise has
+/// reached the candidate by the end of `step`.
 pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> Reported {
     let (old, run) = (recorded(in_ballot(step), server), end_of_run(step.before));
     let known = old.received.max(step.before.commit);

@@ -1,4 +1,5 @@
-//! Step properties of phase 2: a leader's messages, records and reads.
+//! Step properties of phase 2: what a leader sends, how it tracks its followers' progress, and when
+//! it answers reads.
 
 use itertools::Itertools;
 use quorate::multi_paxos::{Leader, Message, Slot};

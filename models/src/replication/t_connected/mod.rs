@@ -103,8 +103,9 @@ fn is_pending(process: Knowledge<'_, AnyTConnected>, ticket: Ticket) -> bool {
     state.is_some_and(|state| state.pending.contains_key(&ticket))
 }
 
-/// Whether an acknowledgement from `process` would be redundant: the central process has already
-/// received it, or has a newer version. `includes` is the acknowledged version's vector clock.
+/// Suppose that `process` acknowledges the version of `key` whose vector clock is `includes`.
+/// Returns whether the central process can ignore that acknowledgement, because it has a newer
+/// version or already knows that `process` has this one.
 fn has_acknowledged(
     rule: usize,
     centre: Knowledge<'_, AnyTConnected>,

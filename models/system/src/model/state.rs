@@ -18,8 +18,7 @@ use crate::processes::{Network, Process, text};
 /// A handle to an interned `Application::View`, the history of requests and outputs.
 pub type InternedView<P, A> = Interned<<A as Application<P>>::View, ViewMemo<P, A>>;
 
-/// The metadata of an interned application state. It holds the id, the abstract state for the
-/// refinement check, and the progress of the post-stabilisation [client](super::NewWork).
+/// The checker's own data about an interned `Application::View`, such as its id.
 #[derive_where(Debug)]
 pub struct ViewMemo<P, A>(
     pub(crate) Identity,
@@ -28,7 +27,8 @@ pub struct ViewMemo<P, A>(
     pub(crate) Stage,
 );
 
-/// A state of a [`System`](super::System). Its parts are interned handles that implement `Deref`.
+/// A state of a [`System`](super::System). Large values, such as the processes, are interned.
+/// Dereference a handle to read its value.
 #[derive_where(Eq, Hash, PartialEq)]
 pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     /// Each process, by id.
@@ -49,7 +49,8 @@ pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     pub cut: ProcessSet,
     /// Whether the environment has stabilised.
     pub stable: bool,
-    /// The last process to start an election. Requires accurate timers and `Campaigns::InTurn`.
+    /// The last process to start an election. This is recorded only if processes take turns to
+    /// campaign (`Campaigns::InTurn`), and only while timers are accurate.
     pub campaigned: Option<ProcessId>,
 }
 

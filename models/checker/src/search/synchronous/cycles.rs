@@ -54,7 +54,8 @@ impl Part {
         parts
     }
 
-    /// Finds a strongly connected subgraph that has both a fair cycle and an `is_wanted` node.
+    /// Finds a strongly connected subgraph in which a fair run can stay forever. At least one node
+    /// of the subgraph must satisfy `is_wanted`.
     pub fn fair(
         &self,
         component: &Component<'_>,
@@ -66,8 +67,8 @@ impl Part {
             if part.edges().next().is_none() || !part.members.iter().any(|it| is_wanted(*it)) {
                 continue;
             }
-            // If symmetry reduction renames processes along an edge, compare fairness classes only
-            // by their kind of action. The rest of a class depends on process ids.
+            // Symmetry reduction may rename the processes along an edge, which can change
+            // `class.action`. If any edge here does so, compare only `class.kind`.
             let classes = part.edges().filter_map(|edge| edge.class);
             let is_renamed = classes.clone().any(|class| class.permutes);
             let name = |class: Class| (class.kind, (!is_renamed).then_some(class.action));
@@ -84,8 +85,10 @@ impl Part {
         None
     }
 
-    /// Returns a run to `member`, followed by a cycle back to `member`. This subgraph must be
-    /// strongly connected. The cycle covers the fairness classes of all the subgraph's edges.
+    /// Returns a run to `member`, followed by a cycle back to `member`. To be fair, the cycle takes
+    /// at least one edge of each fairness class that occurs in this subgraph.
+    ///
+    /// This subgraph must be strongly connected.
     pub fn lasso(&self, component: &Component<'_>, member: usize) -> Trace {
         let mut states = [component.way(), vec![component.node(0)]].concat();
         let whole = Self::of(component, 0..component.size());

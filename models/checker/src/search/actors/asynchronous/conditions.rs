@@ -1,5 +1,7 @@
-//! The searches after stabilisation start with an empty network. This module checks that this is
-//! sound: messages must always be deliverable, and deliveries must terminate.
+//! Checks that the network always drains once faults stop.
+//!
+//! The searches of the fault-free period start with no message in flight. That is sound only if
+//! every message can be delivered, and if the actors cannot answer each other's messages forever.
 
 use foldhash::{HashMap, HashSet};
 
@@ -10,8 +12,10 @@ use crate::search::actors::ids::{Event, Input, Part, locals};
 use crate::search::synchronous::cascades::{Cascades, Reaction};
 
 impl Steps {
-    /// Returns an error message if deliveries might never end, or if a bound of the model disabled
-    /// a delivery or random choice. `tuples` holds the visited states without their messages.
+    /// Returns an error message if the network might never drain. That can happen if a bound of the
+    /// model disables a delivery or a random choice, or if messages cause each other in a cycle.
+    ///
+    /// `tuples` holds the visited states without their messages.
     pub fn failed_condition<'a>(
         &mut self,
         mut tuples: impl Iterator<Item = &'a [Id]> + Clone,
@@ -36,10 +40,12 @@ impl Steps {
         ))
     }
 
-    /// Lists the steps caused by a delivery or a random choice, and their copies under symmetry.
-    /// Each step is a `Reaction`, which refers to the returned events by index.
+    /// Returns a `Reaction` for each known step that handles a message or a random choice. A
+    /// `Reaction` identifies the messages that it receives and sends by their indexes in the
+    /// returned `Vec<Event>`. A random choice counts as a message from the actor to itself.
     ///
-    /// A step that requests a random choice is treated as if it sent the choice as a message.
+    /// Symmetry reduction skips steps that differ only in actor ids, so this function also lists
+    /// each step under every symmetric renaming of the actors.
     fn reactions(&mut self) -> (Vec<Reaction>, Vec<Event>) {
         let (mut events, mut numbers) = (Vec::new(), HashMap::default());
         let (mut reactions, mut seen, cache) = (Vec::new(), HashSet::default(), &mut self.cache);

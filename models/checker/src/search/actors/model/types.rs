@@ -52,6 +52,6 @@ pub trait Host<A: Actor> {
         out: &mut Out<A>,
     ) -> Option<Duration>;
 
-    /// The label of the host's timer in a printed run.
+    /// The name under which a printed run shows the timer that `Host::step` sets.
     fn timer(&self) -> &'static dyn Debug;
 }

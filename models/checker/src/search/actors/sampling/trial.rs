@@ -106,7 +106,8 @@ fn advance(world: &mut dyn World, until: Duration, monitor: &Monitor<'_>) -> boo
 }
 
 impl Trial<'_> {
-    /// Runs the trial. The caller must discard the result if `monitor` has reached a limit.
+    /// The run stops early if `monitor` reaches a resource limit. The result is then incomplete,
+    /// and the caller must discard it.
     pub fn run(
         &self,
         sampler: &dyn Sampler,
@@ -137,12 +138,13 @@ impl Trial<'_> {
         (wait, std::mem::take(world.course()))
     }
 
-    /// Warms the system up, crashes actors, and measures the time until the goal holds again. `own`
-    /// is the index of the measured property in `all`.
+    /// Measures the failover time for the liveness property `all[own]`. Warms the system up until
+    /// the property's goal holds, crashes actors, and waits until the goal holds again.
     ///
-    /// The warm-up normally waits for the same goal. But a property's client should start only at
-    /// the crash, so that its requests are new. In that case, the warm-up waits for the goals that
-    /// have no client and are expected to hold, if there are any.
+    /// Some properties come with a client that sends requests. That client should start only at the
+    /// crash, so that its requests are new. The warm-up then waits for other properties instead:
+    /// those that need no client and are expected to hold. If the model has no such property, the
+    /// client starts before the warm-up.
     fn fail_over(
         &self,
         world: &mut dyn World,
@@ -195,11 +197,12 @@ impl Trial<'_> {
         })
     }
 
-    /// Runs until all `goals` have held throughout a confirmation period. This period is the
-    /// longest timer duration seen so far, clamped to `horizon / 10..=horizon`.
+    /// Runs until all `goals` hold and appear to be stable. A later timeout could make a goal false
+    /// again, so the goals must keep holding for as long as the longest timer seen so far (clamped
+    /// to `horizon / 10..=horizon`).
     ///
-    /// If `has_trigger` is set, returns the longest time from a trigger to its goal. Otherwise
-    /// returns the time from this call until the goals last became true.
+    /// For a property "P leads to Q" (`has_trigger`), returns the longest wait from P to Q.
+    /// Otherwise returns the time from this call until the goals last became true.
     fn settle(
         &self,
         world: &mut dyn World,

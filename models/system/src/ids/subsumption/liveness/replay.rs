@@ -1,4 +1,7 @@
-//! Turns a path in the liveness graph into a full run, including the faults before stabilisation.
+//! Turns a path in the liveness graph into a full run.
+//!
+//! The graph starts where faults stop, and one edge can stand for many steps. This module
+//! reconstructs the steps that lead to the start of the path, and the steps within each edge.
 
 use std::collections::VecDeque;
 
@@ -30,8 +33,10 @@ pub struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    /// Builds a short run to `target`, a state just after stabilisation. `target` derives from the
-    /// stored state `number`, possibly after a permutation and further crashes.
+    /// Builds a short run to `target`, a state in which faults have just stopped.
+    ///
+    /// The liveness search derived `target` from state `number` of `kept`. In doing so, it may have
+    /// renamed the processes and crashed some of them. The run reproduces both changes.
     pub fn to_start(
         goals: &'a Goals<'a>,
         kept: &Antichains,
@@ -104,8 +109,11 @@ impl<'a> Replay<'a> {
         Some(())
     }
 
-    /// Extends the run to `target` by one timeout or request and the resulting deliveries. `wanted`
-    /// restricts the first action to a fairness class. Prefers a path that misses the goal `bit`.
+    /// Extends the run to `target` by one timeout or request and the resulting deliveries. If
+    /// `wanted` is given, the timeout or request must belong to that fairness class.
+    ///
+    /// `bit` identifies the liveness property for which the run is a counterexample. If several
+    /// paths lead to `target`, this function prefers one that leaves the property unsatisfied.
     fn exchange(&mut self, target: &[Id], wanted: Option<Class>, bit: Mask) -> Option<()> {
         let due = |state: &[Id]| self.goals.marks(state).due() & bit;
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
@@ -141,8 +149,10 @@ impl<'a> Replay<'a> {
         found?.into_iter().try_for_each(|action| self.take(action))
     }
 
-    /// Extends the run to the nearest state that violates invariant `index`. After the first step,
-    /// a path ends as soon as no delivery or disk flush is enabled.
+    /// Extends the run to the nearest state that violates invariant `index`.
+    ///
+    /// The violation must lie within one edge of the liveness graph. This function therefore tries
+    /// only one step, followed by the deliveries and disk flushes that the step causes.
     pub fn violate(&mut self, index: usize) -> Option<()> {
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
         queue.push_back((self.last().clone(), Vec::new()));
@@ -173,7 +183,8 @@ impl<'a> Replay<'a> {
         let begins = trace.cycle.unwrap_or(usize::MAX);
         let mut states = trace.states.clone();
         let mut classes = trace.classes.clone();
-        // If the cycle starts at an auxiliary node without a state, rotate the cycle by one step.
+        // The graph has dummy nodes, which correspond to no state of the system. The replayed cycle
+        // cannot start at such a node, so start it one node later.
         let is_late = trace
             .cycle
             .is_some_and(|at| graph.state(states[at]).is_none());
@@ -204,8 +215,9 @@ impl<'a> Replay<'a> {
         begins.map(Some)
     }
 
-    /// Takes the enabled steps that the liveness graph cannot see, because they change only data
-    /// that no goal reads. Without these steps, the replayed cycle would be unfair.
+    /// The liveness graph omits data that no liveness property reads, so it also omits the steps
+    /// that change only such data. This function takes those steps, because a cycle that leaves
+    /// them enabled forever would be unfair.
     fn take_forgotten(&mut self) {
         let forgotten = |mut state: State| {
             self.goals.forget(&self.system, &mut state);
@@ -220,7 +232,8 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Calls `pass` until the run forms a cycle. Returns the number of steps before the cycle.
+    /// `pass` extends the run by one lap of a cycle. Repeats `pass` until the run returns to a
+    /// state in which a lap began, and returns that state's index in the run.
     fn repeat(&mut self, mut pass: impl FnMut(&mut Self) -> Option<()>) -> Option<usize> {
         let mut beginnings = Vec::new();
         for _ in 0..PASSES_MAX {
@@ -245,7 +258,7 @@ impl<'a> Replay<'a> {
                 let enabled = replay.system.enabled(replay.last());
                 enabled.contains(action).then_some(())?;
                 waiting.retain(|it| it != action && enabled.contains(it));
-                // Ignore the result, because the action may leave the state unchanged.
+                // `take` returns `None` if the action changes nothing, which is not a failure here.
                 replay.take(*action);
             }
             waiting.into_iter().for_each(|it| _ = replay.take(it));
