@@ -7,10 +7,11 @@ use serde_json::Value;
 
 use crate::presentation::Bounds;
 
-/// Reports mark an actor model by setting the parameter `framework` to this value.
+/// The value of the `framework` parameter that identifies an actor model in a report.
 const FRAMEWORK: &str = "actors";
 
-/// Returns the `cargo actors` model of the protocol `family`, if any, as a named instance.
+/// Wraps the actor model of the protocol `family` as a named instance. Returns `None` if `cargo
+/// actors` has no model of that protocol.
 pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
     let (model, flags) = Model::instances()
         .into_iter()

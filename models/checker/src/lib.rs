@@ -72,16 +72,19 @@
 //! | reachability | *sometimes*, *some step* | some run reaches it; the witness is a shortest one |
 //! | liveness | *eventually*, *leads to*, *infinitely often*, *eventually always* | every fair run satisfies it |
 //!
-//! * **Fairness** has TLA+'s meaning (see [`Fairness`]). A class of actions is enabled if one of them
-//!   leads to a *different* state. A run may stutter wherever fairness allows it.
+//! * **Fairness** has TLA+'s meaning (see [`Fairness`]). An assumption applies to a set of actions,
+//!   which counts as enabled if one of the actions leads to a *different* state.
+//!   A run may stutter wherever fairness allows it.
 //! * A property is **violated** if it has a counterexample, even from an unfinished search. A
 //!   safety counterexample is a shortest run. A liveness counterexample ends in a cycle, or in a
 //!   state where no fair action is enabled ([`Run::cycle`]). [`validate()`] shares no code with the
 //!   search, and replays every run before it is reported.
-//! * A property is **undecided** if the search did not finish, or if every counterexample is stuck
-//!   at a bound of the model ([`Property::bound`]). This is never a pass.
-//! * A property is **vacuous** ([`Verdict::is_vacuous`]) if its goal already holds whenever its
-//!   trigger does, or if the model has no state or no step. This is not a pass either.
+//! * A property is **undecided** if the search did not finish. It is also undecided if, in every
+//!   counterexample, a bound such as a maximum term blocks the protocol ([`Property::bound`]).
+//!   An undecided property never counts as a pass.
+//! * A property is **vacuous** ([`Verdict::is_vacuous`]) if the model has no state or no step.
+//!   A liveness property is also vacuous if no run has to wait for it, such as "P leads to Q" where
+//!   Q already holds whenever P does. A vacuous property is not a pass either.
 //! * If the model **panics**, the search ends and [`Exploration::panic`] has the run. Earlier
 //!   verdicts remain valid, and all other properties are undecided.
 //!

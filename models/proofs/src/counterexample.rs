@@ -77,7 +77,8 @@ impl Model<'_> {
         Ok(())
     }
 
-    /// Asks the solver for a strict subset of the true `Fact` atoms, until no subset is a solution.
+    /// Minimises the set of true `Fact` atoms. Each round asks the solver for a solution whose
+    /// facts are a strict subset of the previous solution's facts, until there is no such solution.
     fn minimise_facts(&mut self, solver: &Solver) -> Result<(), SolverError> {
         let (mut script, all) = (self.script(), self.all_atoms());
         let texts = all.iter().map(|&atom| self.text(atom)).collect_vec();

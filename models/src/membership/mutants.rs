@@ -159,7 +159,6 @@ wrong_rule!(
     }
 );
 
-/// Replaces the membership in `snapshot`, or removes it if `membership` is `None`.
 fn set_membership(snapshot: &mut Arc<Snapshot<Machine>>, membership: Option<Membership>) {
     let chunks = &mut Arc::make_mut(snapshot).chunks;
     chunks.retain(|chunk| !matches!(chunk, Chunk::Machine(OrMembership::Membership(_))));
@@ -188,7 +187,8 @@ fn forgets_snapshot_membership(_: ProcessId, durable: &mut Durable<Machine>) {
     }
 }
 
-/// Wipes the disk of a removed server at restart, if its log marks the removal as committed.
+/// At restart, wipes the disk of server `me` if the latest membership in the server's log is
+/// committed and excludes `me`.
 fn wipes_removed_server(me: ProcessId, durable: &mut Durable<Machine>) {
     let latest = memberships(&durable.log).last();
     if latest.is_some_and(|(index, _, it)| {

@@ -17,7 +17,6 @@ pub(crate) struct Restarts {
 }
 
 impl Restarts {
-    /// Rejects `--any-restarts` if it conflicts with other parameters or with a liveness property.
     pub(crate) fn validate(
         &self,
         framework: Framework,

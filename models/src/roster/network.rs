@@ -93,8 +93,11 @@ impl Cluster {
         world.connections = connections;
     }
 
-    /// Makes `node` act on its own roster (membership list). If its address has changed, it binds
-    /// the new one when possible. If it was removed, it stops once its sent messages are delivered.
+    /// Makes `node` act on its own copy of the roster (the membership list).
+    ///
+    /// If the roster gives the node a new address, the node listens there as soon as it can bind
+    /// that address. If the roster says that the node was removed, the node stops once all its
+    /// outgoing messages are delivered.
     fn follow_roster(&self, world: &mut World, node: ProcessId) -> Option<()> {
         let roster = world.process(node)?.peering.roster();
         if roster.is_removed(node) {

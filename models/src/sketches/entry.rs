@@ -1,4 +1,5 @@
-//! Declares how the textbook protocol sketches are built, checked and presented.
+//! Declares how the *sketches* are built, checked and presented. A sketch is the simplified version
+//! of a protocol that a textbook gives.
 
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::About;
@@ -90,7 +91,8 @@ impl Declaration for SketchesEntry {
     }
 
     fn free_play(_: &About, parameters: &Value) -> FreePlay {
-        // Keep these bounds small, because every extra round or value adds an enabled action.
+        // Keep `--rounds` and `--values` small. Every extra round or value adds an enabled action,
+        // which the Explorer must offer to the user.
         let (fixed, limits) = match &parameters["sketch"] {
             sketch if sketch.get("raft").is_some() => (
                 format!("--rounds {REQUESTS} --values {OPERATIONS}"),

@@ -67,7 +67,8 @@ impl Meaning {
             Message::Decision { .. } | Message::Acknowledge { .. } => {
                 Self::Decides(from, transaction, Decision::Commit)
             }
-            // The abstract coordinator may abort at any time, so a No vote maps to no action.
+            // Sending a No vote maps to no action. The specification needs no such message, because
+            // its coordinator may abort an uncommitted transaction at any time.
             Message::Vote { .. } | Message::Inquire { .. } => return None,
         })
     }
@@ -104,7 +105,6 @@ fn presume_abort(state: &mut AbstractState<'_>, transaction: TransactionId) {
     }
 }
 
-/// Enlists a process. A repeated enlistment maps to no abstract action.
 fn enlist(state: &mut AbstractState<'_>, process: ProcessId, transaction: TransactionId) {
     let arguments = [element(transaction), process.0.into()];
     if !state.has("takes_part", &arguments) {

@@ -57,7 +57,8 @@ fn script(line: &CommandLine, program: &Path, shell: Shell) -> Result<String, Us
     })
 }
 
-/// Refuses a name that needs quotes, because the generators write names without them.
+/// Rejects a name that a shell would need quoted, because `clap_complete` writes names into the
+/// script unquoted.
 fn require_plain_word(name: &str) -> Result<(), UsageError> {
     let is_plain = |c: char| c.is_alphanumeric() || "-_.+".contains(c);
     match !name.is_empty() && name.chars().all(is_plain) {
@@ -92,7 +93,6 @@ fn with_names(line: &CommandLine) -> Command {
     })
 }
 
-/// Sets the possible values of an argument, if the command has it.
 fn suggest(command: Command, id: &str, names: Vec<&'static str>) -> Command {
     command.mut_args(|argument| match argument.get_id() == id {
         true => argument.value_parser(names.clone()),

@@ -23,7 +23,7 @@ pub struct Planned<'a> {
     pub flags: ArgMatches,
     /// The names of the properties to check; `None` for all.
     pub properties: Option<Vec<&'static str>>,
-    /// True if the instance tests one feature combination (a cell of the coverage matrix). `--deep`
+    /// True if the instance was generated to test one combination of protocol features. `--deep`
     /// adds these instances at the end of the plan.
     pub is_cell: bool,
 }
@@ -33,7 +33,8 @@ pub struct Plan<'a> {
     pub instances: Vec<Planned<'a>>,
     /// Whether the plan has all default instances of its models, with all their properties.
     pub is_whole: bool,
-    /// The model flags that `--liveness` added to enable a liveness property.
+    /// Some models have a liveness property only if certain flags are set, such as `--stabilises`.
+    /// `--liveness` sets those flags for the user, and this field records them.
     pub assumed: Option<Assumed>,
 }
 
@@ -127,8 +128,8 @@ impl<'a> Plan<'a> {
         })
     }
 
-    /// With `--deep`, adds each model's larger instances and all feature combinations from its
-    /// coverage matrix.
+    /// If `--deep` is given, adds each model's larger instances. Also adds the generated instances
+    /// that test combinations of the model's features and faults.
     pub fn in_tier(mut self, matches: &ArgMatches) -> Result<Self, UsageError> {
         if !arguments::is_deep(matches) {
             return Ok(self);
@@ -174,7 +175,6 @@ impl<'a> Plan<'a> {
         Ok(self)
     }
 
-    /// Keeps only the wanted properties, and the instances that have one of them.
     pub fn with_properties(
         mut self,
         wanted: &[&str],

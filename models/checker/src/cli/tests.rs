@@ -233,7 +233,8 @@ fn fail_fast_skips_the_instances_after_an_unexpected_verdict() {
     assert_eq!(checked(MODELS, "test check counter --fail-fast").len(), 1);
 }
 
-/// A model with 1,000 initial states, each of which counts up to `limit`.
+/// A model whose state is `(lane, count)`. A run starts in one of 1,000 lanes and increments
+/// `count` up to `limit`. The invariant is `count <= safe`.
 #[derive(Args, Clone, Copy, Default, Serialize)]
 struct Lanes {
     #[arg(long)]

@@ -7,7 +7,8 @@ use super::opened::About;
 
 /// The texts with which the command line and the Explorer present a model.
 ///
-/// Programs identify properties by name, and names never change. People see titles.
+/// Each property has a *name*, a stable identifier that scripts can rely on. A property may also
+/// have a *title*, which is displayed in place of the name.
 ///
 /// ```
 /// use quorate_checker::presentation::{Headline, Presentation};
@@ -28,18 +29,21 @@ pub struct Presentation {
     /// Titles of properties and fairness assumptions. Each name is on a line of its own, and its
     /// title is on the next line, indented. Lines that begin with `#` are comments.
     pub titles: &'static str,
-    /// Explanations of the expected violations, one sentence each, in the same format as `titles`.
-    /// A sentence may span several indented lines. The line above it is `MODEL: PROPERTY`,
-    /// `PROPERTY` or `MODEL`. If several of these forms match, they take precedence in that order.
+    /// One sentence for each expected violation, which explains why the violation occurs.
+    ///
+    /// Each entry is a key on a line of its own, followed by the sentence on one or more indented
+    /// lines. A lookup tries the key `MODEL: PROPERTY` first, then `PROPERTY`, then `MODEL`.
     pub reasons: &'static str,
     /// The properties that the summary highlights. A model with fewer than two headlines gets a
     /// one-line summary.
     pub headlines: Vec<Headline>,
-    /// A summary line that several models share. It is printed once, after the last of those
-    /// models, and only if that model has at least two `headlines`.
+    /// A headline for a property that several models check. The summary prints one line for all of
+    /// those models, after the last one. The line is omitted if that last model has fewer than two
+    /// `headlines`.
     ///
-    /// In the text, `{program}` becomes the program's name, and `{models}` becomes the list of
-    /// models with the worst verdict. The line shows the bounds of the last model in that list.
+    /// In the headline's text, `{program}` becomes the program's name. `{models}` becomes the list
+    /// of all those models if the property holds in each. Otherwise it lists only the models in
+    /// which the property was not shown to hold. The line ends with the last listed model's bounds.
     pub shared: Option<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,
@@ -65,8 +69,8 @@ pub struct Presentation {
 /// The flags for *free play*, the Explorer mode that lifts an instance's bounds. Every flag needs a
 /// value, as in `--terms 1000`. If a flag is repeated, the last value wins.
 ///
-/// Free play shows only a part of a long run. A model that draws diagrams must therefore accept a
-/// run that starts in a non-initial state.
+/// When a run gets long, free play passes only a part of the run to the model's code for drawing
+/// diagrams. That code must therefore accept a run that starts in a non-initial state.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct FreePlay {
@@ -148,7 +152,8 @@ fn all_parameters(parameters: &Value) -> String {
     }
 }
 
-/// A property that the summary highlights. The actual verdicts determine whether it gets ✓ or ✗.
+/// A property that the summary highlights. The summary marks it ✓ or ✗ according to the result of
+/// the check, even if another result was expected.
 #[derive(Clone, Copy, Debug)]
 pub struct Headline {
     pub(crate) property: &'static str,
@@ -171,7 +176,8 @@ impl Headline {
         }
     }
 
-    /// Makes the headline show the bounds of `instance`, not of the instance with the most states.
+    /// Makes the headline show the bounds of `instance`. By default, a headline shows the bounds of
+    /// the instance with the most states.
     #[must_use]
     pub fn with_bounds_of(self, instance: &'static str) -> Self {
         Self {
@@ -188,7 +194,8 @@ impl Headline {
         }
     }
 
-    /// An expected violation of the property in this instance. `text` says what goes wrong.
+    /// Creates a headline for a `property` that `instance` is expected to violate. `text` says what
+    /// goes wrong.
     pub fn violated_in(property: &'static str, instance: &'static str, text: &'static str) -> Self {
         Self {
             expected: false,
@@ -196,8 +203,8 @@ impl Headline {
         }
     }
 
-    /// Returns the property's name and the instance whose bounds appear in the summary. Returns
-    /// `None` if the property is expected to be violated.
+    /// Returns `(property, instance)`, or `None` if the property is expected to be violated.
+    /// `instance` is set if the headline names an instance whose bounds the summary should show.
     #[doc(hidden)]
     pub fn example(&self) -> Option<(&'static str, Option<&'static str>)> {
         (self.expected).then_some((self.property, self.bounds_of.or(self.instance)))

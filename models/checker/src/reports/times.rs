@@ -7,8 +7,10 @@ use serde::{Serialize, Serializer};
 use super::run::RunReport;
 
 /// The worst-case time to reach the goal of a liveness property. It is reported only if the
-/// property holds. The clock starts at stabilisation, or at the property's trigger if that is
-/// later. In JSON, times are in milliseconds.
+/// property holds.
+///
+/// The time is measured from the moment the network becomes stable. For "P leads to Q", it is
+/// measured from the moment P becomes true, if that is later. In JSON, times are in milliseconds.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct WorstCase {

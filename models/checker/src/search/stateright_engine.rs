@@ -1,4 +1,4 @@
-//! Runs Stateright's own checkers on the same models, for comparison.
+//! Checks a model with Stateright's own checkers, for comparison with this crate's search.
 
 use std::collections::HashMap;
 use std::fmt::Debug;
@@ -73,7 +73,8 @@ where
     M::State: Clone + Debug + Hash + PartialEq,
     M::Action: Clone + Debug + PartialEq,
 {
-    // A separate thread joins the workers, so that their completion is noticed immediately.
+    // This thread must poll the resource limits, so it cannot block in `join`. A helper thread
+    // joins the workers instead, and wakes this thread as soon as they finish.
     let workers = checker.handles();
     let (over, is_over) = mpsc::channel();
     let join = move || {

@@ -41,7 +41,9 @@ pub(super) struct Inputs {
     /// The canonical paths of the directories that were read.
     visited: BTreeSet<PathBuf>,
     /// The symbolic links still to follow, as `(link, whether it is in a Jepsen run's directory)`.
-    /// Links are followed last, so that a run is reported under its real name, not as `latest`.
+    ///
+    /// Jepsen creates a link named `latest` to its newest run. Links are followed last, so that
+    /// this run is reported under the name of its real directory.
     links: VecDeque<(PathBuf, bool)>,
 }
 
@@ -66,7 +68,8 @@ impl Inputs {
                 continue;
             }
             let (files, errors) = (inputs.files.len(), inputs.errors.len());
-            // Arguments may overlap, so a directory's histories may all have been found already.
+            // An earlier argument may already have covered this directory. The visit below then
+            // finds no new history, which must not be reported as an error.
             let is_repeat = {
                 let directory = canonical(path);
                 let next = inputs.found.range(directory.clone()..).next();
@@ -157,7 +160,7 @@ fn may_be_history(path: &Path) -> bool {
     parser.is_ok_and(|mut parser| matches!(parser.next(), Some(Ok(_))))
 }
 
-/// The best history file among `paths`, if they are the files of a Jepsen or Maelstrom run.
+/// If `paths` are the files of a Jepsen or Maelstrom run, picks the one to read the history from.
 fn history_of_run(paths: &[PathBuf]) -> Option<&PathBuf> {
     let rank = |path: &PathBuf| HISTORIES.iter().position(|name| *name == plain_name(path));
     let histories = paths

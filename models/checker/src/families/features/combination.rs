@@ -38,7 +38,7 @@ impl Combination {
             && self.is_live >= other.is_live
     }
 
-    /// Whether `self` is `other` with zero or more additional features.
+    /// Like `covers`, but `self` and `other` must also agree on whether liveness is checked.
     pub fn extends(self, other: Self) -> bool {
         self.covers(other) && self.is_live == other.is_live
     }

@@ -15,7 +15,8 @@ use crate::search::FingerprintBits::Bits64;
 use crate::search::distinct::Distinct;
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 
-/// `is_lossy` visits at most this many states while it looks for a sent message.
+/// To learn whether the network can drop messages, `is_lossy` needs a state with a message in
+/// flight. It gives up after visiting this many states.
 const PROBED_MAX: usize = 10_000;
 
 type Projection<S> = dyn (Fn(&S) -> &dyn Debug) + Send + Sync;
@@ -32,7 +33,8 @@ pub struct Actors<M: Model> {
 }
 
 impl<M: Checkable> Actors<M> {
-    /// Inspects the model through `Debug`. Use it if the `ActorModel`'s types are unknown.
+    /// The constructor for callers that do not know the `ActorModel`'s type parameters. States and
+    /// actions are then inspected through their `Debug` output.
     pub fn untyped() -> Self {
         Self {
             state: Arc::new(|state| state),
@@ -78,8 +80,8 @@ impl<M: Checkable> Actors<M> {
         ]
     }
 
-    /// Builds a weak fairness assumption that applies separately to each action of the enum variant
-    /// `variant`. Actions are compared with `==`.
+    /// Builds a weak fairness assumption that applies separately to each distinct action of the
+    /// enum variant `variant`.
     fn each_action(&self, name: &'static str, variant: &'static str) -> Fairness<M> {
         let (actions, hash) = (Distinct::new(Bits64), self.hash);
         Fairness::weak(name, move |_, action: &M::Action| {
@@ -164,7 +166,8 @@ fn link(action: &dyn Debug) -> Option<u64> {
     })
 }
 
-/// Returns the fairness class of a random choice, which is a hash of its actor and its key.
+/// For a `SelectRandom` action, hashes the actor and the key that names the random choice. The hash
+/// omits the chosen value, so fairness requires only that the actor eventually picks some value.
 fn choice(action: &dyn Debug) -> Option<u64> {
     match is_variant(action, "SelectRandom").then(|| Action::read(action))? {
         Action::Choose(actor, key, _) => Some(class(fingerprint(&(actor, key), Bits64))),

@@ -1,6 +1,7 @@
-//! Stores sets of messages as unsorted lists of ids, and caches facts about messages per thread.
+//! Operations on sets of messages, and a per-thread cache of facts about each message.
 //!
-//! Each list is in the order of sending, which does not depend on how ids were assigned.
+//! A set is a list of message ids, in the order in which the messages were sent. The list is not
+//! sorted by id, so that its order does not depend on how the ids were assigned.
 
 use foldhash::HashMap;
 use quorate::protocol::ProcessId;
@@ -15,17 +16,20 @@ use crate::ids::{Id, IdSystem, Input, Message, Scratch};
 pub struct Attributes<'a> {
     pub message: Message,
     pub hash: u64,
-    /// The message's index among all known messages that have the same receiver.
+    /// The message's index among the cached messages that have the same receiver.
     inbox_slot: u32,
-    /// The message's index among the known messages on its link.
+    /// The message's index among the cached messages that have the same sender and receiver.
     pub link_slot: u32,
-    /// Whether the message is removed as soon as it is sent.
+    /// Whether the model's network always drops this message (`Application::is_lost`).
     pub is_lost: bool,
-    /// True if a property may test that this message is absent (`Application::is_recorded`).
+    /// Whether a property may depend on this message being absent (`Application::is_recorded`). If
+    /// so, a state that has the message cannot subsume a state that lacks it.
     pub is_recorded: bool,
-    /// The `Application::merge_key`. Two states merge only if they have the same set of these keys.
+    /// The message's `Application::merge_key`. The over-approximating search merges states that
+    /// differ only in their messages, provided that those messages yield the same set of keys.
     key: Option<u64>,
-    /// The permuted copies of the message, indexed by permutation. Filled on first use.
+    /// For symmetry reduction: `forms[i]` is this message after applying the `i`th permutation of
+    /// the process ids. Empty until first used.
     forms: &'a [Id],
 }
 
@@ -34,10 +38,10 @@ pub struct Attributes<'a> {
 pub enum Delivery {
     /// The delivery has no effect.
     Ignored,
-    /// The receiver only sends replies, none of which the application records.
+    /// The receiver only sends replies, and no reply has `Attributes::is_recorded` set.
     Answered,
-    /// The receiver changes state, emits an output, or sends a message that the application
-    /// records.
+    /// The receiver changes state, emits an output, or sends a message that has
+    /// `Attributes::is_recorded` set.
     Other,
 }
 
@@ -45,8 +49,9 @@ pub enum Delivery {
 #[derive(Clone, Copy, Default)]
 struct Cell {
     delivery: Option<Delivery>,
-    /// Whether the receiver's state matches some rule for obsolete messages. The sender and the
-    /// application must also match before the message is discarded.
+    /// The model has rules that declare a message obsolete. Each rule has a condition on the
+    /// receiver, one on the sender and one on the application, and all three must hold. This field
+    /// caches whether the receiver's condition holds for at least one rule.
     is_past: Option<bool>,
 }
 
@@ -56,7 +61,7 @@ pub struct MessageCache<'a> {
     /// Indexed by the id of the receiver's state, then by the message's `inbox_slot`. A step looks
     /// up many messages for one receiver, so this layout touches few cache lines.
     cells: Vec<Vec<Cell>>,
-    /// The number of known messages on each link.
+    /// The number of cached messages for each `(sender, receiver)` pair.
     links: HashMap<(ProcessId, ProcessId), u32>,
     /// A set of messages, indexed by id. A message is in the set if its entry equals `stamp`, so
     /// incrementing `stamp` clears the set.
@@ -177,8 +182,8 @@ impl<'a> MessageCache<'a> {
         *cell.is_past.get_or_insert_with(is_past) && system.is_spent(tuple, message, scratch)
     }
 
-    /// Applies the permutation at index `at` to `messages`, and writes the result to `permuted`.
-    /// Returns the result's hash and Bloom filter.
+    /// Renames the processes in `messages` by permutation number `at` of the symmetry group, and
+    /// writes the renamed messages to `permuted`. Returns the hash and Bloom filter of `permuted`.
     #[inline]
     pub fn permute(&mut self, messages: &[Id], at: usize, permuted: &mut Vec<Id>) -> Summary {
         permuted.clear();
@@ -206,7 +211,8 @@ impl<'a> MessageCache<'a> {
         summary
     }
 
-    /// Marks `messages`, and clears all other marks.
+    /// Remembers the set `messages`, so that `is_marked` can test membership in constant time.
+    /// Forgets the previous set.
     #[inline]
     pub fn mark(&mut self, messages: &[Id]) {
         self.stamp += 1;
@@ -229,7 +235,6 @@ impl<'a> MessageCache<'a> {
         messages.iter().filter(|id| self.is_marked(**id)).count()
     }
 
-    /// The distinct values of `Application::merge_key` for `messages`, sorted.
     pub fn keys(&mut self, messages: &[Id]) -> Vec<u64> {
         let mut keys: Vec<u64> =
             (messages.iter().filter_map(|id| self.attributes(*id).key)).collect();

@@ -82,7 +82,7 @@ impl Durations {
 pub struct Clock {
     /// The minimum and maximum duration with which the timer was set.
     pub span: Span,
-    /// The remaining time, which counts down only after stabilisation.
+    /// The time until the timer fires. It starts to count down when the network becomes stable.
     pub left: Span,
 }
 
@@ -92,12 +92,14 @@ impl Clock {
     }
 }
 
-/// A client that sends periodic requests after stabilisation, to drive one liveness property.
+/// A liveness property may need client requests to make progress (`Liveness::with_client`). This
+/// client sends those requests at regular intervals, once the network is stable.
 #[derive(Clone, Copy, Debug, Hash, PartialEq)]
 pub struct Client {
-    /// The index of the liveness property that declares this client.
+    /// The index of the liveness property whose requests this client sends.
     pub property: usize,
-    /// A bit mask of the requests already sent in the current batch. Cleared once all are sent.
+    /// Each time `clock` expires, the client sends a list of requests, one per step. Bit `i` is set
+    /// once request `i` has been sent. The mask returns to 0 when the whole list has been sent.
     pub sent: u64,
     pub clock: Clock,
 }
@@ -110,8 +112,10 @@ pub struct Clocks<T> {
     pub stopwatch: Stopwatch,
 }
 
-/// Measures the ticks since stabilisation. No step depends on the stopwatch. Equality and hashing
-/// of states ignore it, because otherwise no run could revisit a state.
+/// Measures the ticks since the network became stable.
+///
+/// The stopwatch does not affect the model's behaviour. States are compared and hashed without it,
+/// because time only grows, so a run could otherwise never revisit a state.
 #[derive(Clone, Debug, Default)]
 pub struct Stopwatch {
     pub now: u64,
@@ -124,7 +128,8 @@ pub struct Stopwatch {
 pub struct Wait {
     /// When the wait began: the time of the trigger for a leads-to property, and otherwise 0.
     pub since: u64,
-    /// The longest wait so far, in ticks from `since`. `None` if the run has never had to wait.
+    /// The longest time, in ticks, that the run has waited for the property's goal to become true.
+    /// `None` if the run has never had to wait.
     pub longest: Option<u64>,
 }
 

@@ -19,7 +19,7 @@ pub enum Beginning {
     Start,
     /// After a random walk with losses, restarts and early timeouts
     Faults,
-    /// The system reaches its goal, and then a tolerated set of actors stops
+    /// When actors crash after the system has reached its goal
     Failover,
 }
 
@@ -31,7 +31,7 @@ pub struct Sampling {
     /// The one-way delay of each message: a time, or a range such as 30..40
     #[arg(long = "delay-ms", global = true, value_name = "MS", default_value = "30..40", value_parser = range)]
     pub delays: RangeInclusive<Duration>,
-    /// Runs for each liveness property and each beginning
+    /// The number of runs for each liveness property and each value of --from
     #[arg(long, global = true, default_value_t = 1000, value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
     pub runs: u32,
     /// The seed of the first run; each further run adds 1
@@ -43,11 +43,11 @@ pub struct Sampling {
     /// How many actors are down; by default, the most that each property tolerates
     #[arg(long, global = true, value_name = "COUNT")]
     pub down: Option<usize>,
-    /// Begin each failover at a timeout of a failing actor, such as its last heartbeat
+    /// In a failover, crash the actors just after one of their timers fires, such as a heartbeat
     #[arg(long, global = true)]
     pub at_timeout: bool,
-    /// The time limit for reaching a goal; most runs end once their goal has held for a tenth of
-    /// this
+    /// The time limit for reaching a goal; most runs end early, once the goal has held for a tenth
+    /// of the limit
     #[arg(long = "horizon-ms", global = true, value_name = "MS", default_value = "20000", value_parser = duration)]
     pub horizon: Duration,
     /// Demand that --percent of the runs reach each goal within this time

@@ -1,4 +1,5 @@
-//! Finds the quiescent states after a timeout, under every order of deliveries and disk flushes.
+//! Finds the quiescent states that can follow a timeout, by trying every order of message
+//! deliveries and disk flushes. A state is *quiescent* if it enables no delivery and no flush.
 
 use foldhash::HashMap;
 use itertools::Itertools;
@@ -13,13 +14,15 @@ use crate::ids::invariants::Invariants;
 use crate::ids::state::{Counters, State, VIEW, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Input, Scratch};
 
-/// After this many deliveries and flushes without a timeout, the sequence is presumed endless.
+/// If a run takes this many deliveries and disk flushes in a row, the search assumes that the
+/// processes will keep exchanging messages forever.
 const DELIVERIES_MAX: usize = 500;
 /// The `ends` cache is cleared between searches if it holds more states than this.
 const CACHED_STATES_MAX: usize = 200_000;
 const CHECK_EVERY: usize = 1 << 14;
 
-/// A sequence of actions in which the network never drains.
+/// A run in which the processes keep exchanging messages and never become quiescent. The run either
+/// repeats a state or is longer than `DELIVERIES_MAX`.
 pub struct Endless {
     pub actions: Vec<Action>,
     /// The number of actions before the cycle, if `actions` has a cycle.
@@ -40,16 +43,20 @@ pub type Limit<'a> = &'a dyn Fn(usize) -> Option<quorate_checker::End>;
 
 type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
-/// A quiescent state, and the liveness goals that some path to it misses. A path misses an
-/// eventually-always goal if the goal is ever false. It misses any other goal if that goal is
-/// triggered but false throughout.
+/// A quiescent state, and the liveness goals that are unmet on at least one path to that state.
+///
+/// The goal of an *eventually always* property is unmet if it is false anywhere on the path. Any
+/// other goal is unmet if it is false along the whole path. For "P leads to Q", the goal is Q, and
+/// it counts as unmet only if P is also true along the whole path.
 pub type End = (State, Mask);
 
 #[derive(Clone, Copy)]
 enum Mode {
-    /// All processes run. `Marks` lists the liveness goals and triggers that held one step ago.
+    /// All processes run. The field records which conditions of the liveness properties were true
+    /// in the previous state.
     Whole(Marks),
-    /// Only some processes run. The field holds those that are assumed to keep their state.
+    /// Only some processes run. The field is the set of processes that are assumed to reply to
+    /// messages without changing their state.
     Part(ProcessSet),
 }
 
@@ -71,8 +78,11 @@ enum Halt {
 
 pub struct Deliveries<'a> {
     pub goals: Goals<'a>,
-    /// Whether the search uses symmetry reduction. If so, it tracks whole properties instead of
-    /// single goals, because a permutation may reorder a property's goals.
+    /// Whether the search uses symmetry reduction.
+    ///
+    /// A liveness property may have one goal per process, and permuting the processes reorders
+    /// those goals. Under symmetry, the search therefore records only that a property has an unmet
+    /// goal, and not which goal is unmet.
     pub is_symmetric: bool,
     /// Whether permuting the processes changed a goal's value. Tested only if `is_symmetric`.
     pub has_seen_asymmetry: bool,
@@ -156,10 +166,12 @@ impl<'a> Deliveries<'a> {
         if self.ends.len() > CACHED_STATES_MAX {
             self.ends.clear();
         }
-        // The partial-order reduction skips intermediate states. That is sound if all goals are
-        // eventually-always goals, and all are false just before `action` or all just after it: the
-        // skipped states then cannot change a verdict. Having placeholders implies the first
-        // condition.
+        // `ends_by_parts` is a partial-order reduction, so it skips intermediate states. The
+        // skipped states cannot change a verdict if two conditions hold:
+        //
+        // 1. Every liveness property has the form "eventually always P". `goals.placeholders` is
+        //    `Some` only if that is so.
+        // 2. Every P is false just before `action`, or every P is false just after `action`.
         let is_blind = self.goals.placeholders.is_some()
             && (marks.reached == 0 || self.marks(system, next).reached == 0);
         let by_parts = is_blind.then(|| self.ends_by_parts(context, action, next));
@@ -185,15 +197,21 @@ impl<'a> Deliveries<'a> {
         Ok(ends)
     }
 
-    /// Finds the quiescent states with a partial-order reduction. It interleaves only the processes
-    /// that interact (the set `inside`), so the cached result does not depend on the others.
+    /// Finds the quiescent states that `state` can reach, with a partial-order reduction.
     ///
-    /// The other processes receive their messages last, in one fixed order. A process joins the set
-    /// if it sends a message, buffers a write or affects the client. It also joins if it receives
-    /// two different messages, and one of them changes its state.
+    /// Often only a few processes interact after `action`. This function tries every order of
+    /// deliveries only for those processes, the set `inside`. The other processes receive their
+    /// messages last, in one fixed order. States that differ only in the other processes can
+    /// therefore share a cached result of `search_part`.
     ///
-    /// A process that only replies, without changing its state, receives each message immediately.
-    /// This is sound because its replies can still be delayed.
+    /// At first, `inside` contains only the process that took `action`. The function adds another
+    /// process, and searches again, if that process:
+    ///
+    /// * sends a message, buffers a write, or emits an output that the client could react to; or
+    /// * receives two different messages, one of which changes its state.
+    ///
+    /// The set `unchanging` holds the members of `inside` that only reply and keep their state.
+    /// They receive each message immediately. This is sound because their replies can be delayed.
     fn ends_by_parts(
         &mut self,
         context @ (system, _): Context<'_>,
@@ -251,11 +269,13 @@ impl<'a> Deliveries<'a> {
         }
     }
 
-    /// Runs only the `inside` processes until they are quiescent, and returns the resulting states
-    /// as an interned list. Messages to other processes stay in flight.
+    /// Runs only the processes in `inside`, until they are quiescent. Messages to other processes
+    /// stay in flight. The search assumes that the processes in `unchanging` keep their state and
+    /// emit no output that the client could react to. Returns:
     ///
-    /// If a process in `unchanging` does change its state or affect the client, returns that
-    /// process instead. Returns `None` if the deliveries never end or the search reaches a limit.
+    /// * `Some((list, None))` on success, where `list` is the interned list of quiescent states;
+    /// * `Some((_, Some(process)))` if the assumption is wrong for `process`;
+    /// * `None` if the processes may exchange messages forever, or a resource limit is reached.
     fn search_part(
         &mut self,
         context @ (system, _): Context<'_>,
