@@ -11,8 +11,9 @@ use serde::Serialize;
 /// The interval at which a client retries a command once the network is stable.
 pub const CLIENT_RETRY: Duration = Duration::from_millis(200);
 
-/// Allows 256 log entries per message, at a nominal 8 bytes per entry. `cargo actors spawn` sends
-/// each message as JSON in one UDP datagram, and a message of this size still fits.
+/// The size limit of a message. Flow control counts a log entry as 8 bytes, so a message holds up
+/// to 256 entries. `cargo actors spawn` sends each message as JSON in one UDP datagram, and 256
+/// entries still fit.
 pub const MESSAGE_BYTES_MAX: usize = 2048;
 
 fn in_milliseconds(duration: Duration) -> u32 {
@@ -27,7 +28,7 @@ fn milliseconds(count: u32) -> Duration {
 #[derive(Args, Clone, Copy, Debug, Serialize)]
 #[non_exhaustive]
 pub struct LogSettings {
-    /// Use the nodes' options, such as Pre-Vote, CheckQuorum and back-off
+    /// Use the options of real nodes, such as Pre-Vote, CheckQuorum and back-off
     #[arg(long)]
     pub deployed: bool,
     /// The time between a leader's heartbeats
@@ -36,7 +37,7 @@ pub struct LogSettings {
     /// The minimum election timeout
     #[arg(long, value_name = "MS", default_value_t = in_milliseconds(LogTimeouts::default().election))]
     pub election_milliseconds: u32,
-    /// The longest election timeout; on a node, it is 1.5 times the minimum
+    /// The longest election timeout; real nodes use 1.5 times the minimum
     #[arg(long, value_name = "MS")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub election_max_milliseconds: Option<u32>,
@@ -111,7 +112,7 @@ impl PaxosSettings {
 #[derive(Args, Clone, Copy, Debug, Serialize)]
 #[non_exhaustive]
 pub struct CommitSettings {
-    /// The time limit for a transaction's work; voting has the same limit
+    /// The time limit for executing a transaction; voting has the same limit
     #[arg(long, value_name = "MS", default_value_t = in_milliseconds(CommitTimeouts::default().deadline))]
     pub deadline_milliseconds: u32,
     /// The time after which a process repeats a message

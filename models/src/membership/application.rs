@@ -24,13 +24,15 @@ use crate::system::{
     Action, Application, Envelope, Environment, Event, Knowledge, Process, Timers,
 };
 
-/// The search discards obsolete messages by two rules. Rule 0 covers late responses. This rule
-/// covers requests that will always be rejected, once their sender is in the model's highest term.
+/// The search discards two kinds of obsolete message, and has a numbered rule for each kind. Rule 0
+/// discards late responses. Rule 1, `REJECTED`, discards requests that the receiver will always
+/// reject. Rule 1 applies only once the sender has reached the bound on terms.
 const REJECTED: usize = 1;
 
 const CLIENT: ClientId = ClientId([0; 16]);
 
-/// The writer's client id in the history. Each read uses its `Ticket` (at least 1) as a client id.
+/// The id of the writing client in the register's operation history. Each read counts as a separate
+/// client, whose id is the read's `Ticket`. Tickets start at 1.
 const WRITER: u16 = 0;
 
 type AnyProposal = Proposal<OrMembership<u8>>;
@@ -38,7 +40,8 @@ type AnyProposal = Proposal<OrMembership<u8>>;
 /// Models the register's clients and an operator who changes the membership.
 pub struct Operator {
     parameters: Parameters,
-    /// The servers' rules. The bounds and some properties use them to predict a server's behaviour.
+    /// The Raft rules that the servers follow. The model uses the rules to predict a server's
+    /// behaviour, such as whether a timeout would start an election.
     pub(super) rules: &'static dyn Rules,
 }
 
@@ -56,14 +59,15 @@ impl Debug for Operator {
     }
 }
 
-/// The application's requests, and the outputs that it has received. Refused requests do not count.
+/// The application's record of a run: the requests that it has submitted, and what the servers have
+/// reported. If a server refuses a proposal or a read, the application may submit it again.
 #[derive(Clone, Default, Eq, Hash, PartialEq)]
 #[non_exhaustive]
 pub struct View {
     /// The leaders of each term.
     pub leaders: BTreeMap<Term, ProcessSet>,
-    /// Maps a committed entry's index and term to the earliest term in which a server committed it.
-    /// In a correct run, each index has just one entry.
+    /// The committed log entries. `committed[index][entry_term]` is the earliest term in which a
+    /// server committed that entry. In a correct run, each index has just one entry.
     pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
     /// How often each change, command or session was proposed.
     pub proposed: BTreeMap<AnyProposal, u8>,
@@ -115,7 +119,8 @@ impl View {
     }
 }
 
-/// The first configuration of a change from `base` to `goal`. The change may be invalid.
+/// Returns the membership to propose in order to start a change from `base` to the voters `goal`.
+/// Builds a proposal even if that change is not allowed, so that leaders also see invalid requests.
 fn change(base: Membership, goal: ProcessSet) -> Membership {
     base.change_to(goal).unwrap_or_else(|_| {
         let mut invalid = base;
@@ -344,8 +349,8 @@ impl Application<MutatedRaft> for Operator {
         shown::facts_on_disk(durable)
     }
 
-    /// Whether a step exercises `feature`. The step counts only if the server has already seen a
-    /// membership change.
+    /// Whether a server uses the protocol feature named `feature` in the step from `before` to
+    /// `now`. Always false while the server still has the initial membership.
     fn exercises(&self, feature: &str, before: &State<Machine>, now: &State<Machine>) -> bool {
         let (earlier, latest) = (self.members(before).latest, self.members(now).latest);
         let leader = |server: &State<Machine>| match &server.role {
@@ -371,7 +376,8 @@ impl Application<MutatedRaft> for Operator {
         true
     }
 
-    /// Drops `TimeoutNow` in the highest allowed term, because it would start a higher term.
+    /// `TimeoutNow` makes its receiver start an election in the next term. The network drops the
+    /// message if that term would exceed the bound on terms.
     fn is_lost(&self, envelope: &Envelope<Message<Machine>>) -> bool {
         matches!(envelope.message, Message::TimeoutNow { term } if term >= self.last_term())
     }
@@ -455,14 +461,16 @@ pub(super) fn running(state: &ModelState) -> ProcessSet {
     state.live().map(|(id, _)| id).collect()
 }
 
-/// Whether each running server's newest configuration has a running quorum. False if all are down.
+/// Whether the running servers form a quorum. Servers may disagree on the membership, so this must
+/// hold for the newest membership in each running server's log. False if all servers are down.
 pub(super) fn has_quorums(operator: &Operator, state: &ModelState) -> bool {
     let up = running(state);
     let is_served = |(_, server)| has_majorities(operator.members(server).latest, up);
     !up.is_empty() && state.live().all(is_served)
 }
 
-/// Whether `servers` are a quorum (Raft paper, §6). Avoids `Rules`, which a mutant may override.
+/// Whether `servers` are a quorum (Raft paper, §6). This function does not ask `Rules`, because a
+/// mutant (a variant with a deliberate bug) may define quorums wrongly.
 pub(super) fn has_majorities(membership: Membership, servers: ProcessSet) -> bool {
     let is_majority = |voters| Configuration { voters }.is_quorum(servers);
     is_majority(membership.voters)

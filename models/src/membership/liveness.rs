@@ -1,7 +1,8 @@
 //! Liveness: once faults end, the members follow one leader, and every membership change ends.
 //!
 //! A crashed server need not recover. The properties demand progress whenever the running servers
-//! form a quorum according to each running server's configuration.
+//! form a quorum. If those servers disagree on the membership, they must form a quorum of each
+//! server's newest membership.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Membership, Role, Stage, State};
@@ -21,9 +22,9 @@ properties! {
     ANSWERS = "once faults end, the leader of the members answers every read";
 }
 
-/// Whether these parameters guarantee liveness. Timers must eventually be accurate, and failed
-/// elections must not use up the model's terms. Either Pre-Vote or `--stabilises` ensures the
-/// latter.
+/// Whether these parameters guarantee liveness. Timers must eventually be accurate. The model also
+/// bounds the term number, so failed elections could leave no term in which to elect a leader.
+/// Either Pre-Vote or `--stabilises` is needed to prevent that.
 fn is_guaranteed(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     let is_synchronous = environment.timers == Timers::Accurate && environment.heals;
@@ -90,8 +91,8 @@ pub(super) fn fairness(parameters: &Parameters) -> Vec<Fairness<Model>> {
         .collect()
 }
 
-/// Finds a leader, and the newest configuration in its log. The leader must belong to that
-/// configuration, and all running members must follow the leader.
+/// Finds a leader that is itself a member, and that all running members follow. The newest
+/// membership in the leader's log defines the members, and is returned too.
 fn followed_leader<'a>(
     operator: &Operator,
     state: &'a ModelState,
@@ -118,8 +119,10 @@ fn has_ended(state: &ModelState, leader: &State<Machine>, latest: Membership) ->
         && members.all(|(_, member)| member.commit == leader.log.last().index)
 }
 
-/// True if the bound on terms blocks an election before the membership change has ended. Afterwards
-/// the bound is harmless: a removed server may campaign forever, but the members ignore it.
+/// True if the bound on terms blocks an election that may be needed for progress.
+///
+/// No election is needed once the members follow a leader and the membership change has ended. A
+/// removed server may still campaign forever, but the members ignore it.
 fn is_out_of_terms(model: &Model, state: &ModelState) -> bool {
     let operator = model.application();
     let settled = followed_leader(operator, state);

@@ -40,7 +40,8 @@ pub fn model<O: Object, P: Replicated<O>>(
         terms_left: scenario.terms_left,
     };
     let promises = Promise::all().filter(|promise| {
-        // `AtOnce` implies `Available`, so there is no need to check both.
+        // An immediate response (`AtOnce`) implies an eventual one (`Available`), so there is no
+        // need to check both.
         let is_needless = *promise == Promise::Available && scenario.expects(Promise::AtOnce);
         // Consensus protocols need accurate timers for a liveness check. Otherwise votes could
         // split forever, and the bound on terms would hide such runs.
@@ -135,9 +136,9 @@ fn are_equal<O: Object, P: Replicated<O>>(
 /// Fairness: deliverable messages arrive, timers fire, disks flush, and allowed recoveries happen.
 fn fairness<O: Object, P: Replicated<O>>(scenario: &Scenario) -> Vec<Fairness<Model<P, O>>> {
     let environment = &scenario.environment;
-    // Consensus protocols (`terms > 0`) need strong fairness for timers. Under `Timers::Accurate`,
-    // a timer is disabled while any message is in flight, so every heartbeat disables it. Weak
-    // fairness would never force it to fire.
+    // Under `Timers::Accurate`, timers are disabled while any message is in flight. In a consensus
+    // protocol, every heartbeat therefore disables the timers, and weak fairness would never force
+    // them to fire. Consensus protocols, the only ones with `terms > 0`, thus need strong fairness.
     let strength = match scenario.terms {
         0 => Strength::Weak,
         _ => Strength::Strong,

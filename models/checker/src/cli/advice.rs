@@ -167,7 +167,8 @@ impl Undecided<'_> {
         symmetric.flatten().into_iter().chain(search).collect()
     }
 
-    /// Whether `--search merging` applies. A `System` supports it, but an `ActorModel` ignores it.
+    /// Whether `--search merging` applies. It never applies to the `fixed_instance`, which is a
+    /// separate model built on Stateright's `ActorModel` and ignores that flag.
     fn allows_merging(&self) -> bool {
         let fixed = self.planned.entry.fixed_instance();
         let settings = Settings {
@@ -196,8 +197,9 @@ impl Undecided<'_> {
         let all = self.report.parameters.as_object().into_iter().flatten();
         let numbers = all.filter_map(|(name, value)| Some((name, Value::as_u64(value)?)));
         let is_raised = |name: &str, value| usual[name].as_u64().is_some_and(|it| it < value);
-        // Suggest lowering a parameter only if that changes the report's description of the bounds.
-        // Other parameters, such as a link's capacity, define the model's behaviour.
+        // Suggest lowering only bounds. Other numeric parameters, such as a link's capacity, define
+        // the model's behaviour. A parameter counts as a bound if lowering it changes the text in
+        // which the report describes the bounds.
         let is_described = |name: &str, value: u64| {
             let mut lower = self.report.parameters.clone();
             lower[name] = (value - 1).into();

@@ -1,5 +1,7 @@
-//! Prints reports as JSON lines. Property titles are added here, because new fields in the public
-//! report structs would be a breaking change.
+//! Prints reports as JSON lines.
+//!
+//! The JSON includes each property's title, which the public report structs lack. Adding a field to
+//! those structs would be a breaking change, so this module wraps them instead.
 
 use std::collections::BTreeMap;
 

@@ -34,7 +34,8 @@ pub fn shared_files() -> [(&'static str, String); 2] {
 }
 
 impl RecordedPage {
-    /// Adds a run of the model that `query` selects. The page opens at the first run.
+    /// Adds the run that `numbers` identifies. `query` is the URL query string that names the
+    /// model. The page initially shows the first run that was added.
     pub fn add(
         &mut self,
         (entry, opened): (&dyn Entry, &Opened),
@@ -50,8 +51,8 @@ impl RecordedPage {
             let deliveries = all.filter(|(next, _)| next.action.kind == ActionKind::Delivery);
             (state.next, picture.interventions) = deliveries.unzip();
         }
-        // Strip the diagram's inline CSS, because the shared style sheet has both the light and the
-        // dark colours.
+        // Strip the diagram's inline CSS, which has only the light theme. The shared style sheet
+        // then colours the diagram in either the light or the dark theme.
         let diagram = exhibit.diagram(numbers, DIAGRAM_WIDTH, Colours::Light)?;
         let diagram = diagram.map(|svg| svg.replacen(&escaped(&style(Colours::Light)), "", 1));
         self.runs.push(json!({

@@ -168,7 +168,6 @@ impl Sessions {
     }
 }
 
-/// Returns the index of `name` in `names`, after appending `name` if it is new.
 fn number<T: Clone + Eq + std::hash::Hash>(
     numbers: &mut HashMap<T, u32>,
     names: &mut Vec<T>,
@@ -321,7 +320,7 @@ impl<S: Notation> Builder<'_, S> {
         }
     }
 
-    /// Adds one dequeue operation for each drained element.
+    /// A `drain` operation empties a queue. Adds one dequeue for each element that a drain removed.
     ///
     /// If no other event occurs during the drain, the dequeues run one after another. Otherwise
     /// their order relative to those events is unknown. Each dequeue then gets its own session, and

@@ -21,9 +21,10 @@ use crate::reductions::reduction::{KIND, SPENT};
 
 type Build<P, A> = dyn Fn() -> Claimed<System<P, A>>;
 
-/// The checks of an `ActorSystem`. For speed, Quorate's search runs the underlying `System`, and
-/// verifies that the `ActorModel` takes the same steps. Stateright and the Explorers run the
-/// `ActorModel` itself.
+/// Runs checks on an `ActorSystem`, which wraps a Quorate `System` in a Stateright `ActorModel`.
+///
+/// For speed, Quorate's search runs the `System` directly, and verifies that the `ActorModel` takes
+/// the same steps. Stateright's search and the Explorers run the `ActorModel` itself.
 pub(super) struct ActorChecks<P: Protocol + 'static, A: Application<P> + 'static>(
     pub Rc<Build<P, A>>,
 );
@@ -101,14 +102,14 @@ fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) 
     let (mut report, actors) = (system.run(&request), LazyCell::new(|| actors.open(None)));
     for verdict in &mut report.check.properties {
         if verdict.name == SPENT || CONFORMANCE.contains(&verdict.name) {
-            // Drop the Explorer URL, because a counterexample to these properties may not be a run
-            // of the `ActorModel`.
+            // These properties check that the search is sound, so their counterexamples may not be
+            // runs of the `ActorModel`. Drop the Explorer URL, which can show only such runs.
             (verdict.kind, verdict.address) = (KIND, None);
         } else if let (Some(false), Some(address)) = (verdict.holds, &verdict.address)
             && !actors.confirms(verdict.name, address)
         {
-            // Mark the property as undecided. For random walks, mark it as violated instead,
-            // because they would count an undecided property as a pass.
+            // The `ActorModel` does not reproduce the counterexample, so the property is undecided.
+            // In random-walk mode, undecided counts as a pass, so keep the violation in that mode.
             verdict.holds = request.settings.options.walks.map(|_| false);
             (verdict.reason).push("The ActorModel does not confirm this run.".to_owned());
         }

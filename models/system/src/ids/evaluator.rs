@@ -1,8 +1,8 @@
 //! Evaluates properties on one thread of a search, and caches the results.
 //!
-//! A property's *scope* declares what it reads, such as one process at a time. Each value that it
-//! reads is an *argument*, and each distinct argument is evaluated only once. A *witness* is a
-//! counterexample to an invariant, or an example for a reachability property.
+//! A property's `Scope` declares which parts of a state the property reads, and those parts form
+//! the cache key. For example, an invariant may read one process at a time. The evaluator then
+//! skips a state if each of its process states has already passed that invariant.
 
 use std::sync::atomic::Ordering;
 
@@ -40,7 +40,6 @@ impl<T> Group<T> {
         }
     }
 
-    /// Returns the state or its canonical form, whichever the predicates read.
     fn form<'a>(&self, class: Class<'a>) -> &'a [Id] {
         match self.scope.of_canonical {
             true => class.canonical,
@@ -48,7 +47,6 @@ impl<T> Group<T> {
         }
     }
 
-    /// Visits the index of each predicate whose bit is set.
     fn for_each(&self, mut bits: u64, mut visit: impl FnMut(usize)) {
         while bits != 0 {
             visit(self.indexes[bits.trailing_zeros() as usize]);
@@ -110,7 +108,6 @@ impl<'a> PropertyEvaluator<'a> {
         evaluator
     }
 
-    /// Creates an evaluator from `scopes`, which pairs the index of each property with its scope.
     pub fn with_scopes(
         subject: &'a dyn Subject,
         scopes: impl Iterator<Item = (usize, Scope)>,
@@ -156,8 +153,11 @@ impl<'a> PropertyEvaluator<'a> {
         retain(&mut self.of_steps, open);
     }
 
-    /// Evaluates the state properties, and appends those with an example or a counterexample to
-    /// `witnessed`. `parent` must have been evaluated already, because unchanged parts are skipped.
+    /// Evaluates the state properties on `class.state`. If the state is an example or a
+    /// counterexample for a property, appends the property's index to `witnessed`.
+    ///
+    /// The predecessor state `parent` must have been evaluated already, because this method skips
+    /// the parts that the two states share.
     pub fn state(
         &mut self,
         system: &IdSystem<'_>,
@@ -200,8 +200,8 @@ impl<'a> PropertyEvaluator<'a> {
     /// Evaluates the properties of single messages, and appends those with an example or a
     /// counterexample to `witnessed`.
     ///
-    /// Each message comes with its index among the known messages on its link. The cache stores one
-    /// bit for each index.
+    /// The search numbers the distinct messages on each link, and `messages` pairs each message
+    /// with its number. The number selects the cache bit that marks the message as checked.
     pub fn messages(
         &mut self,
         system: &IdSystem<'_>,
@@ -252,8 +252,9 @@ impl<'a> PropertyEvaluator<'a> {
                         None => continue,
                     }
                 }
-                // Assertions on protocol steps run when a step is first cached, and a failure sets
-                // this flag. Until then, there is nothing to report.
+                // A promise is an assertion on protocol steps. It is checked when a step is first
+                // computed, and a failure sets `has_broken_promise`. While that flag is clear,
+                // there is no violation to report.
                 Reads::Promise if !system.tables.has_broken_promise.load(Ordering::Relaxed) => {
                     continue;
                 }
@@ -269,8 +270,8 @@ impl<'a> PropertyEvaluator<'a> {
         }
     }
 
-    /// Evaluates liveness predicates (goals, triggers and bounds) on one state. `planes` lists the
-    /// predicates. The index of each true one is appended to `containing`.
+    /// Each element of `planes` is a set of states that the liveness check needs, such as the
+    /// states that meet a goal. Appends `i` to `containing` if `planes[i]` contains `class.state`.
     pub fn mark(
         &mut self,
         system: &IdSystem<'_>,
@@ -285,8 +286,8 @@ impl<'a> PropertyEvaluator<'a> {
                     Plane::Trigger(property, _) => self.outlines[property].trigger.as_ref(),
                     Plane::Bound(property) => self.outlines[property].bound.as_ref(),
                 });
-                // Liveness needs each predicate's value, which is cached only for predicates that
-                // read everything but the network. Evaluate all others without a cache.
+                // The loop below caches results only for `Reads::AllButNetwork`. Treat every other
+                // predicate as if it read the whole state.
                 let scope = Some(scope).filter(|scope| scope.reads == Reads::AllButNetwork);
                 let scope = scope.unwrap_or(Scope::UNKNOWN);
                 add(&mut self.planes, scope, index, Predicate::In(plane));
@@ -331,8 +332,8 @@ pub fn all_but_network(system: &IdSystem<'_>, state: &[Id]) -> Key {
     [hash as u64, (hash >> 64) as u64 | 1]
 }
 
-/// A 128-bit hash of a state. The outbox hashes can simply be summed, because the hash of a
-/// non-empty outbox includes its sender.
+/// A 128-bit hash of a state, including its network. `with_outboxes` sums the hashes of the
+/// outboxes. The sum still distinguishes senders, because a non-empty outbox hashes its sender too.
 #[inline]
 pub fn whole_key(system: &IdSystem<'_>, state: &[Id]) -> Key {
     with_outboxes(system, state, all_but_network(system, state))

@@ -8,15 +8,18 @@ use super::Envelope;
 /// An event within a step.
 #[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum Event<P: Protocol> {
-    /// A process wrote a record. The flag is `true` for a forced write, and `false` for a lazy one.
+    /// A process wrote a record. The flag is `true` for a forced write, which holds back later
+    /// messages and outputs until the record is durable.
     Wrote(ProcessId, RecordOf<P>, bool),
     /// A record became durable.
     Durable(ProcessId, RecordOf<P>),
-    /// A crash lost a pending record, along with the effects that were waiting for it.
+    /// A crash lost a record that was not yet durable, and the messages and outputs waiting for it.
     Lost(ProcessId, RecordOf<P>),
-    /// A message was sent. The flag is `false` if the message exceeded `copies_max` and was lost.
+    /// A message was sent. The flag is `false` if the network dropped the message because
+    /// `copies_max` copies of it were already in flight.
     Sent(Envelope<P::Message>, bool),
-    /// A message was lost, because it was the oldest on a full link or the system stabilised.
+    /// The network dropped a message. A full link drops its oldest message, and the network may
+    /// drop all messages in flight when the system stabilises.
     PushedOut(Envelope<P::Message>),
     /// A process released an output to the application.
     Told(ProcessId, P::Output),

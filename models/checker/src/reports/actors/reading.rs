@@ -115,8 +115,9 @@ pub enum Action {
     /// An actor makes a random choice. The fields are the actor, the choice's key and the chosen
     /// option.
     Choose(usize, Text, Text),
-    /// The system stabilises, so faults end. The fields are the actors that stay down, whether the
-    /// messages in flight are lost, and the property whose test client starts now, if any.
+    /// The system stabilises, so faults end. Field 0 lists the actors that stay down. Field 1 is
+    /// true if the messages in flight are lost. A liveness property may declare a client that
+    /// starts sending requests at this point, and field 2 then names that property.
     Stabilise(Vec<usize>, bool, Option<&'static str>),
     /// Time passes.
     Wait,
@@ -342,7 +343,7 @@ fn link(entry: &str) -> Vec<Envelope> {
     parts(queue).iter().map(envelope).collect()
 }
 
-/// Extracts the `ActorModel`'s states and actions from the states and actions of `M`.
+/// Reads the states and actions of `M`, which is an `ActorModel` or is derived from one.
 pub(super) struct Reader<M: Model> {
     pub state: fn(&M, &M::State) -> State,
     pub action: fn(&M::Action) -> Action,
@@ -375,7 +376,6 @@ impl ReadRun {
         }
     }
 
-    /// Yields the source state, the action and the target state of each step.
     pub fn transitions(&self) -> impl Iterator<Item = (&State, &Action, &State)> {
         let before = std::iter::once(&self.initial).chain(self.steps.iter().map(|(_, next)| next));
         before

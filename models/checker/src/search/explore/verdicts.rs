@@ -38,7 +38,6 @@ impl<M: Model> Diverged<M> {
 
 type Replayed<M> = Result<Run<M>, Diverged<M>>;
 
-/// The fingerprints of a state's successors, as the search computes them.
 type SearchedSuccessors<'a, M> = &'a dyn Fn(&<M as Model>::State) -> Vec<Fingerprint>;
 
 /// The data needed to rebuild runs from a finished search.
@@ -169,9 +168,9 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         })
     }
 
-    /// Builds the verdicts after a replay has diverged from the search. All properties become
-    /// undecided. An extra verdict reports the nondeterminism, with a run that ends in the
-    /// nondeterministic step.
+    /// Builds the verdicts when the model fails to reproduce a run that the search found. Each of
+    /// the model's properties is undecided. The list ends with a violation of the built-in property
+    /// `DETERMINISTIC`, whose counterexample ends in the nondeterministic step.
     ///
     /// # Panics
     ///

@@ -40,7 +40,8 @@ type ActorAction<P> = ActorModelAction<Sent<<P as Protocol>::Message>, ActorTime
 /// * States omit the last delivered message and the volatile state of crashed actors.
 ///
 /// This model accepts the same properties as its `System`. The two also have the same states,
-/// unless [only one process may start elections](crate::Environment::has_one_campaigner).
+/// unless [only one process may start elections](crate::Environment::has_one_campaigner). This
+/// model enforces that restriction, but a plain `System` ignores it.
 #[derive_where(Debug)]
 pub struct ActorSystem<P: Protocol + 'static, A: Application<P> + 'static> {
     system: Arc<System<P, A>>,

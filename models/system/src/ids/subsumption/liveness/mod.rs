@@ -12,8 +12,10 @@
 //! | `conditions` | checks the steps between stabilisation and the first timeout |
 //! | `replay` | turns a finding into a run |
 //!
-//! The search also evaluates [`Invariants`] in the states that it visits. It adds steps to the
-//! transition cache. The reductions' soundness checks read that cache, so they must run first.
+//! The liveness search also evaluates [`Invariants`] in the states that it visits.
+//!
+//! The soundness checks of the state-space reductions must run before the liveness search. Those
+//! checks inspect the steps in the transition cache, and the liveness search adds more steps to it.
 //!
 //! If all goals read only the running processes, the search can ignore the application and the
 //! crashed processes. An exchange then depends only on the processes that take part in it.
@@ -53,7 +55,8 @@ use runner::Runner;
 
 const BATCH_MAX: Number = 1 << 14;
 const CHUNK: usize = 64;
-/// A report truncates an endless run without a cycle after this many timeouts or deliveries.
+/// A run may seem to go on forever without repeating a state. The report then shows only a prefix:
+/// `SHOWN.0` timeouts if timers keep firing, or `SHOWN.1` deliveries if messages keep arriving.
 const SHOWN: (usize, usize) = (12, 40);
 
 const UNREPEATED: &str =
@@ -65,13 +68,15 @@ const UNFAIR: &str = "After stabilisation, some deliveries can repeat while anot
 /// not be replayed, for example because the search over-approximated the reachable states.
 #[derive(Clone)]
 pub enum Finding {
-    /// The property holds. `wait` is the longest wait for the goal, or `None` if no run ever waits.
+    /// The property holds. `wait` is the worst-case number of timeouts until the liveness goal is
+    /// reached. It is `None` if the goal is already true whenever the property requires it.
     Holds {
         wait: Option<Wait>,
         is_vacuous: bool,
     },
     Violated(Option<IdRun>),
-    /// After stabilisation, deliveries never end.
+    /// A fair run in which messages trigger further messages forever after stabilisation, so the
+    /// network never becomes empty.
     Endless(IdRun),
     /// A precondition of the search does not hold. The string gives the reason.
     Refused(String, Option<IdRun>),
@@ -80,7 +85,8 @@ pub enum Finding {
 pub struct Liveness<'a> {
     goals: Goals<'a>,
     is_symmetric: bool,
-    /// Whether to replay counterexamples. This requires every stored state to be reachable.
+    /// Whether to replay counterexamples. Must be false if the safety search over-approximates,
+    /// because a counterexample might then start from an unreachable state.
     replays: bool,
     timeouts_max: u16,
     runners: Vec<Runner<'a>>,
@@ -88,7 +94,8 @@ pub struct Liveness<'a> {
     search: SynchronousSearch,
     /// The first stored state from which liveness has not been checked yet.
     next: Number,
-    /// The longest wait for each goal. This copy survives if the search restarts without symmetry.
+    /// The worst-case number of timeouts until each liveness goal holds. The numbers are copied out
+    /// of `search`, because turning off symmetry reduction resets `search`.
     waits: Vec<Option<Wait>>,
     seen: Seen,
     /// The finding for each entry of [`Goals::properties`].
@@ -101,8 +108,9 @@ pub struct Liveness<'a> {
     pub evaluated: Vec<usize>,
 }
 
-/// Whether the liveness search can use symmetry. Processes must take turns to start elections.
-/// Also, `tolerated` (the sets of processes that may stay down) must be closed under permutation.
+/// Whether the liveness search can use symmetry reduction. It can only if processes take turns to
+/// start elections, and `tolerated` (the sets of processes that may stay down) is closed under
+/// permutation.
 fn is_symmetric(subject: &dyn Subject) -> bool {
     let tables = subject.system().tables;
     let both = tables.symmetry.as_ref().zip(tables.settles.as_ref());
@@ -143,7 +151,6 @@ impl<'a> Liveness<'a> {
         }))
     }
 
-    /// The index of each property that has a finding, with that finding.
     pub fn findings(&self) -> impl Iterator<Item = (usize, &Finding)> {
         let all = self.goals.properties.iter().zip(&self.findings);
         all.filter_map(|((index, _), finding)| Some((*index, finding.as_ref()?)))
@@ -157,7 +164,8 @@ impl<'a> Liveness<'a> {
         findings.chain((self.violations.iter()).map(|(index, run)| (*index, run.is_some())))
     }
 
-    /// The indexes of the liveness properties that appear violated, even if the replay failed.
+    /// The indexes of the liveness properties that appear violated, including those whose
+    /// counterexample could not be replayed on the model.
     pub fn suspects(&self) -> impl Iterator<Item = usize> {
         self.findings()
             .filter(|it| matches!(it.1, Finding::Violated(_)))
@@ -169,15 +177,19 @@ impl<'a> Liveness<'a> {
         self.graph.states()
     }
 
-    /// True if the search may skip some interleavings of deliveries. Invariants on pairs of
-    /// processes are then fully checked only when no message is in flight.
+    /// True if the search may skip some interleavings of deliveries, and so miss some pairs of
+    /// process states that occur along the way. An invariant on two processes is then fully checked
+    /// only in states with no message in flight.
     pub fn skips_pairs(&self) -> bool {
         self.goals.placeholders.is_some()
     }
 
-    /// Checks liveness from the states added to `kept` since the last call. Returns `Some` if it
-    /// stops early, at a resource limit or because `is_enough` accepts a result. Skips the
-    /// invariants that already have a counterexample.
+    /// Checks liveness from each state that the safety search has added to `kept` since the last
+    /// call. Returns `Some` if the check stops early, at a resource limit or because `is_enough`
+    /// accepts a result.
+    ///
+    /// Also records violations of invariants, except for invariants that already have a
+    /// counterexample in `witnesses`.
     pub fn advance(
         &mut self,
         kept: &Antichains,
@@ -324,13 +336,14 @@ impl<'a> Liveness<'a> {
         self.violations.extend(violations);
     }
 
-    /// Concludes that the remaining properties hold, unless a soundness condition fails. Call this
-    /// only after liveness has been checked from all stored states.
+    /// Concludes that each undecided liveness property holds, unless a soundness condition fails.
+    /// Call this only after liveness has been checked from all stored states. Pass the result of
+    /// `endless_deliveries` as `endless`.
     pub fn conclude(&mut self, kept: &Antichains, endless: Option<String>) -> Result<(), Declined> {
         self.collect();
         let goals = &self.goals;
-        // The search skips the remaining states once every liveness property has a result. If one
-        // is still open, it skipped none, so the check of the invariants is complete.
+        // `advance` stops early once every liveness property has a result. If some property has no
+        // result yet, `advance` ran to the end, so it has checked the invariants in all states.
         if self.findings.iter().any(Option::is_none) {
             self.evaluated = Invariants::new(goals.subject, goals.checked).open().into();
         }
@@ -362,8 +375,9 @@ impl<'a> Liveness<'a> {
         }
     }
 
-    /// Returns an explanation if deliveries could go on forever after stabilisation. False alarms
-    /// are possible, because the transition cache may also hold steps from another search.
+    /// Returns an explanation if messages could trigger further messages forever after
+    /// stabilisation. This method looks for such a cycle among the cached steps. False alarms are
+    /// possible, because the cache may also hold steps from another search.
     pub fn endless_deliveries(&self, kept: &Antichains) -> Option<String> {
         let subject = self.goals.subject;
         let step = subject.sentence(conditions::endless_step(&subject.system(), kept)?);

@@ -1,10 +1,12 @@
-//! Finds the nodes from which no run ever has to wait for the liveness goal. Such a node is called
-//! *settled*. A node pairs a *configuration* (a state without clock values) with a clock zone, as
-//! in timed automata.
+//! Finds the *settled* nodes of the zone graph. As in timed automata, a node is a discrete state
+//! with a clock zone. The liveness goal is *pending* in a node if the property requires the goal,
+//! but the goal is false. A node is settled if the goal is never pending in any run from that node.
 //!
 //! This is a reachability question, so the search can skip a zone that is included in another.
-//! Timers that drift apart slowly would otherwise need a zone for each offset. A safety check has
-//! no liveness goal, so it needs only this search.
+//! Otherwise, two timers that drift apart slowly would need a zone for each difference between
+//! their clocks.
+//!
+//! A safety check has no liveness goal, so it needs only this search.
 
 use std::collections::VecDeque;
 
@@ -16,17 +18,17 @@ use super::graph::{Graph, Walker};
 use crate::search::actors::ids::at;
 use crate::search::synchronous::Node;
 
-/// Once a discrete state has this many clock zones, the search tries to over-approximate zones by
-/// their convex hulls. After a failure, it retries when the number of expanded nodes has doubled.
+/// Once a discrete state has this many clock zones, the search tries to finish early by
+/// over-approximating zones with their convex hulls. If that attempt is inconclusive, the exact
+/// search continues, and tries again when it has expanded twice as many nodes.
 const HULLS_FROM: usize = 64;
-/// The over-approximation may compute this many convex hulls per node of the exact search.
+/// `settles_by_hulls` gives up after this many convex hulls per node expanded by the exact search.
 const HULLS_PER_NODE: usize = 16;
 
 /// An expanded node: `(discrete state id, clock zone id, index of the parent node)`.
 type Expanded = (u32, u32, Option<usize>);
 
-/// Caches, for each discrete state, the clock zones from which no run has to wait for the goal, and
-/// those from which some run does.
+/// Caches the results of `is_settled`. Both fields map a discrete state's id to clock zone ids.
 #[derive(Default)]
 pub struct Reachability {
     settled: Vec<SmallVec<[u32; 4]>>,
@@ -34,8 +36,10 @@ pub struct Reachability {
 }
 
 impl Reachability {
-    /// True if no run from `root` ever has to wait for the liveness goal. `novelty` estimates the
-    /// total size of the new states on the path to `root`, to detect an infinite state space.
+    /// True if, in every run from `root`, the liveness goal holds whenever it is required.
+    ///
+    /// `novelty` estimates the total size of the states discovered on the path to `root`. If that
+    /// size grows too large, the search assumes an infinite state space and returns an error.
     pub fn is_settled(
         &mut self,
         walker: &mut Walker<'_, '_>,
@@ -109,8 +113,9 @@ impl Reachability {
         Ok(false)
     }
 
-    /// Tries to prove that no run from the nodes in `open` ever has to wait for the liveness goal.
-    /// Zones with the same discrete state and timers are over-approximated by their convex hull.
+    /// Tries to prove that the liveness goal holds whenever it is required, in every run from the
+    /// search frontier `open`. Zones with the same discrete state and timers are over-approximated
+    /// by their convex hull.
     ///
     /// The proof fails if a hull enables a timeout that no node in `expanded` enables. Such a
     /// timeout is unexplored, so it might make the goal false.
