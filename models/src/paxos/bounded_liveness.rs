@@ -1,8 +1,9 @@
 //! Liveness properties of Paxos with a bounded number of ballots.
 //!
-//! A single proposer needs only one ballot more than it has crashes. Two proposers can exhaust any
-//! bound, so `BALLOT_DECIDES` requires only that each ballot leads to a decision or to a higher
-//! ballot. `specs/paxos/Paxos.tla` has the same properties.
+//! A single proposer needs one ballot, plus another after each crash. Two proposers can pre-empt
+//! each other until they reach any bound on ballots. `BALLOT_DECIDES` therefore requires only that
+//! each ballot leads to a decision or to a higher ballot. `specs/paxos/Paxos.tla` has the same
+//! properties.
 
 use quorate::paxos::State;
 use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
@@ -17,7 +18,7 @@ use crate::system::scoped::without_network;
 use crate::system::{Disk, NetworkKind, System, SystemState, Timers};
 
 properties! {
-    /// Liveness of a single proposer and the learners, without an assumption on timing.
+    /// With a single proposer, a value is eventually chosen and learned, even under asynchrony.
     pub ALL_LEARN = "a proposal leads to a decision, and whoever is up learns it",
         title "A value is eventually learned (single proposer)",
         reason "The faults of this instance can use up the ballots, remove a quorum, or lose a \
@@ -91,8 +92,9 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Model<P>>>
     fairness
 }
 
-/// Adds the liveness property for partial synchrony. Limits proposers to `unstable.ballots` ballots
-/// until the system stabilises. The model's own, higher bound applies afterwards.
+/// Adds the liveness property for partial synchrony, and saves some ballots for the time after
+/// stabilisation. Until then, proposers may use only `unstable.ballots` ballots. The caller builds
+/// `checked` with a higher bound, so the remaining ballots become available afterwards.
 pub(super) fn reserve_ballots<P: AnyPaxos>(checked: &mut Claimed<Model<P>>, unstable: &Parameters) {
     let clients = Clients(unstable.clone());
     (checked.model).bound_unstable_campaigns(move |id, it| !clients.is_out_of_ballots(id, it));
@@ -105,8 +107,9 @@ pub(super) fn reserve_ballots<P: AnyPaxos>(checked: &mut Claimed<Model<P>>, unst
     (checked.properties).push(progress(unstable).bounded(is_at_bound));
     checked.fairness = fairness(unstable);
     for assumption in &mut checked.fairness {
-        // Timers need strong fairness. An accurate timer is enabled only while the system is idle,
-        // so one timer can repeatedly disable another by firing first.
+        // After stabilisation, timers are enabled only while the system is idle. A timer that fires
+        // can make the system busy, which disables the other timers. Weak fairness would let this
+        // starve a timer forever, so timers need strong fairness.
         if assumption.name == Model::<P>::timers().name {
             assumption.strength = Strength::Strong;
         }
@@ -130,7 +133,8 @@ fn has_quorum(parameters: &Parameters) -> bool {
     environment.recovery || needed.into_iter().all(|needed| left >= needed)
 }
 
-/// True if lost votes cannot block a learner, for example because it can ask the acceptors again.
+/// True if the loss of an acceptor's vote cannot block a learner forever. For example, with
+/// `inquiries` the learner asks the acceptors again.
 fn is_heard(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     let crashes = environment.crashes > 0;
@@ -138,14 +142,16 @@ fn is_heard(parameters: &Parameters) -> bool {
         // A single drop cannot lose a vote permanently. The network can redeliver the `Accept`, and
         // the acceptor then repeats its vote.
         NetworkKind::Set => environment.drops > 1,
-        // Delivery consumes a message, and a crash may lose the sender's messages.
+        // These networks never redeliver, so a single drop can lose a vote. So can a crash, which
+        // may lose the messages in flight from the crashed process.
         NetworkKind::Bag | NetworkKind::Fifo => environment.drops > 0 || crashes,
     };
     let forgets = crashes && environment.recovery;
     parameters.inquiries || !is_lossy || !forgets && parameters.learners == 1
 }
 
-/// True if both a learner and a proposer with a value are available (up, or able to recover).
+/// True if some proposer has started a ballot and is available, and some learner is available too.
+/// A process is available if it is up or can recover.
 fn may_decide<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
     let recovers = model.environment().recovery;
     let proposes = state
@@ -155,7 +161,8 @@ fn may_decide<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) ->
     proposes && (recovers || live.any(|(_, knows)| matches!(knows, State::Learner(_))))
 }
 
-/// Each proposer's last durable ballot, if any, as a zero-based index among all ballots.
+/// Yields the ballot that each proposer last wrote to disk. Ballots are numbered in increasing
+/// order across all proposers, starting at 0.
 fn ballots<'a, P: AnyPaxos>(
     model: &'a Model<P>,
     state: &'a SystemState<P, Clients>,

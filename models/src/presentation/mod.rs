@@ -10,7 +10,7 @@ pub(crate) use bounds::{Bounds, Sizes, count};
 pub(crate) use free_play::{OPERATIONS, Play, REQUESTS, TERMS};
 pub(crate) use titles::{Title, Titles, properties};
 
-/// The groups of flags in `--help` and in the Explorer, in their order.
+/// A group of related flags. `--help` and the Explorer show the groups in the order below.
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 pub(crate) enum Group {
     /// A model's five most important flags. They are in no other group.
@@ -48,8 +48,9 @@ const SHARED: [(Group, &str); 4] = [
     (Group::Checking, "refinement symmetry forgets-spent framework"),
 ];
 
-/// Builds a model's display settings. `flags` lists the model's own flags, which are added to
-/// `SHARED`. `instances` is a space-separated list of the instances to show first.
+/// Builds a model's display settings. `flags` assigns the model's own flags to groups, and need not
+/// list the flags that models share. `instances` names the instances to show first, separated by
+/// spaces.
 pub(crate) fn new(
     titles: &'static Titles,
     flags: &[(Group, &'static str)],

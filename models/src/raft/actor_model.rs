@@ -88,7 +88,8 @@ pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
     }
 }
 
-/// Collects the reported leaders and committed entries from the actors. See also [`proposed`].
+/// Collects the leaders and the committed log entries that the actors have output. To get the
+/// submitted proposals, call [`proposed`].
 pub fn view(clients: &Clients, state: &ActorsState) -> View {
     let mut view = View::default();
     for (server, actor) in (0..).map(ProcessId).zip(&state.actor_states) {
@@ -99,7 +100,8 @@ pub fn view(clients: &Clients, state: &ActorsState) -> View {
     view
 }
 
-/// Returns the proposals submitted so far, each with a count of 1.
+/// Maps each proposal submitted so far to its number of submissions, like `View::proposed`. The
+/// number is always 1 here.
 pub fn proposed(clients: &Clients, state: &ActorsState) -> BTreeMap<Proposal<u8>, u8> {
     let timers = state.timers_set.iter().flat_map(|timers| timers.iter());
     let left: Vec<&Request<Register>> = timers

@@ -59,8 +59,8 @@ pub(crate) fn evaluator(text: &str, fixed: &[(&str, Vec<Element>)]) -> Evaluator
 
 /// All subsets of `members` with `size` elements, as bit masks.
 ///
-/// This deliberately avoids the protocol's `is_quorum`, so that a bug there violates a guard of the
-/// abstract protocol.
+/// The abstract protocol takes its quorums from here. If it used the implementation's `is_quorum`,
+/// both would share any bug in that function, and the refinement check would miss the bug.
 pub(crate) fn quorums(members: &[Element], size: usize) -> Vec<Element> {
     let sets = members.iter().combinations(size);
     sets.map(|set| set.into_iter().map(|member| 1 << member).sum())

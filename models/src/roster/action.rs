@@ -11,7 +11,7 @@ pub(super) enum Action {
     Deliver(ProcessId, ProcessId),
     Heartbeat(ProcessId),
     Campaign(ProcessId),
-    /// An operator or a joining node requests a membership change from this leader.
+    /// The `Caller` requests a membership change. The `ProcessId` is the leader that it asks.
     Request(Caller, ProcessId),
     Start(ProcessId),
     Heal,
@@ -23,7 +23,6 @@ pub(super) enum Action {
     Relocate,
 }
 
-/// The kind and text of `action`. Only `Deliver` uses `message`, and only `Request` uses `change`.
 pub(super) fn describe(action: Action, message: &str, change: &str) -> (ActionKind, String) {
     let at = |kind, node: ProcessId, verb: &str| (kind, format!("node {} {verb}", node.0));
     match action {

@@ -1,4 +1,4 @@
-//! Models one node, which runs the loop of a server's `MemberService` without I/O.
+//! Models one node of the cluster. It follows the loop of the real `MemberService`, without I/O.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ pub(super) enum Caller {
     Preparation,
     /// The operator with this number.
     Operator(usize),
-    /// A new node that asks to join. Its request includes the id of its disk.
+    /// A new node that asks to join.
     Joiner(ProcessId),
 }
 
@@ -128,7 +128,7 @@ impl Process {
         matches!(self.raft.role, Role::Leader(_))
     }
 
-    /// Whether the node leads, and has committed an entry of its term.
+    /// Whether the node is a leader that has committed a log entry of its current term.
     pub(super) fn serves(&self) -> bool {
         matches!(&self.raft.role, Role::Leader(leader) if self.raft.commit >= leader.first)
     }

@@ -25,7 +25,8 @@ use crate::mutant::Mutated;
 use crate::presentation::{self, Bounds, Group, Titles};
 use crate::{atomic_commit, cost};
 
-/// The unmutated rules. Mutants are also `&dyn Rules`, so generic code is compiled only once.
+/// The protocol's rules without any injected bug. The type is `&dyn Rules`, as for the mutants, so
+/// that the generic model code is compiled once for all of them.
 const PUBLISHED: &dyn Rules = &Published;
 
 /// The models of three-phase commit.

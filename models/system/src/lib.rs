@@ -36,8 +36,8 @@
 //!
 //! Every step is an [`Action`], such as a delivery, a timeout or a crash. Bounds disable actions,
 //! so the search never generates a state beyond a bound. `Model::next_state` returns `None` for an
-//! action that changes nothing. Such an action can still be the last step of a counterexample,
-//! because [`explore`] and the command line check step properties and `promises` on it.
+//! action that changes nothing. [`explore`] and the command line still check such an action against
+//! step properties and `promises`, so it can be the last step of a counterexample.
 //!
 //! [`System`] is the typed interface to an engine that works on interned ids and look-up tables.
 //! The engine runs the protocol's code once for each distinct step of a process, and caches the
@@ -49,7 +49,7 @@
 //! * [`settle`] checks liveness on an unreliable network that may stabilise in any state.
 //! * [`mutant`] injects a bug into a protocol without changing the protocol's code.
 //! * [`mod@entry`] adds a system to the checker's command line.
-//! * [`reduction`] checks that symmetry and removing obsolete messages lose no behaviour.
+//! * [`reduction`] checks that no behaviour is lost by symmetry or by removing obsolete messages.
 //! * [`promises`] checks assertions about single steps, such as when a message may be sent.
 //! * [`refinement`] checks that each step is a sequence of actions of an abstract protocol.
 //! * [`renumbering`] and [`other_words`] renumber ballots and terms to keep the state space finite.

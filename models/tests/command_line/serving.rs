@@ -1,4 +1,5 @@
-//! Tests the guards, limits and links of the server that the `explore` command starts.
+//! Tests the web server that the `explore` command starts: its `Host` and `Origin` checks, its
+//! resource limits and its URLs.
 
 use std::net::TcpStream;
 

@@ -188,8 +188,9 @@ where
     /// state. On a duplicating network, a [`Liveness`] property can use subsumption instead. For
     /// symmetry, use [`interchangeable`](ModelCheck::interchangeable), not `symmetry_fn`.
     ///
-    /// To compile faster, begin with [`ModelCheck::new`]. The function [`actors`](crate::actors)
-    /// adds a specialised search that partial synchrony does not use.
+    /// To compile faster, create the check with [`ModelCheck::new`] instead of
+    /// [`actors`](crate::actors). `actors` compiles a specialised search, which is not used under
+    /// partial synchrony.
     ///
     /// ```
     /// # use std::borrow::Cow;
@@ -275,15 +276,19 @@ where
     }
 
     /// Bounds each actor's state until stabilisation: a step is disabled if the new state fails
-    /// `is_within`. Liveness can be checked only if every step disabled in this way is a timeout or
-    /// a recovery. Each call adds a bound.
+    /// `is_within`. Each call adds a bound.
+    ///
+    /// A bound should disable only timeouts and recoveries. If it disables another step, such as a
+    /// delivery, liveness cannot be checked.
     pub fn bound(mut self, is_within: impl Fn(&A::State) -> bool + Send + Sync + 'static) -> Self {
         self.model_mut().bounds.push(Arc::new(is_within));
         self
     }
 
-    /// Disables the matching timers until stabilisation, so by default the safety check never fires
-    /// them. `name` labels them in reports, for example "heartbeats". Calls are cumulative.
+    /// Prevents a timer from firing before stabilisation if `is_postponed` returns true for it. By
+    /// default, the safety check stops at stabilisation, so it never sees such a timer fire.
+    ///
+    /// `name` labels these timers in reports, for example "heartbeats". Calls are cumulative.
     pub fn postpone(
         mut self,
         name: &'static str,
@@ -308,13 +313,15 @@ where
         self
     }
 
-    /// Makes each timer obey the range passed to `set_timer`. By default, timers fire in turn. If a
-    /// liveness property holds, the report gives the exact worst-case time to reach its goal.
+    /// Makes each timer obey the range of durations passed to `set_timer`. If a liveness property
+    /// holds, the report then gives the exact worst-case time to reach its goal. Without this call,
+    /// durations are ignored: after stabilisation, each timer fires once before any fires again.
     ///
     /// After stabilisation, a timer that is set with `a..b` expires at any time from `a` to `b`,
     /// both included. A timer that was set before stabilisation has between 0 and `b` left.
-    /// Messages take no time, so all deliveries finish before the next timeout. Split votes and
-    /// slow links therefore never occur. Use [`sample`](Self::sample) to cover them.
+    /// Messages take no time, so all deliveries finish before the next timeout. This rules out slow
+    /// links. It also rules out split votes, where a second candidate times out while the first
+    /// one's requests are in flight. Use [`sample`](Self::sample) to cover both.
     ///
     /// Liveness is undecided if a timer's range starts at zero, as `model_timeout()` does, or if a
     /// duration is not a multiple of the [resolution](Self::resolution). The model's own
@@ -393,9 +400,10 @@ where
     }
 
     /// Keeps checking invariants and [`every_change`](ModelCheck::every_change) properties once the
-    /// system has stabilised. A property that may read the network is skipped with a warning. After
-    /// stabilisation, `bound` and `postpone` no longer apply, and runs include the client requests
-    /// and crashed actors that each [`Liveness`] property specifies.
+    /// system has stabilised. A property that may read the network is skipped with a warning.
+    ///
+    /// The system can reach new states after stabilisation, because `bound` and `postpone` no
+    /// longer apply. Each [`Liveness`] property can also add client requests and crashed actors.
     ///
     /// This check tracks the history and the crashed actors, and explores every delivery order. It
     /// can therefore cost several times as much as the liveness check. It can use subsumption only
@@ -440,9 +448,12 @@ where
     /// `.interchangeable_by(0..3, |it| it.state(|state, to| state.renamed(to)))`.
     ///
     /// The search uses at most 720 permutations, and checks that steps and properties are symmetric
-    /// under them. If not, the search reports the asymmetry and restarts without symmetry. Some
-    /// predicates, such as liveness goals and `always`, read all actors at once. In a large search
-    /// with more than six permutations, the symmetry check only samples these, as the report notes.
+    /// under them. If it finds an asymmetry, it reports the asymmetry and restarts without
+    /// symmetry.
+    ///
+    /// Some predicates read all actors at once, such as liveness goals and `always` properties. In
+    /// a large search with more than six permutations, their symmetry is checked on only a sample
+    /// of the states. The report then says so.
     ///
     /// # Panics
     ///

@@ -9,14 +9,16 @@ use crate::families::entry::Entry;
 use crate::properties::Progress;
 use crate::search::distinct::lock;
 
-/// An expected violation is announced only if the search takes at least this long.
+/// Some properties are expected to be violated. Their violations are announced only once the search
+/// has run this long. A shorter search leaves them to the final report.
 const LONG: Duration = Duration::from_secs(1);
 
 /// The violations of one check.
 pub struct Violations<'a> {
     entry: &'a dyn Entry,
     what: &'a str,
-    /// Whether the user requested only this instance. If not, expected violations are omitted.
+    /// Whether the user asked to check just one instance of the model. Expected violations are
+    /// announced only in that case.
     is_alone: bool,
     /// Each property violated so far, and whether its announcement is still pending.
     known: Mutex<Vec<(&'static str, bool)>>,

@@ -22,7 +22,8 @@ pub trait AnyModel {
     /// Searches for a violation of `mutant.breaks`. `self` must be the mutant's model.
     fn check_mutant(&self, mutant: &MutantSummary, options: &Options<'_>) -> MutantReport;
 
-    /// Like [`check`](Self::check), but takes `Settings`. The default uses only `settings.options`.
+    /// Like [`check`](Self::check), but takes `Settings`. The default implementation ignores every
+    /// setting except `settings.options`.
     fn check_with(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> CheckReport {
         self.check(named, engine, &settings.options)
     }
@@ -33,8 +34,8 @@ pub trait AnyModel {
         self.check_with(named, engine, settings).into()
     }
 
-    /// Like [`check_mutant`](Self::check_mutant), but takes `Settings`. The default uses only
-    /// `settings.options`.
+    /// Like [`check_mutant`](Self::check_mutant), but takes `Settings`. The default implementation
+    /// ignores every setting except `settings.options`.
     fn check_mutant_with(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
         self.check_mutant(mutant, &settings.options)
     }
@@ -170,8 +171,10 @@ where
     }
 }
 
-/// Checks a model's properties. `describe` formats a run for the report. With Quorate's engine,
-/// also calls `finally` after the search, and returns its result.
+/// Checks a model's properties. `describe` formats a run for the report.
+///
+/// If `engine` is `Engine::Quorate`, `finally` runs after the search, and its result is returned
+/// with the report. Other engines do not call `finally`.
 #[doc(hidden)]
 pub fn check_and<M, T>(
     named: Named,

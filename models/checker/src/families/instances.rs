@@ -80,7 +80,7 @@ impl<P, X> Extended<P, X> {
     }
 }
 
-/// Gives direct access to the fields of `P`, so that code written for `P` keeps working.
+/// Lets callers write `parameters.field` instead of `parameters.released.field`.
 impl<P, X> Deref for Extended<P, X> {
     type Target = P;
 

@@ -6,7 +6,7 @@ use crate::reports::listed::InstanceSummary;
 
 /// A model's instances, grouped by importance. Each instance is in exactly one section.
 pub struct Sections {
-    /// The instances that the model highlights, in the order of its `Presentation`.
+    /// The most important instances, in the order in which the model's `Presentation` lists them.
     pub headline: Vec<InstanceSummary>,
     /// The remaining instances that the model declares explicitly.
     pub other: Vec<InstanceSummary>,

@@ -16,12 +16,13 @@ use crate::reports::report::{CheckReport, Engine, Outcome, PropertyReport};
 use crate::search::memory_limit::MemoryLimit;
 use crate::search::{Settings, Walks};
 
-/// The report uses this as its instance name if no random walk finds a violation.
+/// The instance name in the report that sums up all the random walks.
 pub const NAME: &str = "swarm";
 
 /// The flags of the walk with this seed. See [`Family::SWARM`](crate::entry::Family::SWARM).
 fn flags(declaration: &str, seed: u64) -> String {
-    // Fork the generator, because the walk itself draws from the same seed.
+    // The walk uses the same seed to choose its steps. Fork the generator, so that the choice of
+    // flags is not correlated with the choice of steps.
     let mut random = Rng::with_seed(seed).fork();
     let mut values = BTreeMap::new();
     for (kind, flags) in declaration.lines().filter_map(|line| line.split_once(": ")) {
@@ -115,8 +116,8 @@ pub fn run(
     Ok((report, count))
 }
 
-/// The reachability properties that the random walks should satisfy, as declared in
-/// `Family::SWARM`. The report counts the walks that satisfy each.
+/// The names of the reachability properties that `Family::SWARM` lists. Each of them should be
+/// satisfied by at least one random walk.
 pub fn events(entry: &dyn Entry) -> impl Iterator<Item = &'static str> + use<> {
     (entry.swarm().lines()).filter_map(|line| line.strip_prefix("reaches: "))
 }
@@ -130,7 +131,6 @@ fn is_failure(report: &CheckReport) -> bool {
     report.outcome() == Outcome::NotAsExpected
 }
 
-/// Merges the reports of walks that found no violation. Each property keeps its first verdict.
 fn added(mut sum: CheckReport, report: CheckReport) -> CheckReport {
     sum.states.unique += report.states.unique;
     sum.states.generated += report.states.generated;
@@ -172,8 +172,8 @@ impl Swarm<'_> {
 
     fn work(&self) -> Result<Vec<(u64, CheckReport)>, UsageError> {
         let mut taken = Vec::new();
-        // Test `is_over` before claiming a seed. Every claimed seed is then walked, so the walked
-        // seeds form a contiguous range.
+        // A thread that has taken a seed always runs that seed's walk, even if `is_over` is set in
+        // the meantime. This leaves no gaps in the range of tested seeds.
         while !self.is_over.load(Ordering::Relaxed) {
             let offset = self.next.fetch_add(1, Ordering::Relaxed);
             if offset >= self.count {

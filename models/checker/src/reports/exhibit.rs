@@ -124,7 +124,8 @@ pub struct Exhibit {
 #[derive(Serialize)]
 pub(crate) struct Picture {
     scene: Option<Scene>,
-    /// For each action in [`ShownState::next`], its effect on the picture (such as a crash).
+    /// The user can trigger deliveries, faults and repairs from the drawing. For each action in
+    /// [`ShownState::next`], this list says which of those the action is, if any.
     pub interventions: Vec<Option<Intervention>>,
 }
 
@@ -378,7 +379,8 @@ impl Exhibit {
         })
     }
 
-    /// Encodes a run, given the index of its initial state and the text of each action.
+    /// Converts a run to `RunNumbers`. `initial` is the index of the run's initial state, and
+    /// `actions` holds the text of each action.
     ///
     /// # Errors
     ///
@@ -410,8 +412,8 @@ impl Exhibit {
         Ok(run)
     }
 
-    /// Yields each action that changes `state`, with the resulting state. An action's position in
-    /// this sequence is its index in `RunNumbers`.
+    /// Yields each action that changes `state`, with the resulting state. The order matters,
+    /// because `RunNumbers` identifies an action by its position in this sequence.
     pub(crate) fn successors<'a>(
         &'a self,
         state: &'a ErasedState,

@@ -1,4 +1,5 @@
-//! Checks that the running processes satisfy the invariants in post-stabilisation states.
+//! Under partial synchrony, the system eventually *stabilises*: faults stop. This module checks
+//! that the running processes still satisfy the invariants from then on.
 
 use quorate::protocol::ProcessId;
 use quorate_checker::synchronous::each;
@@ -23,7 +24,8 @@ pub struct Invariants<'a> {
 
 impl<'a> Invariants<'a> {
     /// Selects the invariants that read only one process, or one pair of processes, at a time.
-    /// Considers the first `count` properties, and selects at most 64.
+    /// Only the first `count` properties of `subject` are considered. At most 64 are selected,
+    /// because their results must fit in a `u64` bit mask.
     pub fn new(subject: &'a dyn Subject, count: usize) -> Self {
         let safety = outlines(subject).take_while(|it| !it.kind.is_liveness());
         let (open, scopes): (Vec<_>, Vec<_>) = (safety.take(count).enumerate())
@@ -48,7 +50,7 @@ impl<'a> Invariants<'a> {
         self.open.retain(is_open);
     }
 
-    /// Checks a state of the stabilised system, and appends the violated invariants to `violated`.
+    /// Appends to `violated` the index of each invariant that `state` violates.
     ///
     /// If only one process differs from an already checked state, pass it as `changed` to save
     /// time.

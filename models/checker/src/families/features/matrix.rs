@@ -15,11 +15,11 @@ const NOT_FOUND: &str = "the search gave up before it found a run in which they 
 
 /// How a combination of features (a cell of the coverage matrix) gets checked.
 pub enum Coverage {
-    /// The named instance covers the cell even without `--deep`. `--deep` also checks the cell.
+    /// A check without `--deep` already covers the combination, in the instance with this name.
     Default(&'static str),
-    /// Only `--deep` checks the cell.
+    /// Only `--deep` checks the combination.
     Deep,
-    /// The cell is never checked. The string gives the reason.
+    /// The combination is never checked. The string gives the reason.
     Empty(String),
 }
 
@@ -37,8 +37,8 @@ impl Matrix<'_> {
         std::iter::once(None).chain((0..self.declaration.faults.len()).map(Some))
     }
 
-    /// Lists one column of the matrix: every single feature and then every pair of features, each
-    /// combined with `fault` and `is_live`.
+    /// Combines `fault` with each single feature, and then with each pair of features. `is_live`
+    /// says whether these combinations check liveness.
     pub fn column(&self, fault: Option<usize>, is_live: bool) -> Vec<Combination> {
         let mut none = Combination::default();
         (none.fault, none.is_live) = (fault, is_live);
@@ -48,8 +48,9 @@ impl Matrix<'_> {
         (singles.chain(pairs.map(|[one, other]| none.with(one).with(other)))).collect()
     }
 
-    /// Builds the instance for `combination`, with bounds large enough for its features to occur in
-    /// one run. The error explains why the combination has no instance.
+    /// Builds the instance for `combination`. Some features occur together only in a larger model,
+    /// so this method also chooses the model's size, and records it in the returned combination.
+    /// The error explains why the combination has no instance.
     pub fn instance(
         &self,
         combination: Combination,
@@ -75,8 +76,10 @@ impl Matrix<'_> {
         self.instance(cell)
     }
 
-    /// Returns the name of the first default instance that covers `cell`. A liveness instance also
-    /// covers the matching safety cell, unless the model needs extra assumptions for liveness.
+    /// Names the first default instance that has the features and the fault of `cell`.
+    ///
+    /// An instance that checks liveness checks safety too, so it normally counts for both. If the
+    /// model needs extra assumptions for liveness, such an instance counts only for liveness.
     pub fn covering(&self, cell: Combination) -> Option<&'static str> {
         let mut rows = self.array.rows.iter();
         let row = match self.declaration.has_liveness_flags() {
@@ -96,8 +99,9 @@ impl Matrix<'_> {
     /// Names the instances that `--deep` checks. Combinations with equal flags share an instance.
     pub fn deep_instances(&self) -> Vec<String> {
         let (mut names, mut known) = (Vec::new(), HashSet::new());
-        // Of several combinations with equal flags, only the first is kept. So visit the stronger
-        // ones first: feature pairs before single features, and liveness before safety.
+        // If several combinations have equal flags, the loop keeps only the first. It therefore
+        // begins with those that check more: liveness before safety, and pairs of features before
+        // single features (`column` lists the pairs last).
         for (fault, is_live) in self.faults().cartesian_product([true, false]) {
             for cell in self.column(fault, is_live).into_iter().rev() {
                 if let Ok((sized, ..)) = self.deep_instance(cell)

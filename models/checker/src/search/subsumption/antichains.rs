@@ -15,9 +15,11 @@ type Bits = [u64; 2];
 /// A summary of a set of messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Summary {
-    /// A Bloom filter with one bit per message. A subset of the messages sets a subset of the bits.
+    /// A Bloom filter in which each message sets one bit. It speeds up subset tests: if set A has a
+    /// bit that set B lacks, A is not a subset of B.
     pub bits: Bits,
-    /// A hash of the set. Some searches use it to recognise the state when they replay a run.
+    /// A hash of the messages. A subsumed state's messages are discarded, so a replay of a run can
+    /// use this hash to recognise the state.
     pub hash: u64,
 }
 
@@ -38,8 +40,8 @@ pub trait MessageSets {
     /// Whether `selected` is a superset of `other`.
     fn is_superset(&self, selected: &[Id], other: &[Id]) -> bool;
 
-    /// Returns the union of `_set` and the first set in `_others` that can be merged with it.
-    /// `Antichains::insert` calls this method only if its `merges` argument is true.
+    /// Looks in `_others` for the first set that may be merged with `_set`, and returns the union
+    /// of the two. The default implementation never merges.
     fn merged<'a>(
         &mut self,
         _set: &[Id],
@@ -55,8 +57,7 @@ pub type Number = u32;
 /// The parent of an initial state.
 pub const NO_PARENT: Number = Number::MAX;
 
-/// A newly generated state that awaits insertion. No stored state subsumed it when the current
-/// batch of expansions began.
+/// A newly generated state, to be passed to `Antichains::insert`.
 #[derive(Debug)]
 pub struct Candidate {
     /// The state whose expansion generated this one.
@@ -67,8 +68,9 @@ pub struct Candidate {
     pub key: Key,
     /// An estimate of how far the protocol has advanced. Lower values are expanded first.
     pub progress: u32,
-    /// The state's message set under each permutation that makes the rest of the state canonical,
-    /// without duplicates.
+    /// The state's messages, renamed by the symmetry permutation that produced `tuple`. If some
+    /// processes are in equal states, several permutations produce the same `tuple`, but they may
+    /// rename the messages differently. This list holds each distinct result.
     pub images: SmallVec<[(Summary, Vec<Id>); 1]>,
 }
 
@@ -88,7 +90,7 @@ pub struct Node {
 struct Maximal {
     bits: Bits,
     number: Number,
-    /// The encoded state: `Antichains::width` ids for the non-message part, then the message ids.
+    /// The state as a list of ids. The messages come last, from index `Antichains::width` onwards.
     words: Box<[Id]>,
 }
 
@@ -189,6 +191,9 @@ impl Antichains {
 
     /// Stores `candidate`, removes the states that it subsumes, and returns the candidate's number.
     /// Returns `None` if a stored state subsumes `candidate`.
+    ///
+    /// If `merges` is true, the candidate may also absorb the messages of a stored state that is
+    /// otherwise equal to it. `MessageSets::merged` chooses that state.
     pub fn insert(
         &mut self,
         mut candidate: Candidate,

@@ -17,13 +17,14 @@ pub enum Method {
     /// The subsumption search can prove or refute the property. Skipping subsumed states is safe,
     /// because adding messages to a state never invalidates an example or a counterexample.
     Decided(Scope),
-    /// The search can find the expected example or counterexample, but cannot rule one out, because
-    /// the property may read the network.
+    /// The property may read the network, so the search might skip an example or a counterexample.
+    /// The model expects one to exist, so the search still looks for it. Finding none proves
+    /// nothing.
     Witnessed,
-    /// The property states that symmetry reduction is sound. It is checked on sampled states.
+    /// For `SAME_STEPS`, the soundness check of symmetry reduction. It runs on a sample of states.
     Sample,
-    /// A liveness property under partial synchrony. A separate search stabilises the system in each
-    /// stored state, and checks the runs from there.
+    /// For a liveness property under partial synchrony. A second search starts from each state that
+    /// the safety search stored, and explores the runs in which faults stop at that state.
     FromTuples,
 }
 

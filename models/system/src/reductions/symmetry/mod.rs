@@ -6,9 +6,10 @@
 //! * **Condition:** the protocol, the application and the properties commute with each permutation.
 //!   Code that orders process ids or does arithmetic on them may violate this condition.
 //! * **Checked:** after the search, `differences` repeats each process step and application step
-//!   under every permutation. During the search, [`SAME_STEPS`] compares the state properties on
-//!   two states of each orbit. In the first orbits, it compares them on every state, up to
-//!   `IMAGES_MAX` states in total. For one orbit in eight, it compares transitions too.
+//!   under every permutation. During the search, [`SAME_STEPS`] checks that each state property
+//!   gives the same result on two states of each orbit. The search begins by checking all states of
+//!   each orbit, until it has checked `IMAGES_MAX` states. For one orbit in eight, it compares
+//!   transitions too.
 
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -27,8 +28,8 @@ use crate::processes::other_words::hold_back_of;
 
 mod differences;
 
-/// Properties are compared on whole orbits up to this many states in total. After that, they are
-/// compared on only two states of each orbit.
+/// A property must give the same result on all permutations of a state. The search tests every
+/// permutation until it has tested this many permuted states. It then tests only one per state.
 const IMAGES_MAX: usize = 8192;
 
 /// A protocol whose data can be [permuted](Permute).
@@ -58,8 +59,9 @@ impl<P> Permutable for P where
 /// Reduces a model by symmetry among the processes in each `interchangeable` set. Check the reduced
 /// model with [`explore`](crate::explore) or on the command line.
 ///
-/// Liveness properties are kept only under [partial synchrony](crate::settle). A search must track
-/// permutations to tell which process starves, and only the partial synchrony search does so.
+/// Liveness properties are dropped, except under [partial synchrony](crate::settle). The reduction
+/// may rename the processes at every step. To see that the same process waits forever, a search
+/// must track those renamings, and only the search for partial synchrony does so.
 pub fn orbits<P, A>(
     claimed: Claimed<System<P, A>>,
     interchangeable: Vec<ProcessSet>,
@@ -133,8 +135,8 @@ where
         permutations,
         ..
     } = system.symmetry();
-    // Stop after `IMAGES_MAX` comparisons. Keep going if a mismatch was found, because replaying
-    // the counterexample must detect that mismatch again.
+    // To save time, skip this check once it has covered `IMAGES_MAX` permuted states. Never skip it
+    // after it has failed, because it must fail again when the counterexample is replayed.
     if compared.load(Relaxed) > IMAGES_MAX && !differs.load(Relaxed) {
         return true;
     }
@@ -161,8 +163,11 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         symmetry.map_or(&[], |symmetry| &symmetry.left_out)
     }
 
-    /// Returns lines that describe the first asymmetry, or an empty list if there is no asymmetry.
-    /// Returns `None` if symmetry reduction is off. Call this only after an exhaustive search.
+    /// Checks that the model's steps treat interchangeable processes alike. Call this only after an
+    /// exhaustive search.
+    ///
+    /// Returns a description of the first asymmetry as lines of text, or an empty list if the steps
+    /// are symmetric. Returns `None` if symmetry reduction is off.
     pub fn check_symmetry(&self) -> Option<Vec<String>> {
         Some((self.permuting.as_ref()?.differences)(self))
     }
@@ -197,9 +202,12 @@ where
     }
 }
 
-/// Permutes the process ids in `process`. Some sends may be held back until a disk flush.
-/// Consecutive held-back sends are sorted by receiver, to match the order of a broadcast. This is
-/// sound because no network preserves the order of messages to different receivers.
+/// Permutes the process ids in `process`.
+///
+/// A process may queue outgoing messages until its next disk flush. A broadcast queues them in the
+/// order of the receivers' ids, and a permutation breaks that order. This function therefore sorts
+/// consecutive messages by receiver again. Sorting is sound, because no network preserves the order
+/// of messages to different receivers.
 fn permuted_process<P: Permutable>(process: &Process<P>, to: &Permutation) -> Process<P> {
     let receiver = |release: &Release<P>| match release {
         Release::Send { to, .. } => Some(*to),

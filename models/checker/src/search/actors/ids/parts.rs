@@ -74,10 +74,10 @@ pub struct Mirrors<A: Actor, H> {
     pub locals: Mirror<Local<A>>,
     pub histories: Mirror<H>,
     pub envelopes: Mirror<Envelope<A::Msg>>,
-    /// Crashes, recoveries, timeouts and random choices.
+    /// The actions that involve no message: crashes, recoveries, timeouts and random choices.
     pub actions: Mirror<Action<A>>,
     pub network: Kind,
-    /// The index at which the envelopes begin in a state's list of ids.
+    /// A state is encoded as a list of ids. The messages in flight come last, from this index on.
     pub in_flight: usize,
 }
 
@@ -152,7 +152,8 @@ impl<A: Actor, H: History> Mirrors<A, H> {
     }
 }
 
-/// Hashes a state by its interned values. Their ids would make the hash depend on thread timing.
+/// Hashes the values that a state's ids refer to. A hash of the ids themselves would not be
+/// reproducible, because ids depend on the order in which threads intern the values.
 pub struct Contents<'a, A: Actor, H>(pub &'a Mirrors<A, H>, pub &'a [Id]);
 
 impl<A: Actor, H: History> Hash for Contents<'_, A, H> {

@@ -21,7 +21,6 @@ pub const SET: Id = 1 << 31;
 #[derive(PartialEq)]
 struct Set {
     part: Part,
-    /// A hash of the members' hashes, taken in sorted order.
     hash: u64,
     members: Arc<[Id]>,
 }
@@ -34,19 +33,18 @@ impl Hash for Set {
 
 pub struct Sets {
     table: Mirror<Set>,
-    /// The equivalence classes in each set of actor states, as an index into `classes`. Two states
-    /// are equivalent if no property can distinguish them.
+    /// Two actor states are in the same *class* if no property can distinguish them. For each set
+    /// of actor states, `classes` stores the list of its members' classes. This map takes the id of
+    /// the set to the index of that list.
     lists: HashMap<Id, u32>,
     classes: Lists,
-    /// These three maps cache the properties' results on a set of histories, on one actor's set of
-    /// states, and on two actors' sets.
+    /// This map and the next two cache partial results of `witnessed_by_members`.
     histories: HashMap<Id, Mask>,
     actors: HashMap<(u32, Id), Mask>,
     pairs: HashMap<(u32, u32), Mask>,
 }
 
 impl Sets {
-    /// Creates empty caches. If `shared` is given, its table of set ids is reused.
     pub fn new(shared: Option<&Self>) -> Self {
         Self {
             table: shared.map_or_else(|| Mirror::of(&Arc::default()), |it| it.table.clone()),
@@ -79,7 +77,6 @@ impl Cache {
         })
     }
 
-    /// Returns the members of a set. An id that is not a set is treated as a singleton.
     pub fn members(&self, id: Id) -> Arc<[Id]> {
         match id.checked_sub(SET) {
             Some(set) => Arc::clone(&self.sets.table.get(set).members),
@@ -128,9 +125,12 @@ impl Cache {
         })
     }
 
-    /// Evaluates the properties on many states at once: every combination of one history and one
-    /// state per actor from the sets in `tuple`. Returns the properties that have an example or a
-    /// counterexample there. Skips conditions that read all actors at once.
+    /// Evaluates the properties on many states at once. `tuple` holds a set of histories and, for
+    /// each actor, a set of local states. It stands for every state that takes one member from each
+    /// set.
+    ///
+    /// Returns the properties for which one of those states is an example or a counterexample.
+    /// Conditions that read all actors at once are skipped.
     pub fn witnessed_by_members(&mut self, tuple: &[Id]) -> Mask {
         let (history, lists) = (
             tuple[HISTORY],

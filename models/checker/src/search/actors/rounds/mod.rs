@@ -3,8 +3,8 @@
 //! history: the part that later rounds can observe.
 //!
 //! * **Claim:** the search over-approximates the reachable combinations of local states and
-//!   histories. It therefore reports an example or a counterexample only once a real run confirms
-//!   it.
+//!   histories. An example or a counterexample may therefore be spurious, so the search reports
+//!   only those that a real run confirms.
 //! * **Conditions:** no step lowers an actor's round (checked in `pool`). History updates from
 //!   different rounds commute (checked in `recording`). Symmetry permutations preserve rounds and
 //!   keys (checked in `keys`).
@@ -39,8 +39,9 @@ use worker::Worker;
 const NO_SCOPE: &str = "Rounds check only conditions on the history, on single actors and on pairs: \
                         see `ModelCheck::invariant`.";
 
-/// Searches round by round. A first pass over-approximates by merging states that differ only in
-/// their messages. If a property remains undecided, a second pass runs without merging.
+/// Searches one round (term or ballot) at a time. A first pass over all rounds over-approximates:
+/// it merges states that differ only in their messages. If a property remains undecided, a second
+/// pass runs without merging.
 pub fn search(
     cache: &Cache,
     (plan, hints): (&Plan, &RoundHints),
