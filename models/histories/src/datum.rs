@@ -10,7 +10,8 @@ use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use std::hash::BuildHasher;
 
-/// The limit on the total number of collection elements in one event. An element takes 32+ bytes.
+/// One event of a history may have at most this many elements in all its collections together. This
+/// bounds memory use: each parsed element takes at least 32 bytes.
 pub(crate) const ELEMENTS_MAX: usize = 4_000_000;
 
 /// Counts the values of one event while it is parsed.
@@ -20,8 +21,8 @@ pub(crate) struct Quota(usize);
 impl Quota {
     /// Counts `element` towards `ELEMENTS_MAX`, and returns the element.
     ///
-    /// A `Datum::Other` also counts once for every 64 bytes of its text, because the parser may
-    /// copy that text many times.
+    /// A `Datum::Other`, such as a map, is stored as text, and each enclosing map copies that text.
+    /// Every 64 bytes of the text therefore count as one more element.
     pub fn count(&mut self, element: Datum) -> Result<Datum, String> {
         self.0 += match &element {
             Datum::Other(text) => 1 + text.len() / 64,
@@ -263,8 +264,11 @@ impl Data {
         }
     }
 
-    /// Returns the id that stands for any duplicate of `element` in a read of a set. No operation
-    /// adds this id to the set, so the checker reports the read as a violation.
+    /// Returns a second id for the value `element`.
+    ///
+    /// A read of a set must not list an element twice. If it does, the caller gives the duplicate
+    /// this second id. No operation adds that id to the set, so the checker reports the read as a
+    /// violation.
     pub(crate) fn repetition(&mut self, element: DatumId) -> DatumId {
         *self.repetitions.entry(element).or_insert_with(|| {
             let id = DatumId::try_from(self.all.len()).expect("fewer values than operations");

@@ -159,8 +159,9 @@ impl<'a> Parser<'a> {
         if sorts.len() > ARITY_MAX {
             return self.fail(format!("a relation has at most {ARITY_MAX} arguments"));
         }
-        // Reject sets as arguments, because the two back ends could disagree about them. The solver
-        // can treat two sets with the same members as distinct, but the evaluator cannot.
+        // Reject sets as arguments, because the SMT solver and `Evaluator` could disagree about
+        // them. The solver can treat two sets with the same members as distinct, but `Evaluator`
+        // cannot.
         if (sorts.iter()).any(|sort| matches!(self.result.sorts[*sort].kind, Kind::SetOf(_))) {
             return self.fail("a relation cannot have a set as an argument".into());
         }
@@ -279,8 +280,8 @@ impl<'a> Parser<'a> {
         })
     }
 
-    /// Parses a property or an invariant conjunct. Its description must be unique, because
-    /// counterexamples use the description as a name.
+    /// Parses a property or one conjunct of the invariant. Each begins with a quoted sentence. The
+    /// sentence must be unique, because counterexamples use it as a name.
     fn goal(&mut self) -> Parsed<Statement> {
         let goal = self.statement()?;
         let mut earlier = self.result.properties.iter().chain(&self.result.invariant);
@@ -430,7 +431,8 @@ impl<'a> Parser<'a> {
         })
     }
 
-    /// Parses a variable or `0`. Returns `None` for `0`, because only the caller knows its sort.
+    /// Parses a variable or the constant `0`, which is the least element of every ordered sort.
+    /// Returns `None` for `0`, because only the caller knows which sort is meant.
     fn term(&mut self) -> Parsed<Option<Term>> {
         if self.tokens.accept("0") {
             return Ok(None);

@@ -7,8 +7,9 @@ use quorate::replicated_log::{Entry, Sending, StateMachine};
 use super::LogState;
 use super::situations::{campaigns_after_pre_votes, installs, waits_for_window};
 
-/// Whether a server's step from `before` to `state` exercises `feature`. Returns `false` for
-/// features that depend on the state machine, because each model detects those itself.
+/// Whether a server's step from `before` to `state` exercises `feature`, such as compaction.
+/// Returns `false` for features that depend on the concrete type of `M`. The caller must detect
+/// those.
 pub(crate) fn is_exercised<M: StateMachine, S: LogState<M>>(
     feature: &str,
     before: &S,

@@ -1,4 +1,4 @@
-//! Raft's five safety properties (Figure 3 of the paper) over whole runs, and helper invariants.
+//! Raft's five safety properties (Figure 3 of the paper), and helper invariants.
 
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
@@ -31,10 +31,10 @@ properties! {
         title "Election Safety: at most one leader per term";
     /// A leader never overwrites or deletes entries of its log (§5.3).
     pub LEADER_APPEND_ONLY = "Leader Append-Only: a leader only appends to its log";
-    /// If two logs have an entry with the same index and term, they are equal up to it (§5.3).
+    /// Two logs that have the same term at some index are equal up to that index (§5.3).
     pub LOG_MATCHING = "Log Matching: logs that share a position agree up to it",
         title "Log Matching: same index and term imply the same prefix";
-    /// Terms never decrease along a log, so a log that ends in a later term is more up to date.
+    /// The terms of a log's entries never decrease from one index to the next.
     pub LOG_TERMS_GROW = "terms never decrease along a log";
     /// An entry that is committed in a term is in the log of every leader of a higher term (§5.4).
     pub LEADER_COMPLETENESS = "Leader Completeness: leaders of later terms have what is committed",
@@ -58,20 +58,22 @@ properties! {
     /// Recovery restores the state that the process considered durable.
     pub RECOVERY_READS_BACK = "recovery reads back what was believed durable",
         title "Recovery restores exactly the durable state";
-    /// The history of reads and of writes in sessions is linearizable.
+    /// The clients' history is linearizable. It consists of all reads, and of the writes that use a
+    /// client session.
     pub LINEARIZABLE = "a register on the log is linearizable",
         title "The replicated register is linearizable";
-    /// A server confirms a read (thesis §6.4) only after it has reached the leader's term.
+    /// Before a leader answers a read, followers must confirm that it still leads (thesis §6.4).
+    /// Every follower that has confirmed this has reached the leader's term.
     pub CONFIRMED_IN_TERM = "who confirms a read has come to its leader's term",
         title "Only servers that reached the leader's term confirm reads";
-    /// Leaders number their heartbeat rounds from 1 in each term. A response may confirm only a
-    /// round that has already begun in the response's term.
+    /// A leader confirms its leadership for reads with rounds of heartbeats, numbered from 1 in
+    /// each term. A response never names a round that the leader of its term has not yet begun.
     pub ROUNDS_BEGUN = "no response names a read round that its leader has not begun",
         title "Responses confirm only read rounds that the leader began";
     /// A session's command is applied once, however often it is sent.
     pub APPLIED_ONCE = "a session's command is applied once",
         title "A session's command is applied at most once";
-    /// A client cannot use another client's session by guessing its index.
+    /// A client cannot use another client's session by guessing the session id.
     pub NOT_FORGED = "a stranger's command in a client's session is not applied",
         title "A forged command in a client's session is never applied";
     /// Some server is elected.
@@ -116,8 +118,9 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             scoped::views(Any, |_: &Model<P>, view| !view.leaders.is_empty()),
         ),
     ];
-    // This property inspects the responses in flight. Check it if the network keeps all responses.
-    // Also check it with a buffered disk, because only then can it detect a missing fsync.
+    // `ANSWERS_ARE_DURABLE` inspects the responses in the network, so check it if messages are
+    // never removed from the network. Also check it if the disk buffers writes, because a missing
+    // fsync shows only on such a disk.
     let keeps_responses = environment.network == NetworkKind::Set && environment.drops == 0;
     if keeps_responses || environment.disk == Disk::Buffered {
         properties.push(Property::holds(
@@ -125,7 +128,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             scoped::messages(All, answers_are_durable),
         ));
     }
-    // With accurate timers and no partition, one server campaigns at a time.
+    // Expect a split vote only if two servers can campaign at once. They cannot if timers are
+    // accurate and there is no partition.
     let has_rivals = !parameters.has_one_campaigner();
     let is_contested =
         has_rivals && (environment.timers != Timers::Accurate || environment.partitions > 0);
@@ -292,7 +296,8 @@ fn rounds_were_begun<P: AnyRaft>(
     leading(receiver).is_none_or(|(knows, leader)| knows.term != *term || *round <= leader.round)
 }
 
-/// True if a follower has confirmed a read, but the read awaits the leader's first commit.
+/// True if the leader still holds a read although a follower has acknowledged that read's
+/// heartbeat. This happens, for example, until the leader commits the first entry of its term.
 fn a_read_waits<P: AnyRaft>(process: &Process<P>) -> bool {
     leading(process).is_some_and(|(_, leader)| {
         let answered = leader.progress.iter().map(|progress| progress.round).max();

@@ -1,4 +1,5 @@
-//! Illustrates the CAP theorem by tabulating the guarantee that each object loses in a partition.
+//! Illustrates the CAP theorem. For each replicated object, such as a register built on Raft, a
+//! table shows whether a partition costs it availability or linearizability.
 
 use clap::{ArgMatches, Command};
 use quorate_checker::cli::{AddedCommand, Format, print, tables};
@@ -61,8 +62,8 @@ impl AddedCommand for CapCommand {
     }
 }
 
-/// The results of all attacks on one object or mutant. An attack partitions the network, writes on
-/// one side, and then reads on the other.
+/// The results of all attacks on one replicated object or mutant. An *attack* partitions the
+/// network, writes on one side, and then reads on the other.
 #[derive(Debug)]
 pub struct Attacks {
     /// The name of the object or mutant.
@@ -72,13 +73,11 @@ pub struct Attacks {
 }
 
 impl Attacks {
-    /// The number of runs that violate a guarantee, and the length of the shortest.
     fn given_up(&self, what: GivenUp) -> Option<(usize, usize)> {
         let shortest = self.run(what)?;
         Some((self.runs(what).count(), shortest.steps.len()))
     }
 
-    /// The shortest run that violates a guarantee.
     fn run(&self, what: GivenUp) -> Option<&RunReport> {
         let runs = self.runs(what);
         runs.min_by_key(|run| run.steps.len())
@@ -108,8 +107,8 @@ impl Attacks {
         self.attacks.iter().all(|attack| attack.is_decided)
     }
 
-    /// True if a complete search found both availability and linearizability in a partition, which
-    /// the CAP theorem rules out.
+    /// True if, for some partition, an exhaustive search found neither a blocked client nor a stale
+    /// read. The CAP theorem says that this cannot happen.
     fn escapes(&self) -> bool {
         let mut attacks = self.attacks.iter();
         attacks.any(|attack| attack.is_decided && attack.given_up.is_none())
@@ -121,7 +120,7 @@ impl Attacks {
 struct AttacksLine<'a> {
     object: &'static str,
     attacks: usize,
-    /// The number of partition scenarios (`attacks`) in which a client waited forever.
+    /// The number of partition scenarios in which a client waited forever.
     availability: usize,
     /// The number of partition scenarios in which a read was stale.
     linearizability: usize,
@@ -133,12 +132,12 @@ struct AttacksLine<'a> {
     misses: Option<&'a RunReport>,
 }
 
-/// These mutants are skipped because their state spaces are infinite: they keep writing for as long
-/// as a client waits.
+/// These mutants are skipped because their state spaces are infinite. A blocked write is resent
+/// forever, and these mutants treat each copy as a new write.
 const ENDLESS: [&str; 2] = ["repeated-write-applied", "repeated-write-proposed"];
 
-/// Runs every partition scenario. Returns the results for (correct objects, mutants). The mutants
-/// include those of Raft and Paxos. The Paxos mutants run inside write-once registers.
+/// Runs every partition scenario. Returns two lists of results: one for the correct protocols, and
+/// one for their mutants.
 ///
 /// # Errors
 ///
@@ -185,7 +184,7 @@ pub fn attack_all() -> Result<(Vec<Attacks>, Vec<Attacks>), UsageError> {
     ))
 }
 
-/// Tabulates the guarantees that each object loses in a partition.
+/// Tabulates whether each replicated object loses availability or linearizability in a partition.
 pub fn cap(objects: &[Attacks]) -> AddedTable {
     let row = |attacks: &Attacks| {
         let given_up = |what| match attacks.given_up(what) {

@@ -17,11 +17,14 @@ use crate::framework::Framework;
 use crate::mutant::{Bug, Mutant, Mutated};
 use crate::presentation::{Group, Titles};
 
-/// Implements [`Replication`] from a module's `parameters` and `mutants`, and the given constants.
+/// Implements [`Replication`] for a protocol. `$module` must have the submodules `entry`,
+/// `parameters` and `mutants`. The macro has two forms:
 ///
-/// There are two forms. If the protocol replicates a fixed data type, pass it as `objects`, and
-/// pass the unmutated rules as `published`. If the parameters choose the data type, pass `show`, a
-/// function with the signature of [`Replication::show`].
+/// * For a protocol that always replicates the same data type, `objects` is that type, such as
+///   `Registers`. `published` is the correct implementation of the protocol's `Rules` trait, which
+///   is used unless a mutant replaces it.
+/// * For a protocol whose data type depends on the parameters, `show` is a function that implements
+///   [`Replication::show`].
 ///
 /// `reason` explains why the protocol violates some consistency models.
 macro_rules! replication {
@@ -219,9 +222,10 @@ fn show_state_based<V: Visitor>(
     }
 }
 
-/// Returns the named mutant's faulty rules, for use with a CRDT other than a set.
+/// Returns the faulty `Rules` implementation of the mutant called `name`.
 ///
-/// Fails unless the bug is a `Bug::Rule`, because the other kinds are implemented only for sets.
+/// A `Bug::Rule` mutant works with every CRDT. All other mutants are implemented only for the set
+/// CRDT, so this function rejects them.
 fn wrong_rules<R: Copy, P: Protocol>(
     name: Option<&str>,
     mutants: &'static [Mutant<R, P>],

@@ -23,7 +23,7 @@ const WORKLOADS: [&str; 5] = [
     "0:wx,rx,rx/1:wx,rx,rx",
 ];
 
-/// Smaller workloads for consensus-based objects, which have many states:
+/// Smaller workloads for Raft and Paxos, whose state spaces are large:
 /// 1. Two clients write while a third reads.
 /// 2. One client writes while another reads twice.
 /// 3. Two clients each write one register and read the other.
@@ -47,7 +47,7 @@ pub struct Scenario {
     pub clients: Vec<Workload>,
     /// Strongest guarantees that are expected to hold
     ///
-    /// A guarantee is a consistency model, available, at-once, convergent or same-at-every-moment.
+    /// Name a consistency model, or one of: available, at-once, convergent, same-at-every-moment.
     /// Every guarantee that the listed ones do not imply is expected to be violated.
     #[arg(long, value_name = "GUARANTEES", value_delimiter = ',')]
     pub keeps: Vec<Promise>,
@@ -143,8 +143,8 @@ impl Scenario {
         self.environment.validate(processes)
     }
 
-    /// Validates `--terms` and `--terms-left`. The argument `campaigns` is true if the protocol
-    /// holds elections. `--terms` must be nonzero for such a protocol, and zero for all others.
+    /// Validates `--terms` and `--terms-left`, which apply only to protocols that hold elections.
+    /// Pass `campaigns = true` for such a protocol.
     ///
     /// # Errors
     ///

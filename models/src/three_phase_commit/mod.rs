@@ -28,7 +28,8 @@ pub fn clients(parameters: &Parameters) -> Clients {
     }
 }
 
-/// Builds the protocol with the given rules. The parameters must be valid.
+/// Builds the protocol. `rules` is its decision logic: either the correct version or a mutant's.
+/// The parameters must be valid.
 pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> ThreePhaseCommit<R> {
     ThreePhaseCommit::with_rules(usize::from(parameters.participants), rules)
         .expect("valid parameters")

@@ -5,7 +5,7 @@ use quorate_test_support::{Running, command_of};
 
 use crate::PROGRAM;
 
-/// Standard output and standard error, in the order in which they were written.
+/// Runs the program. Returns its exit code, and its stdout and stderr merged in the order written.
 pub fn interleaved(arguments: &str) -> (Option<i32>, String) {
     let mut command = command_of(PROGRAM, arguments.split_whitespace());
     command.env("COLUMNS", "200");

@@ -1,7 +1,7 @@
 //! Implements `--shard I/N`, which splits a command's work among `N` jobs.
 //!
-//! Instances and mutants are assigned round-robin, because adjacent ones have similar sizes. Seeds
-//! are split into contiguous ranges.
+//! Instances and mutants are assigned round-robin. This balances the load, because neighbours in
+//! the list have similar sizes. Random seeds are split into contiguous ranges.
 //!
 //! A shard's JSON report consists of a [`Frame::Begin`] line, the usual result lines, and a
 //! [`Frame::End`] line. These frames let `merge` combine the results without repeating a search,

@@ -33,8 +33,8 @@ pub trait Family: Sync {
     /// The family's purpose, in a line.
     const SUMMARY: &'static str;
 
-    /// The named instances. If the user gives flags but names no instance, the flags modify the
-    /// instance `default`. If no instance has that name, they modify the first one.
+    /// The named instances. If the user names no instance, command-line flags apply to the instance
+    /// called `default`. Without a `default` instance, the flags apply to the first in the list.
     fn instances() -> Vec<Instance<Self::Parameters>>;
 
     /// Says which search algorithm each instance uses, and whether `--deep` checks the instance.
@@ -63,9 +63,11 @@ pub trait Family: Sync {
     /// Builds the model. The parameters have passed [`validate`](Self::validate).
     fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel>;
 
-    /// Returns candidate flag sets for `check --liveness`. If `_parameters` enable no liveness
-    /// property, the check adds the first flag set that does enable one. The user's flags override
-    /// the added flags.
+    /// A model may have liveness properties only under certain assumptions, such as
+    /// `--timers accurate`. This function lists alternative assumptions, each as a string of flags.
+    ///
+    /// If `_parameters` enable no liveness property, `check --liveness` adds the first alternative
+    /// that enables one. The user's flags override the added flags.
     ///
     /// Every flag needs a value. `_parameters` has not been validated yet.
     fn liveness_assumptions(_parameters: &Self::Parameters) -> Vec<String> {
@@ -102,13 +104,16 @@ pub trait Family: Sync {
     /// Configures swarm testing: random walks, each with a random subset of the model's features.
     /// A default check takes a few walks, and `simulate --swarm` takes more. Empty to disable.
     ///
-    /// Every flag needs a value, and a later value replaces an earlier one. The default instance
-    /// must accept every combination of the options. Lines that begin with `#` are comments.
+    /// Each walk adds flags from this text to the default instance, so every combination of the
+    /// flags must be valid. Each added flag needs a value. If a flag is repeated, the last value
+    /// applies. Lines that begin with `#` are comments.
     ///
     /// ```text
+    /// # Every walk gets these flags.
     /// always: --servers 5 --terms 8
-    /// # Half of the walks get one of these options.
+    /// # Half of the walks get one of these alternatives.
     /// sometimes: --crashes 3 | --crashes 3 --disk buffered
+    /// # Flags that are left out on purpose.
     /// never: --symmetry
     /// # A reachability property. A default check fails unless some walk satisfies it.
     /// reaches: a log entry is overwritten
@@ -117,9 +122,9 @@ pub trait Family: Sync {
 
     /// The model's features and faults, from which instances are generated. Empty for none.
     ///
-    /// The generated instances cover a matrix. Each *cell* of the matrix combines one or two
-    /// features with at most one fault. `docs/evidence/combinations.md` has the details. Quorate's
-    /// models keep this text in `features.txt`.
+    /// The checker generates instances that test *combinations* of one or two features with at most
+    /// one fault, such as leases and batching with a crash. `docs/evidence/combinations.md` has the
+    /// details. Quorate's models keep this text in `features.txt`.
     ///
     /// ```text
     /// base: --servers 2
@@ -136,14 +141,15 @@ pub trait Family: Sync {
     /// * `feature NAME: FLAGS`, `fault NAME: FLAGS`: A feature or a fault. Its flags override the
     ///   base. If two features set a numeric flag, the larger value applies. If they disagree on
     ///   another flag, they exclude each other.
-    /// * `… => PREDICATE PREDICATE`: The feature occurs in a run if each predicate accepts some
-    ///   step. Predicates for faults are built in, and `Application::recognises` defines the rest.
-    ///   If no predicate is given, `Application::exercises` detects the feature from a process's
-    ///   states before and after a step.
-    /// * `… | TEXT | TEXT`: For a plain Stateright model: the feature occurs in a run if each text
-    ///   is in the description of some step.
-    /// * `size NAME: FLAGS`: Larger bounds. The generator uses the first size at which a cell's
-    ///   features occur together.
+    /// * `… => PREDICATE PREDICATE`: An optional suffix of a `feature` or `fault` line. A run
+    ///   exercises the feature if each predicate accepts some step of the run. Predicates for
+    ///   faults are built in, and `Application::recognises` defines the rest. If no predicate is
+    ///   given, `Application::exercises` detects the feature from a process's states before and
+    ///   after a step.
+    /// * `… | TEXT | TEXT`: The corresponding suffix for a plain Stateright model. A run exercises
+    ///   the feature if each text is in the description of some step.
+    /// * `size NAME: FLAGS`: Larger bounds. The generator uses the first size at which one run can
+    ///   exercise all the features of a combination.
     /// * `liveness: FLAGS`: The assumptions under which liveness is guaranteed.
     /// * `when NAME,NAME: FLAGS`: If a combination includes all the named features and faults,
     ///   these flags override its other flags.
@@ -156,13 +162,15 @@ pub trait Family: Sync {
     ///   these searches.
     /// * `search: subsumption`: The algorithm for generated instances (default: the full search).
     /// * `states per instance: COUNT`: The state limit of a generated default instance. The limit
-    ///   triples for *required* cells: those with one feature, and fault-free safety checks of two.
-    /// * `states per column: COUNT`: The total state budget for cells that are not required. Each
-    ///   fault has one such budget for safety and one for liveness.
+    ///   triples for *required* combinations. Every combination with a single feature is required.
+    ///   A pair of features is required only for safety, and only without faults.
+    /// * `states per column: COUNT`: The total state budget for combinations that are not required.
+    ///   Each fault has one such budget for safety and one for liveness.
     /// * `unused FLAGS: REASON`: Flags that are not features.
     const FEATURES: &'static str = "";
 
-    /// The generated instances to check by default, as written by `coverage --generate`.
+    /// The output of `coverage --generate`, which derives instances from `FEATURES`. A default
+    /// check includes these instances.
     const COMBINATIONS: &'static str = "";
 
     /// Additional tables for the report, such as the cost of a decision or a comparison with other
@@ -172,7 +180,8 @@ pub trait Family: Sync {
         Vec::new()
     }
 
-    /// Whether `tables` includes the verdicts, so that `check MODEL` omits its list of properties.
+    /// Set this if `tables` already shows which properties hold. `check MODEL` then omits the usual
+    /// list of properties.
     const TABULATES_REFUTED: bool = false;
 
     /// The titles, bounds and highlighted properties to show in reports. The default uses the raw
@@ -182,14 +191,12 @@ pub trait Family: Sync {
     }
 }
 
-/// An instance, and its parameters after flags have overridden them.
 struct ChosenInstance<P> {
     instance: Instance<P>,
     parameters: P,
     generated: Option<Generated>,
 }
 
-/// Looks up the instance called `name`, applies `flags`, and validates the resulting parameters.
 fn choose<F: Family>(
     family: &F,
     name: &str,
@@ -239,9 +246,10 @@ impl<P: Serialize> ChosenInstance<P> {
     }
 }
 
-/// Selects the search algorithm: the user's choice, or else the one declared for the instance. If
-/// neither exists, an unmodified instance gets the full search, to reproduce its recorded state
-/// count.
+/// Selects the search algorithm: the user's choice, or else the one declared for the instance.
+///
+/// If neither exists and the user has changed no parameter, the result is `Search::Full`. That
+/// algorithm reproduces the state count that is recorded for the instance.
 fn search_of<F: Family>(
     family: &F,
     chosen: &ChosenInstance<F::Parameters>,
@@ -260,10 +268,11 @@ fn search_of<F: Family>(
 }
 
 /// Turns on symmetry reduction if the user has changed the instance's parameters and the model
-/// allows subsumption. An explicit symmetry flag takes precedence.
+/// supports `Search::Subsumption`. An explicit symmetry flag takes precedence.
 ///
-/// A model with liveness properties allows subsumption only under partial synchrony. There, the
-/// subsumption search checks liveness even with symmetry reduction.
+/// Symmetry reduction normally disables liveness properties, but that is no risk here. A model with
+/// liveness properties supports `Search::Subsumption` only under partial synchrony, where that
+/// algorithm checks liveness even with symmetry reduction.
 fn add_symmetry<F: Family>(
     family: &F,
     chosen: &mut ChosenInstance<F::Parameters>,

@@ -56,8 +56,8 @@ fn within(path: &str, old: &Tree, new: &Tree) -> Option<Vec<String>> {
     }
 }
 
-/// Describes the differences between two sets or maps. Members are matched by key, because equal
-/// hash sets may print in different orders.
+/// Describes the differences between two sets or maps. It ignores the order of their members,
+/// because equal hash sets may print in different orders.
 fn in_set_or_map(path: &str, old: &[Part], new: &[Part]) -> Vec<String> {
     let key = |part: &Part| part.label.clone().unwrap_or_else(|| part.value.to_string());
     let find = |parts, wanted: &str| <[Part]>::iter(parts).find(|part| key(part) == wanted);

@@ -13,9 +13,11 @@ use crate::environment::cuts::PROCESSES_MAX;
 pub struct Symmetry {
     /// Sets of processes that are interchangeable among themselves.
     pub interchangeable: Vec<ProcessSet>,
-    /// Every permutation that preserves those sets, with its inverse. The identity comes first.
+    /// Every permutation that maps each set in `interchangeable` to itself, paired with its
+    /// inverse. The identity comes first.
     pub permutations: Vec<(Permutation, Permutation)>,
-    /// Caches the permutations that sort the processes, for each way in which they can be ranked.
+    /// Maps the processes' ranks to an interned list of the permutations that sort the processes by
+    /// rank. The list has several permutations if ranks are tied.
     pub sorting: Memo<Ranks, Id>,
     /// The number of states covered so far, counting all distinct permutations of each state.
     pub states: AtomicUsize,
@@ -27,7 +29,8 @@ pub struct Symmetry {
     pub left_out: Vec<&'static str>,
 }
 
-/// The rank of each process among its interchangeable peers, ordered by a symmetric hash.
+/// The rank of each process when the processes in its interchangeable set are sorted by hash. The
+/// hashes cover a process's state and outbox, and do not change when process ids are permuted.
 pub type Ranks = [u8; PROCESSES_MAX as usize];
 
 impl Symmetry {
@@ -64,7 +67,9 @@ impl Symmetry {
         }
     }
 
-    /// Lists the indexes of the non-identity permutations. `content_hash` picks which comes first.
+    /// Lists the indexes of all permutations except the identity. The list is rotated by
+    /// `content_hash`, so that a caller that takes only the first index does not always get the
+    /// same permutation.
     pub fn others(&self, content_hash: u128) -> impl Iterator<Item = usize> + use<> {
         let others = self.permutations.len() - 1;
         let first = content_hash % others.max(1) as u128;

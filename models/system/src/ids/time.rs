@@ -15,10 +15,11 @@
 //! Three more rules restrict accurate timers:
 //!
 //! * A timer that [suspects](TimerKind::Suspects) a peer fires only if that peer is down or
-//!   partitioned from the timer's owner. Quiescence does not imply this, because a live peer may be
-//!   silent while it waits for another process. Without partitions, this rule gives a perfect
-//!   failure detector (Chandra and Toueg, 1996).
-//! * A timer does not fire while a reachable peer's [heartbeats](TimerKind::Heartbeat) restart it.
+//!   partitioned from the timer's owner. Quiescence alone would allow false suspicions, because a
+//!   live peer may be silent while it waits for another process. Without partitions, this rule
+//!   gives a perfect failure detector (Chandra and Toueg, 1996).
+//! * If [heartbeats](TimerKind::Heartbeat) reset a timer, the timer does not fire while a reachable
+//!   peer is sending heartbeats.
 //! * Only one process at a time may start an [election](TimerKind::Campaigns), because competing
 //!   elections could livelock. With [`Campaigns::InTurn`], the candidates take turns, which models
 //!   randomised timeouts. With [`Campaigns::Leader`], only the first live process campaigns, which
@@ -121,8 +122,11 @@ impl IdSystem<'_> {
         is_asked
     }
 
-    /// Visits the running timers of each process that can accept input. Skips the timers that
-    /// `Application::permits` rejects, unless the system uses `settle` and has stabilised.
+    /// Visits the running timers of each process that can accept input.
+    ///
+    /// A model bounds its terms or ballots by disabling timers in `Application::permits`. This
+    /// function skips the disabled timers. The exception is a liveness check set up by `settle`,
+    /// which lifts the bounds once the network has stabilised.
     #[inline]
     fn armed(&self, state: &[Id], mut visit: impl FnMut(SetTimer)) {
         let is_unbounded = self.has_settled(state);
@@ -189,7 +193,8 @@ impl IdSystem<'_> {
         !is_busy
     }
 
-    /// Whether some election timer is blocked only by [`crate::Application::permits`].
+    /// True if an election timer would be able to fire, but [`crate::Application::permits`]
+    /// disables the timer, for example because the process has reached the bound on terms.
     pub fn withholds_campaign(&self, state: &[Id]) -> bool {
         let is_accurate = self.has_accurate_timers(Counters::read(state).stable);
         let processes = parts(state).0.iter();
@@ -206,7 +211,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// True if `timer` is running and its timeout would be a false suspicion: see `is_justified`.
+    /// True if `timer` is running, but firing it would wrongly suspect a live, reachable peer.
     pub fn is_premature(&self, state: &[Id], owner: ProcessId, timer: Id) -> bool {
         let process = parts(state).0[owner.index()];
         let mut timers = set_timers(process, self.process(process));
@@ -230,7 +235,6 @@ impl IdSystem<'_> {
         !is_restarted
     }
 
-    /// If `timer` starts an election, records `id` as the last candidate for `Campaigns::InTurn`.
     #[inline]
     pub(super) fn note_campaign(&self, state: &mut [Id], id: ProcessId, timer: Id) {
         if self.has_accurate_timers(Counters::read(state).stable)
@@ -241,7 +245,6 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Whether `timer` is a running election timer of process `id`.
     #[inline]
     pub(super) fn is_campaign(&self, state: &[Id], id: ProcessId, timer: Id) -> bool {
         let process = parts(state).0[id.index()];

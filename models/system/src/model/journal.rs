@@ -144,7 +144,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         )
     }
 
-    /// Describes a step's `events`, followed by the resulting state `next`.
+    /// Describes a step in words: first its `events`, and then the state `next` that it leads to.
     pub fn describe(&self, events: &[Event<P>], next: &SystemState<P, A>) -> String {
         match events.is_empty() {
             true => self.beliefs(next),

@@ -1,5 +1,6 @@
-//! Alternates between two *phases*, so that a shallow liveness violation is found early. `prefix`
-//! explores the pre-stabilisation states, and `stable` explores the post-stabilisation states.
+//! Runs the search in two *phases*. The `prefix` phase explores the states before the network
+//! stabilises. The `stable` phase continues from those states with a stable network. The phases
+//! alternate, so that a shallow liveness violation is found early.
 //!
 //! The phases switch at fixed state counts, so results rarely depend on the number of threads.
 //! There are two exceptions. After a hash collision, the reported run may differ. If a violation
@@ -21,8 +22,9 @@ use crate::search::Settings;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
-/// The post-stabilisation search runs each time the number of expanded states doubles. Above this
-/// number, the factor is [`LATER_FACTOR`] instead of 2, because large sorted batches run faster.
+/// The pre-stabilisation search hands its states to the post-stabilisation search in batches: after
+/// expanding 1 state, 2 states, 4 states and so on. From `DOUBLING_MAX` states onwards, the count
+/// grows by [`LATER_FACTOR`] instead of 2, because large sorted batches run faster.
 const DOUBLING_MAX: usize = 1 << 14;
 const LATER_FACTOR: usize = 256;
 /// The number of states to process before checking again whether the search is over.
@@ -53,7 +55,8 @@ struct Phases<'a, 'b> {
     witnessed: Mask,
     /// The properties whose search is complete.
     complete: Mask,
-    /// The reason, if any, why it is unsound to assume an empty network at stabilisation.
+    /// The post-stabilisation search starts with no messages in flight. If that simplification is
+    /// unsound for this model, this field says why.
     refusal: Option<String>,
 }
 
@@ -163,7 +166,8 @@ impl Phases<'_, '_> {
         Ok(())
     }
 
-    /// Runs the post-stabilisation search from each state found since the last call.
+    /// Runs the post-stabilisation search from each state that the pre-stabilisation search has
+    /// found since the last call.
     fn catch_up(&mut self) -> Result<Option<End>, Declined> {
         let Prefix {
             search,

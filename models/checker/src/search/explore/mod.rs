@@ -87,8 +87,10 @@ impl Drop for ProgressGuard<'_> {
     }
 }
 
-/// The last state or step of an example or a counterexample. If a level has several, the search
-/// keeps the smallest by `Ord`, so that the choice does not depend on thread timing.
+/// The last state or step of an example or a counterexample.
+///
+/// The workers may find several witnesses for one property at the same depth. The search keeps the
+/// smallest by `Ord`, so that the choice does not depend on thread timing.
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 enum Witness {
     State(Fingerprint),
@@ -104,7 +106,7 @@ struct PropertyMetadata {
     has_bound: bool,
     /// Whether the search stops at this property's first example or counterexample.
     ends_search: bool,
-    /// True if a counterexample would be unexpected. `None` for a reachability property.
+    /// Whether the property is expected to hold. `None` for a reachability property.
     refutes: Option<bool>,
 }
 
@@ -218,8 +220,8 @@ struct Search<'a> {
     monitor: Monitor<'a>,
 }
 
-/// The channels to a helper thread. The thread lives for the whole search, so that it keeps its
-/// allocator cache between levels.
+/// The channels to a worker thread. The search reuses the thread for every breadth-first level,
+/// because a new thread would start with an empty allocator cache.
 struct Helper {
     task: Sender<Arc<Level>>,
     reports: Receiver<std::thread::Result<Part>>,
@@ -230,7 +232,8 @@ struct Helper {
 struct Part {
     /// The outgoing edges of the states that the worker has expanded.
     expansion: Expansion,
-    /// Each pair `(i, state)` says that `state` satisfies the predicate `Search::planes[i]`.
+    /// The liveness check needs to know which states satisfy certain predicates, listed in
+    /// `Search::planes`. A pair `(i, state)` says that `state` satisfies predicate `i`.
     marks: Vec<(u32, Number)>,
 }
 
@@ -281,7 +284,6 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Visits the states and decides the liveness properties, while reporting progress.
     fn run(&self, model: &dyn Expands) -> Searched {
         let over = (Mutex::new(false), Condvar::new());
         std::thread::scope(|scope| {
@@ -420,8 +422,10 @@ impl<'a> Search<'a> {
         is_over
     }
 
-    /// True if every property except the symmetry check has an example or a counterexample. That
-    /// check need not finish, because the runs found are real even if the model is not symmetric.
+    /// True if every property has an example or a counterexample.
+    ///
+    /// The built-in property `SYMMETRIC`, which tests the symmetry that the user declared, is
+    /// exempt. The runs already found are real even if the model is not symmetric.
     fn is_decided(&self) -> bool {
         let mut found = self.properties.iter().zip(&self.found);
         found.all(|(property, found)| property.name == SYMMETRIC || found.load(Ordering::Relaxed))
@@ -439,7 +443,8 @@ impl<'a> Search<'a> {
         self.caught.lock().expect("nobody panics holding it")
     }
 
-    /// Records the model's panic. If there are several, the lowest (state id, action index) wins.
+    /// Records a panic in the model's code. Several workers may catch one. The search keeps the
+    /// panic with the lowest state id and action index, whichever worker was faster.
     fn caught_in(&self, place: PanicSite, message: String) {
         let rank = |place| match place {
             PanicSite::Initial(_) => (0, 0),

@@ -39,7 +39,8 @@ type Slot = (Duration, Priority, u64);
 
 enum Event<A: CheckableActor> {
     Step(Action<A>),
-    /// The client of the liveness property with this index sends its requests.
+    /// A liveness property may assume a client that sends requests at intervals. This event sends
+    /// those requests. It holds the property's index.
     Client(usize),
     Wake(Id),
 }
@@ -48,7 +49,8 @@ pub struct Sampled<'a, A: CheckableActor, C, H: History> {
     pub model: &'a PartialSynchrony<A, C, H>,
     /// The properties that are evaluated on a single state or a single step.
     pub properties: &'a [Property<PartialSynchrony<A, C, H>>],
-    /// Whether any property may read more than the actors' states and the history.
+    /// Whether some property might read the network. False only if all properties are known to read
+    /// just the actors' states and the history.
     pub reads_network: bool,
 }
 
@@ -325,8 +327,10 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
             && (self.is_waiting[target] || liveness.trigger.as_ref().is_none_or(|it| it(&running)))
     }
 
-    /// Runs actor `id`'s handler for `action`, and executes the resulting commands. `None` stands
-    /// for a timeout of the actor's `Host`, a wrapper that simulates, for example, a slow disk.
+    /// Runs actor `id`'s handler for `action`, and executes the resulting commands.
+    ///
+    /// An actor may be wrapped in a `Host`, which simulates, for example, a slow disk. `action` is
+    /// `None` when the host's own timer fires.
     fn handle(&mut self, id: Id, action: Option<Action<A>>) {
         let (model, index, mut out) = (&self.of.model.model, usize::from(id), Out::new());
         let old = Arc::clone(&self.state.actors.actor_states[index]);
@@ -468,8 +472,9 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         }
     }
 
-    /// Asserts that a reported step matches `ActorModel::next_state`, unless the actors are
-    /// wrapped.
+    /// Asserts that `ActorModel::next_state` leads from `before` to the same state as the simulator
+    /// did. The check runs only while a run is being recorded for a report. It is skipped if the
+    /// actors run inside `Host` wrappers, because `ActorModel` does not model those.
     fn confirm(&self, before: &State<A, H>, action: &Action<A>) {
         if self.hosts.is_empty() && self.course.states < self.trial.recorded.end {
             let mut before = before.actors.clone();
@@ -488,7 +493,6 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         }
     }
 
-    /// Evaluates the properties on the present state, and on the step to it.
     fn evaluate(&mut self, step: Option<(&State<A, H>, Action<A>)>) {
         let (model, step) = (
             self.of.model,

@@ -1,9 +1,11 @@
-//! Caches search results for the states that occur between two timeouts. The cache is bounded, and
-//! an evicted state is searched again.
+//! After each timeout, the search delivers messages until none is left. This module caches the
+//! result for each state along the way. The cache is bounded, and an evicted state is searched
+//! again.
 
 use crate::search::fingerprint::Fingerprint;
 
-/// A soft limit of 64 MiB. The cache exceeds it only if the search from one state needs more.
+/// A bucket takes 64 bytes, so this limits the cache to 64 MiB. The cache grows further only if the
+/// search from a single state needs more room.
 const BUCKETS_MAX: usize = 1 << 20;
 const WAYS: usize = 4;
 
@@ -15,8 +17,8 @@ struct Bucket([Fingerprint; WAYS]);
 
 pub struct Memo {
     buckets: Vec<Bucket>,
-    /// The total number of insertions. `recent` counts only those of the search from one state.
     inserted: usize,
+    /// The number of insertions since the caller began to search from its current start state.
     pub recent: usize,
 }
 

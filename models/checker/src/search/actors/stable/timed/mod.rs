@@ -1,11 +1,17 @@
-//! Checks liveness with timer durations. The search covers the synchronous phase of
-//! [`PartialSynchrony`](crate::PartialSynchrony), and omits the model's history from its states.
-//! `docs/evidence/reductions.md` describes its limits.
+//! Checks liveness, taking the durations of timers into account. The search covers the runs of a
+//! [`PartialSynchrony`](crate::PartialSynchrony) model after the network has stabilised. Its states
+//! omit the model's history. `docs/evidence/reductions.md` describes its limits.
 //!
-//! A state is *bad* if the goal should hold there but does not. A cycle through a bad state is a
-//! violation. Without such a cycle, the longest path to a bad state gives the worst-case time to
-//! the goal. That time is unbounded if some cycle leads to a bad state. Symmetry reduction
-//! preserves cycles and worst-case times, because the search assumes no fairness.
+//! A liveness property has a *goal*, such as "a leader exists". A state is *bad* if the property is
+//! waiting for its goal in that state. There are three cases:
+//!
+//! * A bad state lies on a cycle. The property is violated.
+//! * No bad state lies on a cycle, but a run can repeat a cycle and then reach a bad state. The
+//!   worst-case time to the goal is unbounded.
+//! * Otherwise, the longest path to a bad state gives the worst-case time to the goal.
+//!
+//! Symmetry reduction preserves cycles and worst-case times, because the search assumes no
+//! fairness.
 //!
 //! | module | job |
 //! | --- | --- |
@@ -62,8 +68,11 @@ pub struct Start {
     pub open: Mask,
 }
 
-/// The search state for one property. A path in a reduced `graph` is not a real run. To report a
-/// run, the search is therefore repeated from the same `Start` without reductions.
+/// The search state for one property.
+///
+/// To stay small, `graph` normally omits some timers and merges symmetric states, so its paths are
+/// not real runs. To report a run, the checker searches again from the same `Start` without these
+/// reductions.
 struct Property {
     graph: Graph,
     results: Results,
@@ -128,7 +137,8 @@ impl Property {
         let search =
             |walker: Walker<'_, '_>, node| liveness::visit(walker, &mut self.results, node);
         match from_start((&mut self.graph, shared, context), start, search) {
-            // On a tie, prefer the state found earlier, because its run is often shorter.
+            // If two start states have the same worst-case time, keep the one that was discovered
+            // first. The run that leads to it is often shorter.
             Ok((time, _))
                 if time > NEVER
                     && self
@@ -195,8 +205,9 @@ impl Timed {
                 it.visit(&mut self.shared, context, start);
             }
             self.is_over = it.is_violated() && it.graph.goal.ends_search;
-            // An expected violation does not fail the check, but an infinite sequence of deliveries
-            // would. Keep searching the remaining runs for such a sequence only.
+            // If the violation was expected, the check can still pass. However, the check must fail
+            // if the actors can exchange messages forever without time passing. Keep looking for
+            // such a run, using a copy of the property that has no liveness condition.
             if it.is_violated() && !it.graph.goal.expected {
                 let goal = it.graph.goal.never_due();
                 self.properties.push(Property::new(goal, true));
@@ -233,15 +244,16 @@ impl Timed {
             })
     }
 
-    /// Discards the violations and other early results of the runs whose starting point satisfies
-    /// `is_it`. The search must not be resumed afterwards.
+    /// Discards each safety violation and each `Ending` that was found from a start state whose
+    /// `origin` satisfies `is_it`. The search must not be resumed afterwards.
     pub fn forget(&mut self, is_it: impl Fn(Origin) -> bool) {
         self.violations.retain(|it| !is_it(it.3.origin));
         (self.properties.iter_mut()).for_each(|it| _ = it.ending.take_if(|it| is_it(it.1.origin)));
     }
 
-    /// The longest wait for the goal, in ticks, or `None` if no run waited. Use it only for
-    /// comparisons: a wait of zero ticks may appear as a negative number.
+    /// The longest time, in ticks, that any run waited for the goal of `property`. `None` if no run
+    /// had to wait. A wait of zero ticks may be returned as `NEVER` (`i64::MIN`), so use the result
+    /// only for comparisons.
     pub fn worst(&self, property: usize) -> Option<i64> {
         let own = self
             .properties
@@ -251,8 +263,8 @@ impl Timed {
         (own.worst.as_ref().map(|it| it.0)).or(was_due.then_some(NEVER))
     }
 
-    /// Returns a property's result. It includes the worst-case time only if `is_complete`, which
-    /// means that the search has covered every state at stabilisation.
+    /// Returns a property's result. `is_complete` says whether the search has covered every state
+    /// in which the network can stabilise. If not, the result omits the worst-case time.
     pub fn finding(
         &mut self,
         context: &mut Context<'_>,
