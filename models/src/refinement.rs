@@ -13,7 +13,7 @@ use crate::catalogue::MODELS;
 use crate::system::refinement::REFINES;
 use crate::{atomic_commit, ledger, paxos, raft};
 
-/// The model properties that the proofs cover, either as theorems or as intermediate steps.
+/// The properties that `quorate-proofs` proves, either as theorems or as intermediate steps.
 const PROVED: &[&str] = &[
     atomic_commit::AGREEMENT,
     atomic_commit::STABILITY,
@@ -36,8 +36,9 @@ const PROVED: &[&str] = &[
     raft::local_rules::MARKS_COMMITTED,
 ];
 
-/// Overrides how some mutants are checked, mostly because the proofs do not cover their usual
-/// property. Each entry is (mutant, instance, flags, proved property).
+/// Each mutant declares an instance and a property that it violates there. This table replaces
+/// those declarations for some mutants, mostly because the declared property is not in `PROVED`.
+/// Each row is (mutant, instance, extra flags, property).
 const ALSO: &[(&str, &str, &str, &str)] = &[
     (
         "counts-earlier-promises",
@@ -71,14 +72,15 @@ const ALSO: &[(&str, &str, &str, &str)] = &[
     ),
 ];
 
-/// The mutants that violate a property covered by the proofs, each with any flags needed to do so.
+/// Returns the mutants of `entry` that violate a property that `quorate-proofs` proves. Each mutant
+/// comes with any extra flags that are needed to find the violation.
 pub fn cases(entry: &dyn Entry) -> Vec<(MutantSummary, &'static str)> {
     let flags = entry.flags(Command::new("flags"));
     if !flags.get_arguments().any(|it| it.get_id() == "refinement") {
         return Vec::new();
     }
-    // Mutants of different models may share a name. A row of `ALSO` therefore applies only if it
-    // names an instance of this model.
+    // The table `ALSO` lists mutants by name, but mutants of different models may share a name. Use
+    // a row of the table only if the row's instance belongs to this model.
     let instances = entry.instances();
     let is_own = |name: &str| instances.iter().any(|it| it.instance == name);
     let case = |mut mutant: MutantSummary| {
@@ -133,7 +135,8 @@ impl Detection {
     }
 }
 
-/// The searches for one mutant's bug with and without the refinement check, on the same instance.
+/// The results of searching twice for a mutant's bug: once with the refinement check, and once
+/// without. Both searches use the same instance.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Comparison {

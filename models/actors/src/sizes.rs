@@ -1,5 +1,5 @@
-//! Flags for the additional model sizes that `cargo actors` checks. Each size detects an injected
-//! bug that the default size misses.
+//! `cargo actors` checks models with these flags as well as with their defaults. Each set of flags
+//! exposes an injected bug that a check with the defaults misses.
 
 pub const THREE_PROPOSERS: &str = "--proposers=3";
 

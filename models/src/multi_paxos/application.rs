@@ -19,10 +19,12 @@ use crate::raft::{application as raft, batches};
 use crate::register;
 use crate::system::{Action, Application, Envelope, Event, Knowledge, Process};
 
-/// The search discards obsolete messages by two rules: rule 0 for responses, and this for requests.
+/// The search discards obsolete messages according to numbered rules. Rule 0 discards responses,
+/// such as `Promise`. Rule 1 discards requests, such as `Prepare`.
 const REQUESTS: usize = 1;
 
-/// With `--star`, every server except the central one starts with this vote on its disk.
+/// With `--star`, the network is a star with server 0 at its centre. Every other server starts out
+/// having accepted this log entry in this ballot.
 pub(super) const STAR_VOTE: (Ballot, Entry<u8>) = (
     2,
     Entry::Command {
@@ -41,7 +43,8 @@ pub(super) struct Clients {
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub(super) struct View {
     pub clients: raft::View,
-    /// Maps each applied (slot, value) to the lowest ballot in which it was applied.
+    /// Each (slot, value) that a server has reported as chosen. A server also reports the value's
+    /// ballot, and the map keeps the lowest ballot reported.
     pub chosen: BTreeMap<(Slot, Entry<u8>), Ballot>,
 }
 
@@ -95,8 +98,8 @@ impl Application<Paxos> for Clients {
         let Parameters {
             servers, ballots, ..
         } = self.parameters;
-        // A leadership transfer makes its target start a new ballot. Allow the transfer only if
-        // that ballot is at most `ballots` for every possible target.
+        // A leadership transfer makes its target start a new ballot, but the model allows no ballot
+        // above `ballots`. Remove the transfer if any possible target would exceed that limit.
         requests.retain(|(leader, request)| {
             let (Request::Transfer(to), Some(led)) = (request, view.clients.last_led(*leader))
             else {
@@ -185,8 +188,9 @@ impl Application<Paxos> for Clients {
         usize::from(self.parameters.forgets_spent) * (REQUESTS + 1)
     }
 
-    /// Whether the sender's state allows `rule` to discard a message. A request must be kept until
-    /// its sender has promised the model's highest ballot, because a rejection could affect it.
+    /// Even an outdated request can draw a rejection, which may tell the sender about a higher
+    /// ballot. A request can therefore be discarded only after its sender has promised the highest
+    /// ballot that the model allows. For a response, the sender's state does not matter.
     fn is_past_for_sender(
         &self,
         rule: usize,
@@ -196,8 +200,8 @@ impl Application<Paxos> for Clients {
         rule != REQUESTS || sender.durable.promised >= self.parameters.ballots
     }
 
-    /// Whether the receiver has left the ballot or phase in which the message matters. This is
-    /// permanent, because a server never returns to an earlier ballot or phase.
+    /// Whether the receiver has left the ballot or phase in which the message matters. Once the
+    /// result is true it stays true, because a server never returns to an earlier ballot or phase.
     fn is_past_for_receiver(
         &self,
         rule: usize,
@@ -226,7 +230,9 @@ impl Application<Paxos> for Clients {
         }
     }
 
-    /// The search may merge two states only if they have the same promises and proposals in flight.
+    /// The over-approximating search merges states that differ only in their messages, provided
+    /// that the messages yield the same set of keys. Promises and proposals get keys, so that
+    /// states with different promises or proposals in flight stay separate.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {

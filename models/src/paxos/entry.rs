@@ -176,11 +176,13 @@ impl Declaration for PaxosEntry {
                 &format!("{own} {inquiries}"),
             )
         };
-        // Try unbounded ballots (`--ballots 0`) first. That model is smaller, because it renumbers
-        // ballots canonically. It requires `--link-max 1` and few proposers.
+        // Try unbounded ballots (`--ballots 0`) first. That model tracks only the relative order of
+        // ballots, so it has fewer states than a model with bounded ballots. However, it requires
+        // `--link-max 1` and few proposers.
         let mut all = [symmetric_choices(), choices("--ballots 0 --live-ballots 3")].concat();
         let proposers = u64::from(parameters.proposers);
-        // After stabilisation, each proposer may need several rounds to pass the highest ballot.
+        // Fall back to bounded ballots. After faults stop, a proposer may need several attempts to
+        // exceed the highest ballot used so far, so allow four more ballots per proposer.
         let (ballots, left) = (parameters.ballots.max(proposers), 4 * proposers);
         let mut bounded = format!("--ballots {ballots} --ballots-left {left}");
         // Add learners so that at least one is always up. Otherwise the proposers might never learn

@@ -40,8 +40,8 @@ pub(super) fn goals<P: AnyPaxos>(
     (vec![goal], settling)
 }
 
-/// True if every running learner and non-idle proposer knows the decision. Also true if all running
-/// proposers are idle, because they then have no value to propose.
+/// Whether the decision is known to every running learner, and to every running proposer that has a
+/// value to propose. If no running proposer has a value, no decision is required.
 fn all_learn<P: AnyPaxos>(running: &[&Process<P>]) -> bool {
     let states = || running.iter().filter_map(|process| process.state());
     let has_value =

@@ -26,18 +26,20 @@ properties! {
         title "No running participant stays in doubt (partial synchrony)";
     pub(super) SERVES = "a new transaction of the running participants commits",
         title "A new transaction commits (partial synchrony)";
-    /// AC5: if failures are repaired, every prepared participant outputs an outcome and stores it.
+    /// If failures are repaired, every prepared participant outputs an outcome and stores it. This
+    /// is condition AC5 of Bernstein, Hadzilacos and Goodman.
     pub IN_DOUBT_DECIDES = "whoever is in doubt decides (AC5)",
         title "Every prepared participant eventually decides (AC5)";
     /// Presumed abort: a commit need not be remembered forever.
     pub COMMIT_FORGOTTEN = "a commit is forgotten when all have acknowledged it",
         title "The coordinator eventually forgets every commit";
-    /// Non-blocking: no prepared participant waits for a crashed process. The protocol violates it.
+    /// Non-blocking: no prepared participant waits for a crashed process. Two-phase commit is known
+    /// to violate this property.
     pub NON_BLOCKING = "nobody in doubt waits for a process that is down for good",
         title "Prepared participants decide despite a permanent crash",
         reason BLOCKS;
-    /// Cooperative termination: if one surviving participant knows the outcome, every surviving
-    /// participant in doubt learns it.
+    /// Cooperative termination: if one surviving participant knows the outcome, then every
+    /// surviving participant that voted Yes learns the outcome.
     pub ONE_KNOWS_ALL_LEARN = "if one participant knows, whoever is in doubt learns",
         title "If a live participant has decided, its peers decide too",
         reason "A prepared participant learns from its peers only with --cooperative, and only if \
@@ -175,8 +177,8 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         // A coordinator that crashes before logging a decision forgets the transaction, and so
         // never decides it.
         EVERYBODY_DECIDES => (times_out && crashes && environment.recovery).then_some(false),
-        // This property assumes no failures. A premature timeout or a partition counts as a
-        // failure.
+        // A commit is guaranteed only without failures, so skip this property if any can occur.
+        // Expect a violation with asynchronous timers, because a premature timeout causes an abort.
         ALL_COMMIT => {
             let is_orderly = parameters.requests == RequestOrder::Orderly && !parameters.aborts;
             let fails = is_lossy(parameters) || parts || environment.stabilises;
@@ -193,8 +195,9 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         .collect()
 }
 
-/// The liveness property that no running participant stays in doubt. It assumes that faults end and
-/// that the coordinator recovers. Half of the participants may stay down.
+/// Returns the property that eventually no running participant is prepared but undecided. The
+/// property assumes that faults end and that the coordinator recovers. Up to half of the
+/// participants may stay down.
 pub(super) fn goals<P: AnyTwoPhaseCommit>(
     parameters: &Parameters,
 ) -> (Vec<Property<Model<P>>>, Settling<P>) {
@@ -216,9 +219,9 @@ pub fn fairness<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Fairness<M
     let environment = &parameters.environment;
     let mut fairness = vec![System::deliveries()];
     if environment.timers != Timers::Never && is_lossy(parameters) {
-        // Accurate timers fire only when the system is idle, so one timer can starve the others
-        // unless fairness is strong. For example, on a `Bag` network, a participant's repeated
-        // inquiries could postpone the coordinator's timeout forever.
+        // With `Timers::Accurate`, and after stabilisation, timers are enabled only while the
+        // system is idle. A participant that keeps asking for the outcome then disables the
+        // coordinator's timer again and again. Only strong fairness forces that timer to fire.
         let only_at_rest = environment.timers == Timers::Accurate || environment.stabilises;
         fairness.push(Fairness {
             strength: match only_at_rest {
@@ -246,8 +249,9 @@ fn is_lossy(parameters: &Parameters) -> bool {
     environment.crashes > 0 || environment.drops > 0 || environment.network != NetworkKind::Set
 }
 
-/// Decodes the index `case` into a transaction and two participants, for `ONE_KNOWS_ALL_LEARN`. If
-/// the two participants are the same, that property holds trivially.
+/// `ONE_KNOWS_ALL_LEARN` is checked once for each combination of a transaction and two
+/// participants. Returns combination number `case`. The two participants may be the same, and the
+/// property then holds trivially.
 fn pair<P: AnyTwoPhaseCommit>(
     model: &Model<P>,
     case: usize,

@@ -91,7 +91,7 @@ pub fn assert_properties<M: Checkable>(model: M) -> CheckReport {
 /// A builder that checks a Stateright model against its own properties and those that you add.
 ///
 /// The model's `eventually` properties are decided on all fair runs, including those that end in a
-/// cycle. The verdicts cover the states within the model's boundary: see
+/// cycle. The verdicts cover the states that `Model::within_boundary` accepts: see
 /// [`crate::Settings::decides_within_boundary`].
 ///
 /// # Default fairness
@@ -153,7 +153,10 @@ impl<M: Checkable> ModelCheck<M> {
     }
 
     /// Names the actors of an `ActorModel`, in the order of their ids. The default is
-    /// `Actor::name`. Any extra names label ids beyond the last actor, such as a client's id.
+    /// `Actor::name`.
+    ///
+    /// Messages may use ids that belong to no actor, such as the id of an external client. To name
+    /// those ids too, give more names than there are actors.
     pub fn actor_names(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.check.actor_names = names.into_iter().map(Into::into).collect();
         self
@@ -271,12 +274,12 @@ impl<M: Checkable> ModelCheck<M> {
     }
 
     /// Enables symmetry reduction: states with the same `representative` count as one state, and
-    /// the search uses one thread. `--symmetry false` disables the reduction. So does checking a
-    /// liveness property, because symmetry can hide a cycle.
+    /// the search uses one thread. `--symmetry false` disables the reduction. The reduction is also
+    /// disabled when a liveness property is checked, because symmetry can hide a cycle.
     ///
-    /// The checker adds a property that detects many invalid symmetries, but not all. It tests that
-    /// a state and its representative satisfy the same state properties and have the same number of
-    /// actions. It applies the same test to their successors.
+    /// The checker adds a property that tests `representative`. A state and its representative must
+    /// satisfy the same state properties and have the same number of actions, and so must their
+    /// successors. This test detects many invalid symmetries, but not all.
     pub fn symmetry_fn(mut self, representative: fn(&M::State) -> M::State) -> Self {
         self.check.representative = Some(representative);
         self
@@ -297,13 +300,15 @@ impl<M: Checkable> ModelCheck<M> {
     }
 
     /// Tells states apart only by `Hash`, as Stateright does (`--trust-hash`). This saves time and
-    /// memory, but merges states whose hashes collide. It is unnecessary if you use [`actors`].
+    /// memory, but merges states whose hashes collide. A builder made by [`actors`] already stores
+    /// states compactly, so it does not need this option.
     pub fn trust_hash(mut self) -> Self {
         self.check.choices.flags.trust_hash = Some(true);
         self
     }
 
-    /// Stops the search after `time`, unless `--time` is given. Properties may remain undecided.
+    /// Stops the search after `time`, which may leave properties undecided. The flag `--time`
+    /// overrides this limit.
     pub fn time_limit(mut self, time: Duration) -> Self {
         self.check.choices.time_max = Some(time);
         self
@@ -315,7 +320,8 @@ impl<M: Checkable> ModelCheck<M> {
         self
     }
 
-    /// Stops the search beyond this many states, unless `--stop-at-states` is given.
+    /// Stops the search once it exceeds this many states. The flag `--stop-at-states` overrides
+    /// this limit.
     pub fn state_limit(mut self, states: usize) -> Self {
         self.check.choices.states_max = Some(states);
         self
@@ -376,7 +382,8 @@ impl<M: Checkable> ModelCheck<M> {
     }
 }
 
-/// Lets a model family return a `ModelCheck` as an [`AnyModel`](crate::check::AnyModel).
+/// Every `Runner` implements [`AnyModel`](crate::check::AnyModel), so this lets a `Family` return a
+/// `ModelCheck` as its model.
 impl<M: Checkable> Runner for ModelCheck<M> {
     fn run(&self, request: &Request<'_>) -> Report {
         self.check.run(request)

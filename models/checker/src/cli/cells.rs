@@ -1,5 +1,7 @@
-//! Checks the cells of the coverage matrix for `--deep`. A *cell* is a combination of features with
-//! at most one fault. Each cell runs in its own process.
+//! For `--deep`, checks the instances that are generated from each model's features.
+//!
+//! Each such instance combines some protocol features with at most one fault, and is called a
+//! *cell*. Each cell is checked in its own process.
 
 use std::ops::ControlFlow;
 
@@ -17,7 +19,8 @@ use crate::reports::listed::UsageError;
 use crate::reports::report::{Engine, Outcome, is_liveness};
 use crate::search::Settings;
 
-/// The default state limit per combination of features. It lets `--deep` finish overnight.
+/// The default state limit for each combination of features. The limit is low enough for a `--deep`
+/// run to finish overnight.
 const STATES_MAX: usize = 3_000_000;
 
 /// The maximum number of failed or undecided reports to print.
@@ -60,8 +63,8 @@ impl Cells {
             let (place, all) = (index + 1, cells.len());
             let what = format!("cell {place}/{all} {} {}", cell.entry.name(), cell.instance);
             let watch = Watch::start(what.clone());
-            // If the check does not pass in the child process, rerun it in this process, because
-            // building its report needs the model.
+            // Try the check in a child process first. If it does not pass there, we need a full
+            // `Report` to print. The child does not return one, so repeat the check here.
             let checked = match passes_in_another_process(cell, &settings) {
                 Some(passed) => Ok(passed),
                 None => {
@@ -164,7 +167,6 @@ impl Cells {
             .unwrap_or(Outcome::AsExpected)
     }
 
-    /// Prints the totals for the coverage matrix, if any of its cells were checked.
     pub fn print_summary(&self) {
         if !self.outcomes.is_empty() {
             let passed = self.outcomes.len() - self.not_passed() - self.cut_short;
@@ -185,8 +187,8 @@ impl Cells {
     }
 }
 
-/// True if the checker declined to decide a liveness property. Unlike running out of time or
-/// memory, declining always comes with a reason.
+/// Whether a liveness property is undecided because the checker refused to decide it. The checker
+/// gives a `reason` when it refuses, but not when it merely runs out of time or memory.
 fn is_refused(kind: &str, holds: Option<bool>, reason: &[String]) -> bool {
     is_liveness(kind) && holds.is_none() && !reason.is_empty()
 }

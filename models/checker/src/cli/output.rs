@@ -73,14 +73,14 @@ impl<'a> Printer<'a> {
     /// Prints the bounds, verdicts, fairness assumptions and counterexamples of one instance.
     pub fn instance(&self, report: &Report) {
         self.bounds(report);
-        // Overriding a parameter changes the instance's name, so this lookup then fails. That is
-        // intended, because the stated purpose may not apply to the changed instance.
+        // Print the purpose only for an unmodified instance, because it may not apply to a modified
+        // one. Overriding a parameter changes the instance's name, so `find` then has no match.
         let mut listed = self.entry.instances().into_iter();
         if let Some(listed) = listed.find(|listed| listed.instance == report.instance) {
             paragraph(&format!("Purpose: {}.", listed.summary));
         }
-        // Omit the depth if the search used subsumption, because such a search is not
-        // breadth-first.
+        // The depth is meaningful only for a breadth-first search. If `tuples()` is `Some`, the
+        // search pruned subsumed states, and such a search is not breadth-first.
         let depth = (report.tuples().is_none()).then(|| format!(", depth {}", report.states.depth));
         paragraph(&format!(
             "Search: {}; {} generated{}.\n",

@@ -22,7 +22,8 @@ use crate::search::{Options, Settings};
 pub enum ActorMutant {
     /// The mutant can be checked. The string holds the extra flags that expose its bug.
     Exposed(MutantSummary, String),
-    /// The named mutant needs a feature that `ActorModel` lacks, such as "a buffered disk".
+    /// The mutant cannot be checked, because it needs a feature that `ActorModel` lacks. The fields
+    /// are the mutant's name and that feature, such as "a buffered disk".
     Needs(&'static str, &'static str),
 }
 
@@ -119,7 +120,8 @@ pub trait Entry: Sync {
         options: &Options<'_>,
     ) -> Result<CheckReport, UsageError>;
 
-    /// Like [`check`](Self::check). The default implementation uses only `settings.options`.
+    /// Like [`check`](Self::check), but takes `Settings` instead of `Options`. The default
+    /// implementation uses only `settings.options`.
     ///
     /// # Errors
     ///
@@ -179,8 +181,9 @@ pub trait Entry: Sync {
         Vec::new()
     }
 
-    /// Searches for a violation of the property `mutant.breaks`. `flags`, in command-line syntax,
-    /// override the parameters of `mutant.instance`.
+    /// Searches for a run in which the mutant violates the property named in `mutant.breaks`. The
+    /// search uses the instance named in `mutant.instance`. To override that instance's parameters,
+    /// pass `flags` such as `--crashes 1`.
     ///
     /// # Errors
     ///

@@ -11,13 +11,15 @@ use crate::search::Settings;
 
 /// An instance whose parameters cannot be changed.
 ///
-/// This type is public for `quorate-models`, and may change in any release.
+/// This type is public only because the crate `quorate-models` needs it. It may change in any
+/// release.
 pub struct FixedInstance {
     /// The instance's name and summary, and the parameters that reports show.
     pub listed: InstanceSummary,
     /// Builds the instance's model.
     pub model: Box<dyn Fn() -> Box<dyn AnyModel>>,
-    /// The command to suggest when the user asks for other parameters or for a mutant.
+    /// If the user tries to change this instance's parameters or to apply a mutant, the error
+    /// message refers them to this command.
     pub command: String,
 }
 

@@ -1,4 +1,5 @@
-//! Detects the memory limits that Linux enforces by failing an allocation or killing the process.
+//! Detects the memory limits that Linux places on this process. If the process exceeds such a
+//! limit, an allocation fails or the process is killed.
 
 use std::fmt;
 use std::path::Path;
@@ -77,9 +78,12 @@ impl Ceilings {
         self.address_space.map(|it| it.bytes)
     }
 
-    /// True if the search must stop because a memory limit is near. `grown` is the number of
-    /// resident bytes that the search has added. At least `grown` bytes of address space must stay
-    /// free, because the allocator maps far more memory than it uses.
+    /// Whether the process is so close to a memory limit that the search must stop. `resident` and
+    /// `mapped` are the process's current usage, in bytes. `grown` is how much `resident` has
+    /// increased since the search began.
+    ///
+    /// The allocator maps far more memory than it uses. The address space therefore needs a
+    /// generous safety margin, and `grown` serves as that margin.
     pub fn is_near(&self, resident: usize, mapped: usize, grown: usize) -> bool {
         self.resident.is_some_and(|it| resident > it.usable())
             || (self.address_space).is_some_and(|it| mapped.saturating_add(grown) > it.bytes)

@@ -11,7 +11,7 @@ use crate::properties::Strength;
 pub type Class = u32;
 /// The class of the actions that no fairness assumption covers.
 pub const UNFAIR: Class = (1 << 31) - 1;
-/// The placeholder target of a step whose successor fails `within_boundary`.
+/// The value of `Step::target` if `Model::within_boundary` excludes the successor state.
 pub const OUTSIDE: Number = Number::MAX;
 
 const IS_LAST: u32 = 1 << 31;
@@ -74,7 +74,9 @@ impl Graph {
         self.steps.len()
     }
 
-    /// Adds the steps that a worker recorded. `level` maps provisional state ids to final ones.
+    /// Adds the steps that a worker recorded during one breadth-first level. New states get their
+    /// final ids only when the level ends, so the worker recorded temporary ids. `level` translates
+    /// those to the final ids.
     pub fn extend(&mut self, expansion: Expansion, level: &Level) {
         let mut steps = expansion.steps.into_iter();
         for (state, count) in expansion.states {
@@ -177,8 +179,11 @@ impl Classes {
         })
     }
 
-    /// Returns `(strength, rank)` for each class id. The rank sorts the classes by assumption, then
-    /// by class number within the assumption. Unlike the id, it does not depend on thread timing.
+    /// Returns the strength and the rank of each fairness class, indexed by class id.
+    ///
+    /// Ids are assigned in order of discovery, so they depend on thread timing. Ranks give a
+    /// deterministic order instead: a class's rank is its position among the sorted keys of the
+    /// map.
     pub fn settled(&self, strengths: &[Strength]) -> Vec<(Strength, usize)> {
         let all = self.0.lock().expect("nobody panics holding it");
         let mut named: Vec<_> = all.iter().map(|(&name, &number)| (name, number)).collect();

@@ -40,7 +40,8 @@ impl<'a> Monitor<'a> {
         }
     }
 
-    /// Records `progress` and the name of the current search phase (empty for the first phase).
+    /// Sets what the next progress report shows. `phase` says what the checker is doing, such as
+    /// "checking the histories". It is empty during the initial search.
     pub(crate) fn enter(&self, progress: Progress, phase: String) {
         let mut status = lock(&self.status);
         (status.progress, status.phase) = (progress, phase);
@@ -48,8 +49,8 @@ impl<'a> Monitor<'a> {
         self.count(0);
     }
 
-    /// Adds `states` to the count of states that were generated but not stored. Also reports
-    /// progress if `REPORT_EVERY` has passed since the last report.
+    /// Some searches generate temporary states, which they do not store. This method adds `states`
+    /// of them to the total in the progress reports. It also reports progress if a report is due.
     pub(crate) fn count(&self, states: usize) {
         let (status, elapsed) = (&mut *lock(&self.status), self.elapsed());
         status.transient += states;

@@ -1,11 +1,13 @@
 //! Searches for one run that exercises all of the given protocol features and faults.
 //!
-//! A `Sign` detects one feature or fault in a step. This search pairs each state with the set of
-//! signs seen so far. The model's own states omit that set, to keep the exhaustive search small.
+//! This search pairs each state with the set of features and faults exercised so far. The model's
+//! own states omit that set, to keep the exhaustive search small.
 //!
-//! The search follows seeded random paths, and prefers to extend those that have seen the most
-//! signs. Each path avoids a random subset of the signs for as long as it can. Otherwise an early
-//! fault could use up a bounded resource, such as terms, before a feature is exercised.
+//! The search follows seeded random paths, and prefers to extend the paths with the largest sets.
+//!
+//! The order of events can matter. For example, an early crash may use up all the elections that
+//! the model allows, so that a feature can no longer be exercised. Each path therefore picks some
+//! features and faults at random, and postpones them for as long as it can.
 
 use std::collections::{BTreeMap, HashSet};
 use std::hash::Hash;
@@ -24,7 +26,8 @@ pub enum Sign {
     Text(&'static str),
     /// The model reports that the step uses the feature or fault with this name.
     Named(&'static str),
-    /// The model's predicate with this name accepts the step's action and events.
+    /// The step satisfies the predicate with this name, such as `crash`. The model evaluates the
+    /// predicate.
     Predicate(&'static str),
 }
 
@@ -36,7 +39,8 @@ impl Sign {
     }
 }
 
-/// Maps a step to a bit mask of the features and faults that it exercises, or to `None` to skip it.
+/// Takes a step as `(state, action, successor)`, and returns a bit mask of the features and faults
+/// that the step exercises. If the result is `None`, the search does not take the step.
 type Shown<'a, S, A> = dyn FnMut(&S, &A, &S) -> Option<u64> + 'a;
 
 /// Whether some run exercises all `count` features and faults. `shown` maps a step to a bit mask of
@@ -52,8 +56,8 @@ pub fn occur_together<M: Model<State: Hash, Action: Clone>>(
     let (mut sets, mut put_off) = (random.fork(), 0);
     // Draw a `u32`, because a `usize` would give different numbers on 32-bit machines.
     let mut below = move |count: usize| random.u32(..count as u32) as usize;
-    // The unexpanded states, grouped by the features used on the way to them. The groups are sorted
-    // by their number of features.
+    // The unexpanded states, keyed by `(mask.count_ones(), mask)`. The mask has a bit for each
+    // feature or fault that was exercised on the way to the state.
     let mut open = BTreeMap::from([((0, 0), model.init_states())]);
     let (mut visited, mut actions) = (HashSet::new(), Vec::new());
     let mut path: Option<(u64, M::State)> = None;

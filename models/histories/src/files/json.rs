@@ -116,7 +116,6 @@ impl<'a> Visitor<'a> for EventVisitor<'_, 'a> {
 }
 
 fn problem(text: &str, error: &serde_json::Error) -> Problem {
-    // Convert the error's line and column, which are relative to the event, to a byte offset.
     let lines = text.split_inclusive('\n');
     let earlier = lines.take(error.line().saturating_sub(1));
     let offset = earlier.map(str::len).sum::<usize>() + error.column();
@@ -131,7 +130,7 @@ fn problem(text: &str, error: &serde_json::Error) -> Problem {
 }
 
 /// A JSON string, borrowed if possible. Null and arrays parse as `None` instead of failing, because
-/// nemesis events may have them in the field `f`.
+/// Jepsen's fault injector (the nemesis) may log them in place of an operation name (field `f`).
 struct Word<'a>(Option<Cow<'a, str>>);
 
 impl<'de: 'a, 'a> Deserialize<'de> for Word<'a> {

@@ -1,4 +1,4 @@
-//! Write-once registers. One Paxos decree chooses each register's value.
+//! Write-once registers. Each register runs single-decree Paxos to choose its value.
 //!
 //! [`crate::registers`] is a second model of the same protocol. There, a client can retry at
 //! another node, and `Decision` messages can be turned off.
@@ -32,7 +32,8 @@ pub type Registers = registers::Registers<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyWriteOnce = Mutated<Registers>;
 
-// This model reuses the registers' rules for obsolete messages, so the rule numbers must match.
+// The rules for discarding obsolete messages are numbered. The code below passes the rule numbers
+// of `replication` straight to `registers::spent`, so both modules must use the same numbers.
 const _: () = assert!(BY_REQUEST == spent::SETTLED && BY_COPIES == spent::PAST);
 
 impl Replicated<WriteOnceRegisters> for AnyWriteOnce {
@@ -83,7 +84,7 @@ impl Replicated<WriteOnceRegisters> for AnyWriteOnce {
     }
 
     /// If `timer` would start a ballot, returns that ballot's round. A round is a group of ballots,
-    /// one per proposer. The model's limit on terms applies to these rounds.
+    /// one per proposer. The caller expects an election term, and rounds play that role in Paxos.
     fn campaign(me: ProcessId, state: &State<Key, Value>, timer: &Timer<Key>) -> Option<u64> {
         match timer {
             Timer::Decree {

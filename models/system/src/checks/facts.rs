@@ -10,8 +10,9 @@ use crate::ids::state::{self, State};
 
 const HEADING: &str = "These facts break the property:";
 
-/// Describes the parts of `state` that violate the property `name`. Returns nothing unless the
-/// property is an invariant that declares which parts it reads.
+/// Describes the processes, messages or application state that make `state` violate the property
+/// `name`. The property must be an invariant that declares what it reads, such as "each pair of
+/// processes". For any other property, the result is empty.
 pub(super) fn of_invariant(subject: &dyn Subject, name: &str, state: &[Id]) -> Vec<String> {
     let found = outlines(subject).find_position(|it| it.name == name);
     let Some((index, outline)) = found.filter(|(_, it)| matches!(it.kind, Kind::Always)) else {

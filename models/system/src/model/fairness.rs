@@ -1,8 +1,9 @@
 //! The fairness assumptions that liveness properties can use.
 //!
-//! An assumption groups actions into *classes*, and is fair to each class as a whole. An action can
-//! starve within its class, so classes are small (for example, one per timer). This module assumes
-//! no fairness for crashes, drops, partitions or stabilisation, because they need not happen.
+//! An assumption groups actions into *classes*. It guarantees only that some action of each class
+//! is taken, so the other actions of that class can starve. Classes are therefore small: for
+//! example, each timer has its own. This module assumes no fairness for crashes, drops, partitions
+//! or stabilisation, because they need not happen.
 //!
 //! The assumptions use weak fairness. For strong fairness, write
 //! `Fairness { strength: Strength::Strong, ..System::deliveries() }`.
@@ -81,8 +82,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// The fairness assumptions for a `Quotient` model. Messages arrive, timers fire and writes
     /// become durable. If `recoveries` is set, crashed processes also recover.
     ///
-    /// Timers need strong fairness. If timeouts are accurate, timers fire only in quiescent states.
-    /// A process that keeps sending then disables the other processes' timers again and again.
+    /// With `Timers::Accurate`, timers are enabled only while the system is idle. A process that
+    /// keeps sending then disables the other processes' timers again and again. Weak fairness would
+    /// let those timers starve, so timers get strong fairness.
     pub fn fairness_of_classes(
         environment: &Environment,
         recoveries: bool,
@@ -117,7 +119,8 @@ pub(crate) fn of_classes<P: Protocol, A: Application<P>>(
     }
 }
 
-/// Derives a fairness class's id from a content hash, which is independent of the search order.
+/// Returns an id for a fairness class. Hashing the content of `of` ensures that the id does not
+/// depend on the search order.
 fn number<T: Hash>(of: &T) -> u64 {
     content_hash(of) as u64
 }

@@ -72,8 +72,8 @@ impl Session<'_> {
         outcomes.extend(&cells.outcomes);
         let skipped = instances.len() - outcomes.len();
         let checked = by_model(&models, &reports);
-        // The summary and the additional tables are valid only if this process checked all default
-        // instances and properties.
+        // The summary and the model-specific tables describe a model as a whole. They are valid
+        // only if this process checked all default instances and properties.
         let is_whole = plan.is_whole && skipped == 0 && part.shard().is_none();
         let mut tables = Vec::new();
         let goes_on = |_: &&(&dyn Entry, _)| is_whole && !interrupt::is_set();
@@ -83,8 +83,8 @@ impl Session<'_> {
                 tables.extend(self.tables(entry, reports));
             }
         }
-        // Take random walks only when all models are checked. `check MODEL` reports only exhaustive
-        // searches.
+        // A run that checks all models ends with some random walks (`swarms`). A run that selects
+        // one of several models does only the exhaustive searches.
         let is_default_run = is_whole && (checked.len() > 1 || self.line.models.len() == 1);
         let swarms = match is_default_run && engine == Engine::Quorate {
             true => self.swarms(&models)?,
@@ -105,8 +105,8 @@ impl Session<'_> {
             swarms
                 .iter()
                 .for_each(|swarm| swarm.print_violation(self.line));
-            // Skip the summary for a single instance, whose report has already listed every
-            // verdict. Print it anyway if the model highlights some properties (`headlines`).
+            // If only one instance was checked, its report has already listed every verdict. A
+            // summary is then useful only if the model highlights some properties (`headlines`).
             let has_headlines =
                 |(entry, _): &(&dyn Entry, _)| !entry.presentation().headlines.is_empty();
             if is_whole && (reports.len() != 1 || checked.iter().any(has_headlines)) {
@@ -212,8 +212,8 @@ impl Session<'_> {
         tables
     }
 
-    /// Checks instances, logs each verdict immediately, and prints the JSON reports in order. After
-    /// each instance, `so_far` receives all reports so far.
+    /// Checks `instances` in parallel, and returns their reports in the same order. Whenever a
+    /// report is added to that list, the callback `so_far` is called with the list.
     pub fn check_instances(
         &self,
         instances: &[&Planned<'_>],
@@ -247,8 +247,8 @@ impl Session<'_> {
             settings.violations = Some(Listener(&announce));
             settings.options.threads = self.threads.div_ceil(lanes);
             if arguments::is_deep(self.matches) {
-                // The state limit of `--deep` is only for generated instances, which are checked
-                // later.
+                // With `--deep`, the state limit applies only to the instances that are generated
+                // from features. `Cells::check` handles those later, so remove the limit here.
                 settings.states_max = usize::MAX;
             }
             let report = check_with_diagnosis(planned, engine, settings, &what);
@@ -288,9 +288,11 @@ impl Session<'_> {
     }
 }
 
-/// Checks an instance. If the depth keeps growing but the frontier does not, the state space looks
-/// unbounded, so this stops the search and prints a diagnosis. If no bug was found, it then
-/// searches again without that heuristic, because the model may still be finite.
+/// Checks an instance, and warns the user if its state space looks infinite.
+///
+/// A first search stops if its depth keeps growing while its frontier does not. In that case, this
+/// function prints a diagnosis. The state space may still be finite, so the function then searches
+/// again without that stopping rule, unless the first search found a bug.
 fn check_with_diagnosis(
     planned: &Planned<'_>,
     engine: Engine,
@@ -309,7 +311,8 @@ fn check_with_diagnosis(
     planned.check(engine, settings)
 }
 
-/// Groups `reports`, which must be in the order of `models`. Omits models without reports.
+/// Pairs each model with its reports. The reports must be in the order of `models`, and only models
+/// at the end of `models` may lack reports.
 fn by_model<'a>(
     models: &[&'a dyn Entry],
     reports: &'a [Report],

@@ -21,7 +21,8 @@ fn hash(list: &[Id]) -> u32 {
     (list.iter().fold(list.len() as u64, mix) >> 32) as u32
 }
 
-/// Repeats the hash in both halves, because the table uses both the lowest and the highest bits.
+/// Extends a hash to 64 bits by repeating it. Padding with zeros would be slow, because `HashTable`
+/// uses both the lowest and the highest bits of a hash.
 fn widened(hash: u32) -> u64 {
     u64::from(hash) << 32 | u64::from(hash)
 }

@@ -18,8 +18,9 @@ type Envelopes<M> = Arc<dyn Fn() -> Vec<Envelope<M>> + Send + Sync>;
 /// A liveness property that applies only to runs that *stabilise*, which means that faults
 /// eventually stop. See [`partial_synchrony`](crate::ModelCheck::partial_synchrony).
 ///
-/// The property reads neither the network nor the history. Before stabilisation, a crashed actor
-/// counts as running, with the state that it had before the crash.
+/// The property sees only the states of the running actors, not the `ActorModel`'s network or
+/// history. Until faults stop, the property also sees each crashed actor, in the state that the
+/// actor had before its crash.
 #[derive_where(Clone)]
 #[must_use = "pass it to `ModelCheck::liveness`"]
 pub struct Liveness<A: Actor> {
@@ -33,7 +34,7 @@ pub struct Liveness<A: Actor> {
     pub(in crate::search::actors) expected: bool,
     pub(in crate::search::actors) deadline: Option<Duration>,
     pub(in crate::search::actors) quantile: Option<(f64, Duration)>,
-    /// The client's retry interval, and the envelopes that it sends.
+    /// The arguments of `with_client`: how often the client sends, and what it sends.
     pub(in crate::search::actors) client: Option<(Duration, Envelopes<A::Msg>)>,
 }
 
@@ -56,9 +57,10 @@ impl<A: Actor> Liveness<A> {
         }
     }
 
-    /// Requires that whenever `trigger` is true, `goal` is true in that state or a later one. With
-    /// state-space reductions, the property can be decided only if `trigger` stays true until
-    /// `goal` is true, even across crashes. The unreduced search has no such restriction.
+    /// Requires that whenever `trigger` is true, `goal` is true in that state or a later one.
+    ///
+    /// Choose a `trigger` that stays true until `goal` is true, even if actors crash. Otherwise
+    /// only a search without state-space reductions can decide the property.
     pub fn leads_to(
         name: &'static str,
         trigger: impl Fn(&Running<'_, A>) -> bool + Send + Sync + 'static,
@@ -71,7 +73,10 @@ impl<A: Actor> Liveness<A> {
     }
 
     /// Also checks the runs in which up to `count` of `actors` stay down forever. By default, all
-    /// actors recover. If `actors` is empty in every call, the property is reported as vacuous.
+    /// actors recover.
+    ///
+    /// An empty `actors` adds no runs. The checker then reports the property as vacuous, unless
+    /// another call lets some actor stay down.
     pub fn tolerating(
         mut self,
         count: usize,
@@ -97,9 +102,11 @@ impl<A: Actor> Liveness<A> {
         self
     }
 
-    /// Requires the goal to be reached within `deadline` after stabilisation. If a `leads_to`
-    /// trigger occurs later, the time counts from that trigger. A counterexample is a finite run
-    /// that misses the deadline. Needs [`with_durations`](crate::ModelCheck::with_durations).
+    /// Requires the goal to be reached within `deadline` after faults stop. If the trigger of a
+    /// `leads_to` property occurs after faults stop, the deadline counts from the trigger instead.
+    ///
+    /// A counterexample is a finite run that misses the deadline. Needs
+    /// [`with_durations`](crate::ModelCheck::with_durations).
     pub fn within(mut self, deadline: Duration) -> Self {
         self.deadline = Some(self.deadline.map_or(deadline, |it| it.min(deadline)));
         self
@@ -121,10 +128,12 @@ impl<A: Actor> Liveness<A> {
         self
     }
 
-    /// Adds a client, so that the goal can require the system to serve new requests. The client
-    /// first sends `envelopes` within `interval` of stabilisation, and then every `interval`. The
-    /// envelopes arrive in any order, and the network drains after each arrival. Requires
+    /// Adds a client, so that the goal can require the system to serve new requests. Needs
     /// [`with_durations`](crate::ModelCheck::with_durations).
+    ///
+    /// The client sends `envelopes` once every `interval`, starting at most `interval` after faults
+    /// stop. The envelopes arrive in any order. All messages that result from one envelope are
+    /// delivered before the next envelope arrives.
     ///
     /// # Panics
     ///

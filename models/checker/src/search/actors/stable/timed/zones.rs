@@ -1,9 +1,9 @@
 //! A *zone* bounds the expiry times of the pending timers. Zones are the *state classes* of
 //! Berthomieu and Menasche, *An enumerative approach for analyzing time Petri nets* (1983).
 //!
-//! No expiry is further ahead than the longest duration, so there are finitely many zones. The
-//! search for cycles merges only equal zones. Merging a zone into a larger one could lose or invent
-//! a cycle.
+//! There are finitely many zones, because times are relative to the present and every timer has a
+//! maximum duration. The search for cycles merges only equal zones. Merging a zone into a larger
+//! one could lose or invent a cycle.
 
 use std::sync::Arc;
 
@@ -20,10 +20,12 @@ pub type TimerList = Arc<[(Id, Span)]>;
 #[derive(Eq, Hash, PartialEq)]
 pub struct Zone {
     pub timer_list: TimerList,
-    /// Row `i`, column `j` holds the least upper bound of `time(i) − time(j)`, in ticks.
+    /// Row `i`, column `j` holds the maximum of (time at position `i`) − (time at position `j`), in
+    /// ticks.
     bounds: Vec<i64>,
-    /// For each point in time, its latest possible value minus the latest possible value of the
-    /// present. Both are measured from stabilisation, or from the trigger of a leads-to property.
+    /// Used to compute the worst-case latency. Imagine a stopwatch that starts when faults stop, or
+    /// when the trigger of a leads-to property occurs. `latest[i]` is the stopwatch's highest
+    /// possible reading at position `i` of the matrix, minus its highest possible reading now.
     latest: Vec<i64>,
 }
 
@@ -41,7 +43,8 @@ impl Zone {
     }
 
     /// The ticks that this zone adds to the worst-case latency: the latest time at which a run can
-    /// leave the zone, minus the latest time at which it can enter. It is the same for all timers.
+    /// leave the zone, minus the latest time at which a run can enter it. The result does not
+    /// depend on which timer fires next.
     pub fn wait(&self) -> i64 {
         self.latest[1..].iter().copied().min().unwrap_or(0)
     }
@@ -83,9 +86,12 @@ impl Zone {
         })
     }
 
-    /// Advances the present to position `now`, and builds the zone for a new list of timers. For
-    /// each timer, `kept` gives its old position (`Ok`), or its remaining time (`Err`) if it is
-    /// restarted or new to the zone.
+    /// Builds a zone for the timers in `timer_list`. `now` is a row of this zone's matrix, and the
+    /// time of that row becomes the new zone's present.
+    ///
+    /// `kept` is called for each timer. If the timer keeps running, `kept` returns `Ok` with the
+    /// timer's row in this zone. If the timer is restarted or is not in this zone, `kept` returns
+    /// `Err` with the range of the timer's remaining time.
     fn moved(
         &self,
         now: usize,
@@ -119,16 +125,19 @@ impl Zone {
 /// A transition of the zone graph.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub struct Firing {
-    /// The source zone and the index of the timer that fires. `None` for the stabilisation step.
+    /// The id of the source zone, and the index in that zone of the timer that fires. `None` for
+    /// the initial transition, at which faults stop and no timer fires.
     pub fired: Option<(u32, u32)>,
     /// The id of the list of timers pending after the step.
     pub timer_list: u32,
     /// The timers that the step starts or restarts, as the id of an interned list.
     pub set: u32,
-    /// A mask of the pending timers that the zone omits. Such a timer only restarts itself, and its
-    /// remaining time is still arbitrary.
+    /// Bit `i` is set if the new zone should omit timer `i` of `timer_list`. A timer can be omitted
+    /// if nothing constrains when it fires, and firing it has no effect except to restart it. See
+    /// "Free timers" in `graph.rs`.
     pub free: u64,
-    /// Whether the measurement of worst-case latency restarts at this step.
+    /// Whether this step resets the clock that measures how long the run has waited for its
+    /// liveness goal.
     pub restarts: bool,
 }
 
@@ -157,8 +166,8 @@ impl Zones {
         Arc::clone(&self.zones[zone as usize])
     }
 
-    /// Renames the timers of `zone`: timer `i` gets the id `images[i]`. The result orders them as
-    /// in `timer_list`, which must contain all the new ids.
+    /// Returns a copy of `zone` in which timer `i` has the id `images[i]`. The list `timer_list`
+    /// gives the order of the timers in the copy, so it must contain every id in `images`.
     pub fn renamed(&mut self, zone: u32, images: &[Id], timer_list: u32) -> u32 {
         let image =
             self.zones[zone as usize].renamed(images, &self.timer_lists[timer_list as usize]);
@@ -179,7 +188,7 @@ impl Zones {
     }
 
     /// Returns the smallest zone that includes `one` and `other`. Both must have the same timers.
-    /// The result restarts the latency measurement (`Zone::latest`).
+    /// The new zone measures latency from the present, so it ignores their `latest` fields.
     pub fn hull(&mut self, one: u32, other: u32) -> u32 {
         let [one, other] = [one, other].map(|it| self.get(it));
         let bounds = Vec::from_iter(
@@ -207,8 +216,9 @@ impl Zones {
         )
     }
 
-    /// Returns the zone after `firing`. `set` lists the timers that the step starts. It must
-    /// include the fired timer if that timer is running again afterwards.
+    /// Returns the id of the zone that the transition `firing` leads to. `set` lists the timers
+    /// that the transition starts. If the timer that fired runs again afterwards, `set` must
+    /// include it.
     pub fn after(&mut self, firing: Firing, set: &[Id]) -> u32 {
         if let Some(known) = self.successors.get(&firing) {
             return *known;
