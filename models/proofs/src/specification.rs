@@ -10,7 +10,8 @@ pub(crate) const ARITY_MAX: usize = 4;
 pub struct Specification {
     pub(crate) sorts: Vec<Sort>,
     pub(crate) relations: Vec<Relation>,
-    /// All variables. Each parameter and quantifier gets fresh entries, which prevents capture.
+    /// All variables. Each action parameter and each quantified variable has its own index here,
+    /// even if a name is reused. Substitution therefore cannot capture a variable.
     pub(crate) variables: Vec<Variable>,
     pub(crate) axioms: Vec<Statement>,
     /// Informal assumptions that are built into the actions, such as the fault model.
@@ -34,7 +35,9 @@ pub enum SpecificationError {
         /// A description of the error.
         message: String,
     },
-    /// The formulas are outside the decidable fragment. The string lists the cyclic alternations.
+    /// The formulas are outside the decidable fragment, because their quantifiers form a cycle of
+    /// sorts: for example, "for each A there is a B" and "for each B there is an A". The string
+    /// lists the statements in the cycle.
     #[error("the quantifier alternations form a cycle, so a solver may not terminate:\n{0}")]
     Cycle(String),
 }
@@ -93,8 +96,8 @@ pub(crate) struct Statement {
     pub formula: Formula,
 }
 
-/// A guarded transition. Its guards and updates are evaluated in the state before the action.
-/// Removals take effect before additions.
+/// A guarded transition. Its guards and updates are evaluated in the state before the action. If
+/// the updates both add a tuple to a relation and remove it, the tuple ends up in the relation.
 #[derive(Clone, Debug)]
 pub(crate) struct Action {
     pub name: String,
@@ -103,7 +106,8 @@ pub(crate) struct Action {
     pub updates: Vec<Update>,
 }
 
-/// Adds or removes the tuple `arguments` for all values of `variables` that satisfy `condition`.
+/// Adds tuples to `relation`, or removes them if `adds` is false. Each assignment to `variables`
+/// that satisfies `condition` yields one tuple: the values of `arguments`.
 #[derive(Clone, Debug)]
 pub(crate) struct Update {
     pub adds: bool,

@@ -218,7 +218,8 @@ pub(super) fn exercises(feature: &str, before: &State<Register>, now: &State<Reg
         "install" => installs && matches!(now.role, Role::Follower(_)),
         "fetch" => installs && matches!(now.role, Role::Candidate(_)),
         "small-window" => logs::features::is_exercised("flow-control", before, now),
-        // The refinement check is about choosing the first slot, so any commit exercises it.
+        // This feature checks that the log's first slot refines single-decree Paxos. Any advance of
+        // the commit index implies that a value was chosen for that slot.
         "refinement" => now.commit > before.commit,
         _ => logs::features::is_exercised(feature, before, now),
     }

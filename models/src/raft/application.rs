@@ -25,8 +25,11 @@ use crate::system::{
     Timers,
 };
 
-/// The search discards obsolete messages by two rules. Rule 0 covers late responses. This rule
-/// covers requests that will always be rejected, once their sender is in the model's highest term.
+/// The search discards obsolete messages by numbered rules. Rule 0 discards responses that arrive
+/// too late to matter. Rule 1, `REJECTED`, discards requests that the receiver will always reject.
+///
+/// A rejection could still raise the sender's term. Rule 1 therefore applies only after the sender
+/// has reached the model's bound on terms.
 const REJECTED: usize = 1;
 
 /// The clients, which request writes, reads and log compactions.
@@ -46,11 +49,13 @@ impl Deref for Clients {
 pub struct View {
     /// The leaders of each term.
     pub leaders: BTreeMap<Term, ProcessSet>,
-    /// Maps each committed entry's index and term to the earliest term in which a server reported
-    /// the commit. In a correct run, each index has just one entry.
+    /// `committed[index][term]` describes the log entry with that index and term. The value is the
+    /// earliest term in which a server reported the entry as committed. In a correct run, only one
+    /// log entry is committed at each index.
     pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
-    /// How often each proposal was made. Refused attempts count only under `RequestOrder::Any`.
-    /// With `--persistent`, proposals are recorded in the field `asked` instead.
+    /// How often each proposal was made. If a server refuses a proposal, the count is decremented
+    /// so that the client retries, except with `--requests any`. With `--persistent`, proposals are
+    /// recorded in the field `asked` instead.
     pub proposed: BTreeMap<Proposal<u8>, u8>,
     /// The proposals of clients that retry at every leader (`--persistent`). Each proposal is
     /// paired with the term of the leader that received it.
@@ -65,8 +70,8 @@ pub struct View {
     pub transfers: u8,
     /// Maps the id of each writer's `OpenSession` request to the session that it opened.
     pub sessions: BTreeMap<Ticket, Index>,
-    /// The history of reads and writes, if clients use sessions. Its client ids are `0..commands`
-    /// for writers, and `commands..` for readers.
+    /// The history of reads and writes, if clients use sessions. Each operation has its own client
+    /// id in the history. The writes are numbered first, from 0, and then the reads.
     pub history: Option<History>,
 }
 
@@ -143,7 +148,8 @@ impl View {
         (0..commands).all(|client| self.has_answer(client))
     }
 
-    /// Whether some reader has received a response. The readers' client ids start at `commands`.
+    /// Whether some read has received a response. `commands` and `reads` are the numbers of writes
+    /// and reads in the model. The history numbers the reads after the writes.
     pub(crate) fn has_read(&self, commands: u8, reads: u8) -> bool {
         (commands..commands.saturating_add(reads)).any(|client| self.has_answer(client))
     }
@@ -187,8 +193,8 @@ impl Clients {
         server.0 >= self.servers - self.absent
     }
 
-    /// The requests that a server may receive in any order. Each server gets at most one command:
-    /// server 0 gets command 1, and so on.
+    /// The request, if any, that `server` may receive at any time under `--requests any`. Server 0
+    /// gets command 1, server 1 gets command 2, and so on until the commands run out.
     pub fn any_order(&self, server: ProcessId) -> Option<Request<Register>> {
         let command = u8::try_from(server.0 + 1).ok()?;
         let origin = None;
@@ -199,7 +205,8 @@ impl Clients {
     /// The proposals that may be made next.
     fn entries(&self, view: &View) -> Vec<Proposal<u8>> {
         if self.proposals == 0 {
-            // Commands are proposed in order, and a refused command is retried.
+            // Propose the commands in order. A refusal resets a command's count in `view` to 0, so
+            // that command is proposed again.
             let mut commands = (1..=self.commands).map(|command| Proposal::Command {
                 origin: None,
                 command,
@@ -214,9 +221,10 @@ impl Clients {
         clients.chain(forged).collect()
     }
 
-    /// The proposals that may be made next for command `number`, counted from 0. A command can be
-    /// sent in two ways: a new client opens a session for it, or the client of the previous command
-    /// reuses its own session.
+    /// The proposals that may be made next to get command `number` (counted from 0) executed.
+    ///
+    /// Every command needs a session. Either a new client first proposes `OpenSession`, or the
+    /// client that completed the previous command sends this command in its existing session.
     fn entries_of(&self, view: &View, number: u8) -> Vec<Proposal<u8>> {
         let (ticket, value) = (Ticket::from(number), number + 1);
         let client = client_id(ticket);
@@ -240,8 +248,9 @@ impl Clients {
                 [open].into_iter().chain(next.map(in_session)).collect()
             }
         };
-        // Whether the same client has sent its next command. If so, the old command may arrive
-        // again, as a delayed retry.
+        // Whether the client that sent command `number` has also sent the following command. If so,
+        // command `number` may arrive again even though it was answered. This models a delayed
+        // retry.
         let is_followed = || {
             let next = value.checked_add(1).and_then(|next| view.origin(next));
             !self.persistent && next.is_some_and(|origin| origin.sequence > 1)
@@ -267,8 +276,9 @@ impl Clients {
         !self.is_absent(server) && (environment.recovery || process.is_up())
     }
 
-    /// True if `term` exceeds some server's term by at least `ahead_max`. Absent and permanently
-    /// crashed servers do not count. The model uses this test to limit elections.
+    /// True if `term` exceeds some server's term by at least `ahead_max`. Servers that are
+    /// permanently down do not count. When terms are unbounded, the model stops a server that is
+    /// this far ahead from starting another election.
     pub fn is_far_ahead<P>(
         &self,
         environment: &Environment,
@@ -450,8 +460,8 @@ where
                 if let Some(ticket) = next.filter(|_| reads_here && self.may_read(view)) {
                     requests.push((server, Request::Read(vec![(ticket, ())])));
                 }
-                // Allow no leadership transfer in the model's highest term, because the new
-                // candidate would need a higher term.
+                // A leadership transfer starts a new term, so allow none if the leader's term has
+                // reached the bound `self.terms`.
                 let is_last_term = view.last_led(server) >= Some(self.terms);
                 if view.transfers < self.transfers && !is_last_term {
                     let others = (0..self.servers).map(ProcessId).filter(|to| *to != server);
@@ -548,7 +558,8 @@ where
     fn spent_rules(&self) -> usize {
         match (self.forgets_spent, self.terms) {
             (false, _) => 0,
-            // Leave out the last rule, `REJECTED`, which needs a bound on terms.
+            // Terms are unbounded, but the rule `REJECTED` needs a bound. It is the last rule, so
+            // its index equals the number of remaining rules.
             (true, 0) => REJECTED,
             (true, _) => REJECTED + 1,
         }
@@ -586,8 +597,9 @@ where
         }
     }
 
-    /// The search may merge two states only if they agree on the vote requests, the granted votes,
-    /// and the last command of each `AppendEntries`.
+    /// The over-approximating search merges states that differ only in their messages, provided
+    /// that the messages yield the same set of keys. These keys keep states apart if they differ in
+    /// a vote request, a granted vote, or the last command of an `AppendEntries`.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {
@@ -606,7 +618,8 @@ where
     }
 
     /// Estimates how far a server has advanced, so that the search can expand early states first.
-    /// The factor 12 gives a server's progress more weight than a client's.
+    /// The search adds this estimate to the size of the clients' state. The factor 12 gives the
+    /// servers more weight in that sum.
     fn progress(&self, server: Knowledge<'_, P>) -> u32 {
         let Durable { term, log, .. } = server.durable;
         u32::try_from(12 * (term + log.last().index)).unwrap_or(u32::MAX)
@@ -640,8 +653,9 @@ where
         };
         match self.terms {
             0 if somebody_has_led(state) => true,
-            // With `Timers::Accurate`, servers campaign one at a time. A leader is then elected
-            // before their terms drift apart, so election timeouts need no limit.
+            // Let the election timer fire if faults have ended or timers are accurate. With
+            // accurate timers, servers campaign one at a time, so they elect a leader before their
+            // terms drift apart.
             _ if state.stable || environment.timers == Timers::Accurate => false,
             0 => self.is_far_ahead(environment, state, knows.term),
             terms => knows.term >= terms,

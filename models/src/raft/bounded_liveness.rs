@@ -1,8 +1,9 @@
 //! Liveness of Raft once faults end: one server eventually leads permanently, and all running
 //! servers eventually have every committed entry.
 //!
-//! Terms have one bound until faults end, and a second bound afterwards. If a run needs to exceed
-//! the second bound, the result is *inconclusive*, so that bound cannot cause a wrong verdict.
+//! While faults can occur, `--terms` bounds the terms. Afterwards, servers may use `--terms-left`
+//! more terms to elect a leader. If a run needs even more, the result is *inconclusive*, so running
+//! out of terms cannot cause a wrong verdict.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Index, Request, Role};

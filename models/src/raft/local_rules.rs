@@ -33,8 +33,8 @@ properties! {
 pub(super) fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let limits = parameters.replicates.then(|| super::limits(parameters));
     let mut properties = Vec::from_iter(limits.map(queues::within));
-    // This check delivers every message in flight. It is fast enough only if the model discards
-    // obsolete messages.
+    // In each state, this property tries out the delivery of every message in flight. That is too
+    // slow unless the model discards obsolete messages (`forgets_spent`).
     if (parameters.transfers > 0 || parameters.pre_vote) && parameters.forgets_spent {
         let condition = scoped::deliveries(All, votes_for_up_to_date_logs);
         properties.push(Property::holds(ELECTION_RESTRICTION, condition));
@@ -84,9 +84,11 @@ fn marks_only_committed_entries<P: AnyRaft>(process: &Process<P>) -> bool {
     (process.state()).is_none_or(|state| state.log.committed() <= state.commit)
 }
 
-/// Replays `other`'s log up to `server`'s commit index, and compares the result with `server`'s
-/// state machine. This verifies snapshots even if no two servers have the same commit index.
-/// Returns true if they match, or if `other` has compacted its log or has a lower commit index.
+/// Whether replaying `other`'s log up to `server`'s commit index reproduces `server`'s state
+/// machine. Trivially true if `other` has compacted its log or has a lower commit index.
+///
+/// This detects a wrong snapshot. Comparing the two state machines directly would work only when
+/// both servers have the same commit index.
 fn replays<P: AnyRaft>(server: &Process<P>, other: &Process<P>) -> bool {
     let has_entries = |(server, other): &(&State<Register>, &State<Register>)| {
         other.log.before().index == 0 && other.commit >= server.commit

@@ -1,22 +1,24 @@
-//! The parameters of the textbook protocol sketches, including how to read their ambiguous parts.
+//! The parameters for models of *sketches*: the simplified pseudocode that textbooks give for
+//! protocols. Where the pseudocode is ambiguous, a parameter selects the interpretation.
 
 use clap::{ArgAction, Args};
 use serde::Serialize;
 
 use crate::system::{Environment, PROCESSES_MAX};
 
-/// Two ways to read the participants in the textbook's pseudocode for two-phase commit.
+/// How participants vote in two-phase commit. The textbook pseudocode allows two interpretations.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Participants {
-    /// The methods have empty bodies, as in the textbook. `prepare` returns nothing, which counts
-    /// as a No vote.
+    /// A participant's methods are empty, exactly as printed in the textbook. Its `prepare` method
+    /// therefore returns nothing, which the coordinator counts as a No vote.
     Empty,
-    /// Participants vote according to their state, as the sketch's comments describe.
+    /// Participants vote according to their state, as the comments in the pseudocode describe.
     Voting,
 }
 
-/// Two interpretations of `peers` in the Raft sketch, where a majority of `peers` elects a leader.
+/// In the textbook's pseudocode for Raft, a candidate needs votes from a majority of `peers`. The
+/// pseudocode does not say whether `peers` includes the candidate itself.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Peers {
@@ -31,10 +33,10 @@ pub enum Peers {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Compares {
-    /// The number is the last accepted ballot, so promises are not recorded.
+    /// The acceptor stores the last ballot that it accepted. It does not record its promises.
     Accepted,
-    /// The number is the last promised ballot. The acceptor requires a strictly higher ballot, so
-    /// it rejects even the `Accept` for the ballot that it has promised.
+    /// The acceptor stores the last ballot that it promised. An incoming ballot must be strictly
+    /// higher, so the acceptor rejects even the `Accept` for the promised ballot.
     Promised,
 }
 
@@ -46,11 +48,11 @@ pub enum Which {
     TwoPhaseCommit(Participants),
     /// Raft, with the given interpretation of peers.
     Raft(Peers),
-    /// Paxos, with the given interpretation of the acceptor's comparison.
+    /// Paxos, with a choice of which ballot an acceptor stores.
     Paxos(Compares),
 }
 
-/// The parameters of a model. The instance selects the sketch, and flags set the rest.
+/// The parameters for a model of a textbook protocol.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
     /// The sketch.

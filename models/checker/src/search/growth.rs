@@ -17,7 +17,8 @@ const GENERATED_MIN: usize = 100_000;
 /// The frontier is first measured at this depth, and then whenever the depth has doubled.
 const FIRST_DEPTH: usize = 128;
 /// The frontier counts as growing slowly if doubling the depth multiplies its size by at most this
-/// factor. The value allows cubic growth, as from three independent unbounded counters.
+/// factor. A factor of 8 = 2³ allows the frontier to grow with the cube of the depth, which is
+/// enough for a model with three independent unbounded counters.
 const FACTOR_MAX: usize = 8;
 
 /// Detects a probably infinite state space, by comparing frontier sizes each time the depth

@@ -8,8 +8,8 @@ use super::Objects;
 use crate::mutant::{self, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
-/// The OR-set protocol. Most kinds of mutant are defined only for this CRDT. Mutants that override
-/// a `Rules` method work with the others too.
+/// The protocol that replicates observed-remove sets. A `Bug::Rule` can be injected into any CRDT,
+/// but the other kinds of `Bug` are defined only for this protocol.
 pub type AnySets = Objects<ObservedRemoveSet<char>>;
 /// A mutant of the state-based CRDTs.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;

@@ -1,4 +1,5 @@
-//! Shows a process in the Explorer: its copies, its pending requests, and the peers that may lag.
+//! Shows a process in the Explorer: its local copy of each key's value, its pending requests, and
+//! the peers that may have missed an update.
 
 use quorate::protocol::Protocol;
 use quorate::replication::t_connected::State;

@@ -1,6 +1,9 @@
-//! Generates a covering array: a small set of instances that covers the feature matrix. Each *cell*
-//! of the matrix combines one or two features with at most one fault. The generator first finds the
-//! bounds that each cell needs, and then packs the cells into instances.
+//! Generates a covering array: a small set of model instances that test a protocol's features, such
+//! as pre-vote and compaction, in combination.
+//!
+//! A *cell* is a combination of one or two features with at most one fault. The generator first
+//! finds how large the model must be for one run to use all features of a cell. It then packs the
+//! cells into instances.
 //!
 //! Each instance has at most one fault, because a second fault can void a guarantee and so hide a
 //! bug. A greedy algorithm therefore covers the cells one fault at a time. The result is
@@ -18,19 +21,22 @@ use super::{Array, Combination, Generated, Matrix};
 use crate::reports::report::{Engine, Outcome, is_liveness};
 use crate::search::Settings;
 
-/// The state limit of the search for a run that uses all of an instance's features. The limit is
-/// low, because that search is repeated by default whenever the instance is checked.
+/// An instance is accepted only if a search finds a run that uses all of its features. That search
+/// gives up after this many states. The limit is low, because by default the search is repeated
+/// whenever the instance is checked.
 const ROW_TOGETHER_STATES_MAX: usize = 30_000;
 
-/// An instance may exceed the state limit by this factor to cover a required combination.
+/// Some combinations of features must be covered even if that is expensive (see `is_required`). An
+/// instance that covers one may exceed the usual state limit by this factor.
 const REQUIRED_FACTOR: usize = 3;
 
 /// The search for a smallest instance gives up if more than this many candidates are too large.
 const TOO_LARGE_MAX: usize = 1;
 
-/// Adds instances to the covering array of `matrix`, and returns the result. Existing instances
-/// keep their names, and new ones continue the numbering. Combinations that the array already lists
-/// as too large are not tried again.
+/// Returns `matrix.array`, extended with instances for feature combinations that it does not cover
+/// yet. Skips the combinations that the array already lists as too large.
+///
+/// Existing instances keep their names. If the last one is `mix-7`, the first new one is `mix-8`.
 ///
 /// # Errors
 ///
@@ -78,8 +84,9 @@ pub fn generate(
     Ok(array)
 }
 
-/// True if the default instances must cover `cell`. They must cover each single feature under every
-/// fault. They must cover each pair of features only for safety, and only without faults.
+/// Whether the instances that are checked by default must cover this combination of features. A
+/// single feature must be covered under every fault. A pair of features must be covered only for
+/// safety, and only without faults.
 pub fn is_required(cell: Combination) -> bool {
     cell.features().count() == 1 || cell.fault.is_none() && !cell.is_live
 }
@@ -97,7 +104,8 @@ fn with_fault(
         },
         log,
     };
-    // Handle liveness first, because its instances may also cover the same features for safety.
+    // Generate the liveness instances first. They check safety too, so fewer safety instances may
+    // be needed afterwards.
     for is_live in [true, false] {
         let mut cells = matrix.column(fault, is_live);
         cells.retain(|cell| column.find_size(*cell));
@@ -111,7 +119,8 @@ enum Trial {
     /// The candidate is within the limit, and has this many states.
     Fits(usize),
     TooLarge,
-    /// The candidate is invalid, leaves a property undecided, or never uses its features together.
+    /// The instance is invalid, or leaves a property undecided, or no run was found that uses all
+    /// of its features.
     Unsuitable,
 }
 
@@ -129,8 +138,9 @@ impl Column<'_> {
         }
     }
 
-    /// Finds and records the smallest bounds that let a single run use all features of `cell`.
-    /// Returns `false` if none are found, or if `cell` has no valid instance.
+    /// `cell` is a combination of features. Finds and records the smallest model size at which one
+    /// run uses all of them. Returns `false` if no such size is found, or if the combination has no
+    /// valid instance.
     fn find_size(&mut self, cell: Combination) -> bool {
         let Ok((least, ..)) = self.matrix().deep_instance(cell) else {
             return false;
@@ -161,8 +171,9 @@ impl Column<'_> {
         true
     }
 
-    /// Adds instances that cover the feature combinations in `cells`. Once the state budget is used
-    /// up, only required combinations get new instances.
+    /// Adds instances that cover the feature combinations in `cells`. Once those instances have
+    /// `column_states_max` states in total, a combination gets a new instance only if it is
+    /// mandatory (see `is_required`).
     fn cover(&mut self, mut cells: Vec<Combination>) -> Result<(), String> {
         let declaration = self.given.declaration;
         let mut states = 0;
@@ -206,9 +217,11 @@ impl Column<'_> {
         }
     }
 
-    /// Returns the smallest instance that covers a combination, and its state count. If a required
-    /// combination is unsuitable for a reason other than its size, retries with one more feature,
-    /// such as a third process.
+    /// Returns the smallest instance that covers the features in `cell`, and its number of states.
+    ///
+    /// Some features work only together with another one, such as a third process. So if `cell`
+    /// must be covered (see `is_required`) but gives no usable instance, this function tries adding
+    /// each other feature in turn. It does not try that if `cell` alone has too many states.
     fn smallest(&self, cell: Combination) -> Result<Option<(Combination, usize)>, String> {
         let factor = if is_required(cell) {
             REQUIRED_FACTOR
@@ -233,16 +246,16 @@ impl Column<'_> {
     }
 
     /// Greedily adds features to the instance `row`, within the state limit. `open` lists the
-    /// uncovered combinations. The feature that covers the largest number of them is tried first. A
-    /// required combination counts four times.
+    /// feature combinations that no instance covers yet. The feature that would cover the most of
+    /// them is tried first. Mandatory combinations (see `is_required`) have four times the weight.
     fn grow(
         &self,
         (mut row, mut states): (Combination, usize),
         open: &[Combination],
     ) -> Result<(Combination, usize), String> {
         let limit = self.given.declaration.instance_states_max;
-        // If the instance already exceeds the normal limit, add a feature only when it covers a
-        // required combination.
+        // If the instance already exceeds the normal state limit, let it grow further only to cover
+        // mandatory feature combinations (see `is_required`).
         let (limit, optional_gain) = match states > limit {
             true => (REQUIRED_FACTOR * limit, 0),
             false => (limit, 1),

@@ -1,8 +1,9 @@
 //! Lets the fast engine in `crate::ids` search an [`ActorSystem`].
 //!
-//! The engine caches steps in tables, whereas an `ActorModel` copies a whole state per step. Two
-//! properties check that they agree. The first replays each process step on the `ActorModel` before
-//! the engine caches the step. The second compares the enabled steps in a sample of the states.
+//! Stateright's `ActorModel` copies a whole state per step, whereas the engine caches steps in
+//! tables. This module adds two properties to check that the engine behaves like the `ActorModel`.
+//! One property replays each step of a process on the `ActorModel`, before the engine caches that
+//! step. The other property compares their enabled steps in a sample of the states.
 
 use std::sync::Arc;
 
@@ -20,7 +21,7 @@ use crate::model::{Application, System, SystemState};
 use crate::processes::process::TypedInput;
 use crate::processes::{Action, Envelope, Event, InternedProcess, Process};
 
-/// The names of the two properties that compare the engine with the `ActorModel`.
+/// The names of the properties which check that a `System` behaves like its `ActorModel` version.
 pub(crate) const CONFORMANCE: [&str; 2] = [
     "the ActorModel takes each step of a process",
     "the ActorModel has the same transitions",
@@ -30,7 +31,8 @@ pub(crate) const CONFORMANCE: [&str; 2] = [
 /// in sync with `checks/titles.txt`.
 const SAMPLED: u128 = 64;
 
-/// Adds properties that compare `checked` with `actors`. Both must model the same system.
+/// `checked` and `actors` must be two models of the same system. Adds properties to `checked` that
+/// are violated if the two models disagree on a step.
 pub(crate) fn conform<P, A>(checked: &mut Claimed<System<P, A>>, actors: ActorSystem<P, A>)
 where
     P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
@@ -80,8 +82,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
             && state.actor_storages[at].as_deref() == Some(&process.durable)
     }
 
-    /// Replays one input on the `ActorModel`, and checks that the process reaches the state `after`
-    /// with the same messages and outputs. The other actors' states come from `state`.
+    /// Whether the `ActorModel` can reproduce a step. Given `typed_input`, `process` must reach the
+    /// state `after`, and must emit the messages and outputs listed in `events`. `state` supplies
+    /// the states of the other actors.
     fn takes(
         &self,
         mut state: State<P, A>,
@@ -127,7 +130,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
                 .eq(sent)
     }
 
-    /// Converts `state` to an `ActorModel` state. `state` may belong to a copy of `self.system`.
+    /// Converts `state` to an `ActorModel` state. Another `System` may have interned the parts of
+    /// `state`, so they are first interned again in `self.system`.
     fn lifted(&self, state: &SystemState<P, A>) -> State<P, A> {
         let own = self.system.typed(&self.system.ids_of(state));
         let (count, process) = (own.processes.len(), own.processes[0]);

@@ -16,26 +16,30 @@ use crate::ids::record_cache::RecordCache;
 use crate::ids::state::{Counters, State, VIEW, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Message, Part, Scratch};
 
-/// Symmetry is checked on the first `SAMPLE_FIRST` states, and then on a sample. Properties are
-/// compared for one state in `PERMUTE_EVERY`, and transitions for one in `COMPARE_EVERY`.
+/// Symmetry reduction is sound only if permuting the process ids affects neither the properties nor
+/// the transitions. The search tests both on the first `SAMPLE_FIRST` states. After that, it tests
+/// the properties on one state in `PERMUTE_EVERY`, and the transitions on one in `COMPARE_EVERY`.
 const SAMPLE_FIRST: Number = 4096;
 const PERMUTE_EVERY: Number = 8;
 const COMPARE_EVERY: Number = 1024;
 
-/// A state, split into its messages in flight and a tuple of everything else. It subsumes the
-/// states with the same tuple and a subset of its messages. Messages whose absence a property may
-/// test are part of the tuple.
+/// A state in two parts: `messages` holds the messages in flight, and `tuple` holds everything
+/// else. A state subsumes another if it has the same `tuple` and a superset of the `messages`.
+///
+/// Some properties test that a message is absent, so an extra message could hide a violation. Such
+/// messages are therefore kept in `tuple`, where they must match exactly.
 #[derive(Clone, Default)]
 pub struct Split {
     pub tuple: State,
     pub messages: Vec<Id>,
-    /// The process that took the last step, and the number of messages from before that step. Those
-    /// messages were already tried on all other processes, so [`Steps::close`] can skip them there.
+    /// `(process, count)`: `process` took the step that led to this state, and the first `count`
+    /// elements of `messages` come from the parent state. The other processes did not change, so
+    /// `Steps::close` need not compute their replies to those old messages again.
     inherited: Option<(ProcessId, usize)>,
 }
 
-/// A callback that takes a successor state and the actions that lead to it. The `bool` is true if
-/// the state should be stored. It is false after a crash that no other process can notice.
+/// A callback that takes a successor state, the actions that lead to it, and a flag. If the flag is
+/// false, the state must be checked but not stored, because `Steps::restart` expands it directly.
 type Visit<'v, 'a> = dyn FnMut(&mut Steps<'a>, &IdSystem<'_>, &mut Split, &[Action], bool) + 'v;
 
 pub struct Expander<'a> {
@@ -50,8 +54,9 @@ pub struct Steps<'a> {
     message_cache: MessageCache<'a>,
     evidence: Evidence<'a>,
     progress: Cache<u32>,
-    /// Caches the permutation that makes a tuple canonical, and the hash of the result. A tuple is
-    /// cached only if there is exactly one such permutation.
+    /// A cache for symmetry reduction. Maps the hash of a state (without its messages) to the
+    /// permutation that makes the state canonical, and to the hash of the canonical form. A state
+    /// with several such permutations is not cached.
     orbits: Cache<(usize, Key)>,
     buffers: Vec<(Split, Vec<Action>)>,
     image: Vec<Id>,
@@ -155,9 +160,12 @@ impl<'a> Steps<'a> {
         self.evidence.opaque_state(system, state.0, state.1);
     }
 
-    /// Evaluates the properties on a stored state and, for sampled states, on permuted copies. The
-    /// copies detect asymmetric properties: an example or counterexample that exists only in a copy
-    /// will fail to replay.
+    /// Evaluates the properties on a stored state.
+    ///
+    /// Symmetry reduction assumes that the properties treat all processes alike. To test this, some
+    /// states are also evaluated with their process ids permuted. If only the permuted state is an
+    /// example or counterexample, then replaying the run to the original state will not confirm the
+    /// result. That failure exposes the asymmetry.
     fn evaluate(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], number: Number) {
         self.evaluate_unpermuted(system, (tuple, messages), None);
         let is_sampled =
@@ -185,8 +193,8 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// Visits the successors of a state that have a different tuple. The caller must already have
-    /// taken the steps that only add messages.
+    /// Calls `visit` on the successors of the state `(tuple, messages)`. Skips steps whose only
+    /// effect is to send messages: the caller must already have applied those with `close`.
     pub fn successors(
         &mut self,
         system: &IdSystem<'_>,
@@ -244,8 +252,9 @@ impl<'a> Steps<'a> {
         before[VIEW] == after[VIEW] && enabled.iter().all(|action| timeouts.contains(action))
     }
 
-    /// Continues from crashes that no other process can notice. Explores only recoveries and
-    /// further crashes, because all other steps can be reordered before the crashes.
+    /// Expands the state `down`, which was reached by the actions in `crashes`. No running process
+    /// can notice those crashes, so its steps could equally have happened before them. This
+    /// function therefore explores only recoveries and further crashes.
     fn restart(
         &mut self,
         system: &IdSystem<'_>,
@@ -280,8 +289,9 @@ impl<'a> Steps<'a> {
         self.buffers.push((next, actions));
     }
 
-    /// Applies `action` and evaluates the step properties. Returns whether the tuple changed. Only
-    /// then does `next` hold a valid successor.
+    /// Applies `action`, writes the successor to `next`, and evaluates the step properties. Returns
+    /// `false` if the step changed nothing except the messages in flight. In that case, `next` is
+    /// incomplete and must not be used.
     #[inline]
     fn step(
         &mut self,
@@ -292,8 +302,9 @@ impl<'a> Steps<'a> {
     ) -> bool {
         let sent = self.step_tuple(system, tuple, action, &mut next.tuple);
         let is_changed = *next.tuple != *tuple;
-        // Resending an in-flight message does not change this state, but it would change a subsumed
-        // state that lacks the message. Step properties must therefore be checked on resends too.
+        // Check the step properties even if the step only resends a message that is already in
+        // flight. This state also stands for the states that it subsumes. Some of those lack the
+        // message, and for them the step is a real change.
         if is_changed
             || self.evidence.sees_stuttering(system)
             || sent.iter().any(|id| self.stays(system, tuple, *id))
@@ -324,7 +335,6 @@ impl<'a> Steps<'a> {
         true
     }
 
-    /// Writes the successor state to `next`, and returns the sent messages separately.
     #[inline]
     fn step_tuple<'s>(
         &mut self,
@@ -338,7 +348,6 @@ impl<'a> Steps<'a> {
         system.step_recording(tuple, action, next, &mut self.scratch, is_recorded)
     }
 
-    /// True if the newly sent message `id` belongs in `Split::messages`.
     #[inline]
     fn stays(&mut self, system: &IdSystem<'_>, tuple: &[Id], id: Id) -> bool {
         let attributes = *self.message_cache.attributes(id);
@@ -347,8 +356,9 @@ impl<'a> Steps<'a> {
             && !(self.message_cache).is_spent(system, tuple, id, &mut self.scratch)
     }
 
-    /// Repeatedly takes the steps whose only effect is to send messages, until no new message
-    /// appears. The result subsumes every intermediate state. Calls `taken` with each action.
+    /// Some steps send messages and change nothing else. Applies those steps until no new message
+    /// appears, and calls `taken` with each action that adds a message. The intermediate states
+    /// need not be stored, because the final state subsumes them.
     pub fn close(
         &mut self,
         system: &IdSystem<'_>,
@@ -453,8 +463,8 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// Estimates how far the protocol has advanced. The search expands the least advanced states
-    /// first. That order usually reveals that a state is subsumed before the state is expanded.
+    /// Estimates how late in a run a state occurs. The search expands early states first, because
+    /// their successors may subsume later states, which then need no expansion.
     fn progress(&mut self, system: &IdSystem<'_>, tuple: &[Id]) -> u32 {
         let mut of = |kind, id, part| {
             (self.progress).recall(key(kind, id, 0), || system.callbacks.progress(part))

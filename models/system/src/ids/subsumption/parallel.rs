@@ -5,8 +5,10 @@ use quorate_checker::subsumption;
 use super::admission::Declined;
 use super::probe::guarded;
 
-/// Like [`subsumption::map_chunks`], but returns `Declined` if `work` panics, or tries to read
-/// messages that were left out of a state.
+/// Like [`subsumption::map_chunks`], but returns `Declined` if `work` panics.
+///
+/// The subsumption search hides the network from predicates that must not depend on it. The result
+/// is also `Declined` if such a predicate tries to read the network.
 pub fn map_chunks<W: Send, T: Sync, R: Send>(
     workers: &mut [W],
     (items, size): (&[T], usize),

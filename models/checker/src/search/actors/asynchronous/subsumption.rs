@@ -30,11 +30,12 @@ use crate::search::subsumption::{NO_PARENT, Number};
 /// One in every `OLDEST_EVERY` expansions takes the oldest unexpanded state. Without this rule,
 /// infinitely many high-priority states could starve the rest, and hide a violation.
 const OLDEST_EVERY: usize = 32;
-/// Beyond this depth the space is probably infinite, so the search always takes the oldest state.
+/// Once the search is deeper than this, the state space is probably infinite. The search then
+/// ignores priorities, and expands states in the order in which it found them.
 const DEPTH_MAX: usize = 256;
 
-/// Identifies a tuple of local states and history, up to symmetry. Ids follow the order of
-/// discovery.
+/// Identifies a state without its messages: the actors' local states and the history variable.
+/// Symmetric states share an id. Ids are assigned in order of discovery.
 pub type TupleId = u32;
 
 /// A stored state. It stays stored even if a later state subsumes it.
@@ -50,8 +51,8 @@ struct Node {
 
 /// A set of states that differ only in their messages. No member subsumes another.
 struct Antichain {
-    /// An estimate of how late in a run these states occur. Early states are expanded first, so the
-    /// search rarely expands a state that is later subsumed.
+    /// An estimate of how late in a run these states occur. The search expands early states first,
+    /// because their successors may subsume later states, which then need no expansion.
     cost: u32,
     states: SmallVec<[(Summary, Number); 1]>,
 }
@@ -89,8 +90,11 @@ pub struct Subsumption {
     /// The parent of each state, and the step from that parent.
     pub causes: Vec<(Number, StepId)>,
     message_sets: Vec<u32>,
-    /// For each local state or history, the number of changes on the path that first reached it.
-    /// Symmetric values share an entry. A state's cost starts as the sum of these depths.
+    /// The depth of each local state: how often the actor had changed state when the search first
+    /// reached that local state. Values of the history variable have depths too. Values that are
+    /// equal up to symmetry have the same depth.
+    ///
+    /// The sum of the depths in a global state is the initial value of `Antichain::cost`.
     depths: HashMap<u32, u32>,
     /// The states to expand, lowest cost first. Ties go to the state with the most messages.
     queue: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
@@ -103,8 +107,8 @@ pub struct Subsumption {
     pub network: Vec<u32>,
     id: TupleId,
     cause: (Number, StepId),
-    /// The permutations that put the successor in canonical form. The first has already been
-    /// applied.
+    /// The permutations that turn the most recently computed successor into its canonical form.
+    /// `least[0]` has already been applied to the fields `tuple` and `network`.
     least: Permutations,
     image: Vec<u32>,
 }
@@ -127,8 +131,8 @@ impl Subsumption {
         search
     }
 
-    /// Computes a successor of `parent`, without storing it. Returns the id of its tuple of local
-    /// states and history, and whether that tuple is new.
+    /// Computes a successor of `parent`, without storing it. Returns an id for the successor that
+    /// ignores its messages, and whether the search sees that id for the first time.
     #[inline]
     pub fn propose(&mut self, cache: &mut Cache, parent: &Parent, step: Move) -> (TupleId, bool) {
         self.cause = (parent.number, step.step);
@@ -235,8 +239,8 @@ impl Subsumption {
         }
     }
 
-    /// Stores the state that `propose` last computed, unless a stored state subsumes it. Removes
-    /// the states that the new state subsumes.
+    /// Stores the state that `propose` last computed, unless a stored state subsumes it. Any older
+    /// states that the new state subsumes are dropped from the frontier.
     pub fn keep(&mut self, space: &mut dyn Space) -> Result<(), Declined> {
         if self.is_subsumed(space.cache()) {
             return Ok(());
@@ -257,7 +261,8 @@ impl Subsumption {
                 "actors keep sending new messages without changing their states",
             ));
         }
-        // If the previous call has discarded obsolete messages, check for subsumption again.
+        // `self.image` holds the messages from before the call to `close`. If `close` discarded
+        // some of them as obsolete, a stored state may now subsume this state.
         if !bits::is_subset(&self.image, &self.network) && self.is_subsumed(space.cache()) {
             return Ok(());
         }

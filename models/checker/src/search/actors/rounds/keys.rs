@@ -12,17 +12,19 @@ use crate::search::actors::ids::{Cache, Part, Tuple, at, locals};
 use crate::search::actors::model::scopes::{Round, RoundHints};
 use crate::search::erased::ErasedState;
 
-/// Caches the results of the user's `RoundHints` functions for one thread. Clones share key ids.
+/// A per-thread cache for the user's `RoundHints` functions, which compute a state's round (term or
+/// ballot) and its key (the part that can affect later rounds). All clones intern the keys in one
+/// table, so a key has the same id on every thread.
 #[derive(Clone)]
 pub struct Keys {
     hints: RoundHints,
-    /// The interned `(actor, key)` pairs. The actor is `None` for the key of a history.
+    /// The interned keys. The key of a local state is paired with the actor's index. The history
+    /// variable belongs to no actor, so its keys are paired with `None`.
     values: Mirror<(Option<usize>, ErasedState)>,
     keys: [Vec<Option<Id>>; 2],
     rounds: Vec<Option<Round>>,
 }
 
-/// Applies `convert` to the history id and to each local state id in `tuple`.
 pub fn map_tuple(tuple: &[Id], mut convert: impl FnMut(Part, Id) -> Id) -> Tuple {
     let mut result = Tuple::from_slice(&[convert(Part::History, tuple[HISTORY]), NONE]);
     result.extend(locals(tuple).iter().map(|it| convert(Part::Local, *it)));
@@ -54,8 +56,10 @@ impl Keys {
         })
     }
 
-    /// Returns the key of a local state or history: the part that later rounds can observe. `id`
-    /// may also identify a set whose members all have the same key.
+    /// Returns the key of a local state or history: the part that later rounds can observe.
+    ///
+    /// The search also groups values with equal keys into sets. If `id` identifies such a set, the
+    /// result is the key that its members share.
     pub fn key(&mut self, cache: &Cache, part: Part, id: Id) -> Id {
         let (id, model) = (cache.first_member(id), &cache.model);
         *at(&mut self.keys[part as usize], id).get_or_insert_with(|| {
@@ -75,7 +79,8 @@ impl Keys {
         format!("{:?}", self.values.get(key).1)
     }
 
-    /// Groups `values` by key. Returns the id of each group, in order of first occurrence.
+    /// Partitions `values` into sets whose members have equal keys, and interns each set in
+    /// `cache`. Returns the ids of the sets, in the order in which their keys first occur.
     pub fn split(&mut self, cache: &mut Cache, part: Part, values: &[Id]) -> Vec<Id> {
         let keys = values
             .iter()
@@ -87,7 +92,8 @@ impl Keys {
             .collect()
     }
 
-    /// Groups `values` into a map from key id to set id. `values` must be closed under symmetry.
+    /// Maps each key to the interned set of those `values` that have the key. `values` must be
+    /// closed under permutations of the actors.
     pub fn members(&mut self, cache: &mut Cache, part: Part, values: &[Id]) -> HashMap<Id, Id> {
         let (sets, group) = (
             HashSet::from_iter(self.split(cache, part, values)),

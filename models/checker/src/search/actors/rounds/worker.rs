@@ -23,8 +23,11 @@ impl Worker {
         inputs
     }
 
-    /// Returns a step's outcome and the actor's resulting `Round` (term or ballot). Returns `None`
-    /// if `input` causes no step, is postponed, or leads outside `ModelCheck::bound`.
+    /// Applies `input` to an actor in the local state `from`. Returns the outcome and the actor's
+    /// new `Round` (term or ballot).
+    ///
+    /// Returns `None` if `input` causes no step, or if the user has excluded the step with
+    /// `ModelCheck::postpone` or `ModelCheck::bound`.
     pub fn step(&mut self, from: Id, input: Input) -> Option<(Arc<Outcome>, Round)> {
         let event = (self.cache.model.actor(from), input);
         if self.cache.is_postponed(input) {

@@ -1,12 +1,12 @@
-//! Makes processes campaign in turn, without breaking symmetry.
+//! Makes processes take turns at starting elections (campaigning), without breaking symmetry.
 //!
-//! [`crate::ids::time`] lets processes campaign in id order, and skips those that cannot. That
-//! order breaks symmetry, so a [`Round`] tracks only which processes have had a turn. This
-//! over-approximation includes the runs of every fixed order.
+//! In [`crate::ids::time`], processes take turns in id order, and a process that cannot campaign is
+//! skipped. A fixed order breaks symmetry. This module therefore lets the processes campaign in any
+//! order, but only once each per [`Round`]. That allows every run of a fixed order, and some more.
 
 use quorate::protocol::{Permute, ProcessId, ProcessSet};
 
-/// The processes that have had their turn since the round began.
+/// A period in which each process gets one turn to campaign for leadership.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Permute)]
 pub struct Round {
     campaigned: ProcessSet,
@@ -16,8 +16,12 @@ pub struct Round {
 }
 
 impl Round {
-    /// Lists the possible rounds after `process` campaigns: this one continues, or a new one
-    /// starts. Empty if `process` must wait. `able` holds the processes that can campaign.
+    /// Lists the possible values of `self` after `process` campaigns. `able` holds the processes
+    /// that can campaign now.
+    ///
+    /// The current round can continue if `process` has not campaigned in it yet. A new round can
+    /// start if no process in `able` is still owed a turn. If neither holds, the list is empty and
+    /// `process` must wait.
     pub fn after(self, process: ProcessId, able: ProcessSet, all: ProcessSet) -> Vec<Self> {
         let continued = |round: Self| {
             let campaigned = round.campaigned.iter().chain([process]).collect();
