@@ -2,12 +2,14 @@
 
 use quorate_checker::entry::{ActorMutant, MutantSummary};
 
-/// Overrides how a mutant is checked. The default is its usual instance, with an atomic disk.
+/// Each mutant names a model instance that exposes its bug. By default, `ActorModel` checks that
+/// instance with `--disk atomic`. An `Exception` describes a mutant for which this does not work.
 pub(crate) enum Exception {
     /// The mutant with this name needs a buffered disk.
     Buffered(&'static str),
-    /// Checks `mutant` in a different `instance`. The usual one may be unbounded or too large, or
-    /// may detect the bug only by checking that obsolete messages have no effect.
+    /// Checks `mutant` in `instance`, rather than in the instance that the mutant names. The latter
+    /// may be unbounded or too large. Or it may expose the bug only through
+    /// `System::check_forgetting`, which `ActorModel` does not run.
     Moved {
         mutant: &'static str,
         instance: &'static str,
@@ -16,7 +18,6 @@ pub(crate) enum Exception {
     },
 }
 
-/// Pairs each of `mutants` with the instance and flags that expose it in an `ActorModel`.
 pub(crate) fn actor_mutants(
     mutants: Vec<MutantSummary>,
     exceptions: &[Exception],

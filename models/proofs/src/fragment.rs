@@ -1,4 +1,5 @@
-//! Checks that every query is in a decidable logic: EPR with stratified quantifier alternations.
+//! Checks that every solver query is in a decidable logic: effectively propositional logic (EPR)
+//! with stratified quantifier alternations.
 //!
 //! Skolemisation turns each existential variable into a function of the universal variables that it
 //! depends on. This module builds a graph of sorts, with edges from each function's argument sorts
@@ -18,8 +19,8 @@ struct Graph<'a> {
     specification: &'a Specification,
     /// Maps each edge between two sorts to the description of a formula that creates it.
     edges: BTreeMap<Edge, &'a str>,
-    /// The variables in scope, each with the sorts that it depends on. A universal variable depends
-    /// on its own sort. An existential one depends on its Skolem function's argument sorts.
+    /// `(variable, sorts)` for each variable in scope. For a universal variable, `sorts` holds just
+    /// its own sort. For an existential one, `sorts` holds its Skolem function's argument sorts.
     scope: Vec<(usize, BTreeSet<usize>)>,
 }
 

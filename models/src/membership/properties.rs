@@ -42,7 +42,6 @@ properties! {
 
 type Server = Process<MutatedRaft>;
 
-/// The safety and reachability properties that apply under these parameters.
 pub(super) fn properties(parameters: &Parameters) -> Vec<Property<Model>> {
     let mut conditions = figure_3();
     conditions.extend(joint_consensus(parameters));
@@ -163,8 +162,8 @@ fn joint_consensus(parameters: &Parameters) -> Conditions {
         ),
         (RETIRES, scoped::processes(All, retires)),
     ];
-    // This property tries to deliver every message in flight. It is fast enough only if the model
-    // discards obsolete messages.
+    // In each state, this property simulates the delivery of every message in flight. That is too
+    // slow unless the model discards obsolete messages (`forgets_spent`).
     if parameters.forgets_spent {
         conditions.push((UNDISTURBED, scoped::deliveries(All, undisturbed)));
     }
@@ -241,8 +240,8 @@ fn reachable(parameters: &Parameters) -> Conditions {
             }),
         ),
         (
-            // A server's entry is truncated only if a leader is elected without that server's vote.
-            // This needs at least three voters.
+            // A server's log is truncated only if a leader is elected without that server's vote.
+            // Such an election needs at least three voters.
             is_contested && first.voters.len() > 2 && !parameters.pre_vote,
             TRUNCATED,
             in_some_step(|before, now| {
@@ -340,8 +339,9 @@ fn electable_servers_are_complete(model: &Model, state: &ModelState) -> bool {
     })
 }
 
-/// Checks that every quorum of running servers can elect one of its members. Servers may have
-/// different configurations, so this considers only sets that all their members accept as quorums.
+/// Checks that every quorum of running servers can elect one of its members. Servers may disagree
+/// on the cluster's membership. A set of servers counts here only if it is a quorum according to
+/// each server in the set.
 fn survivors_can_elect(model: &Model, state: &ModelState) -> bool {
     let (operator, rules) = (model.application(), model.application().rules);
     let servers = state
@@ -378,8 +378,8 @@ fn joint_entries_have_two_majorities(_: &Model, state: &ModelState) -> bool {
     })
 }
 
-/// Whether the leader has promoted only learners that have acknowledged an entry. A voter that
-/// never responds could stall commitment (thesis §4.2.1).
+/// Checks that the leader promotes a learner to voter only after the learner has acknowledged a log
+/// entry. An unresponsive voter could stall commitment (Raft thesis §4.2.1).
 fn promoted_learners_have_responded(server: &Server) -> bool {
     leading(server).is_none_or(|(state, leader)| {
         memberships(&state.log)
@@ -394,8 +394,11 @@ fn promoted_learners_have_responded(server: &Server) -> bool {
     })
 }
 
-/// Checks that a message from the leader restarts a follower's minimum election timeout
-/// (`Timer::Heartbeat`). The other properties assume this restart, because the model has no clock.
+/// Checks that a message from the leader restarts a follower's minimum election timeout. A follower
+/// uses `Timer::Heartbeat` for that timeout.
+///
+/// The model has no clock, so restarting a running timer does not change the model's state. The
+/// other properties therefore cannot see the restart, and must assume it.
 fn restarts_minimum_timeout(
     envelope: &Envelope<Message<Machine>>,
     receiver: &State<Machine>,

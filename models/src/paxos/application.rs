@@ -1,4 +1,4 @@
-//! The application that uses Paxos, and the outputs that it has received.
+//! Models the clients of Paxos, which propose values and record the values reported as chosen.
 
 use std::any::Any;
 use std::cmp::Ordering;
@@ -23,7 +23,7 @@ use crate::system::{Action, Application, Envelope, Event, Interned, Knowledge, P
 
 pub use crate::register::Value;
 
-/// The application, which asks each proposer to propose a value, as the parameters allow.
+/// The clients of Paxos, which ask the proposers to propose values.
 #[derive(Clone, Debug)]
 pub struct Clients(pub Parameters);
 
@@ -40,7 +40,8 @@ impl Deref for Clients {
 pub struct View {
     /// The chosen values, with the processes that reported them.
     pub chosen: BTreeSet<(ProcessId, Value)>,
-    /// The register's history, if linearizability is checked. Proposers write and learners read.
+    /// The history for the linearizability check, if that check is on. The check treats Paxos as a
+    /// register that proposers write and learners read.
     pub history: Option<History>,
 }
 
@@ -65,8 +66,11 @@ impl View {
 }
 
 impl Clients {
-    /// The value that `proposer` proposes. Within a round, a higher ballot gets a lower value. This
-    /// exposes the bug of adopting the highest value instead of the latest vote.
+    /// The value that `proposer` proposes.
+    ///
+    /// Ballots are ordered by round and then by proposer id. A higher id gets a lower value, so the
+    /// vote with the highest ballot need not have the highest value. This exposes the bug of
+    /// comparing votes by value instead of by ballot.
     pub fn value(&self, proposer: ProcessId) -> Value {
         u8::try_from(self.proposers - proposer.0).expect("few proposers")
     }
@@ -80,8 +84,8 @@ impl Clients {
         (0..self.proposers).map(ProcessId)
     }
 
-    /// The requests that `process` may receive in any order. `None` means that a request may be
-    /// repeated without limit.
+    /// The requests that `process` may receive in any order. Each request is paired with the number
+    /// of times that it may be submitted, where `None` means no limit.
     pub fn any_order(&self, process: ProcessId) -> Vec<(Request<Value>, Option<u8>)> {
         let values: BTreeSet<Value> = match process.0 < self.proposers {
             true => self.proposers().map(|p| self.value(p)).collect(),
@@ -216,8 +220,9 @@ where
         usize::from(self.forgets_spent)
     }
 
-    /// A `Prepare` or an `Accept` is not obsolete while its proposer still works on that ballot,
-    /// because an acceptor's rejection would affect the proposer.
+    /// Whether the sender's state allows the model to discard this message as obsolete. A `Prepare`
+    /// or an `Accept` must stay while its proposer still works on that ballot, because an acceptor
+    /// could reply with a rejection that affects the proposer.
     fn is_past_for_sender(
         &self,
         _: usize,
@@ -226,7 +231,8 @@ where
     ) -> bool {
         match &envelope.message {
             Message::Prepare { ballot } => is_past(sender, *ballot, is_busy),
-            // Never discard an `Accept` if the properties inspect past proposals.
+            // If `keeps_proposals` is true, the properties read past proposals from the `Accept`
+            // messages in the network, so those messages must stay.
             Message::Accept { ballot, .. } => {
                 !self.keeps_proposals() && is_past(sender, *ballot, is_busy)
             }
@@ -277,8 +283,10 @@ where
     }
 }
 
-/// Whether `proposer` will never again work on `ballot` in a phase for which `progress` is true. A
-/// proposer never repeats a phase, even after a crash, because its ballot on disk only grows.
+/// Whether `proposer` has permanently left certain phases of `ballot`. The predicate `progress`
+/// selects the phases: for example, `is_preparing` selects phase 1.
+///
+/// Even a crash cannot make a proposer repeat a phase, because its ballot on disk only grows.
 fn is_past<P>(
     proposer: Knowledge<'_, P>,
     ballot: Ballot,
@@ -294,7 +302,8 @@ where
     has_passed(proposer.durable, knows, ballot, progress)
 }
 
-/// Like `is_past`. `knows` is the proposer's volatile state, or `None` if the proposer is down.
+/// Whether a proposer has permanently left the phases of `ballot` that `progress` selects. `knows`
+/// is the proposer's volatile state, or `None` if the proposer is down.
 pub(crate) fn has_passed(
     durable: &Durable<Value>,
     knows: Option<&Proposer<Value>>,

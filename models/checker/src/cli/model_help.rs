@@ -1,5 +1,5 @@
-//! Builds the `--help` of a model's command, which lists the main instances and groups the
-//! parameters.
+//! Builds a model's `--help` text. The text lists the model's main instances, and shows its
+//! parameters in groups.
 
 use clap::Command;
 use itertools::Itertools;
@@ -7,7 +7,7 @@ use itertools::Itertools;
 use super::layout::wrap;
 use crate::families::entry::Entry;
 
-/// Clap's own template, with the text of `before_help` after the usage.
+/// Clap's default help template, except that `{before-help}` is moved below the usage line.
 const TEMPLATE: &str = "{about-with-newline}\n{usage-heading} {usage}\n\n{before-help}{all-args}";
 const WIDTH: usize = 80;
 
@@ -25,8 +25,8 @@ pub fn with_parameters(entry: &dyn Entry) -> Command {
         let flags = flags.filter_map(|flag| Some((flag.get_id().clone(), flag.get_long()?)));
         let flags = flags.sorted_by_cached_key(|(_, long)| presentation.rank_of_parameter(long));
         let flags = flags.map(|(id, long)| (id, presentation.group_of_parameter(long)));
-        // Visit the flags in sorted order, which also sorts the headings. This works because
-        // `mut_arg` moves a flag to the end, and clap orders headings by their first flag.
+        // Clap prints the headings in the order of their first flags, and `mut_arg` moves a flag to
+        // the end of the list. Visiting the flags in sorted order thus sorts the headings too.
         for (order, (id, group)) in flags.collect_vec().into_iter().enumerate() {
             let heading = group.unwrap_or(ungrouped);
             command = command.mut_arg(id, |flag| flag.help_heading(heading).display_order(order));

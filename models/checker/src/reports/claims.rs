@@ -12,11 +12,11 @@ use crate::properties::{Claimed, Condition, OnStep, Property, Run, Strength};
 pub enum Standing {
     /// The state, or the step to it, satisfies the property.
     Holds,
-    /// The state, the step to it, or the infinite run violates the property.
+    /// The property is violated by this state, by the preceding step, or by the whole infinite run.
     Violated,
-    /// The state, or the step to it, is a witness of the reachability property.
+    /// This state or the preceding step satisfies the reachability property.
     Example,
-    /// The state, or the step to it, is not a witness of the reachability property.
+    /// Neither this state nor the preceding step satisfies the reachability property.
     Elsewhere,
     /// The liveness property is waiting for its goal.
     Pending,
@@ -46,7 +46,8 @@ impl Here {
     }
 }
 
-/// The status of each property at each state of a run, including the initial state.
+/// The status of each property at each state of `run`, indexed as `[state][property]`. State 0 is
+/// the initial state.
 pub fn along<M>(claimed: &Claimed<M>, run: &Run<M>) -> Vec<Vec<Here>>
 where
     M: Model<State: PartialEq, Action: Clone>,
@@ -131,8 +132,9 @@ fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here>
             };
             of_states(&|at, _| {
                 let so_far = &states[..=at];
-                // `case` selects one of the property's (trigger, goal) pairs. Find the first
-                // trigger state that comes after the last goal state.
+                // The property has several (trigger, goal) pairs, numbered by `case`. A pair is
+                // waiting if its trigger has held and its goal has not held since. `waits` finds
+                // the position in the run at which the wait began.
                 let waits = |case: usize| {
                     let goals = so_far.iter().rposition(|state| goal(model, state, case));
                     let next = goals.map_or(0, |goal| goal + 1);

@@ -80,7 +80,8 @@ pub enum FingerprintBits {
     /// Enough for millions of states.
     #[default]
     Bits64,
-    /// For billions of states, or if a collision probability of one in a million is too high.
+    /// For billions of states, or to make a collision even less likely in a smaller search. With 64
+    /// bits, the probability of a collision reaches one in a million at about six million states.
     Bits128,
 }
 

@@ -7,7 +7,7 @@
 //!
 //! * **Claim:** equivalent states have equivalent futures, so the search needs only one of them.
 //! * **Condition:** equivalent states agree on every property and have equivalent successors.
-//!   Corresponding actions have the same fairness class.
+//!   Corresponding actions fall under the same fairness constraint.
 //! * **Check:** [`Quotient::commutes`] tests one state, and [`Quotient::same_steps`] tests a sample
 //!   of the classes (1 in 8) during a search.
 //!
@@ -27,8 +27,9 @@ use stateright::{Expectation, Model, Path};
 pub use crate::properties::SAME_STEPS;
 use crate::properties::{Condition, Fairness, OnCase, OnState, OnStep, Property, Run};
 
-/// Transitions are compared for one in this many equivalence classes. Comparing a class's
-/// transitions takes several times as long as discovering the class.
+/// `Quotient::has_same_steps` checks that equivalent states have matching transitions. That check
+/// takes several times as long as the search itself, so it samples only one in this many
+/// equivalence classes.
 const ASKED: u64 = 8;
 
 /// True if [`Quotient::has_same_steps`] compares transitions for the class of `canonical`.
@@ -159,7 +160,6 @@ impl<M: Comparable> Quotient<M> {
         steps(state) == steps(&(self.canonical)(&self.model, state))
     }
 
-    /// For each property, whether `state` is an example or a counterexample.
     fn witnessed_by(&self, state: &M::State, properties: &[Property<Self>]) -> Vec<bool> {
         let class = Representative {
             state: state.clone(),
@@ -171,7 +171,8 @@ impl<M: Comparable> Quotient<M> {
             .collect()
     }
 
-    /// Returns an invariant that runs [`Quotient::has_same_steps`] on each equivalence class.
+    /// Returns an invariant which checks that equivalent states have matching transitions. The
+    /// invariant calls [`Quotient::has_same_steps`] with these arguments.
     pub fn same_steps(
         fairness: &[Fairness<Self>],
         other: fn(&M, &M::State) -> M::State,
@@ -188,11 +189,14 @@ impl<M: Comparable> Quotient<M> {
         )
     }
 
-    /// Tests that equivalent states behave alike. `other` must map the canonical form to an
-    /// equivalent state. The test compares those two states on each state property.
+    /// Spot-checks that the states in `class` behave alike.
     ///
-    /// For one class in eight, it also [compares transitions](Quotient::commutes). Both the
-    /// original state and the result of `other` must match the canonical form.
+    /// The caller supplies `other`, which takes the canonical form and must return a state of the
+    /// same class. That state and the canonical form must agree on each state property.
+    ///
+    /// For one class in eight, this method also [compares transitions](Quotient::commutes). The
+    /// state stored in `class` and the state that `other` returns must each have the same
+    /// transitions as the canonical form.
     pub fn has_same_steps(
         &self,
         class: &Representative<M::State>,
@@ -305,7 +309,8 @@ macro_rules! conditions {
 type OwnCondition<M> = fn(&M, &<M as Model>::State) -> bool;
 
 impl<M: Comparable> Quotient<M> {
-    /// One function per property index, because Stateright's properties cannot be closures.
+    /// `CONDITIONS[i]` evaluates property `i` of the original model. Stateright takes plain
+    /// function pointers, which cannot capture `i`, so each index needs its own function.
     const CONDITIONS: [OwnCondition<Self>; 64] = conditions![
         0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33
         34 35 36 37 38 39 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61 62 63
@@ -315,9 +320,11 @@ impl<M: Comparable> Quotient<M> {
         (self.model.properties()[INDEX].condition)(&self.model, class.canonical())
     }
 
-    /// True if each initial state, and each successor of `class`, agrees with its canonical form on
-    /// every property. Testing only `class` itself would miss states, because the search keeps just
-    /// one state per class.
+    /// Checks that a state and its canonical form agree on every property.
+    ///
+    /// The search keeps one state per class and discards the others before it evaluates properties.
+    /// To cover discarded states too, this method tests the successors of `class` and the initial
+    /// states, rather than `class` itself.
     fn agrees(&self, class: &Representative<M::State>) -> bool {
         let (model, properties) = (&self.model, self.model.properties());
         let states = [model.init_states(), model.next_states(class.canonical())];
@@ -382,9 +389,10 @@ impl<M: Comparable> Model for Quotient<M> {
     /// Returns the model's own properties (at most 64), plus a check that the canonical form
     /// preserves them.
     ///
-    /// If the model has an `eventually` property, adds a second check: a state with an unmet goal
-    /// must not step to a different but equivalent state. Such a step looks like stuttering in the
-    /// quotient, and so would hide a cycle.
+    /// An `eventually` property needs a second check. Suppose that a step leads to a different but
+    /// equivalent state, for example by only raising a ballot. The model could repeat that step
+    /// forever, but the quotient treats the step as stuttering and misses the cycle. The second
+    /// check therefore forbids such steps in states where the property's goal is false.
     fn properties(&self) -> Vec<stateright::Property<Self>> {
         let own = self.model.properties();
         assert!(

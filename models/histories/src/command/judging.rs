@@ -103,7 +103,7 @@ impl Judging {
         }
     }
 
-    /// Checks one file and reports its verdicts. Returns `false` if it had nothing to check.
+    /// Checks one file and reports its verdicts. Returns `false` if the file has nothing to check.
     fn file(
         &self,
         path: &Path,
@@ -179,8 +179,9 @@ impl Judging {
         let mut models = Models::default();
         for model in Consistency::ALL {
             report.stage(model);
-            // Skip the search if earlier verdicts imply this one. Never skip a model that is only
-            // for registers, because it may not apply to this history.
+            // One consistency model can imply another, so earlier verdicts may already decide
+            // `model`. If `model` is defined only for registers, call `satisfies` anyway, to find
+            // out whether `model` applies to this history at all.
             let holds = match models.implied(model) {
                 Some(holds) if !model.is_of_registers() => Some(holds),
                 implied => match history.satisfies(model, self.budget) {
@@ -191,7 +192,7 @@ impl Judging {
             report.model(model, holds);
             models.insert(model, holds);
         }
-        // Revisit the undecided models, because a later verdict may imply theirs.
+        // If a search was inconclusive, its verdict may now follow from the verdicts found later.
         for model in std::mem::take(&mut models.undecided) {
             let holds = models.implied(model);
             if holds.is_some() {

@@ -55,7 +55,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// A primary that serves reads, one synchronous backup, and a process without a copy.
+    /// A primary that serves reads, one synchronous backup, and a process that is not a replica.
     fn default() -> Self {
         Self {
             processes: 3,

@@ -53,7 +53,7 @@ pub trait Served<P: Protocol>: Clone + Send + Sync + 'static {
     /// Builds a request. All requests must address the same object.
     fn request(&self, access: Access) -> P::Request;
 
-    /// Interprets an output as a response to `access`, or returns `None` if it is unrelated.
+    /// Interprets `output` as a response to `access`. Returns `None` for an unrelated output.
     fn answer(&self, access: Access, output: &P::Output) -> Option<Answer>;
 
     /// Whether the processes are ready to serve requests. The partition begins at that point.
@@ -188,7 +188,9 @@ pub struct Attack {
     pub is_decided: bool,
 }
 
-/// Tries every writer and reader, with every partition that separates them.
+/// Finds out whether the protocol gives up availability or linearizability during a partition.
+/// Checks every choice of a process that receives a write, a process that receives a read, and a
+/// partition that separates the two.
 pub fn attack<P, S>(served: &S, protocol: impl Fn() -> P) -> Vec<Attack>
 where
     P: Protocol + 'static,
@@ -236,8 +238,9 @@ where
     type Classes<P, S> = Quotient<System<P, Adversary<S>>>;
     type State<P, S> = Representative<SystemState<P, Adversary<S>>>;
     let (writer, reader) = (adversary.writer, adversary.reader);
-    // Accurate timers let the processes detect the partition. They fire only after all deliverable
-    // messages have arrived, so only the links across the partition can fill up.
+    // The processes need timeouts to detect the partition. With `Timers::Accurate`, a timer fires
+    // only after all deliverable messages have arrived. Messages therefore pile up to `link_max`
+    // only on the links that the partition blocks.
     let environment = Environment {
         network: NetworkKind::Fifo,
         link_max: 8,
@@ -300,13 +303,14 @@ fn preserves_steps(model: &IdModel<'_>, state: &Representative<IdState>) -> bool
     model.commutes(state, &claimed(model.model.0).fairness, &[])
 }
 
-/// A type-erased search for one combination of writer, reader and partition.
+/// The inputs of the search for one choice of writer, reader and partition. It uses trait objects,
+/// so that the search is not generic over the protocol.
 struct Siege<'a> {
     /// The model. Its first property checks linearizability, and the others check availability.
     subject: &'a dyn Subject,
-    /// The initial state of a run without the write.
+    /// An alternative initial state, from which the writing client never submits its request.
     without: ids::state::State,
-    /// Extracts the status of the read from the clients' interned state.
+    /// Takes the id of the clients' interned state, and returns the status of their read request.
     read: &'a dyn Fn(Id) -> Progress,
     reader: ProcessId,
     cut: ProcessSet,
@@ -350,8 +354,9 @@ impl Siege<'_> {
         (given_up, is_decided(exploration.end))
     }
 
-    /// True if the reader's side of the partition cannot distinguish `run` from a run without the
-    /// write. Its steps, its final states and the read's response must all be the same.
+    /// True if the processes on the reader's side of the partition cannot tell whether a write
+    /// happened in `run`. Replays their steps in a run that has no write. The processes must reach
+    /// the same states as in `run`, and the read must get the same response.
     fn reader_cannot_tell(&self, run: &Run<IdModel<'_>>) -> bool {
         let system = self.subject.system();
         let is_beside = |process| self.cut.contains(process) == self.cut.contains(self.reader);

@@ -1,4 +1,4 @@
-//! Model-checks a `System`, and makes these checks available on the command line.
+//! Runs model checks of a `System`, and connects them to the command line.
 
 mod actor_checks;
 pub mod adversary;

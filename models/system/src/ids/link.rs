@@ -25,7 +25,6 @@ impl Handle for Message {
     }
 }
 
-/// The canonical order of two messages. `by_value` compares messages on the same link.
 fn order<H: Handle>(
     kind: NetworkKind,
     one: H,
@@ -38,7 +37,7 @@ fn order<H: Handle>(
     })
 }
 
-/// Adds one copy of a message. Drops it and returns `false` if `copies_max` copies are in flight.
+/// Returns `false` if the message is dropped because too many copies of it are already in flight.
 pub fn send<H: Handle>(
     in_flight: &mut Vec<H>,
     environment: &Environment,
@@ -53,7 +52,7 @@ pub fn send<H: Handle>(
     true
 }
 
-/// Adds one copy of a message, ignoring the `copies_max` limit.
+/// Like `send`, but does not limit the number of copies in flight.
 pub fn insert<H: Handle>(
     in_flight: &mut Vec<H>,
     kind: NetworkKind,
@@ -107,9 +106,12 @@ pub fn remove_last<H: Handle>(in_flight: &mut Vec<H>, messages: &[H]) {
     }
 }
 
-/// Lists every combination of messages that a crash of the sender may lose. `Bag` loses any subset.
-/// `Fifo` loses a suffix of each link, as a broken connection does. `Set` loses nothing, because
-/// such a network may already leave any message undelivered.
+/// `in_flight` holds the messages from one process. Lists every set of them that may be lost when
+/// that process crashes.
+///
+/// A `Bag` network loses any subset. A `Fifo` network loses a suffix of each link, as a broken
+/// connection does. A `Set` network loses nothing, because it may already leave any message
+/// undelivered.
 pub fn crash_losses<H: Handle>(in_flight: &[H], kind: NetworkKind) -> Vec<Vec<H>> {
     let groups: Vec<&[H]> = match kind {
         NetworkKind::Set => Vec::new(),
@@ -124,8 +126,9 @@ pub fn crash_losses<H: Handle>(in_flight: &[H], kind: NetworkKind) -> Vec<Vec<H>
     losses.map(|tails| tails.concat()).collect()
 }
 
-/// Drops the oldest messages of each overfull link, and returns `(kept, lost)`. Obsolete messages
-/// are limited separately, so they never displace useful ones.
+/// Drops the oldest messages of each overfull link, and returns `(kept, lost)`. A link may hold
+/// `link_max` useful messages plus `link_max` obsolete ones (`is_spent`), so an obsolete message
+/// never displaces a useful one.
 pub fn push_out<H: Handle>(
     in_flight: &[H],
     link_max: u8,

@@ -1,8 +1,12 @@
-//! Picks one representative from each *orbit*: a set of states that are equal up to symmetry.
+//! Picks one representative from each *orbit*: a set of states that differ only by a permutation of
+//! process ids.
 //!
-//! The *signature* of a process or an outbox is the smallest hash among its permuted copies. The
-//! representative has its interchangeable processes sorted by signature. Usually, only one state in
-//! an orbit is sorted. Otherwise, content hashes break the tie deterministically.
+//! Each process gets a *signature* that does not depend on the ids. To compute it, apply every
+//! permutation to the process's state and take the smallest hash. The messages that the process has
+//! in flight get a signature in the same way.
+//!
+//! The representative is the state in which interchangeable processes appear in order of signature.
+//! If several states qualify, hashes of their contents break the tie deterministically.
 
 use std::cmp::Ordering;
 
@@ -17,14 +21,15 @@ use super::permutations::{Ranks, Symmetry};
 use super::state::{Contents, Counters, State, VIEW, cut_bits, cut_set, parts, parts_mut};
 use super::{Id, IdSystem, Part};
 
-/// The indexes of the permutations that map a state to its representative.
+/// Indexes into `Symmetry::permutations`: the result of `smallest_permutations`.
 pub type Smallest = SmallVec<[usize; 6]>;
 
-/// The permuted copies of one part of a state, such as a process, indexed by permutation.
+/// The results of permuting the process ids in one part of a state, such as a message. `all[i]` is
+/// the result of permutation `i`.
 #[derive(Clone, Copy)]
 struct Forms<'a> {
     all: &'a [Id],
-    /// The smallest hash among the copies. It is invariant under permutation.
+    /// The smallest hash of any value in `all`. It does not depend on how processes are numbered.
     signature: u128,
 }
 
@@ -34,14 +39,15 @@ impl<'a> IdSystem<'a> {
         symmetry.expect("the system was made for orbits")
     }
 
-    /// Writes the representative of a state's orbit, and returns the size of the orbit.
+    /// The orbit of `state` is the set of states that result from permuting its process ids. Writes
+    /// the orbit's canonical state to `representative`, and returns the size of the orbit.
     pub fn orbit(&self, state: &[Id], representative: &mut [Id]) -> usize {
         let smallest = self.smallest_permutations(state);
         self.permute(state, smallest[0], representative);
         self.symmetry().permutations.len() / smallest.len()
     }
 
-    /// The permutations that turn a state into the representative of its orbit.
+    /// The permutations of process ids that turn `state` into its canonical form.
     pub fn smallest_permutations(&self, state: &[Id]) -> Smallest {
         let (tables, symmetry) = (self.tables, self.symmetry());
         let (processes, outboxes) = parts(state);
@@ -84,8 +90,8 @@ impl<'a> IdSystem<'a> {
         smallest
     }
 
-    /// Applies a non-identity permutation to `state`, if the group has one. The state's hash
-    /// selects the permutation. The result may still equal `state`.
+    /// Returns a state that is symmetric to `state`, and possibly equal to it. The state's hash
+    /// selects the permutation of process ids. The identity is used only if there is no other.
     pub fn another(&self, state: &[Id]) -> State {
         let hash = content_hash(&Contents(self, state));
         let other = self.symmetry().others(hash).next();
@@ -102,7 +108,7 @@ impl<'a> IdSystem<'a> {
         self.view_forms(view).all[at]
     }
 
-    /// The permuted copies of `message`, indexed by permutation.
+    /// Element `i` of the result is `message` with its process ids renamed by permutation `i`.
     pub fn permuted_messages(&self, message: Id) -> &'a [Id] {
         let permuted = |_, to: &Permutation| self.callbacks.permuted(Part::Message(message), to);
         let hash = |id| self.tables.message(id).hash;
@@ -125,7 +131,6 @@ impl<'a> IdSystem<'a> {
         }))
     }
 
-    /// Applies the permutation at index `at` to `state`, and writes the result to `permuted`.
     pub fn permute(&self, state: &[Id], at: usize, permuted: &mut [Id]) {
         let (to, from) = &self.symmetry().permutations[at];
         permuted.copy_from_slice(state);
@@ -148,16 +153,18 @@ impl<'a> IdSystem<'a> {
         if cut != 0 {
             cut = cut_bits(cut_set(cut).permuted(to));
         }
-        // `cut` is a bit mask of one side of the network partition. For a two-way partition, it
-        // must be the side without process 0, so switch sides if necessary.
+        // `cut` is a bit mask of one side of the network partition. If the partition blocks both
+        // directions, either side describes it. Always store the side without process 0, so that
+        // equal partitions have equal masks.
         if !self.tables.environment.one_way && cut & 1 == 1 {
             cut ^= cut_bits(self.tables.process_ids().collect());
         }
         (cut, counters.campaigned.permuted(to))
     }
 
-    /// Returns the permuted copies of a value, and caches them. The cached list ends with an extra
-    /// entry: the copy with the smallest hash.
+    /// Calls `permuted` for every permutation, and caches the list of results in `derived`. The
+    /// result with the smallest hash is repeated at the end of that list, so that later calls need
+    /// not search for it.
     #[inline]
     fn forms<const INLINE: usize>(
         &self,

@@ -1,4 +1,5 @@
-//! Implements `Callbacks`, which runs the protocol or the application on a cache miss.
+//! Implements `Callbacks`. The search works on interned ids and caches the result of each step.
+//! When a result is not cached yet, these callbacks run the protocol or the application.
 
 use std::cmp::Ordering;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -59,8 +60,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
                 let Reported { outputs, observed } = &*stores.outputs.get(id);
                 history = refined.map(|(it, history)| it.after(history, None, observed));
                 after = None;
-                // Once the post-stabilisation client has started, the application needs outputs
-                // only to decide which requests to retry.
+                // A liveness check may add an extra client (`new_work`), which submits requests
+                // after faults have stopped. `stage` is that client's progress. Once that client
+                // has started, outputs matter to the application only if it retries requests.
                 let is_needed = !stage.has_begun() || self.is_retried.is_some();
                 let by = stores.outputs.owner(id);
                 for output in outputs.iter().filter(|_| is_needed) {
@@ -231,7 +233,8 @@ impl<P: Protocol + 'static> Stores<P> {
         )
     }
 
-    /// Interns the messages and the outputs in `events` as two lists, and returns the lists' ids.
+    /// Returns the interned ids of a step's `(sent messages, outputs)`. `observed` holds the events
+    /// that the refinement check needs, and is stored with the outputs.
     fn releases(
         &self,
         tables: &Tables,
@@ -254,8 +257,8 @@ impl<P: Protocol + 'static> Stores<P> {
         )
     }
 
-    /// Expands `id_events` into typed events. This runs the protocol again,
-    /// because the tables cache only the result of a step.
+    /// Converts events that hold interned ids into events that hold the protocol's own values. The
+    /// cache stores a step's result but not its events, so this method runs each step again.
     pub(crate) fn events(&self, system: (&P, &Tables), id_events: Vec<IdEvent>) -> Vec<Event<P>> {
         let mut events = Vec::new();
         for id_event in id_events {

@@ -4,13 +4,15 @@
 //! distinct argument. The predicate must therefore depend on its arguments alone. This saves time,
 //! because millions of states share a few thousand process states and application states.
 //!
-//! Subsumption skips a state if another state differs only by having more messages. This is sound
-//! for scoped properties. Only the function `recorded` lets them test that a message is absent, and
-//! subsumption requires both states to agree on the messages that it exposes.
+//! Subsumption skips a state if another state differs only by having more messages. That could hide
+//! a violation that depends on a message being absent. Scoped properties avoid this risk. They can
+//! test for absence only through the function `recorded`, and subsumption requires both states to
+//! agree on every message that `recorded` can see.
 //!
-//! This module builds ordinary [`Condition`]s, which every other checker accepts too. A closure
-//! that wraps a scoped predicate loses the scope: it runs on every state, and a note is printed.
-//! A predicate also loses its scope if it is moved into another kind of `Condition`.
+//! This module builds ordinary [`Condition`]s, which every other checker accepts too. Use them
+//! unchanged. If you wrap a scoped predicate in a closure, the scope is lost: the search evaluates
+//! the closure on every state, and prints a note. The scope is also lost if you move the predicate
+//! into another variant of `Condition`.
 
 use std::sync::OnceLock;
 
@@ -50,9 +52,11 @@ macro_rules! predicate {
     ($($argument:ty),*) => { impl Fn($($argument),*) -> bool + Send + Sync + 'static };
 }
 
-/// Builds a condition on some parts of a state, such as each process. `has_witness` looks for a
-/// part on which the user's predicate has a given value: `false` to refute an invariant, or `true`
-/// to show reachability.
+/// Builds a condition on some parts of a state, such as each process.
+///
+/// `has_witness(system, state, wanted)` must say whether the user's predicate returns `wanted` for
+/// any of those parts. `wanted` is `false` for an invariant, because the search looks for a
+/// violation. It is `true` for a reachability property.
 pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     reads: Reads,
@@ -163,7 +167,10 @@ pub fn deliveries<P: Protocol + 'static, A: Application<P> + 'static>(
 }
 
 /// A condition on the application's state and the in-flight messages that satisfy
-/// [`Application::is_recorded`]. Testing for such a message's absence is sound under subsumption.
+/// [`Application::is_recorded`].
+///
+/// `holds` may safely test that such a message is absent. Subsumption skips a state in favour of
+/// one with more messages, but only if both states have the same recorded messages.
 pub fn recorded<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&System<P, A>, &A::View, &[Interned<Envelope<P::Message>>]),
@@ -202,9 +209,11 @@ pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     }
 }
 
-/// Requires that, from some point on, the running processes always satisfy `holds`. After
-/// [stabilisation](crate::settle), the search can ignore crashed processes and the application's
-/// state, provided that all liveness properties use this function and no requests are retried.
+/// Requires that, from some point on, the running processes always satisfy `holds`.
+///
+/// `holds` sees neither crashed processes nor the application's state. The search can therefore
+/// ignore both after [faults have stopped](crate::settle). This optimisation applies only if all
+/// liveness properties are built with this function and no requests are retried.
 pub fn running_eventually_always<P: Protocol + 'static, A: Application<P> + 'static>(
     holds: predicate!(&[&Process<P>]),
 ) -> Condition<System<P, A>> {
@@ -225,17 +234,18 @@ pub fn recovery_reads_back<P: Protocol + 'static, A: Application<P> + 'static>()
     })
 }
 
-/// Declares that a property's state predicates do not read the network. Reading it then panics.
+/// Declares that a property's state predicates do not read the network. A predicate that reads the
+/// network anyway will panic.
 ///
-/// Liveness goals, triggers and `Property::bound` count as state predicates. Step predicates are
-/// unaffected, and so are conditions that already declare what they read.
+/// The declaration also covers liveness goals, liveness triggers and `Property::bound`. It does not
+/// affect step predicates, or predicates that already declare what they read.
 pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // Find out which parts of a state `holds` reads. This is done lazily, because it needs a
-        // state.
+        // `holds` may already declare which parts of a state it reads. The only way to find out is
+        // to call `holds` on a state, so wait for the first state and cache the answer.
         let own = move |holds: &OnState<System<P, A>>, system: &_, state: &SystemState<P, A>| {
             let call = || holds(system, &state.without_network());
             known.get_or_init(|| ask(address(holds), &call)).clone()

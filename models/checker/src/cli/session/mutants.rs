@@ -15,7 +15,6 @@ use crate::reports::report::{MutantReport, Outcome};
 use crate::search::Settings;
 
 impl Session<'_> {
-    /// Checks the mutant `name`, using the instance that the mutant specifies.
     pub fn check_mutant(&self, entry: &dyn Entry, name: &str) -> Result<MutantReport, UsageError> {
         self.watch_mutant(entry, name, &|settings| {
             entry.check_mutant_with(name, settings)

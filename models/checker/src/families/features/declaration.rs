@@ -1,4 +1,5 @@
-//! Parses a model's features and faults, and computes the flags of their combinations.
+//! Parses the text in which a model declares its optional features and its faults. Translates a
+//! selection of them, such as `leases,crash`, into command-line flags.
 
 use std::collections::BTreeMap;
 
@@ -38,16 +39,19 @@ pub struct Declaration {
     pub faults: Vec<Item>,
     /// The instance sizes above the base size, in increasing order.
     pub sizes: Vec<Item>,
-    /// The names of the non-generated instances that `--deep` also checks.
+    /// The names of the explicitly defined instances that `--deep` adds to the default ones.
     pub deep_instances: Vec<&'static str>,
-    /// The search algorithms of non-generated instances, by name. The default is the full search.
+    /// `(instance name, search algorithm)` for explicitly defined instances. If an instance is not
+    /// listed, the search visits every state.
     pub searches: Vec<(&'static str, Search)>,
-    /// The search algorithm of the generated instances. `None` means the full search.
+    /// The search algorithm for the instances that are generated from combinations of features.
+    /// With `None`, the search visits every state.
     pub generated_search: Option<Search>,
-    /// The state limit for one generated instance of the default test tier (not `--deep`).
+    /// The most states that a generated instance may have if it is to run without `--deep`.
     pub instance_states_max: usize,
-    /// The state budget for all instances with one fault, counted separately for safety and
-    /// liveness. Beyond the budget, the generator covers only the required combinations.
+    /// A budget for the total number of states in generated instances. Each fault has one such
+    /// budget for safety and one for liveness. Once a budget is used up, the generator adds
+    /// instances only for the feature combinations that `is_required` accepts.
     pub column_states_max: usize,
     base: Flags,
     liveness: Flags,
@@ -62,7 +66,7 @@ impl Declaration {
     ///
     /// # Panics
     ///
-    /// If a line is malformed. The text is compiled into the program, so this is a bug.
+    /// If `entry.features()` is malformed. That text is compiled in, so this is a bug.
     pub fn of(entry: &dyn Entry) -> Self {
         let parsed = Self::parse(entry.features());
         let mut all =
@@ -158,7 +162,6 @@ impl Declaration {
         !self.symmetry.is_empty()
     }
 
-    /// Every name that can appear in a combination, including `liveness` and `deep`.
     pub fn names(&self) -> impl Iterator<Item = &'static str> {
         let items = self.features.iter().chain(&self.faults).chain(&self.sizes);
         (items.map(|item| item.name)).chain([Combination::LIVENESS, Combination::DEEP])
@@ -170,8 +173,9 @@ impl Declaration {
         features.chain(combination.fault.map(|at| &self.faults[at]))
     }
 
-    /// Returns predicates that detect a step's use of the features and fault in `combination`. A
-    /// run covers `combination` if each predicate holds for some step of the run.
+    /// An instance may enable a feature or a fault without ever using it. The returned predicates
+    /// detect actual use: a run exercises all of `combination` if each predicate holds for some
+    /// step of the run.
     pub fn signs(&self, combination: Combination) -> Vec<Sign> {
         let signs = self
             .items(combination)

@@ -1,13 +1,14 @@
-//! Tests a sufficient condition for the network to drain after stabilisation.
+//! Tests a sufficient condition for the network to drain once faults have stopped.
 //!
 //! Each process has a graph whose nodes are its local states and whose edges are deliveries. If
 //! deliveries go on forever, each process eventually stays in one strongly connected component
 //! (SCC) of its graph. Some messages must then cause each other in a cycle within those SCCs.
 //!
 //! The test looks for such a message cycle separately in each reachable combination of SCCs (one
-//! SCC per process). Merging the combinations would give spurious cycles.
+//! SCC per process). A single test of all SCCs would find spurious cycles, through local states
+//! that never occur together.
 //!
-//! Only a message that a cycle causes, directly or indirectly, can arrive infinitely often. The
+//! A message can arrive infinitely often only if a cycle causes it, directly or indirectly. The
 //! test therefore removes the edges that deliver all other messages, and repeats. If this splits an
 //! SCC, the test tries each part separately, because a process eventually stays in one part.
 
@@ -35,7 +36,7 @@ pub struct Cascades {
     component: Vec<usize>,
     /// For each SCC, the reactions that start and end in it.
     inner: Vec<Vec<Reaction>>,
-    /// Caches the combinations of SCCs in which the network is known to drain.
+    /// Caches the lists of SCCs (at most one per process) for which `endless` returned `None`.
     passed: HashSet<Vec<usize>>,
 }
 
@@ -110,8 +111,8 @@ fn by_component<'a>(reactions: &[&'a Reaction]) -> Vec<Vec<&'a Reaction>> {
 }
 
 impl Cascades {
-    /// `states` is the number of local states. For soundness, `reactions` must include every
-    /// delivery that is possible in a reachable state.
+    /// The local states of all processes have ids in `0..states`. For soundness, `reactions` must
+    /// include every delivery that is possible in a reachable state.
     pub fn new(states: usize, reactions: &[Reaction]) -> Self {
         let mut successors = vec![Vec::new(); states];
         for Reaction { states, .. } in reactions {
@@ -141,8 +142,9 @@ impl Cascades {
         }
     }
 
-    /// Looks for a message that may be sent and delivered forever. Assumes that each process `i`
-    /// stays in the strongly connected component of its local state `states[i]`.
+    /// Returns the id of a message that may be sent and delivered forever, if there is one.
+    /// `states` holds each process's local state. Assumes that no process leaves the strongly
+    /// connected component that it is in.
     pub fn endless(&mut self, states: &[u32]) -> Option<usize> {
         let components = states.iter().map(|state| self.component[*state as usize]);
         let components = components

@@ -1,4 +1,5 @@
-//! Decodes interned ids into an `ActorModelState`, to evaluate a property or an uncached step.
+//! The search stores a state as a list of interned ids. This module decodes the list into an
+//! `ActorModelState`, which is needed to evaluate a property or to compute a new step.
 
 use std::sync::Arc;
 
@@ -57,7 +58,7 @@ impl<A: Actor, H: History> Typed<A, H> {
         &self.state
     }
 
-    /// Decodes `ids` and passes the state to `read` by value. `read` must return it unchanged.
+    /// Decodes `ids` and moves the state into `read`, which must give the state back unchanged.
     pub fn lend<T>(
         &mut self,
         parts: &Mirrors<A, H>,

@@ -10,7 +10,6 @@ use itertools::Itertools;
 
 use crate::search::erased::ErasedState;
 
-/// A function that takes an actor's state or the history as `dyn Any`.
 pub type Reader<T> = Arc<dyn Fn(&dyn Any) -> T + Send + Sync>;
 type Relation = Arc<dyn Fn(&dyn Any, &dyn Any) -> bool + Send + Sync>;
 type Joint = Arc<dyn Fn(&[ErasedState], &dyn Any) -> bool + Send + Sync>;
@@ -36,15 +35,16 @@ fn relation<S: 'static, T: 'static>(
 #[derive(Clone)]
 pub enum Clause {
     History(Reader<bool>),
-    /// The predicate holds for the history and some actor's projected state.
+    /// `Actor(view, test)`: `test(view(actor), history)` holds for some actor.
     Actor(Reader<ErasedState>, Relation),
-    /// The predicate holds for the projected states of two different actors.
+    /// `Pair(view, test)`: `test(view(a), view(b))` holds for some distinct actors `a` and `b`.
     Pair(Reader<ErasedState>, Relation),
-    /// The function returns `true` for every actor.
+    /// `Every(test)`: `test(actor)` holds for every actor.
     Every(Reader<ErasedState>),
-    /// The predicate holds for the history and the list of all actors' projected states.
+    /// `Joint(view, test)`: `test(views, history)` holds, where `views` lists `view(actor)` for
+    /// every actor.
     Joint(Reader<ErasedState>, Joint),
-    /// The predicate holds for an actor's states before and after a step.
+    /// `Step(test)`: `test(before, after)` holds for an actor's states before and after a step.
     Step(Relation),
 }
 
@@ -63,7 +63,6 @@ impl Clause {
         }
     }
 
-    /// Evaluates the clause on the actors' `states` and `history`. Always false for `Step`.
     pub fn is_shown_by(&self, states: &[&dyn Any], history: &dyn Any) -> bool {
         let mut views = states.iter().filter_map(|it| self.view(*it));
         match self {
@@ -118,7 +117,7 @@ impl<S: 'static, H: 'static> Invariant<S, H> {
         self
     }
 
-    /// Adds a condition on all actors at once. `holds` gets each result of `view`, and the history.
+    /// Requires `holds(views, history)`, where `views` lists `view(state)` for every actor's state.
     pub fn jointly<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
         mut self,
         view: impl Fn(&S) -> V + Send + Sync + 'static,
@@ -136,8 +135,11 @@ impl<S: 'static, H: 'static> Invariant<S, H> {
     }
 }
 
-/// The conditions of a [witness](crate::ModelCheck::witness). Some reachable state must satisfy at
-/// least one of them. [`Invariant`] explains the `view` arguments.
+/// The conditions of a [reachability property](crate::ModelCheck::witness). Some reachable state
+/// must satisfy at least one of them.
+///
+/// As in [`Invariant`], a `view` function extracts the part of an actor's state that a condition
+/// reads.
 #[must_use = "return it to `ModelCheck::witness`"]
 pub struct Witness<S, H>(pub(crate) Invariant<S, H>);
 
@@ -181,7 +183,8 @@ impl<S, H> Debug for Witness<S, H> {
 
 pub type Round = u64;
 
-/// See [`ModelCheck::rounds`](crate::ModelCheck::rounds).
+/// The user's hints for searching one round (term or ballot) at a time. See
+/// [`ModelCheck::rounds`](crate::ModelCheck::rounds).
 #[derive(Clone)]
 pub struct RoundHints {
     pub round: Reader<Round>,
@@ -192,15 +195,16 @@ pub struct RoundHints {
 /// Records which parts of a state each property of an `ActorModel` reads.
 #[derive(Clone, Default)]
 pub struct Scopes {
-    /// The properties whose signatures prevent them from reading the network or crash status.
+    /// The names of the properties that cannot read the network or see which actors have crashed,
+    /// because their predicates do not receive that information.
     pub typed: Vec<&'static str>,
-    /// `(property name, clause)` for each clause of a property that declares what it reads.
+    /// `(property name, condition to search for)`. A property may have several conditions.
     pub clauses: Vec<(&'static str, Clause)>,
-    /// True if the user has declared, with `ignore_network`, that neither `within_boundary` nor the
-    /// properties read the network.
+    /// True if the user has called `ignore_network`. That call promises that neither the properties
+    /// nor the model's `within_boundary` predicate read the network.
     pub has_ignore_network: bool,
-    /// The properties that read the network even if the user declares `ignore_network`, such as "no
-    /// deadlock".
+    /// The properties to which `ignore_network` does not apply. For example, "no deadlock" always
+    /// reads the network.
     pub reads_network: Vec<&'static str>,
     /// Set if the user requested a search that explores one round (term or ballot) at a time.
     pub rounds: Option<RoundHints>,
