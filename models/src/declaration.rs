@@ -56,8 +56,8 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
     const COMBINATIONS: &'static str = "";
     const TOURS: &'static str = "";
     const SWARM: &'static str = "";
-    /// The library API uses the next two constants in place of `COMBINATIONS` and `SWARM`. That API
-    /// lacks the `Added` parameters, so these texts may use only the flags in `Parameters`.
+    /// The library API uses the next two constants in place of `COMBINATIONS` and `SWARM`. They may
+    /// mention only the flags in `Self::Parameters`, because that API accepts no newer flags.
     const RELEASED_COMBINATIONS: &'static str = Self::COMBINATIONS;
     const RELEASED_SWARM: &'static str = Self::SWARM;
     /// By default, `--framework actor-model` checks each mutant in its usual instance, with disk

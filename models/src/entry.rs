@@ -62,12 +62,11 @@ where
 /// Some models make progress only with accurate timeouts. For them, `--liveness` adds this flag.
 pub(crate) const ACCURATE: &str = "--timers accurate";
 
-/// `--liveness` adds the flags that a model needs for a liveness check. Returns two alternative
-/// sets of such flags, the preferred set first. Both select partial synchrony, and include the
-/// model-specific flags in `own`.
+/// Returns two alternative sets of flags that `--liveness` can add to the command line. Both select
+/// partial synchrony, and include the model-specific flags in `own`.
 ///
-/// The first set also shrinks the state space, by replacing unbounded links with FIFO links that
-/// hold one message.
+/// The first set is preferred. It shrinks the state space by replacing unbounded links with FIFO
+/// links that hold one message.
 pub(crate) fn liveness_choices(
     environment: &Environment,
     symmetry: bool,

@@ -47,8 +47,8 @@ pub(crate) struct Hints {
     pub without_nil_reads: Option<WithoutNilReads>,
 }
 
-/// A violation may depend on a read that returned nil. This is the verdict that the same history
-/// gets if such reads are ignored (`--ignore-nil-reads`).
+/// The verdict that an inconsistent history would get with `--ignore-nil-reads`, which ignores the
+/// reads that returned nil.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum WithoutNilReads {

@@ -40,8 +40,7 @@ impl Event {
                 self.key = pair.next().unwrap_or_default();
                 self.value = pair.next().unwrap_or_default();
             }
-            // Only an invocation must have a `[key value]` pair. A completion may have just a
-            // result or an error.
+            // A completion needs no `[key value]` pair. It may have just a result or an error.
             other if self.kind != EventKind::Invoke => self.value = other,
             other => return Err(format!("--keyed requires [key value], not {other}")),
         }

@@ -468,15 +468,15 @@ fn by_name<S: serde::Serializer>(model: &Consistency, to: S) -> Result<S::Ok, S:
 pub enum Finding {
     /// The enumeration confirms the relation.
     Shown,
-    /// Some history should satisfy the first consistency model and violate the second, but none was
-    /// found within the size limits.
+    /// `Relation::model` is not expected to imply `Relation::other`, but the enumeration found no
+    /// counterexample to that implication within its size limits.
     Missing,
     /// A history contradicts the expected implication.
     Refuted,
 }
 
-/// `ConsistentPrefix` constrains only reads that return several registers at once. It is therefore
-/// compared only with the consistency models that support such reads.
+/// `ConsistentPrefix` is a condition on snapshot reads, which return several registers at once. It
+/// is therefore compared only with the consistency models that support snapshot reads.
 fn are_compared(model: Consistency, other: Consistency) -> bool {
     let has_snapshots = |model| {
         matches!(

@@ -50,7 +50,7 @@ pub struct Clients {
     pub rounds: u64,
     /// Whether nodes exchange `Decision` messages. Otherwise they learn only from `Accepted`.
     pub decisions: bool,
-    /// Whether a read can time out. The reading node then proposes the value that it has found.
+    /// Whether a read can time out.
     pub reads_again: bool,
     /// Whether obsolete messages are discarded.
     pub forgets_spent: bool,
@@ -65,8 +65,8 @@ impl Clients {
 
     /// True if `node` can learn nothing from a `Decision` message.
     ///
-    /// A peer may answer even an outdated request with a `Decision`. So the search must keep the
-    /// outdated requests of `node` in the network while this function returns `false`.
+    /// A peer may answer even an outdated request with a `Decision`. The search may therefore
+    /// discard the outdated requests of `node` only if that answer would be useless.
     fn is_answered_in_vain<P: AnyRegisters>(&self, node: Knowledge<'_, P>) -> bool {
         !self.decisions || has_written(node, KEY)
     }
@@ -221,12 +221,12 @@ impl<P: AnyRegisters> Application<P> for Clients {
 
     const SPENDS_BY_VIEW: bool = true;
 
-    /// Lets the search discard a read's `Poll` and `Vote` messages only if `history` shows that the
-    /// client has invoked the read.
+    /// A read's `Poll` and `Vote` messages are obsolete once the read is over. But a node's state
+    /// looks the same before and after a read. This method rules out "before": it checks in
+    /// `history` that the client has invoked the read.
     ///
-    /// These messages are obsolete once the read is over. But a node's state looks the same before
-    /// and after a read, so only `history` can tell the two apart. A read that is over never starts
-    /// again, because a client does not retry a read, even after a crash.
+    /// A read that is over never starts again, because a client does not retry a read, even after a
+    /// crash.
     fn is_past_for_view(
         &self,
         _: usize,

@@ -76,15 +76,16 @@ pub(crate) struct Subsumption {
 }
 
 impl Subsumption {
-    /// A report has no field for subsumption, so it lists a dummy property with one of these names.
-    /// The second name means that the search also merged states, by taking the union of their
-    /// message sets.
+    /// A report records that the search used subsumption by listing a dummy property with one of
+    /// these names. The second name means that the search also merged states, by taking the union
+    /// of their message sets.
     pub const NAMES: [&str; 2] = [
         "no guard or invariant depends on a message's absence",
         "merged states only prove invariants",
     ];
 
-    /// Returns the name and reason of the dummy property that stores `self` in a report.
+    /// A report has no field for this struct, so it stores the struct as a dummy property. Returns
+    /// the name and the reason of that property.
     pub fn verdict(self) -> (&'static str, String) {
         let name = Self::NAMES[usize::from(self.is_merged)];
         (name, format!("{} tuples", self.tuples))

@@ -3,9 +3,10 @@
 //! A component is *fair* if a run that repeats all its steps forever meets every fairness
 //! assumption. Every state has an implicit stuttering step, so even a single state can be fair.
 //!
-//! Fairness applies to *classes* (sets) of actions. Suppose that no step within a component belongs
-//! to a given class. The component then violates weak fairness if all its states enable the class.
-//! It violates strong fairness if any of its states enables the class.
+//! Fairness applies to *classes* (sets) of actions. A class is enabled if one of its actions is.
+//! Suppose that a component never takes an action of some class. That violates weak fairness if the
+//! class is enabled in all of the component's states. It violates strong fairness if the class is
+//! enabled in any of them.
 
 use super::graph::{Class, Graph, OUTSIDE, Step, UNFAIR};
 use super::segmented::{BitSet, Segmented};
@@ -236,8 +237,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// `target` is a successor of the state at position `place` of the depth-first path. If
-    /// `target` has the smaller low-link, that state adopts it.
+    /// Updates the low-link of the state at position `place` of the depth-first path, given an edge
+    /// from that state to `target`.
     fn reach(&mut self, place: usize, target: Number) {
         let [tagged, next] = self.way.get(place);
         let state = (tagged & !IS_NOT_ROOT) as usize;

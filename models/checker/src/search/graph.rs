@@ -181,9 +181,8 @@ impl Classes {
 
     /// Returns the strength and the rank of each fairness class, indexed by class id.
     ///
-    /// Ids are assigned in order of discovery, so they depend on thread timing. Ranks give a
-    /// deterministic order instead: a class's rank is its position among the sorted keys of the
-    /// map.
+    /// Ids are assigned in order of discovery, so they depend on thread timing. Ranks number the
+    /// same classes in a deterministic order.
     pub fn settled(&self, strengths: &[Strength]) -> Vec<(Strength, usize)> {
         let all = self.0.lock().expect("nobody panics holding it");
         let mut named: Vec<_> = all.iter().map(|(&name, &number)| (name, number)).collect();

@@ -116,8 +116,8 @@ where
     (simulation.result(stopped), taken)
 }
 
-/// Calls `work(true)` on the current thread, and `work(false)` on each additional thread. Returns
-/// the resource limit that a thread has hit, if any.
+/// Runs `work` on every thread. The argument tells `work` whether it is on the calling thread.
+/// Returns the resource limit that a thread has hit, if any.
 fn on_all_threads(
     options: &Options<'_>,
     work: &(dyn Fn(bool) -> Option<End> + Sync),
@@ -202,8 +202,8 @@ struct Simulation<'a, M: Model> {
     caught: Mutex<Option<(u64, CaughtPanic<M>)>>,
     /// The seed of the next walk.
     next: AtomicU64,
-    /// Only walks with a seed below `end` count. A walk stops the simulation early by lowering
-    /// `end`.
+    /// Threads stop starting walks when `next` reaches this seed. Lowering `end` stops the
+    /// simulation early, for example after a violation.
     end: AtomicU64,
     steps: AtomicUsize,
     longest: AtomicUsize,
@@ -357,8 +357,8 @@ where
         None
     }
 
-    /// Records `walk` as an example or a counterexample. `is_shown` says for which properties. If
-    /// several walks qualify for a property, the walk with the lowest seed wins.
+    /// Records `walk` as the example or counterexample of each property for which `is_shown`
+    /// returns true. If several walks qualify for a property, the walk with the lowest seed wins.
     fn judge(&self, walk: &mut Walk<M>, is_shown: impl Fn(&Property<M>) -> bool) {
         for (property, shown) in self.properties.iter().zip(&self.shown) {
             let is_known = |shown: &Option<Walk<M>>| {
@@ -457,7 +457,8 @@ where
         run
     }
 
-    /// Removes actions from `walk` while it still violates `property`, up to a time limit.
+    /// Shrinks `walk`, a counterexample to `property`, by removing unnecessary actions. Stops at a
+    /// time limit.
     fn make_smaller(&self, property: &Property<M>, walk: &mut Walk<M>) {
         let begin = Instant::now();
         let mut part = walk.actions.len().div_ceil(2);

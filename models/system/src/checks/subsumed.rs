@@ -156,7 +156,7 @@ fn confirmed(
 
 /// Returns `Declined`, which requests a search without subsumption, in two cases:
 /// * No step changes the state of any process, so the properties may hold vacuously.
-/// * A property is still undecided, and no other property has already made the check fail.
+/// * A property is still undecided, and every decided property has its expected verdict.
 fn refuse_open<M: Model>(
     verdicts: &[Verdict<M>],
     subsumed: &Subsumed<'_>,

@@ -51,14 +51,14 @@ pub struct PartialSynchrony {
     pub tolerated: Vec<ProcessSet>,
     /// Whether clients retry some requests after stabilisation.
     pub retries: bool,
-    /// A model may script a client (`NewWork`) that starts once the network has stabilised. This is
-    /// the number of requests plus responses in the whole script, or 0 if there is no script.
+    /// A model may have a scripted client (`NewWork`) that starts once the network has stabilised.
+    /// This field counts the requests and responses in the script. It is 0 if there is no script.
     pub last_stage: u8,
     /// Whether the safety search defaults to `Mode::Merging`. That mode merges states that differ
     /// only in their messages, so it may visit unreachable states.
     pub prefers_merging: bool,
-    /// Liveness checks need two extra kinds of action: `Stabilise`, and crashes that may exceed the
-    /// model's crash limit. While this flag is set, both kinds are disabled.
+    /// Disables the actions that only liveness checks need: `Stabilise`, and crashes beyond the
+    /// model's crash limit. `Tables::within_bounds` sets this flag for the duration of a search.
     pub is_paused: AtomicBool,
 }
 
@@ -71,7 +71,7 @@ pub struct Forgetting {
     pub rules: usize,
     /// Whether the application's state can affect which messages are obsolete.
     pub by_view: bool,
-    /// Whether obsolete messages stay in flight even if `is_on` is true.
+    /// If true, obsolete messages stay in flight, and `is_on` applies only to lost messages.
     pub keeps_spent: bool,
 }
 

@@ -1,8 +1,10 @@
 //! Applies actions for the subsumption search. Requires `NetworkKind::Set`.
 //!
 //! That search splits a state in two: the messages in flight, and everything else. The second part
-//! is called the *tuple*. As an exception, a message stays in the tuple if
-//! `Application::is_recorded` selects it, because properties may test for its absence.
+//! is called the *tuple*.
+//!
+//! There is one exception. A property may test that a certain message is not in flight, so such a
+//! message must stay in the tuple. `Application::is_recorded` selects these messages.
 
 use super::derived::Derived;
 use super::obsolete::Touched;

@@ -1,7 +1,7 @@
 //! The messages in flight between processes.
 //!
-//! Each process has an [`Outbox`] with the messages that it has sent. Outboxes are interned. This
-//! is cheap because a send changes only one outbox, so many states share the same outboxes.
+//! Each process has an [`Outbox`] with the messages that it has sent. A send changes only one
+//! outbox, so many states have outboxes in common. Outboxes are therefore interned.
 
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};

@@ -2,8 +2,8 @@
 //!
 //! One reduction is symmetry. The other removes obsolete messages, whose delivery can no longer
 //! have any effect. After an exhaustive search, [`System::check_forgetting`] verifies that the
-//! removed messages really were obsolete. If one was not, a second search keeps all messages and
-//! looks for a counterexample.
+//! removed messages really were obsolete. If that check fails, a second search keeps all messages
+//! and looks for a counterexample.
 
 use std::hash::Hash;
 use std::sync::atomic::Ordering;
@@ -252,8 +252,8 @@ pub fn check_symmetry<M: OfSystem>(model: &M, exploration: &Exploration<M>) -> O
 
 /// The part of [`check_symmetry`] that is independent of the model's type.
 ///
-/// `Symmetry::states` adds up the sizes of the visited classes of symmetric states. The caller must
-/// discard that sum unless the search visited each class exactly once.
+/// The result's `states` field is correct only if the search visited each class of symmetric states
+/// exactly once. Otherwise, the caller must clear that field.
 pub(crate) fn symmetry(
     tables: &Tables,
     is_exhausted: bool,

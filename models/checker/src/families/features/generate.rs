@@ -138,9 +138,8 @@ impl Column<'_> {
         }
     }
 
-    /// `cell` is a combination of features. Finds and records the smallest model size at which one
-    /// run uses all of them. Returns `false` if no such size is found, or if the combination has no
-    /// valid instance.
+    /// Finds and records the smallest model size at which one run uses all the features in `cell`.
+    /// Returns `false` if no such size is found, or if no valid instance has those features.
     fn find_size(&mut self, cell: Combination) -> bool {
         let Ok((least, ..)) = self.matrix().deep_instance(cell) else {
             return false;
@@ -219,9 +218,9 @@ impl Column<'_> {
 
     /// Returns the smallest instance that covers the features in `cell`, and its number of states.
     ///
-    /// Some features work only together with another one, such as a third process. So if `cell`
-    /// must be covered (see `is_required`) but gives no usable instance, this function tries adding
-    /// each other feature in turn. It does not try that if `cell` alone has too many states.
+    /// Some features work only together with another feature, such as a third process. So `cell`
+    /// alone may give no usable instance. If covering `cell` is mandatory (see `is_required`), this
+    /// function then tries adding each other feature in turn.
     fn smallest(&self, cell: Combination) -> Result<Option<(Combination, usize)>, String> {
         let factor = if is_required(cell) {
             REQUIRED_FACTOR
@@ -245,9 +244,8 @@ impl Column<'_> {
         Ok(None)
     }
 
-    /// Greedily adds features to the instance `row`, within the state limit. `open` lists the
-    /// feature combinations that no instance covers yet. The feature that would cover the most of
-    /// them is tried first. Mandatory combinations (see `is_required`) have four times the weight.
+    /// Greedily adds features to the instance `row`, within the state limit. The aim is to cover
+    /// the feature combinations in `open`, which no instance covers yet.
     fn grow(
         &self,
         (mut row, mut states): (Combination, usize),

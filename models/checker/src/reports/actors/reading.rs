@@ -115,9 +115,11 @@ pub enum Action {
     /// An actor makes a random choice. The fields are the actor, the choice's key and the chosen
     /// option.
     Choose(usize, Text, Text),
-    /// The system stabilises, so faults end. Field 0 lists the actors that stay down. Field 1 is
-    /// true if the messages in flight are lost. A liveness property may declare a client that
-    /// starts sending requests at this point, and field 2 then names that property.
+    /// The system stabilises, so faults end. The fields are:
+    ///
+    /// - the actors that stay down;
+    /// - whether the messages in flight are lost;
+    /// - if a client starts now, the name of the liveness property that declared the client.
     Stabilise(Vec<usize>, bool, Option<&'static str>),
     /// Time passes.
     Wait,

@@ -22,9 +22,9 @@ use crate::search::Settings;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
-/// The pre-stabilisation search hands its states to the post-stabilisation search in batches: after
-/// expanding 1 state, 2 states, 4 states and so on. From `DOUBLING_MAX` states onwards, the count
-/// grows by [`LATER_FACTOR`] instead of 2, because large sorted batches run faster.
+/// The pre-stabilisation search hands a batch of states to the post-stabilisation search whenever
+/// the number of expanded states has doubled. Once that number reaches `DOUBLING_MAX`, it must grow
+/// by a factor of [`LATER_FACTOR`] instead, because large batches get more cache hits.
 const DOUBLING_MAX: usize = 1 << 14;
 const LATER_FACTOR: usize = 256;
 /// The number of states to process before checking again whether the search is over.

@@ -85,8 +85,8 @@ impl Part {
         None
     }
 
-    /// Returns a run to `member`, followed by a cycle back to `member`. To be fair, the cycle takes
-    /// at least one edge of each fairness class that occurs in this subgraph.
+    /// Returns a run to `member`, followed by a cycle back to `member`. The cycle must be fair, so
+    /// it takes at least one edge of each fairness class that occurs in this subgraph.
     ///
     /// This subgraph must be strongly connected.
     pub fn lasso(&self, component: &Component<'_>, member: usize) -> Trace {

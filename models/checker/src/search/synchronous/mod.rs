@@ -234,8 +234,8 @@ impl<S: Synchronous> Judge<'_, S> {
                 }
             }
         }
-        // A run can repeat a cycle arbitrarily often. The number of timeouts is therefore unbounded
-        // if the cycle contains a timeout that is not subject to fairness.
+        // A run can repeat a cycle arbitrarily often, so a timeout on a cycle makes the count
+        // unbounded. Timeouts that are subject to fairness are exempt (see `Wait`).
         if let Some(wait) = wait.as_mut().filter(|_| is_endless) {
             wait.timeouts = u16::MAX;
         }

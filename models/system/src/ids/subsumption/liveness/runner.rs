@@ -32,8 +32,8 @@ pub struct Exchange {
     pub due: Mask,
     pub class: Class,
     pub is_campaign: bool,
-    /// Whether reports count this edge as a timeout. After stabilisation, a client (`NewWork`) may
-    /// submit new requests. Only the edges for those requests do not count.
+    /// Whether reports count this edge as a timeout. True unless the edge submits a new request
+    /// from the scripted client (`NewWork`) that starts after stabilisation.
     pub is_timeout: bool,
 }
 
@@ -44,8 +44,7 @@ pub struct Runner<'a> {
 
 struct Steps<'a> {
     deliveries: Deliveries<'a>,
-    /// Lets `starts` skip duplicates. Holds both the states that `starts` has received and the
-    /// stabilised states that it has derived from them.
+    /// The states that `Self::starts` has already seen, so that it can skip duplicates.
     started: Cache<()>,
 }
 
@@ -87,9 +86,8 @@ pub fn start(
     let mut state = State::from_slice(state);
     parts_mut(&mut state).1.fill(goals.empty_outbox);
     match &goals.placeholders {
-        // No property reads the state of a crashed process here, so `forget` would replace that
-        // state with a fixed placeholder. Save time by writing the placeholder directly, instead of
-        // executing the crash as the next arm does.
+        // A shortcut. `goals.forget` below replaces the state of each crashed process with a fixed
+        // dummy state. Writing that dummy state directly is faster than executing the crash.
         Some((_, placeholders)) if system.down(&state).without(down).is_empty() => {
             (down.iter())
                 .for_each(|id| parts_mut(&mut state).0[id.index()] = placeholders[id.index()]);
