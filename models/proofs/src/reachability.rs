@@ -137,7 +137,8 @@ impl Runs<'_> {
     }
 
     /// Over-approximates the states that are reachable using only the actions in `live`. Returns
-    /// the index of the first candidate that can take effect in one of those states.
+    /// the index of the first action in `candidates` that can change one of those states. An action
+    /// without updates only needs to be enabled.
     fn first_possible(
         &self,
         candidates: &[&Action],

@@ -241,7 +241,6 @@ impl Script<'_> {
         (self.lines).push(format!("(declare-fun {state}.{name} ({sorts}) Bool)"));
     }
 
-    /// Names the relation's arguments `x0`, `x1` and so on, and pairs each name with its sort.
     fn arguments(&self, relation: usize) -> Vec<(String, usize)> {
         let sorts = self.specification.relations[relation].sorts.iter();
         (sorts
@@ -277,8 +276,7 @@ impl Script<'_> {
         format!("(or {added} (and {before} (not {removed})))")
     }
 
-    /// An update sets a relation to true or false for some arguments. Returns a formula that is
-    /// true if `update` does so for the arguments `(x0, x1, …)`.
+    /// Returns a formula that is true if `update` adds or removes the tuple `(x0, x1, …)`.
     fn covers(&self, update: &Update, state: &str) -> String {
         let mut covers = self.formula(&update.condition, state);
         for (at, &argument) in update.arguments.iter().enumerate() {

@@ -24,9 +24,11 @@ use crate::system::{
     Action, Application, Envelope, Environment, Event, Knowledge, Process, Timers,
 };
 
-/// The search discards two kinds of obsolete message, and has a numbered rule for each kind. Rule 0
-/// discards late responses. Rule 1, `REJECTED`, discards requests that the receiver will always
-/// reject. Rule 1 applies only once the sender has reached the bound on terms.
+/// The search discards obsolete messages according to numbered rules. Rule 0 discards late
+/// responses. Rule 1 discards requests that the receiver will always reject.
+///
+/// A rejection can tell the sender about a higher term. Rule 1 therefore applies only once the
+/// sender has reached the highest term that the model allows.
 const REJECTED: usize = 1;
 
 const CLIENT: ClientId = ClientId([0; 16]);
@@ -119,7 +121,7 @@ impl View {
     }
 }
 
-/// Returns the membership to propose in order to start a change from `base` to the voters `goal`.
+/// Returns the membership to propose after `base`, so that `goal` eventually becomes the voter set.
 /// Builds a proposal even if that change is not allowed, so that leaders also see invalid requests.
 fn change(base: Membership, goal: ProcessSet) -> Membership {
     base.change_to(goal).unwrap_or_else(|_| {

@@ -240,8 +240,8 @@ fn reachable(parameters: &Parameters) -> Conditions {
             }),
         ),
         (
-            // A server's log is truncated only if a leader is elected without that server's vote.
-            // Such an election needs at least three voters.
+            // Truncation needs a leader that lacks one of a server's log entries. With fewer than
+            // three voters, every election needs that server's vote, which the server would refuse.
             is_contested && first.voters.len() > 2 && !parameters.pre_vote,
             TRUNCATED,
             in_some_step(|before, now| {

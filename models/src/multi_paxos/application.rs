@@ -230,9 +230,8 @@ impl Application<Paxos> for Clients {
         }
     }
 
-    /// The over-approximating search merges states that differ only in their messages, provided
-    /// that the messages yield the same set of keys. Promises and proposals get keys, so that
-    /// states with different promises or proposals in flight stay separate.
+    /// The over-approximating search merges states that differ only in their messages. Returning a
+    /// key for promises and proposals keeps two states separate if they differ in those messages.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {

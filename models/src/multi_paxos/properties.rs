@@ -115,9 +115,9 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
             steps(Any, overwrites),
         ),
         (
-            // With `--snapshot-spans`, no snapshot is sent to a server that already has the same
-            // votes. In a cluster of two, both servers vote for every chosen value. So with that
-            // flag, a candidate fetches a snapshot only in a cluster of three or more.
+            // With `--snapshot-spans`, a server gets no snapshot if it has already accepted the
+            // values in it. In a cluster of two, both servers accept every chosen value. With that
+            // flag, a candidate therefore fetches a snapshot only in a cluster of three or more.
             has_rivals
                 && servers > 1 + u16::from(parameters.snapshot_spans)
                 && parameters.snapshots > 0,

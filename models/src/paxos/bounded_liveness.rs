@@ -92,9 +92,11 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Model<P>>>
     fairness
 }
 
-/// Adds the liveness property for partial synchrony, and saves some ballots for the time after
-/// stabilisation. Until then, proposers may use only `unstable.ballots` ballots. The caller builds
-/// `checked` with a higher bound, so the remaining ballots become available afterwards.
+/// Adds the liveness property for partial synchrony, and limits the proposers to `unstable.ballots`
+/// ballots until the network stabilises.
+///
+/// The caller must build `checked` with more ballots than that, so that some ballots are left after
+/// stabilisation.
 pub(super) fn reserve_ballots<P: AnyPaxos>(checked: &mut Claimed<Model<P>>, unstable: &Parameters) {
     let clients = Clients(unstable.clone());
     (checked.model).bound_unstable_campaigns(move |id, it| !clients.is_out_of_ballots(id, it));
@@ -161,8 +163,8 @@ fn may_decide<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) ->
     proposes && (recovers || live.any(|(_, knows)| matches!(knows, State::Learner(_))))
 }
 
-/// Yields the ballot that each proposer last wrote to disk. Ballots are numbered in increasing
-/// order across all proposers, starting at 0.
+/// Yields the rank of the ballot that each proposer last wrote to disk. The lowest possible ballot
+/// has rank 0, the next lowest has rank 1, and so on, whichever proposer owns them.
 fn ballots<'a, P: AnyPaxos>(
     model: &'a Model<P>,
     state: &'a SystemState<P, Clients>,

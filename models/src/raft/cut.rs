@@ -92,8 +92,9 @@ pub fn canonical_on_each_side<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
     });
     system.renumbered(
         state,
-        // A server and its outgoing messages use the renumbering of that server's side. This is
-        // safe even for messages to the other side, because they never arrive.
+        // Each side of the partition renumbers its terms separately, and a message uses its
+        // sender's numbering. A message to the other side never arrives, so the two numberings
+        // never mix.
         |server| &names[usize::from(is_beyond(server))],
         |process, names| T::renamed_process(process, &mut |kind, term| names.name(kind, term)),
         |message, names| T::renamed_message(message, &mut |kind, term| names.name(kind, term)),

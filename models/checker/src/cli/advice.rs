@@ -167,8 +167,8 @@ impl Undecided<'_> {
         symmetric.flatten().into_iter().chain(search).collect()
     }
 
-    /// Whether `--search merging` applies. It never applies to the `fixed_instance`, which is a
-    /// separate model built on Stateright's `ActorModel` and ignores that flag.
+    /// Whether `--search merging` applies to this instance. A model may have one extra instance
+    /// (`fixed_instance`) that is built on Stateright's `ActorModel`. The flag has no effect there.
     fn allows_merging(&self) -> bool {
         let fixed = self.planned.entry.fixed_instance();
         let settings = Settings {

@@ -124,8 +124,8 @@ pub struct Exhibit {
 #[derive(Serialize)]
 pub(crate) struct Picture {
     scene: Option<Scene>,
-    /// The user can trigger deliveries, faults and repairs from the drawing. For each action in
-    /// [`ShownState::next`], this list says which of those the action is, if any.
+    /// The user can trigger deliveries, faults and repairs from the drawing. This list has one
+    /// element per action in [`ShownState::next`]. Other kinds of action have `None`.
     pub interventions: Vec<Option<Intervention>>,
 }
 
@@ -379,7 +379,7 @@ impl Exhibit {
         })
     }
 
-    /// Converts a run to `RunNumbers`. `initial` is the index of the run's initial state, and
+    /// Converts a run to `RunNumbers`. `initial` is an index into the model's initial states, and
     /// `actions` holds the text of each action.
     ///
     /// # Errors

@@ -20,8 +20,8 @@ pub struct Tour {
 /// One run of a tour, with its commentary.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct GuidedRun {
-    /// The name of the model's preset parameters. In a run of a mutant, `None` selects the preset
-    /// that exposes the mutant's bug.
+    /// The instance (a named set of parameters) that the run uses. In a run of a mutant, `None`
+    /// selects the instance that exposes the mutant's bug.
     pub instance: Option<&'static str>,
     /// The mutant's name, if this is a run of a mutant.
     pub mutant: Option<&'static str>,

@@ -205,8 +205,8 @@ fn transactional(function: &str, value: &Datum) -> Option<&'static str> {
         match (name.trim_start_matches(':'), arguments.len(), function) {
             ("append", 2, _) => Some("list-append"),
             ("send" | "poll", _, "txn" | "") => Some("kafka"),
-            // `txn` is excluded, because its reads and writes are supported: they are checked as
-            // one operation on several registers.
+            // Do not reject reads and writes in an operation named `txn`. The checker supports
+            // those, and treats them as one operation on several registers.
             ("r" | "w", 2, function) if function != "txn" => Some("read-write transaction"),
             _ => None,
         }

@@ -16,9 +16,9 @@ pub(super) fn keeps_to_ballots(step: &Step<'_>, servers: u16) -> bool {
         Input::Start(disk) => disk.promised,
         _ => before.promised,
     };
-    // A server may campaign only once in each of its ballots. A candidate must therefore have
-    // raised its ballot in this step, or have been a candidate in the same ballot already. The same
-    // holds for a server that becomes the leader.
+    // A server may campaign only once in each of its ballots. So if the server is now a candidate
+    // or a new leader, either this step raised its ballot, or it was already a candidate in that
+    // ballot.
     let is_own = owns(step.process, after.promised);
     let has_campaigned = after.promised > floor || in_ballot(step).and_then(candidate).is_some();
     let has_role = match after.role {

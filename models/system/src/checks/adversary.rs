@@ -238,9 +238,9 @@ where
     type Classes<P, S> = Quotient<System<P, Adversary<S>>>;
     type State<P, S> = Representative<SystemState<P, Adversary<S>>>;
     let (writer, reader) = (adversary.writer, adversary.reader);
-    // The processes need timeouts to detect the partition. With `Timers::Accurate`, a timer fires
-    // only after all deliverable messages have arrived. Messages therefore pile up to `link_max`
-    // only on the links that the partition blocks.
+    // Timers are on, because the processes need timeouts to detect the partition. Accurate timers
+    // fire only after all deliverable messages have arrived, so they cannot flood a working link.
+    // Only the links that the partition blocks fill up to `link_max`.
     let environment = Environment {
         network: NetworkKind::Fifo,
         link_max: 8,

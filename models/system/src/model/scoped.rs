@@ -52,7 +52,8 @@ macro_rules! predicate {
     ($($argument:ty),*) => { impl Fn($($argument),*) -> bool + Send + Sync + 'static };
 }
 
-/// Builds a condition on some parts of a state, such as each process.
+/// Builds a condition that applies the user's predicate to parts of a state, for example to each
+/// process in turn.
 ///
 /// `has_witness(system, state, wanted)` must say whether the user's predicate returns `wanted` for
 /// any of those parts. `wanted` is `false` for an invariant, because the search looks for a

@@ -236,8 +236,8 @@ impl Narrator<'_> {
             EventText::PushedOut(Envelope { from, to, message }) => {
                 let (from, to) = (name(from), name(to));
                 match self.environment.link_max {
-                    // This event has two causes: a link overflows, or the system stabilises and
-                    // drops all messages in flight. 0 means unbounded links, which never overflow.
+                    // If `link_max` is 0, links are unbounded and cannot overflow. The message was
+                    // instead dropped when the system stabilised.
                     0 => format!("{message} from {from} to {to} is lost"),
                     _ => format!("{message} from {from} to {to} is lost: {LINK_IS_FULL}"),
                 }

@@ -83,8 +83,8 @@ impl Session<'_> {
                 tables.extend(self.tables(entry, reports));
             }
         }
-        // A run that checks all models ends with some random walks (`swarms`). A run that selects
-        // one of several models does only the exhaustive searches.
+        // Random walks (`swarms`) follow the exhaustive searches, unless the user selected only
+        // part of the default check.
         let is_default_run = is_whole && (checked.len() > 1 || self.line.models.len() == 1);
         let swarms = match is_default_run && engine == Engine::Quorate {
             true => self.swarms(&models)?,
@@ -212,8 +212,8 @@ impl Session<'_> {
         tables
     }
 
-    /// Checks `instances` in parallel, and returns their reports in the same order. Whenever a
-    /// report is added to that list, the callback `so_far` is called with the list.
+    /// Checks `instances` in parallel, and returns their reports in the same order. After each new
+    /// report, calls `so_far` with all the reports collected up to then.
     pub fn check_instances(
         &self,
         instances: &[&Planned<'_>],
@@ -247,8 +247,8 @@ impl Session<'_> {
             settings.violations = Some(Listener(&announce));
             settings.options.threads = self.threads.div_ceil(lanes);
             if arguments::is_deep(self.matches) {
-                // With `--deep`, the state limit applies only to the instances that are generated
-                // from features. `Cells::check` handles those later, so remove the limit here.
+                // `--deep` generates extra instances by combining protocol features. The state
+                // limit is meant only for those instances, which `Cells::check` checks later.
                 settings.states_max = usize::MAX;
             }
             let report = check_with_diagnosis(planned, engine, settings, &what);
@@ -290,9 +290,9 @@ impl Session<'_> {
 
 /// Checks an instance, and warns the user if its state space looks infinite.
 ///
-/// A first search stops if its depth keeps growing while its frontier does not. In that case, this
-/// function prints a diagnosis. The state space may still be finite, so the function then searches
-/// again without that stopping rule, unless the first search found a bug.
+/// The state space looks infinite if the search keeps getting deeper while its frontier does not
+/// grow. This function then stops the search and prints a diagnosis. The diagnosis may be wrong, so
+/// if no bug was found, the function searches again without that stopping rule.
 fn check_with_diagnosis(
     planned: &Planned<'_>,
     engine: Engine,

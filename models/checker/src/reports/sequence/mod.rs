@@ -14,7 +14,7 @@ pub(crate) use style::style;
 #[derive(Debug)]
 pub struct Sequence {
     /// True if the diagram has a lifeline for the application that submits requests to the
-    /// processes. If false, the legend also omits the symbols that actor models never use.
+    /// processes. False for an `ActorModel`, whose diagram also has a shorter legend.
     pub has_application: bool,
     /// The processes' names.
     pub lanes: Vec<String>,

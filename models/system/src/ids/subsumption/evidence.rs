@@ -69,7 +69,7 @@ impl<'a> Evidence<'a> {
         self.sampled = self.sampled.filter(|index| open.contains(index));
     }
 
-    /// Evaluates the state properties that this search can both prove and refute.
+    /// Evaluates the state properties that declare which parts of the state they read.
     ///
     /// `parent` is the predecessor state. To save time, this function skips the parts of the state
     /// that have not changed since `parent`. The caller must therefore have evaluated `parent`
@@ -104,10 +104,11 @@ impl<'a> Evidence<'a> {
 
     /// Whether step properties must also be evaluated on steps that leave the state unchanged.
     ///
-    /// The search normally skips such steps. However, an assertion on the protocol's steps can fail
-    /// in one, and the failure only sets a flag. Once the flag is set, the search must look at
-    /// every step to find the failing one. Any other property that needs these steps is left to a
-    /// search without subsumption.
+    /// The search normally skips such steps, but they can still violate an assertion about the
+    /// protocol. `has_broken_promise` says that an assertion has failed, but not where. The search
+    /// must then look at every step to find the failure.
+    ///
+    /// If any other property needs these steps, a search without subsumption checks that property.
     #[inline]
     pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
         system.tables.has_broken_promise.load(Ordering::Relaxed)
@@ -142,9 +143,9 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Evaluates the step properties on `action`. `tuple` and `next` are the states before and
-    /// after the action. Both omit the messages in flight, except those that satisfy
-    /// `Application::is_recorded`. `messages` lists the messages that `tuple` omits.
+    /// Evaluates the step properties on `action`, which leads from the state `(tuple, messages)` to
+    /// `next`. Like `tuple`, `next` holds only the messages that satisfy
+    /// `Application::is_recorded`.
     #[inline]
     pub fn step(
         &mut self,

@@ -38,8 +38,9 @@ pub struct Split {
     inherited: Option<(ProcessId, usize)>,
 }
 
-/// A callback that takes a successor state, the actions that lead to it, and a flag. If the flag is
-/// false, the state must be checked but not stored, because `Steps::restart` expands it directly.
+/// A callback that receives a successor state and the actions that lead to it. The `bool` says
+/// whether to store the state. It is false if `Steps::restart` expands the state directly. The
+/// callback must check the state in either case.
 type Visit<'v, 'a> = dyn FnMut(&mut Steps<'a>, &IdSystem<'_>, &mut Split, &[Action], bool) + 'v;
 
 pub struct Expander<'a> {
@@ -163,9 +164,9 @@ impl<'a> Steps<'a> {
     /// Evaluates the properties on a stored state.
     ///
     /// Symmetry reduction assumes that the properties treat all processes alike. To test this, some
-    /// states are also evaluated with their process ids permuted. If only the permuted state is an
-    /// example or counterexample, then replaying the run to the original state will not confirm the
-    /// result. That failure exposes the asymmetry.
+    /// states are also evaluated with their process ids permuted. An example or counterexample in a
+    /// permuted copy is attributed to the original state. The checker later replays the run to the
+    /// original state. If the replay does not confirm the result, the property is asymmetric.
     fn evaluate(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], number: Number) {
         self.evaluate_unpermuted(system, (tuple, messages), None);
         let is_sampled =
@@ -252,9 +253,10 @@ impl<'a> Steps<'a> {
         before[VIEW] == after[VIEW] && enabled.iter().all(|action| timeouts.contains(action))
     }
 
-    /// Expands the state `down`, which was reached by the actions in `crashes`. No running process
-    /// can notice those crashes, so its steps could equally have happened before them. This
-    /// function therefore explores only recoveries and further crashes.
+    /// Explores only recoveries and further crashes from `down`, the state after `crashes`.
+    ///
+    /// The running processes cannot notice `crashes`. Any step that they could take now was also
+    /// possible before the crashes, and the search explores it there.
     fn restart(
         &mut self,
         system: &IdSystem<'_>,

@@ -37,9 +37,8 @@ pub struct Prefix<'a> {
     /// States that differ only in their messages share a `TupleId`. This maps each `TupleId` to the
     /// first such state found, or to `None` if `within_boundary` rejects that state.
     pub first_states: Vec<Option<Number>>,
-    /// Whether the search has already taken a step, indexed by `StepId`. Each step has two flags:
-    /// `[0]` for when it leaves the model's history unchanged, and `[1]` for when it changes the
-    /// history.
+    /// Marks the steps that the search has taken. `is_noted[step][1]` is true once `step` has
+    /// changed the model's history, and `is_noted[step][0]` once it has left the history unchanged.
     is_noted: Vec<[bool; 2]>,
     /// The first witness found for each property.
     pub witnesses: [Option<Witness>; Mask::BITS as usize],
@@ -155,8 +154,9 @@ impl<'a> Prefix<'a> {
     /// The search evaluates `within_boundary` with an empty network. This function checks that the
     /// result is the same with the messages in `network`.
     ///
-    /// If the user has declared `ignore_network`, the check also covers the properties defined on
-    /// the `ActorModel`. In that case, crashing some actors must not change the results either.
+    /// With `ignore_network`, the user declares that neither `within_boundary` nor the
+    /// `ActorModel`'s own properties read the network. This function then tests those properties
+    /// too. It also checks that no result depends on which actors are down.
     fn check_network(&mut self, tuple: &[Id], network: &[u32]) -> Result<(), Declined> {
         if !self.plan.has_ignore_network && bits::count(network) <= self.messages_max {
             return Ok(());

@@ -21,8 +21,8 @@ pub struct RoundSearch {
     /// The most recently expanded state. `edges` holds its outgoing transitions.
     pub parent: Parent,
     pub edges: Vec<(StepId, TupleId)>,
-    /// `is_taken[step]` is true once `step` has led to a new state. The first such state is passed
-    /// to `check_boundary`.
+    /// `is_taken[step]` is true once `step` has led to a new state. `check_boundary` runs only on a
+    /// sample of the states, and the sample includes the first new state from each step.
     is_taken: Vec<bool>,
 }
 

@@ -69,8 +69,8 @@ pub struct Goals<'a> {
     /// goal is false in any of the cycle's states. A cycle violates other kinds of property only if
     /// the goal is false in all of the cycle's states.
     pub eventually_always: Mask,
-    /// `forget` overwrites data that no goal reads with these values, so that more states are
-    /// equal.
+    /// Fixed values that replace the parts of a state that no liveness goal reads. After `forget`
+    /// has substituted them, states that differed only in those parts are equal.
     ///
     /// The first list replaces the application's state. It is indexed by `IdSystem::stage`, the
     /// progress of the client that starts once the network is stable. The second list replaces the
@@ -183,8 +183,8 @@ impl<'a> Goals<'a> {
     /// Turns a set of goals into the set of properties that own those goals. Each property is
     /// represented by the bit of its first goal.
     ///
-    /// Permuting the processes may reorder the goals within a property, but does not change this
-    /// set.
+    /// The result is the same for symmetric states, because permuting the processes only reorders
+    /// the goals within each property.
     pub fn without_cases(&self, mask: Mask) -> Mask {
         let present = self.properties.iter().filter(|(_, bits)| mask & bits != 0);
         present.map(|(_, bits)| 1 << bits.trailing_zeros()).sum()
@@ -203,7 +203,7 @@ impl<'a> Goals<'a> {
     /// A model may have a client (`NewWork`) that starts once the network is stable. Returns
     /// whether that client has started and could react to `outputs`.
     ///
-    /// Always false if `self.placeholders` is `None`.
+    /// Always false if the search keeps the application's full state (`placeholders` is `None`).
     #[inline]
     pub fn concern_client(&self, system: &IdSystem<'_>, state: &[Id], outputs: Option<Id>) -> bool {
         let (Some(outputs), Some((views, _))) = (outputs, &self.placeholders) else {

@@ -108,9 +108,9 @@ pub struct Liveness<'a> {
     pub evaluated: Vec<usize>,
 }
 
-/// Whether the liveness search can use symmetry reduction. It can only if processes take turns to
-/// start elections, and `tolerated` (the sets of processes that may stay down) is closed under
-/// permutation.
+/// Whether the liveness search can use symmetry reduction. Processes must take turns to start
+/// elections. Also, if a set of processes may stay down (`tolerated`), then every symmetric set
+/// must be allowed to stay down too.
 fn is_symmetric(subject: &dyn Subject) -> bool {
     let tables = subject.system().tables;
     let both = tables.symmetry.as_ref().zip(tables.settles.as_ref());
@@ -185,8 +185,8 @@ impl<'a> Liveness<'a> {
     }
 
     /// Checks liveness from each state that the safety search has added to `kept` since the last
-    /// call. Returns `Some` if the check stops early, at a resource limit or because `is_enough`
-    /// accepts a result.
+    /// call. Stops early and returns `Some` if a resource limit is reached, or if `is_enough`
+    /// returns true for an item of `self.found()`.
     ///
     /// Also records violations of invariants, except for invariants that already have a
     /// counterexample in `witnesses`.

@@ -41,9 +41,8 @@ impl Watch {
 
     /// Packs `self` into one integer, which becomes part of a cached state.
     ///
-    /// No step changes `Status::Left`, so in that status it does not matter which property is being
-    /// tracked. The property's index is then stored as 0, which lets properties share cached
-    /// states.
+    /// Once the status is `Left`, `after` never changes it, so `property` no longer matters. It is
+    /// then stored as 0, which lets different properties share cached states.
     pub fn pack(self) -> Id {
         let property = self.property as u8 * u8::from(self.status != Status::Left);
         Id::from_le_bytes([property, self.status as u8, self.is_ordered.into(), 0])
