@@ -184,10 +184,10 @@ pub(crate) fn leads(server: &Server) -> bool {
 
 /// Returns the ballot of `server` that is compared with the `--ballots` bound.
 ///
-/// The checker disables any step that exceeds the bound. Liveness checking allows it to disable a
-/// timeout, but not a delivery. With pre-voting, however, a server enters its next ballot when a
-/// pre-vote is delivered. So this function returns the next ballot early, at the timeout that makes
-/// the server a pre-candidate.
+/// The checker disables any step that exceeds the bound. For liveness checking, the disabled step
+/// must be a timeout, not a delivery. With pre-voting, however, a server enters its next ballot
+/// when a pre-vote is delivered. So this function returns the next ballot early, at the timeout
+/// that makes the server a pre-candidate.
 fn target_ballot(server: &Server, size: Size) -> Ballot {
     match server.role {
         // A new pre-candidate has only its own pre-vote.

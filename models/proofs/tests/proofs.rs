@@ -154,8 +154,8 @@ fn a_cycle_of_quantifier_alternations_is_refused() {
     );
     let initial = cycle(r#"initially "Membership." exists Q. N in Q"#);
     assert!(initial.contains("a quorum: Membership."), "{initial}");
-    // The solver gets the negation of a property, so this `exists forall` becomes a `forall
-    // exists`. Both variables have the sort `term`, so that alternation alone forms a cycle.
+    // The solver gets the negation of this property: "for each term T there is a larger term S".
+    // That quantifier alternation leads from the sort `term` back to `term`, which is a cycle.
     let negated = cycle(r#"property "A last term." exists T. forall S. S <= T"#);
     assert!(
         negated.contains("for each term there is a term: A last term."),

@@ -63,7 +63,7 @@ fn protocol(
     }
 }
 
-/// Builds the model, and injects `bug` into the servers if it is given. `parameters` must be valid.
+/// Builds the model, optionally with a `bug` in the servers. `parameters` must be valid.
 pub fn model(parameters: &Parameters, bug: Option<Bug>) -> Claimed<Model> {
     let rules: &dyn Rules = match bug {
         Some(Bug::Rule(_, wrong)) => wrong,

@@ -302,8 +302,8 @@ where
     has_passed(proposer.durable, knows, ballot, progress)
 }
 
-/// Whether a proposer has permanently left the phases of `ballot` that `progress` selects. `knows`
-/// is the proposer's volatile state, or `None` if the proposer is down.
+/// Whether a proposer has permanently left certain phases of `ballot`. The predicate `progress` is
+/// true for those phases. `knows` is the proposer's volatile state, or `None` if it is down.
 pub(crate) fn has_passed(
     durable: &Durable<Value>,
     knows: Option<&Proposer<Value>>,

@@ -74,9 +74,9 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         ..parameters.clone()
     };
     let mut parameters = plain(parameters);
-    // The instance `figure-8` has 4 terms and FIFO links of capacity 1. An unordered network
-    // (`Set`) allows every run that those links allow, so it must reach the same situations.
-    // Substitute the FIFO links here, so that the comparison below still matches `figure-8`.
+    // The instance `figure-8` (4 terms, FIFO links of capacity 1) should still match if the user
+    // switches it to an unordered network (`Set`). That network allows every run that the FIFO
+    // links allow, so the same reachability properties must hold.
     if parameters.terms >= 4 && parameters.environment.network == NetworkKind::Set {
         (
             parameters.environment.network,

@@ -62,8 +62,8 @@ properties! {
     /// client session.
     pub LINEARIZABLE = "a register on the log is linearizable",
         title "The replicated register is linearizable";
-    /// Before a leader answers a read, followers must confirm that it still leads (thesis §6.4).
-    /// Every follower that has confirmed this has reached the leader's term.
+    /// A follower confirms a leader's leadership only after reaching that leader's term. The leader
+    /// needs these confirmations before it answers a read (thesis §6.4).
     pub CONFIRMED_IN_TERM = "who confirms a read has come to its leader's term",
         title "Only servers that reached the leader's term confirm reads";
     /// A leader confirms its leadership for reads with rounds of heartbeats, numbered from 1 in
@@ -118,9 +118,9 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             scoped::views(Any, |_: &Model<P>, view| !view.leaders.is_empty()),
         ),
     ];
-    // `ANSWERS_ARE_DURABLE` inspects the responses in the network, so check it if messages are
-    // never removed from the network. Also check it if the disk buffers writes, because a missing
-    // fsync shows only on such a disk.
+    // `ANSWERS_ARE_DURABLE` inspects the responses in the network, so it suits a network that keeps
+    // every message. A disk that buffers writes also needs this property, because a missing fsync
+    // shows only on such a disk.
     let keeps_responses = environment.network == NetworkKind::Set && environment.drops == 0;
     if keeps_responses || environment.disk == Disk::Buffered {
         properties.push(Property::holds(
@@ -296,8 +296,8 @@ fn rounds_were_begun<P: AnyRaft>(
     leading(receiver).is_none_or(|(knows, leader)| knows.term != *term || *round <= leader.round)
 }
 
-/// True if the leader still holds a read although a follower has acknowledged that read's
-/// heartbeat. This happens, for example, until the leader commits the first entry of its term.
+/// True if a read is still waiting at the leader, although a follower has acknowledged the
+/// heartbeat for that read. For example, reads wait until the leader commits an entry of its term.
 fn a_read_waits<P: AnyRaft>(process: &Process<P>) -> bool {
     leading(process).is_some_and(|(_, leader)| {
         let answered = leader.progress.iter().map(|progress| progress.round).max();

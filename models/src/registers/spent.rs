@@ -21,9 +21,9 @@ pub const RULES: usize = 2;
 /// Whether `message` is obsolete as far as its sender is concerned. `rule` selects the criterion:
 /// `SETTLED` or `PAST`.
 ///
-/// A receiver that knows the chosen value may reply with that value, and discarding `message` also
-/// loses the reply. For soundness, `is_answered_in_vain` may therefore return true only if the
-/// sender would ignore such a reply.
+/// A receiver that knows the chosen value may reply with that value, so discarding `message` also
+/// loses the reply. The callback `is_answered_in_vain` says whether that loss is harmless. For
+/// soundness, it must return false unless the sender would ignore the reply.
 pub fn is_past_for_sender<'a, P: AnyRegisters>(
     rule: usize,
     message: &Message<Key, Value>,

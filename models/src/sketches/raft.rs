@@ -143,7 +143,6 @@ impl Raft {
         self.ask_for_votes(me, state, 0, 1, effects);
     }
 
-    /// Calls `vote` on each peer in turn, starting at index `peer` of `self.peers(me)`.
     fn ask_for_votes(
         &self,
         me: ProcessId,
@@ -178,7 +177,6 @@ impl Raft {
         self.send_append_entries(me, state, 0, effects);
     }
 
-    /// Calls `append_entries` on each peer in turn, starting at index `peer` of `self.peers(me)`.
     fn send_append_entries(
         &self,
         me: ProcessId,

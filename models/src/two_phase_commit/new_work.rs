@@ -31,8 +31,8 @@ fn coordinator<'a, P: AnyTwoPhaseCommit>(running: &[&'a Process<P>]) -> Option<&
     })
 }
 
-/// Requests `Begin` once no other transaction is collecting votes. The client takes the
-/// coordinator's next commit for its own, so no earlier transaction may still be able to commit.
+/// Requests `Begin` once no earlier transaction is collecting votes. Such a transaction could still
+/// commit, and the client would wrongly conclude that its own transaction had committed.
 fn begin<P: AnyTwoPhaseCommit>(running: &[&Process<P>]) -> Requests {
     let is_idle =
         |it: &Coordinator| (it.transactions.values()).all(|it| it.phase() != Phase::Voting);

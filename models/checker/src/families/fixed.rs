@@ -18,8 +18,8 @@ pub struct FixedInstance {
     pub listed: InstanceSummary,
     /// Builds the instance's model.
     pub model: Box<dyn Fn() -> Box<dyn AnyModel>>,
-    /// If the user tries to change this instance's parameters or to apply a mutant, the error
-    /// message refers them to this command.
+    /// The shell command that an error message suggests if the user tries to change this instance's
+    /// parameters or to apply a mutant.
     pub command: String,
 }
 

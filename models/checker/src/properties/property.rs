@@ -351,8 +351,8 @@ impl<M: Model> Fairness<M> {
     }
 }
 
-/// Finds the first assumption that covers `action`. Returns the assumption's index in `fairness`,
-/// and the class number that the assumption gives to the action.
+/// A fairness assumption groups the actions that it covers into numbered classes. Returns the index
+/// of the first assumption that covers `action`, and the number of the action's class.
 pub(crate) fn class_of<M: Model>(
     fairness: &[Fairness<M>],
     model: &M,

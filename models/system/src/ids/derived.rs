@@ -18,8 +18,8 @@ pub enum Derived {
     PushedOut,
     /// Every set of messages that the outbox may lose if its sender crashes.
     CrashLosses,
-    /// An outbox holds message ids. The store's `outboxes` table has a copy that holds the messages
-    /// themselves. This result is the copy's index in that table.
+    /// The outbox with its message ids decoded into messages, as an index into the store's
+    /// `outboxes` table.
     Typed,
     /// The application's state after a request is submitted.
     Submitted,
@@ -33,8 +33,8 @@ pub enum Derived {
     Renamed,
     /// Like `Sent`, but adds only the messages for which `Application::is_recorded` is true.
     Recorded,
-    /// Like `Sent`, but for a network that has become reliable. A message that is sent twice is
-    /// added twice, because that network delivers each copy exactly once.
+    /// Like `Sent`, but for a network that has become reliable and delivers exactly once per send.
+    /// The outbox therefore keeps duplicate messages.
     SentOnce,
 }
 

@@ -22,16 +22,14 @@ pub struct NumberSet {
     pub numbers: Box<[Number]>,
     /// Caches the union of this set with each other set.
     unions: AtomicMap<1, 16>,
-    /// Caches how to renumber a state that contains exactly these ballots or terms. The cache key
-    /// holds the other inputs: the number of crashes, whether the system has stabilised, and
-    /// whether the caller wants the canonical numbers or higher ones (for the soundness check).
+    /// Caches how to renumber a state that contains exactly these ballots or terms.
     pub renamings: AtomicMap<1, 4>,
 }
 
 pub struct RenamingRecord {
     /// The sorted `(old, new)` pairs. Ballots or terms that keep their value are omitted.
     pub changes: Box<[(Number, u64)]>,
-    /// Caches the results of `NumberTables::restricted` for this renaming, keyed by the set's id.
+    /// Caches the results of `NumberTables::restricted` for this renaming.
     restrictions: AtomicMap<1, 16>,
 }
 

@@ -24,7 +24,7 @@ pub(super) enum Touched {
     Outbox(ProcessId),
 }
 
-/// `(the id of each process's state, the id of the application's state)`.
+/// The ids of the processes' states, and the id of the application's state.
 type Nodes<'a> = (&'a [Id], Id);
 
 impl IdSystem<'_> {

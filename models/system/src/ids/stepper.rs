@@ -19,8 +19,8 @@ use super::{Action, Id, IdSystem, Scratch};
 
 /// Visits every state of `model`.
 ///
-/// `model` has its own lists of properties and fairness assumptions, and the search evaluates them
-/// by index. So `properties` and `fairness` must be prefixes of those lists.
+/// `properties` must be a prefix of the model's own list of properties, because the search
+/// evaluates the model's property `i` in place of `properties[i]`. The same applies to `fairness`.
 pub fn search<'a>(
     model: &IdModel<'a>,
     properties: &[Property<IdModel<'a>>],
@@ -227,8 +227,8 @@ impl<'a> Steps<'a> {
         self.classes.recall(action_key(action), compute)
     }
 
-    /// Checks that a state has the same transitions as its canonical form. Only a sample of states
-    /// is checked, and all others pass.
+    /// Checks that `class.state` has the same transitions as its canonical form. Only a sample of
+    /// states is checked. For a state outside the sample, the result is `true`.
     ///
     /// This is a fast path, so `false` means "unknown". The caller must then run the complete
     /// check, `Quotient::same_steps`.

@@ -386,9 +386,9 @@ impl<'a> Story<'a> {
                     self.line(id, LineKind::Durable, record.to_string())
                 }
                 EventText::Lost(id, record) => self.line(id, LineKind::Lost, record.to_string()),
-                // `sent` is false if the network discarded the message as a surplus duplicate. A
-                // `Set` network keeps only one copy of any message, but each resend still gets an
-                // arrow.
+                // `sent` is false if the network discarded the message as a duplicate. Such a
+                // message gets no arrow, except in a `Set` network, where resends would otherwise
+                // be invisible.
                 EventText::Sent(envelope, sent)
                     if sent || self.environment.network == NetworkKind::Set =>
                 {

@@ -51,14 +51,13 @@ pub fn promise<P: Protocol + 'static, A: Application<P> + 'static>(
 #[derive_where(Default)]
 pub(crate) struct Promises<P: Protocol + 'static> {
     all: Vec<Promise<P>>,
-    /// The `usize` is the index of this assertion's bit in the masks of `broken`.
+    /// An optional `Audit`, with the index of the bit that records its violations in `broken`.
     audit: Option<(usize, Audit<P>)>,
     /// The assertions that each step violates, as a bit mask. A step is a process state and an
     /// input.
     broken: Mutex<HashMap<(Id, Input), u64>>,
-    /// Assertions run only when a step is added to the transition cache. This flag is true if the
-    /// search bypasses that cache, as an `ActorSystem` does. `keeps_promise` then adds each step to
-    /// the cache itself, so that the assertions still run.
+    /// True if the search bypasses the transition cache, as an `ActorSystem` does. Assertions run
+    /// only when a step is added to that cache, so `keeps_promise` must then add each step itself.
     pub misses_steps: bool,
 }
 

@@ -68,9 +68,10 @@ impl<P: Protocol> Settling<P> {
         self
     }
 
-    /// Changes the default safety search to one that merges states which differ only in their
-    /// messages. That search may visit unreachable states. It is useful if the application limits
-    /// the merging with [`Application::merge_key`].
+    /// Makes the default safety search merge states that differ only in their messages.
+    ///
+    /// Merging is an over-approximation, so the search may visit unreachable states. To reduce
+    /// their number, the application should implement [`Application::merge_key`].
     pub fn merging(mut self) -> Self {
         self.prefers_merging = true;
         self
@@ -198,9 +199,10 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
 
 /// Adapts a property to partial synchrony.
 ///
-/// Before stabilisation, the liveness search may crash more processes than the environment allows.
-/// Safety properties ignore those states. After stabilisation, the only safety properties that
-/// apply are invariants on one running process or on a pair of them.
+/// The model has two kinds of states that exist for the liveness check: states that exceed the
+/// environment's crash limits, and states after stabilisation. Safety properties ignore both kinds,
+/// with one exception: invariants on one running process, or on a pair of them, still apply after
+/// stabilisation.
 ///
 /// A liveness property loses its `bound`. A counterexample therefore counts even if it reaches a
 /// limit of the model, such as the maximum term.
@@ -220,8 +222,9 @@ fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     };
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // `ask` calls the predicate to learn which parts of a state it reads. Pass a real state,
-        // because an ordinary predicate ignores the question and evaluates its argument.
+        // Finds out whether the predicate `holds` declares that it reads only process states. `ask`
+        // gets that declaration by calling the predicate. A predicate without a declaration simply
+        // runs, so the call needs a valid state.
         let is_of_processes = move |holds: &OnState<System<P, A>>, system: &System<P, A>| {
             *known.get_or_init(|| {
                 let call = || {

@@ -13,7 +13,8 @@ pub enum Event<P: Protocol> {
     Wrote(ProcessId, RecordOf<P>, bool),
     /// A record became durable.
     Durable(ProcessId, RecordOf<P>),
-    /// A crash lost a record that was not yet durable, and the messages and outputs waiting for it.
+    /// A record was lost in a crash before it became durable. Any messages and outputs that were
+    /// waiting for the record were lost too.
     Lost(ProcessId, RecordOf<P>),
     /// A message was sent. The flag is `false` if the network dropped the message because
     /// `copies_max` copies of it were already in flight.

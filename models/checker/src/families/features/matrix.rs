@@ -78,8 +78,8 @@ impl Matrix<'_> {
 
     /// Names the first default instance that has the features and the fault of `cell`.
     ///
-    /// An instance that checks liveness checks safety too, so it normally counts for both. If the
-    /// model needs extra assumptions for liveness, such an instance counts only for liveness.
+    /// If `cell` asks only for safety, an instance that also checks liveness normally qualifies. It
+    /// does not qualify if the model makes extra assumptions when it checks liveness.
     pub fn covering(&self, cell: Combination) -> Option<&'static str> {
         let mut rows = self.array.rows.iter();
         let row = match self.declaration.has_liveness_flags() {

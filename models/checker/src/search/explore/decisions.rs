@@ -44,8 +44,8 @@ pub(super) struct Decision {
 type Case = (usize, usize);
 
 impl Decision {
-    /// Combines the findings for one property. An item of `findings` is `None` if that part of the
-    /// property was not checked.
+    /// A property may have several cases, such as one per process. `findings` has one item per
+    /// case, which is `None` if the case was not checked.
     fn of(findings: impl Iterator<Item = Option<Finding>>) -> Self {
         let mut decision = Self {
             lasso: None,

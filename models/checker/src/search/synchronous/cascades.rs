@@ -8,9 +8,10 @@
 //! SCC per process). A single test of all SCCs would find spurious cycles, through local states
 //! that never occur together.
 //!
-//! A message can arrive infinitely often only if a cycle causes it, directly or indirectly. The
-//! test therefore removes the edges that deliver all other messages, and repeats. If this splits an
-//! SCC, the test tries each part separately, because a process eventually stays in one part.
+//! If no cycle causes a message, directly or indirectly, then that message eventually stops
+//! arriving. The test therefore removes the edges that deliver such messages, and repeats. If the
+//! removal splits an SCC, the test tries each part separately, because a process eventually stays
+//! in one part.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;

@@ -34,8 +34,8 @@ const OLDEST_EVERY: usize = 32;
 /// ignores priorities, and expands states in the order in which it found them.
 const DEPTH_MAX: usize = 256;
 
-/// Identifies a state without its messages: the actors' local states and the history variable.
-/// Symmetric states share an id. Ids are assigned in order of discovery.
+/// Identifies a combination of the actors' local states and the history variable. Symmetric
+/// combinations share an id. Ids are assigned in order of discovery.
 pub type TupleId = u32;
 
 /// A stored state. It stays stored even if a later state subsumes it.
@@ -90,9 +90,9 @@ pub struct Subsumption {
     /// The parent of each state, and the step from that parent.
     pub causes: Vec<(Number, StepId)>,
     message_sets: Vec<u32>,
-    /// The depth of each local state: how often the actor had changed state when the search first
-    /// reached that local state. Values of the history variable have depths too. Values that are
-    /// equal up to symmetry have the same depth.
+    /// The depth of each local state. An actor's initial state has depth 0, and a newly found local
+    /// state is one deeper than its predecessor. Values of the history variable get depths in the
+    /// same way. Symmetric values share a depth.
     ///
     /// The sum of the depths in a global state is the initial value of `Antichain::cost`.
     depths: HashMap<u32, u32>,
@@ -131,8 +131,8 @@ impl Subsumption {
         search
     }
 
-    /// Computes a successor of `parent`, without storing it. Returns an id for the successor that
-    /// ignores its messages, and whether the search sees that id for the first time.
+    /// Computes a successor of `parent`, without storing it. Returns the id of the successor's
+    /// combination of local states and history, and whether that combination is new.
     #[inline]
     pub fn propose(&mut self, cache: &mut Cache, parent: &Parent, step: Move) -> (TupleId, bool) {
         self.cause = (parent.number, step.step);

@@ -38,14 +38,15 @@ type Class = u32;
 pub struct Views {
     of_actors: Vec<(Mask, Clause)>,
     of_history: Vec<(Mask, Clause)>,
-    /// Lists each `Clause::Every` as `(its index in of_actors, the mask of its property)`.
+    /// The predicates of the form "every actor satisfies P". Each is given by its index in
+    /// `of_actors` and the mask of its property.
     pub(super) of_all: Vec<(usize, Mask)>,
     values: Mirror<Vec<ErasedState>>,
-    /// Maps the id of an actor state to two lazily computed ids. The first points into `values`, at
-    /// the parts of that state that the properties read. The second is the state's `Class`.
+    /// Maps the id of an actor state to `[view, class]`, both computed lazily. The *view* consists
+    /// of the parts of the state that the properties read, and is interned in `values`.
     of_locals: Vec<[Option<Id>; 2]>,
-    /// Maps a `Class` to one id per permutation of the actors. The id points into `values`, at the
-    /// parts of the permuted actor state that the properties read.
+    /// For each `Class`, lists what the properties read from an actor state of that class. The list
+    /// has one item per permutation of the actors, and each item is an id in `values`.
     classes: Lists,
     /// Caches the properties for which each history is an example or a counterexample. The next
     /// three fields cache the same for one actor, for a pair of actors, and for all actors
@@ -54,8 +55,7 @@ pub struct Views {
     actors: HashMap<(Class, Id), Mask>,
     pairs: HashMap<(Class, Class), Mask>,
     joint: HashMap<(Tuple, Id), Mask>,
-    /// Caches whether an actor in a `Class` satisfies the `Clause::Every` at an index of
-    /// `of_actors`. The mask is zero if the actor does not.
+    /// Caches the results of `Cache::satisfied`.
     satisfied: HashMap<(Class, usize), Mask>,
 }
 
@@ -273,8 +273,8 @@ impl Cache {
         let open = open & self.properties.unscoped;
         let own = self.model.evaluate((tuple, envelopes), down, open);
         // The loop below checks that permuting the actors does not change the result. Skip the loop
-        // if there is no property to evaluate and `within_boundary` accepts the state. Even if it
-        // would reject a permuted copy, the search merely covers more states than it needs to.
+        // if there is no property to evaluate and the state is within the boundary. A permuted copy
+        // might be outside the boundary, but then the search merely covers extra states.
         if open == 0 && own.0 {
             return own;
         }

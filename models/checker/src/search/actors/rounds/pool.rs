@@ -33,9 +33,9 @@ impl Sent {
 
 #[derive(Default)]
 pub struct Pool {
-    /// Maps the id of a value to the lowest round that reached the value, or to `None` if the value
-    /// is in the initial state. One map is for actors' states, and the other is for values of
-    /// Stateright's `history`. The array is indexed by [`Part`].
+    /// Two maps, indexed by [`Part`]. One maps each actor state to the lowest round that reached
+    /// it. The other does the same for each value of Stateright's `history`. `None` means that the
+    /// actor state or history is part of the initial state.
     reached: [HashMap<Id, Option<Round>>; 2],
     /// One actor state from each symmetry class. The flag is true once `close` has computed the
     /// steps from that state.
@@ -99,8 +99,8 @@ impl Pool {
         self.by_receiver(cache, |[_, now]| now.is_outside(round))
     }
 
-    /// Returns the rounds in which a new step has become possible, omitting the round `searched`.
-    /// Returns `None` if a resource limit was reached.
+    /// Returns the rounds in which a new step has become possible. Omits `searched`, the round that
+    /// the caller has just searched. Returns `None` if a resource limit was reached.
     ///
     /// The work is incremental. An actor state that was added since the last call is tried with
     /// every input. An older state is tried only with the messages whose entry in `self.messages`

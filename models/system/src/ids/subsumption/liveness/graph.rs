@@ -110,8 +110,9 @@ impl Graph {
 
     /// Expands nodes until the graph is complete.
     ///
-    /// The callback `limit` can stop the search early by returning `Some`. It receives the number
-    /// of quiescent states in the graph, and the number of newly visited states between them.
+    /// The callback `limit` can stop the search early by returning `Some`. Its first argument is
+    /// the number of states in the graph. Its second is the number of newly visited intermediate
+    /// states, which the graph does not store.
     pub fn complete(
         &mut self,
         goals: &Goals<'_>,

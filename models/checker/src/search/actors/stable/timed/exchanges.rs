@@ -1,7 +1,7 @@
 //! Searches what can happen between two timeouts, once the network has stabilised.
 //!
-//! After a timeout, actors receive messages and make random choices until neither is left to do.
-//! The state is then *quiescent*. These steps are called an *exchange*. An exchange takes no time,
+//! A timeout triggers a series of deliveries and random choices, called an *exchange*. The exchange
+//! ends in a *quiescent* state, where no delivery or choice is pending. An exchange takes no time,
 //! so its outcomes do not depend on the clocks, and can be cached.
 //!
 //! # Partial-order reduction
@@ -189,8 +189,8 @@ fn list_events(all: &Configurations, encoded: &[Id], events: &mut Vec<Event>) {
             received = received.wrapping_add(1 << shift(event.0));
         }
         // The partial-order reduction needs an actor to which no other actor is about to send. The
-        // receiver of a broadcast usually qualifies. So put the actors with exactly one event
-        // first, and among them prefer those whose sender has the most messages to deliver.
+        // receiver of a broadcast usually qualifies, so sort likely receivers first. Such an actor
+        // has exactly one event, and the sender of that event has many messages in flight.
         let is_exact = events.len() < first + 16;
         events[first..].sort_by_key(|it| match received >> shift(it.0) & 15 {
             1 if is_exact => (!sent >> shift(sender(it)) & 15, it.0),
@@ -264,7 +264,7 @@ impl Exchanges {
     }
 
     /// Applies `event` to the state `encoded`. Returns the links on which the actor sends messages,
-    /// and the properties that this step is the first to violate.
+    /// and the properties that the step violates. Omits properties that are already decided.
     ///
     /// `event` may deliver a message that is not in flight. That is how client requests arrive.
     #[inline]
@@ -493,9 +493,10 @@ impl Exchanges {
 
     /// Delivers the client's requests (`causes`) in every order, collecting states in `seen`.
     ///
-    /// `unused` holds the undelivered requests, and `needed` holds those that must be delivered
-    /// before the run may end. If a request would have no effect in `state`, it may already have
-    /// arrived unnoticed. It is therefore removed from `needed`, but can still arrive later.
+    /// `unused` holds the requests that can still arrive. `needed` holds those that must arrive
+    /// before the run may end. The two sets differ because a request may have no effect in `state`.
+    /// Such a request could arrive now and be ignored, so it leaves `needed`. It could also arrive
+    /// later, so it stays in `unused`.
     fn orders(
         &mut self,
         context: &mut Context<'_>,
