@@ -7,8 +7,8 @@ use quorate_checker::entry::{ActorMutant, MutantSummary};
 pub(crate) enum Exception {
     /// The mutant with this name needs a buffered disk.
     Buffered(&'static str),
-    /// Checks `mutant` in `instance`, rather than in the instance that the mutant names. The latter
-    /// may be unbounded or too large. Or it may expose the bug only through
+    /// Checks `mutant` in `instance`, because its usual instance is unsuitable. The usual instance
+    /// may be unbounded or too large. It may also expose the bug only through
     /// `System::check_forgetting`, which `ActorModel` does not run.
     Moved {
         mutant: &'static str,

@@ -137,9 +137,9 @@ impl Model {
         ]
     }
 
-    /// The models that `cargo models` checks, each with its flags. The flags make the checks of
-    /// Multi-Paxos and Raft cheaper, because `cargo models` also checks other models of those two
-    /// protocols.
+    /// The models that `cargo models` checks, each with its flags. The flags select cheaper checks
+    /// of Multi-Paxos and Raft. Those checks suffice, because `cargo models` has other models of
+    /// both protocols.
     pub fn instances() -> [(Self, &'static str); 4] {
         Self::all().map(|mut model| match &mut model {
             Self::MultiPaxos(flags) => {
@@ -493,8 +493,9 @@ impl Model {
                     .map_err(text)?;
                 let model = multi_paxos::model(flags.size(), code);
                 let mut cluster = Cluster::new(&model, &addresses(model.actors.len())?)?;
-                // Over UDP, ballots are unbounded, so any server may become the leader. Every
-                // server therefore gets every command.
+                // The model sends each command to one server that can lead within the bound on
+                // ballots. Over UDP there is no such bound, and any server may become the leader.
+                // Every server therefore gets every command.
                 let commands = cluster.requests.iter().map(|it| it.1.clone());
                 cluster.requests = itertools::iproduct!(0..model.actors.len(), commands).collect();
                 Ok(cluster)

@@ -34,7 +34,8 @@
 //! minority of the servers or acceptors stays down.
 //!
 //! With fewer than five servers, safety is checked after stabilisation too. With five or more,
-//! there would be too many delivery orders, so each link delivers in order in that phase.
+//! there would be too many delivery orders. In that case, safety is checked only before
+//! stabilisation, and each link delivers in order afterwards.
 //!
 //! The Raft and Multi-Paxos models here have no snapshots, reads, sessions or membership changes.
 //! `cargo models` checks those features.

@@ -144,9 +144,9 @@ impl Server<'_, '_> {
         }
     }
 
-    /// Performs an `action` whose last two arguments are a candidate's last log index and term.
-    /// Looks up those two in the vote request that `request`, a `[candidate, term]` pair,
-    /// identifies. `first` holds the action's other arguments.
+    /// Looks up the vote request identified by `request`, which is `[candidate, term]`. Then
+    /// performs `action` with the arguments in `first`, followed by the request's last log index
+    /// and last log term.
     fn with_request(&mut self, action: &'static str, first: &[Element], request: [Element; 2]) {
         let request = self.state.tuples("request", &request).first();
         let arguments = [first, request.map_or(&[], |request| &request[2..])].concat();

@@ -24,8 +24,8 @@ impl Mutant {
 type State = <Registers<Key, Value> as Protocol>::State;
 type Effects = Vec<Effect<Registers<Key, Value>>>;
 
-/// `effects` are the effects of one step. If the step sends a message that satisfies `sends`, the
-/// node no longer waits for the step's disk writes to be durable.
+/// Rewrites one step's `effects` so that the node does not wait for its disk writes to be durable.
+/// Changes the step only if it sends a message that satisfies `sends`.
 fn does_not_wait(effects: Effects, sends: fn(&paxos::Message<Value>) -> bool) -> Effects {
     let is_sent = effects.iter().any(|effect| match effect {
         Effect::Send {

@@ -179,7 +179,7 @@ pub struct Surroundings {
     pub heading: &'static str,
     /// The flags that select the environment.
     pub flags: &'static str,
-    /// Extra flags that bound the objects built on a replicated log, which have more states.
+    /// Extra flags for the objects built on a replicated log, to limit their large state spaces.
     pub of_logs: &'static str,
     /// An extra workload for the Raft log with local reads. It uses two registers, because
     /// sequential consistency can hold for each register and still fail for the pair.
@@ -326,9 +326,9 @@ pub fn property(report: &CheckReport, promise: Promise) -> Option<&PropertyRepor
 
 /// True if the search showed that the guarantee `promise` holds.
 ///
-/// Availability also counts as shown if every request is answered at once. In contrast, a strong
-/// consistency model does not count as evidence for a weaker one, because the weaker model may be
-/// undefined for the data type that was checked.
+/// A system that answers every request at once is available, so `AtOnce` implies `Available`. This
+/// function makes no such inference from a strong consistency model to a weaker one, because the
+/// weaker model may be undefined for the data type that was checked.
 pub fn is_kept(report: &CheckReport, promise: Promise) -> bool {
     let holds = |promise| property(report, promise).is_some_and(|claim| claim.holds == Some(true));
     holds(promise) || promise == Promise::Available && holds(Promise::AtOnce)

@@ -136,9 +136,10 @@ fn stored(log: &Log<Result<u8, Update>>, snapshot: Option<&Snapshot<Machine>>) -
 fn memberships<'a>(model: &'a Cluster, world: &'a World) -> impl Iterator<Item = Membership> + 'a {
     let current = world.originals().map(|(_, process)| &process.raft);
     let version = world.roster.version;
-    // Keep the nodes that hold an uncommitted roster update. Each update raises the version by one,
-    // so such a node would pass the committed `version` if it applied its whole log. An unapplied
-    // update alone proves nothing: a restarted node has yet to apply even committed ones.
+    // Keep the nodes that hold an uncommitted roster update. A node's own commit index cannot
+    // identify such updates, because that index lags after a restart. Instead, compute the roster
+    // version that the node would reach by applying its whole log: each update adds one. If the
+    // result exceeds the committed `version`, some update is uncommitted.
     let current = current.filter(move |raft| {
         let entries = raft.log.range(raft.commit + 1, raft.log.last().index);
         let entries = entries.flat_map(|(.., entries)| entries);

@@ -45,9 +45,8 @@ pub(super) struct World {
     pub(super) hosts: [Interned<Host>; IDS],
     /// The open connections. Each key is the dialling node followed by the listening node.
     pub(super) connections: BTreeMap<(ProcessId, ProcessId), Interned<Connection>>,
-    /// The last committed list of members and their addresses. If an operator has moved the cluster
-    /// to new addresses that are not yet committed (`relocation`), the list has those new
-    /// addresses.
+    /// The last committed list of members and their addresses, with one exception. When an operator
+    /// moves the cluster (`relocation`), the new addresses appear here even before they commit.
     pub(super) roster: Interned<Roster>,
     pub(super) relocation: Option<Arc<Relocation>>,
     /// For each operator, the number of its changes that have received a response.

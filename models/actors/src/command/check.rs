@@ -417,9 +417,12 @@ fn print_verdict(
             } else {
                 run.narrated()
             };
-            // An unexpected violation is printed with the run's final state, which shows what went
-            // wrong. An expected violation is printed without states, and a missed deadline is not
-            // visible in a state, so these two cases also need `reason`.
+            // The run's final state normally shows what went wrong. Print `reason` in the two cases
+            // where it does not:
+            //
+            // * The violation is expected, so the run is printed without states.
+            // * The run misses a deadline, which is not visible in a state.
+            //
             let is_late = kind(property.kind) == "liveness" && run.cycle.is_none();
             let facts = property.reason.iter().take(if is_expected || is_late {
                 usize::MAX

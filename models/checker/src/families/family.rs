@@ -69,7 +69,9 @@ pub trait Family: Sync {
     /// If `_parameters` enable no liveness property, `check --liveness` adds the first alternative
     /// that enables one. The user's flags override the added flags.
     ///
-    /// Every flag needs a value. `_parameters` has not been validated yet.
+    /// Write each flag with a value, even a Boolean flag: `--stabilises true`.
+    ///
+    /// `_parameters` has not been validated yet.
     fn liveness_assumptions(_parameters: &Self::Parameters) -> Vec<String> {
         Vec::new()
     }
@@ -162,8 +164,9 @@ pub trait Family: Sync {
     ///   these searches.
     /// * `search: subsumption`: The algorithm for generated instances (default: the full search).
     /// * `states per instance: COUNT`: The state limit of a generated default instance. The limit
-    ///   triples for *required* combinations. Every combination with a single feature is required.
-    ///   A pair of features is required only for safety, and only without faults.
+    ///   triples for *required* combinations, which must be tested even if they are expensive.
+    ///   Every combination with a single feature is required. So is a safety check of each pair of
+    ///   features without faults.
     /// * `states per column: COUNT`: The total state budget for combinations that are not required.
     ///   Each fault has one such budget for safety and one for liveness.
     /// * `unused FLAGS: REASON`: Flags that are not features.
@@ -270,9 +273,9 @@ fn search_of<F: Family>(
 /// Turns on symmetry reduction if the user has changed the instance's parameters and the model
 /// supports `Search::Subsumption`. An explicit symmetry flag takes precedence.
 ///
-/// Symmetry reduction normally disables liveness properties, but that is no risk here. A model with
-/// liveness properties supports `Search::Subsumption` only under partial synchrony, where that
-/// algorithm checks liveness even with symmetry reduction.
+/// This never disables a liveness property. Symmetry reduction keeps liveness properties under
+/// partial synchrony. Without partial synchrony, a model that has liveness properties does not
+/// support `Search::Subsumption`, so this function leaves the model unchanged.
 fn add_symmetry<F: Family>(
     family: &F,
     chosen: &mut ChosenInstance<F::Parameters>,

@@ -55,9 +55,8 @@ pub(super) fn of<M: Model>(
             }
         }
     };
-    // If the cycle has no steps, the run stays in its final state, and `of_cycle` prints that
-    // state. When the property was expected to hold, the report already shows the final state
-    // elsewhere, so the sentence alone is enough.
+    // Avoid printing the final state twice. The report already shows that state if the property was
+    // expected to hold. If the cycle has no steps, `of_cycle` would print the same state again.
     match property.expected && begins >= report.steps.len() {
         true => vec![format!("{sentence}.")],
         false => of_cycle(&sentence, report, begins),

@@ -295,7 +295,7 @@ impl CheckReport {
     /// Adds an entry to `properties` which says that the search used subsumption. Such a search
     /// skips a state if another state differs only by having more messages in flight.
     ///
-    /// The methods `tuples` and `is_merged` describe the two arguments, and return them later.
+    /// For the meaning of the arguments, see the methods `tuples` and `is_merged`.
     #[doc(hidden)]
     pub fn note_subsumption(&mut self, tuples: usize, is_merged: bool) {
         let (name, reason) = Subsumption { tuples, is_merged }.verdict();
@@ -324,7 +324,8 @@ impl CheckReport {
     /// search used subsumption.
     ///
     /// Subsumption drops a state if another state differs only by having more messages in flight.
-    /// [`States::unique`] does not count the dropped states.
+    /// [`States::unique`] omits the dropped states, but dropping them does not change the count
+    /// that this method returns.
     pub fn tuples(&self) -> Option<usize> {
         self.subsumption().map(|it| it.tuples)
     }

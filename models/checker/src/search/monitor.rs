@@ -49,8 +49,8 @@ impl<'a> Monitor<'a> {
         self.count(0);
     }
 
-    /// Some searches generate temporary states, which they do not store. This method adds `states`
-    /// of them to the total in the progress reports. It also reports progress if a report is due.
+    /// Adds `states` to the count of states that the search has generated but does not store. Then
+    /// reports progress, if a report is due.
     pub(crate) fn count(&self, states: usize) {
         let (status, elapsed) = (&mut *lock(&self.status), self.elapsed());
         status.transient += states;

@@ -192,7 +192,8 @@ impl Judging {
             report.model(model, holds);
             models.insert(model, holds);
         }
-        // If a search was inconclusive, its verdict may now follow from the verdicts found later.
+        // One consistency model can imply another, so later verdicts may have decided a model whose
+        // own search was inconclusive.
         for model in std::mem::take(&mut models.undecided) {
             let holds = models.implied(model);
             if holds.is_some() {

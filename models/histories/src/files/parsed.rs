@@ -9,7 +9,7 @@ pub(crate) enum Problem {
     Incomplete,
     /// The text is invalid at this offset.
     Invalid(usize, String),
-    /// An earlier line turned out to be invalid. The `FileError` says which line.
+    /// The error is in a line that the parser has already consumed. The `FileError` names the line.
     File(FileError),
 }
 

@@ -66,10 +66,11 @@ pub(super) trait Initial: Notation + NilReads {
         None
     }
 
-    /// The specification assumes that all registers start at one default value. If `OwnValues`
-    /// gives a register another initial value, this method swaps the two values in an operation on
-    /// that register. `_key` is the key of the operation's object. Types without registers do
-    /// nothing.
+    /// Rewrites an operation as if its registers had started at the default value, which is what
+    /// the specification assumes. For example, suppose that the default is 0, but `OwnValues` says
+    /// that `x` starts at 5. In operations on `x`, each 5 then becomes 0, and each 0 becomes 5.
+    ///
+    /// `_key` is the key of the operation's object.
     fn exchange(&self, _: &mut Call<Self>, _key: DatumId, _: &OwnValues) {}
 
     /// The keys of the registers that an operation uses. `key` is the object's key.
@@ -318,9 +319,8 @@ pub(super) fn as_in_json(datum: Datum) -> Datum {
     }
 }
 
-/// Builds a map from `entries`, which are `(key, initial value)` pairs. Returns the map, and the
-/// keys that name none of `registers`. The EDN keyword `:x` and the string `"x"` count as the same
-/// key.
+/// Builds a map from `entries`, which are `(key, initial value)` pairs. Also returns the keys that
+/// are not in `registers`. The EDN keyword `:x` and the string `"x"` count as the same key.
 pub(super) fn own_values(
     entries: Vec<(Datum, Datum)>,
     registers: &HashSet<DatumId>,

@@ -102,8 +102,9 @@ fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) 
     let (mut report, actors) = (system.run(&request), LazyCell::new(|| actors.open(None)));
     for verdict in &mut report.check.properties {
         if verdict.name == SPENT || CONFORMANCE.contains(&verdict.name) {
-            // These properties check that the search is sound, so their counterexamples may not be
-            // runs of the `ActorModel`. Drop the Explorer URL, which can show only such runs.
+            // The Explorer can show only runs of the `ActorModel`. These properties check the
+            // soundness of the search itself, so their counterexamples need not be runs of that
+            // model. Drop their Explorer URLs.
             (verdict.kind, verdict.address) = (KIND, None);
         } else if let (Some(false), Some(address)) = (verdict.holds, &verdict.address)
             && !actors.confirms(verdict.name, address)

@@ -146,9 +146,8 @@ impl Environment {
         *faults += u8::from(*faults < Self::UNLIMITED - 1);
     }
 
-    /// Whether these settings forbid all processes but the first to start elections.
-    /// [`ActorSystem`](crate::ActorSystem) enforces that restriction, but a plain `System` ignores
-    /// it.
+    /// Whether only the first process may start elections. [`ActorSystem`](crate::ActorSystem)
+    /// enforces that restriction, but a plain `System` ignores it.
     pub fn has_one_campaigner(&self) -> bool {
         self.campaigns == Campaigns::Leader && self.timers != Timers::Accurate && !self.stabilises
     }

@@ -198,16 +198,16 @@ pub trait Callbacks {
     /// if their messages have the same set of keys.
     fn merge_key(&self, message: Id) -> Option<u64>;
 
-    /// Estimates how late in a run `part` occurs, by default from the size of its data. States with
-    /// lower estimates are expanded first.
+    /// Estimates how late in a run a process state, message or application state occurs. By
+    /// default, larger data counts as later. The search expands states with lower estimates first.
     fn progress(&self, part: Part) -> u32;
 
     /// The application has numbered rules that declare a message obsolete. Each rule has three
     /// conditions: on the sender's state, the receiver's state and the application's state.
-    /// `operand` selects one of the three.
+    /// `operand` selects which condition this function evaluates for `message`.
     ///
-    /// Sets bit `r` of `rules[i]` if that condition of rule `r` holds for `message` in the state
-    /// `parts[i]`.
+    /// For example, if `operand` is `Sender`, then `parts` lists sender states. The function sets
+    /// bit `r` of `rules[i]` if `parts[i]` satisfies rule `r`'s condition on the sender.
     fn past(&self, message: Id, operand: RuleOperand, parts: &[Id], rules: &mut [u64]);
 
     /// If the model renumbers ballots or terms, returns every possible renumbering of the messages

@@ -142,8 +142,8 @@ impl Checked {
 /// The model supplies rules that declare messages obsolete. This struct records the states in which
 /// one rule matches one message.
 ///
-/// `sender`, `receiver` and `view` are the ids of three sets: of sender states, receiver states and
-/// application states. The message is obsolete while all three current states are in these sets.
+/// The rule matches while the sender's state is in the set `sender`, the receiver's state is in the
+/// set `receiver`, and the application's state is in the set `view`. Each set is stored as an id.
 #[derive(Clone, Copy)]
 struct Rule {
     sender: u32,
@@ -164,7 +164,6 @@ struct ObsoleteCheck<'a> {
     numbers: HashMap<Id, usize>,
     /// Pairs of a message and a reply to it, as indexes into `messages`.
     answers: BTreeSet<(usize, usize)>,
-    /// Caches the results of `is_reply_obsolete`.
     obsolete_replies: HashMap<(usize, usize, usize, u64), bool>,
     deliveries: usize,
 }
@@ -379,9 +378,9 @@ impl<'a> ObsoleteCheck<'a> {
         }
     }
 
-    /// `group` lists states of process `at`, which is the receiver of `self.messages[number]`.
-    /// Yields `(rule index, state)` whenever one of the model's rules may declare the message
-    /// obsolete in one of those states.
+    /// Finds the receiver states in which `self.messages[number]` may be obsolete. `at` is the
+    /// receiver, and `group` lists the states to try. Yields `(rule index, state)` for each rule
+    /// that may declare the message obsolete in that state.
     fn obsolete_at(
         &self,
         at: usize,
@@ -402,8 +401,9 @@ impl<'a> ObsoleteCheck<'a> {
     /// Message `number` is obsolete according to the model's rule with index `rule`. A process in
     /// state `part` has handled that message, and replied with message `answer`.
     ///
-    /// The reply must be obsolete in every state of its destination. If the reply goes back to the
-    /// original sender, the check covers only the sender states in which `rule` matches.
+    /// If the reply goes back to the original sender, it must be obsolete in each sender state in
+    /// which `rule` matches. A reply to any other process must be obsolete in all states of that
+    /// process.
     fn is_reply_obsolete(
         &mut self,
         (number, rule): (usize, usize),

@@ -7,8 +7,8 @@
 use super::tables::{OutboxRecord, ProcessRecord, Tables, ViewRecord};
 use super::{Id, IdSystem};
 
-/// One thread's references to the entries of the shared `Tables`. An entry that was added after the
-/// last `update` is read from `Tables` directly.
+/// A per-thread cache that speeds up look-ups in the shared `Tables`. Records added to `Tables`
+/// since the last call of `update` are not cached, and are read from `Tables` directly.
 pub struct RecordCache<'a> {
     processes: Column<'a, ProcessRecord>,
     outboxes: Column<'a, OutboxRecord>,

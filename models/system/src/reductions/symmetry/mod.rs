@@ -7,9 +7,9 @@
 //!   Code that orders process ids or does arithmetic on them may violate this condition.
 //! * **Checked:** after the search, `differences` repeats each process step and application step
 //!   under every permutation. During the search, [`SAME_STEPS`] checks that each state property
-//!   gives the same result on two states of each orbit. The search begins by checking all states of
-//!   each orbit, until it has checked `IMAGES_MAX` states. For one orbit in eight, it compares
-//!   transitions too.
+//!   gives the same result throughout an orbit. At first it compares all states of each orbit.
+//!   After `IMAGES_MAX` states in total, it compares only two states per orbit. For one orbit in
+//!   eight, it compares transitions too.
 
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -28,8 +28,9 @@ use crate::processes::other_words::hold_back_of;
 
 mod differences;
 
-/// A property must give the same result on all permutations of a state. The search tests every
-/// permutation until it has tested this many permuted states. It then tests only one per state.
+/// A property must give the same result on all permutations of a state. At first, the search tests
+/// every permutation of each state that it visits. After this many tests in total, the search tests
+/// only one permutation of each state.
 const IMAGES_MAX: usize = 8192;
 
 /// A protocol whose data can be [permuted](Permute).

@@ -18,9 +18,9 @@ type Envelopes<M> = Arc<dyn Fn() -> Vec<Envelope<M>> + Send + Sync>;
 /// A liveness property that applies only to runs that *stabilise*, which means that faults
 /// eventually stop. See [`partial_synchrony`](crate::ModelCheck::partial_synchrony).
 ///
-/// The property sees only the states of the running actors, not the `ActorModel`'s network or
-/// history. Until faults stop, the property also sees each crashed actor, in the state that the
-/// actor had before its crash.
+/// The property can read the actors' states, but not the `ActorModel`'s network or history. After
+/// faults stop, it sees only the running actors. Until then, it also sees each crashed actor, in
+/// the state that the actor had before its crash.
 #[derive_where(Clone)]
 #[must_use = "pass it to `ModelCheck::liveness`"]
 pub struct Liveness<A: Actor> {

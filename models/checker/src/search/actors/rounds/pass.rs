@@ -200,8 +200,8 @@ impl<'a> Pass<'a> {
     /// The search reorders steps by round. That is sound only if steps from different rounds
     /// commute in their effect on Stateright's `history`. This function checks that they do.
     ///
-    /// Returns `Ok(false)` if the check is too expensive. `has_stopped` means that the search ended
-    /// early, in which case the check may take only a few seconds.
+    /// Returns `Ok(false)` if the check is too expensive. If the search ended early
+    /// (`has_stopped`), anything longer than a few seconds is too expensive.
     fn check_histories(&self, workers: &mut [Worker], has_stopped: bool) -> Result<bool, Declined> {
         let (monitor, histories) = (self.monitor, self.histories);
         if !self.recorder.is_affordable(histories, monitor, has_stopped) {

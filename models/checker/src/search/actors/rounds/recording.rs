@@ -4,9 +4,9 @@
 //! none of the histories reached so far. If a record leaves the initial history unchanged, the
 //! search guesses that the record is a no-op. After a wrong guess, the round is searched again.
 //!
-//! Suppose that the steps `A B` are sorted by round, and that the run continues with a step `e`.
-//! Sorting turns `A B e` into `A e B`. This preserves the history if `e` commutes with each step
-//! `f` of `B`.
+//! Suppose that a run is sorted by round, and then takes one more step `e`. Write the run as
+//! `A B e`, where `B` holds the steps from later rounds than `e`, and `A` holds the other steps.
+//! Sorting gives `A e B`. This preserves the history if `e` commutes with each step `f` of `B`.
 //!
 //! Write `e(h)` for the result of applying step `e` to the history `h`. The search reaches the
 //! histories of all sorted runs, including `A B` and `A e B`. So it suffices to check
@@ -27,12 +27,13 @@ use crate::search::actors::model::scopes::Round;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 
-/// `check_commutation` can process this many `(history, Effect)` pairs in a few seconds.
+/// If the search ended early, `check_commutation` runs only if it has at most this many
+/// `(history, Effect)` pairs to process. That many pairs take a few seconds.
 const QUICK_PAIRS_MAX: usize = 1 << 24;
 
 /// The updates that one step makes to Stateright's `history`, in order: one for each message that
-/// the step receives or sends. Updates that are believed to be no-ops are trimmed from the start
-/// and the end of the list.
+/// the step receives or sends. The list omits leading and trailing updates that have not changed
+/// any history on which they were tested.
 pub type Effect = SmallVec<[Record; 2]>;
 
 #[derive(Clone, Default)]
@@ -175,8 +176,7 @@ impl Recorder {
         };
         let all = effects.iter().zip(tables.iter().flatten());
         for ((early, after_early), (late, after_late)) in iproduct!(all.clone(), all) {
-            // The test `early == late` limits the calls of `may_continue` to one per value of
-            // `early`.
+            // Poll `may_continue` once for each value of `early`, rather than for every pair.
             if early == late && !may_continue() {
                 return Ok(false);
             }

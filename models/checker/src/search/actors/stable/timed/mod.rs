@@ -1,9 +1,9 @@
 //! Checks liveness, taking the durations of timers into account. The search covers the runs of a
 //! [`PartialSynchrony`](crate::PartialSynchrony) model after the network has stabilised. Its states
-//! omit the model's history. `docs/evidence/reductions.md` describes its limits.
+//! omit Stateright's `history` variable. `docs/evidence/reductions.md` describes its limits.
 //!
-//! A liveness property has a *goal*, such as "a leader exists". A state is *bad* if the property is
-//! waiting for its goal in that state. There are three cases:
+//! A liveness property has a *goal*, such as "a leader exists". A state is *bad* if the goal is
+//! false there, and the property requires it to become true. There are three cases:
 //!
 //! * A bad state lies on a cycle. The property is violated.
 //! * No bad state lies on a cycle, but a run can repeat a cycle and then reach a bad state. The
@@ -18,7 +18,7 @@
 //! | `exchanges`, `watch`, `memo` | explore the deliveries between two timeouts |
 //! | `zones` | computes which timer can fire next, and how late |
 //! | `graph` | combines deliveries and timeouts for one property |
-//! | `reachability` | finds the nodes after which the goal stays true |
+//! | `reachability` | finds the graph nodes after which the goal stays true |
 //! | `liveness` | finds violations and the worst-case time to the goal |
 //! | `endings`, `schedule` | rebuild a run, and assign times to its steps |
 //!
@@ -205,9 +205,10 @@ impl Timed {
                 it.visit(&mut self.shared, context, start);
             }
             self.is_over = it.is_violated() && it.graph.goal.ends_search;
-            // If the violation was expected, the check can still pass. However, the check must fail
-            // if the actors can exchange messages forever without time passing. Keep looking for
-            // such a run, using a copy of the property that has no liveness condition.
+            // A property that is not expected to hold (`!expected`) can be violated without failing
+            // the check. The check must still fail if the actors can exchange messages forever
+            // without time passing. Keep looking for such a run, using a copy of the property that
+            // has no liveness condition.
             if it.is_violated() && !it.graph.goal.expected {
                 let goal = it.graph.goal.never_due();
                 self.properties.push(Property::new(goal, true));
@@ -244,16 +245,18 @@ impl Timed {
             })
     }
 
-    /// Discards each safety violation and each `Ending` that was found from a start state whose
-    /// `origin` satisfies `is_it`. The search must not be resumed afterwards.
+    /// Discards the violations and other failures that were found from certain start states.
+    /// `is_it` selects those start states. The search must not be resumed afterwards.
     pub fn forget(&mut self, is_it: impl Fn(Origin) -> bool) {
         self.violations.retain(|it| !is_it(it.3.origin));
         (self.properties.iter_mut()).for_each(|it| _ = it.ending.take_if(|it| is_it(it.1.origin)));
     }
 
-    /// The longest time, in ticks, that any run waited for the goal of `property`. `None` if no run
-    /// had to wait. A wait of zero ticks may be returned as `NEVER` (`i64::MIN`), so use the result
-    /// only for comparisons.
+    /// The longest time, in ticks, that any run waited for the goal of `property`. Returns `None`
+    /// if the goal was true whenever the property required it.
+    ///
+    /// Messages take no time, so a wait can last zero ticks. Such a wait may be returned as `NEVER`
+    /// (`i64::MIN`), so use the result only for comparisons.
     pub fn worst(&self, property: usize) -> Option<i64> {
         let own = self
             .properties
