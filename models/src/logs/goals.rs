@@ -22,8 +22,8 @@ const COMMAND: u8 = 200;
 
 type OfView<V> = Box<dyn Fn(&V) -> bool + Send + Sync>;
 
-/// The liveness properties to check. A field such as `reads_end` holds the name under which its
-/// property is reported. If the field is `None`, that property is not checked.
+/// The liveness properties to check. Each `Option` field enables one property, and gives the name
+/// to show in reports.
 pub(crate) struct Goals<V> {
     /// The number of servers, and the lowest id of a server that may stay down.
     pub servers: (u16, u16),

@@ -22,9 +22,10 @@ properties! {
     ANSWERS = "once faults end, the leader of the members answers every read";
 }
 
-/// Whether these parameters guarantee liveness. Timers must eventually be accurate. The model also
-/// bounds the term number, so failed elections could leave no term in which to elect a leader.
-/// Either Pre-Vote or `--stabilises` is needed to prevent that.
+/// Whether these parameters guarantee liveness.
+///
+/// Timers must eventually be accurate. In addition, failed elections must not use up the model's
+/// limited number of terms. Either Pre-Vote or `--stabilises` ensures that a term is left.
 fn is_guaranteed(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     let is_synchronous = environment.timers == Timers::Accurate && environment.heals;

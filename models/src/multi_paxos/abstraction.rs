@@ -1,8 +1,8 @@
 //! Maps Multi-Paxos, restricted to one slot, to the actions of single-decree [`PAXOS`].
 //!
-//! A server must write a promise or a vote to disk before it announces it in a message. The mapping
-//! performs the abstract action at the write or at the send, whichever comes first. If a faulty
-//! server sends first, the abstract state gets ahead of the disk, and the check reports a mismatch.
+//! A server must store each promise or vote on disk before sending it. The mapping performs the
+//! abstract action at the write or at the send, whichever comes first. If a faulty server sends
+//! first, the abstract state gets ahead of the disk, and the check reports a mismatch.
 
 use itertools::Itertools;
 use quorate::multi_paxos::{Ballot, Message, Output, Record, Slot};
@@ -139,8 +139,9 @@ impl Abstraction<Paxos> for Mapping {
                 }
                 state.perform("accept", &[server.0.into(), number(ballot), value]);
             }
-            // The leader counts an `Accepted` message as a vote, so record the vote if it is
-            // missing from the abstract state. Skip this once the slot's value has been learned.
+            // A faulty server may send `Accepted` before it stores its vote. The leader still
+            // counts that vote, so add the vote to the abstract state, unless the slot's value has
+            // already been learned.
             Meaning::Acknowledges(server, ballot) => {
                 let voter = [server.0.into(), number(ballot)];
                 if !state.has("vote", &voter) && !state.has("learned", &[]) {

@@ -111,8 +111,9 @@ pub(super) fn progress<P: AnyPaxos>(parameters: &Parameters) -> Property<Model<P
                         && follows(model, state, process)
                         && waits(state, process)
                 },
-                // The goal is that the process stops waiting. A change of leader can also end this
-                // obligation, because the new leader may have nothing to propose.
+                // The goal is that the process stops waiting. The goal also counts as met after a
+                // change of leader, if the new leader has no proposal or if this process was the
+                // old leader.
                 |model: &Model<P>, state: &ModelState<P>, case| {
                     let process = waiting_process(model, case);
                     !leads(state) || !follows(model, state, process) || !waits(state, process)

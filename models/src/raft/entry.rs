@@ -32,8 +32,8 @@ use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, REQUESTS, Sizes
 use crate::refinable::settles::symmetric_choices;
 use crate::system::refinement::refine;
 
-/// While a large message is still arriving, its receiver handles a small keep-alive message so that
-/// it does not time out. Returns the keep-alive for `message`, or `None` if `message` is small.
+/// Returns the keep-alive that the model sends ahead of a large `message`, or `None` if `message`
+/// is small. The keep-alive stops the receiver from timing out during the slow transfer.
 fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
     match message {
         Message::AppendEntries { entries, .. } if entries.is_empty() => None,

@@ -425,8 +425,8 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// Returns the named instances of this model. Omits those that need a reduced search, or a flag
-/// that `Parameters` has no field for.
+/// Returns the named instances of this model. An instance is omitted if it needs a reduced search,
+/// such as subsumption, or if `Parameters` cannot express all its settings.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

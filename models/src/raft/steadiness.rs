@@ -52,8 +52,8 @@ pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
     let is_accurate = environment.timers == Timers::Accurate && environment.crashes == 0;
-    // The property is checked only for up to three servers. With three, the leader and one follower
-    // both refuse a pre-vote, so the remaining server cannot start an election.
+    // The guarantee relies on having at most three servers. The leader and its follower both refuse
+    // pre-votes, so the third server has nobody to get a pre-vote from.
     let is_claimed = parameters.pre_vote
         && parameters.heartbeats
         && parameters.transfers == 0

@@ -56,7 +56,7 @@ pub fn canonical_with_gaps<P: AnyRaft>(
 }
 
 /// The terms in a state are collected as `(term, tag)` pairs. This tag marks the current term of a
-/// server that is up or may recover. Any term below all of those current terms is stale.
+/// server that is up or may recover. A term is stale if it is below every term with this tag.
 const OF_SERVER: u16 = u16::MAX;
 
 /// Finds and renames the terms in Raft servers and messages.

@@ -81,7 +81,8 @@ pub trait Visitor {
     /// The result of the visit.
     type Output;
 
-    /// Visits a protocol. The function `protocol` constructs it, and may be called repeatedly.
+    /// Visits the protocol that `protocol()` constructs. The visitor may call `protocol`
+    /// repeatedly.
     fn visit<O, P>(
         self,
         objects: O,

@@ -195,8 +195,8 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         .collect()
 }
 
-/// Returns the property that eventually no running participant is prepared but undecided. The
-/// property assumes that faults end and that the coordinator recovers. Up to half of the
+/// Returns the liveness property: eventually, no running participant remains in the prepared state.
+/// The property assumes that faults end and that the coordinator recovers. Up to half of the
 /// participants may stay down.
 pub(super) fn goals<P: AnyTwoPhaseCommit>(
     parameters: &Parameters,

@@ -110,8 +110,8 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// The named instances, except those that need a flag outside `Parameters` or that select a special
-/// search algorithm, such as subsumption.
+/// Returns the named instances of this model. An instance is omitted if it needs a reduced search,
+/// such as subsumption, or if `Parameters` cannot express all its settings.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

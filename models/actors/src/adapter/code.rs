@@ -12,9 +12,12 @@ pub type Stepped<P> = (<P as Protocol>::State, Timers<P>);
 
 /// Changes the state or the input before a step.
 pub type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
-/// A hook with which a mutant edits the list of timers that a step sets or cancels. The hook
-/// receives the state before the step, the input, and that list. The last argument looks up the
-/// range of durations that the correct code would give a timer after the step.
+/// A hook that lets a mutant change which timers a step sets or cancels. Its arguments are:
+///
+/// * the state before the step;
+/// * the step's input;
+/// * the step's timer changes, which the hook edits;
+/// * a function that returns a timer's correct range of durations in the state after the step.
 pub type Retime<P> = fn(&<P as Protocol>::State, &Input<P>, &mut Timers<P>, &Ranges<'_, P>);
 pub type Ranges<'a, P> = dyn Fn(&<P as Protocol>::Timer) -> Durations + 'a;
 

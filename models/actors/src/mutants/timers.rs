@@ -1,4 +1,4 @@
-//! Mutants whose bugs appear only if the check models timer durations, deadlines or new client
+//! Mutants whose bugs appear only in a model with timer durations, deadlines or new client
 //! requests.
 
 use std::time::Duration;

@@ -111,8 +111,8 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Some verdicts rest on the search finding nothing: no violation of a safety property, or no
-    /// example of a reachability property. Adds a note to each such verdict that says where the
+    /// Some verdicts mean that the search found nothing: no violation of a safety property, or no
+    /// example of a reachability property. For each such verdict, this function notes where the
     /// search looked, such as "before stabilisation".
     ///
     /// `throughout` names the properties that were also checked after the network stabilised.
@@ -159,9 +159,8 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// The user can restrict the search, for example with `within_boundary` or `postpone`. Reports
-    /// what those restrictions excluded. If a property holds but the restrictions left it untested,
-    /// marks the property as vacuous.
+    /// Reports what the user excluded from the search, for example with `within_boundary` or
+    /// `postpone`. A passing property is marked as vacuous if those exclusions left it untested.
     pub(super) fn explain_restrictions(&self, report: &mut Report, model: &M, throughout: &[&str]) {
         let is_cut = report.stop.is_some() && report.stop != Some(Stop::Decided);
         let mut removes_all = is_cut && report.states.unique <= model.init_states().len();
@@ -260,10 +259,9 @@ impl<M: Checkable> Check<M> {
         report.note_subsumption(tuples, false);
         report.rounds.clone_from(&facts.rounds);
         report.symmetry.clone_from(&facts.symmetry);
-        // The checker appends a property of its own, which says that subsumption was sound. Let
-        // that property pass if the search stopped early because all the others were decided. Their
-        // verdicts do not rely on subsumption, because each has a run that was replayed on the
-        // model.
+        // The last property is built in, and says that subsumption was sound. If the search stopped
+        // early with `Stop::Decided`, every verdict comes from a run that was replayed on the
+        // model. No verdict then relies on subsumption, so let the built-in property pass.
         if report.stop == Some(Stop::Decided)
             && let Some(subsumed) = report.check.properties.last_mut()
         {

@@ -5,8 +5,8 @@ use itertools::Itertools;
 use crate::properties::{Checkable, Condition, Property, SYMMETRIC};
 use crate::search::model_stepper::Representative;
 
-/// Limits the work of comparing a state with its representative. After this many pairs of states
-/// without a difference, `Symmetry::agrees` assumes that the two behave alike.
+/// `Symmetry::agrees` compares a state with its representative, then compares their successors, and
+/// so on. If this many comparisons show no difference, it assumes that the two states behave alike.
 const FOLLOWED_MAX: usize = 64;
 
 struct Symmetry<M: Checkable> {

@@ -58,7 +58,8 @@ impl Free {
         Ok((Opened { about, exhibit }, Self { selection, play }))
     }
 
-    /// True if free play sets `flag` itself. The user cannot change such a flag.
+    /// Whether the Explorer's free-play mode fixes the value of `flag`, so that the user cannot
+    /// change it.
     pub fn fixes(&self, flag: &str) -> bool {
         pairs(&self.play.fixed).any(|(fixed, _)| fixed == flag)
     }

@@ -94,9 +94,9 @@ where
 
 /// The part of a process's state from which the model decides whether a message is obsolete.
 ///
-/// A crash erases volatile state, which could make a message useful again. The data therefore
-/// normally comes from the disk. It comes from volatile state only if the caller passes
-/// `BY_COPIES`, which is reserved for models without crashes.
+/// A crash erases volatile state, which could make a message useful again. `Known::of` therefore
+/// normally reads the disk. It reads volatile state only under the rule `BY_COPIES`, which is
+/// reserved for models without crashes.
 struct Known<'a, T: DataType> {
     copies: &'a BTreeMap<Key, Copy<T::State>>,
     /// The peers that may lack this process's current copy. `None` means all, as after a crash.
@@ -123,8 +123,7 @@ impl<'a, T: DataType> Known<'a, T> {
     }
 
     /// Whether this process would learn nothing if `other` acknowledged `version` of the object
-    /// `key`. Either this process already has a later version, or it knows that `other` has this
-    /// one.
+    /// `key`.
     fn is_told(&self, other: ProcessId, key: Key, version: u64) -> bool {
         let current = self.copies.get(&key).map_or(0, |copy| copy.version);
         current > version || current == version && !self.is_behind(other, key)

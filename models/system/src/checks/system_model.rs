@@ -96,9 +96,8 @@ fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
 
 /// Runs the requested check.
 ///
-/// Calls `inspect(is_exhausted)` right after the safety search, where `is_exhausted` says whether
-/// that search visited every state. At that point, no liveness search has added to the model's
-/// cache of transitions yet.
+/// `inspect` lets the caller examine the transitions that the safety search cached, before a
+/// liveness search adds more. Its argument is true if the safety search visited every state.
 fn run_on_ids<'a>(
     request: &Request<'_>,
     mode: Option<Mode>,
@@ -139,9 +138,10 @@ fn run_on_ids<'a>(
             if let Some(symmetry) = &tables.symmetry {
                 symmetry.states.store(0, Ordering::Relaxed);
             }
-            // `inspect` checks the reductions against every cached transition, but the reductions
-            // apply only before the network stabilises. The liveness search below also caches later
-            // transitions. So first run a search without liveness, and call `inspect` on that.
+            // `inspect` checks the reductions against every cached transition. The reductions do
+            // not apply after the network stabilises, but the liveness search below caches
+            // transitions from that phase too. So first fill the cache with a search that ignores
+            // liveness, and then call `inspect`.
             if let Some(inspect) = inspect
                 .as_mut()
                 .filter(|_| leaves_bounds && !is_inspected.get())
@@ -308,8 +308,8 @@ impl SystemModel {
             let shows = mode != Some(Mode::Merging) || !admits(subject);
             obsolete = self.check_obsolete(subject, is_exhausted, shows.then_some(options));
         };
-        // `Mode::Confirming` is the second search of `run_merging`, and the first search has
-        // already checked the reductions. Skip those checks if they would delay a liveness verdict.
+        // In `Mode::Confirming`, an earlier search has already checked the reductions (see
+        // `run_merging`). So skip `inspect` if it would delay a liveness verdict.
         let is_urgent =
             mode == Some(Mode::Confirming) && outlines(subject).any(|it| it.kind.is_liveness());
         let inspect = (!is_urgent).then_some(&mut inspect as &mut dyn FnMut(bool));
@@ -345,13 +345,15 @@ impl SystemModel {
     /// counterexamples may be spurious. The second search does not merge states, and checks the
     /// properties that are still undecided.
     ///
-    /// In two cases, the second search checks all properties again. One is that a reduction did not
-    /// pass its soundness check. The other is that an invariant seemed to fail after the network
-    /// stabilised: the search reaches such states only if it also checks the liveness properties.
+    /// The second search checks all properties again in two cases:
+    ///
+    /// * A reduction did not pass its soundness check.
+    /// * An invariant seemed to fail after the network stabilised. Rechecking that invariant alone
+    ///   would miss the failure, because only a liveness check explores beyond stabilisation.
     fn run_merging(&self, request: &Request<'_>) -> Report {
         let mut merged = self.run_instance(request, Some(Mode::Merging));
-        // A merged state may be unreachable. So if the search reports unbounded state growth or a
-        // queue overflow, the report may be spurious. Search again without merging.
+        // The search may have stopped early because it suspected unbounded state growth or a
+        // violation. Merged states can be unreachable, so verify the suspicion without merging.
         if merged.is_merged() && (merged.has_grown() || merged.stopped == End::Found.stopped()) {
             return self.run_instance(request, Some(Mode::Exact));
         }
@@ -441,8 +443,8 @@ impl Runner for SystemModel {
             }
             target => {
                 let mut built = self.showing(target);
-                // The subsumption search does not support every kind of property. If that search is
-                // used, remove all properties except `target`.
+                // An unsupported property would prevent the subsumption search from running. So if
+                // that search is requested, keep only the property `target`.
                 let only = target.filter(|_| mode(request).is_some());
                 built.select(only.as_ref().map(std::slice::from_ref));
                 run_on_ids(request, mode(request), claimed(&*built.subject()), None)

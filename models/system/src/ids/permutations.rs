@@ -16,8 +16,8 @@ pub struct Symmetry {
     /// Every permutation that maps each set in `interchangeable` to itself, paired with its
     /// inverse. The identity comes first.
     pub permutations: Vec<(Permutation, Permutation)>,
-    /// Maps the processes' ranks to an interned list of the permutations that sort the processes by
-    /// rank. The list has several permutations if ranks are tied.
+    /// Caches the permutations that sort a state's processes by hash. The key gives each process's
+    /// rank in that order. The value is the id of a list, because ties allow several permutations.
     pub sorting: Memo<Ranks, Id>,
     /// The number of states covered so far, counting all distinct permutations of each state.
     pub states: AtomicUsize,
@@ -29,8 +29,9 @@ pub struct Symmetry {
     pub left_out: Vec<&'static str>,
 }
 
-/// The rank of each process when the processes in its interchangeable set are sorted by hash. The
-/// hashes cover a process's state and outbox, and do not change when process ids are permuted.
+/// Symmetry reduction sorts each set of interchangeable processes by hash. This array holds each
+/// process's rank in that order. A hash covers the process's state and outbox, and does not change
+/// when process ids are permuted.
 pub type Ranks = [u8; PROCESSES_MAX as usize];
 
 impl Symmetry {

@@ -40,10 +40,11 @@ pub enum Reads {
     ProcessStep,
     /// Only the result of one [assertion on protocol steps](crate::promises).
     Promise,
-    /// Marks the built-in predicate which checks that renumbering ballots or terms preserves
-    /// transitions. The vector identifies the fairness assumptions with which the predicate was
-    /// built, by the addresses of their functions. If the search uses the same assumptions, it runs
-    /// its own faster version of the check.
+    /// Marks the built-in check that renumbering ballots or terms preserves transitions.
+    ///
+    /// The search can replace this check with a faster one, but only if the check and the search
+    /// use the same fairness assumptions. The vector lists the check's assumptions, as function
+    /// addresses.
     SameSteps(Vec<usize>),
 }
 
@@ -62,8 +63,8 @@ impl Reads {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Scope {
     pub reads: Reads,
-    /// A reduction may map equivalent states to one canonical state, for example by renumbering
-    /// terms. If this is true, the predicate reads that canonical state instead of the original.
+    /// Whether the predicate reads the canonical form of a state instead of the state itself. In
+    /// the canonical form, terms may be renumbered, for example.
     pub of_canonical: bool,
 }
 
@@ -135,10 +136,11 @@ pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
     called.map_or_else(|panic| resume_unwind(panic), |_| reply)
 }
 
-/// If [`ask`] is currently querying `predicate`, stores `reply()` as the answer and returns true.
+/// Lets a predicate tell [`ask`] which parts of a state it reads.
 ///
-/// A predicate that declares what it reads calls this function first, with its own address. If the
-/// result is true, the predicate skips its body.
+/// The predicate calls this function first, and passes its own address. If `ask` is waiting for
+/// this predicate, the function stores `reply()` and returns true. The predicate then skips its
+/// body.
 pub fn replies(predicate: usize, reply: &dyn Fn() -> Reply) -> bool {
     let Some(asked) = ASKED.get() else {
         return false;

@@ -62,7 +62,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
                 after = None;
                 // A liveness check may add an extra client (`new_work`), which submits requests
                 // after faults have stopped. `stage` is that client's progress. Once that client
-                // has started, outputs matter to the application only if it retries requests.
+                // has started, the application needs outputs only for retrying its own requests.
                 let is_needed = !stage.has_begun() || self.is_retried.is_some();
                 let by = stores.outputs.owner(id);
                 for output in outputs.iter().filter(|_| is_needed) {
@@ -233,8 +233,8 @@ impl<P: Protocol + 'static> Stores<P> {
         )
     }
 
-    /// Returns the interned ids of a step's `(sent messages, outputs)`. `observed` holds the events
-    /// that the refinement check needs, and is stored with the outputs.
+    /// Returns the interned ids of a step's `(sent messages, outputs)`. The events in `observed`
+    /// are stored with the outputs, for use by the refinement check.
     fn releases(
         &self,
         tables: &Tables,

@@ -28,7 +28,7 @@ pub(crate) use matrix::{Coverage, Matrix};
 
 pub use crate::search::together::{Sign, occur_together};
 
-/// Lists the feature combinations that a generated instance should cover, but none does.
+/// Lists the required feature combinations that no generated instance covers.
 ///
 /// The combinations in `Array::too_large` have too many states to check by default. They and their
 /// supersets are not reported.

@@ -22,7 +22,6 @@ pub struct ActorView<M: Model> {
     reader: Reader<M>,
 }
 
-/// Describes states and actions in words.
 struct Narrator {
     names: Vec<String>,
 }

@@ -38,10 +38,10 @@ pub struct Attributes<'a> {
 pub enum Delivery {
     /// The delivery has no effect.
     Ignored,
-    /// The receiver only sends replies, and no reply has `Attributes::is_recorded` set.
+    /// The receiver only sends replies. No property depends on the absence of those replies (see
+    /// `Attributes::is_recorded`).
     Answered,
-    /// The receiver changes state, emits an output, or sends a message that has
-    /// `Attributes::is_recorded` set.
+    /// Any other effect, such as a state change or an output.
     Other,
 }
 

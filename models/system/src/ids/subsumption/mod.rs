@@ -181,9 +181,9 @@ pub fn search<'a>(
     Ok(search.result)
 }
 
-/// Whether the search should stop, now that it has a result for the property `outline`.
-/// `is_witness` is true if that result is an example or a counterexample, and false if it is
-/// inconclusive.
+/// Whether the search should stop, now that it has finished with the property `outline`.
+/// `is_witness` is true if the search found an example or a counterexample, and false if the search
+/// could not decide the property.
 fn ends_search(settings: &Settings<'_>, outline: &Outline, is_witness: bool) -> bool {
     settings.options.stop_at == Some(outline.name)
         || is_witness && Growth::ends_search(settings, outline.name)

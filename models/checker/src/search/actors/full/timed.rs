@@ -29,13 +29,11 @@ use crate::search::model_stepper::explore_model;
 use crate::search::monitor::Monitor;
 
 /// The states that are reachable before the network stabilises, in breadth-first order.
-///
-/// This type identifies a step by an [`Origin`]: the index of the source state in `all`, and the
-/// index of the action among that state's enabled actions.
 struct States<'a, A: CheckableActor, C, H: History> {
     model: &'a PartialSynchrony<A, C, H>,
     all: Mirror<State<A, H>>,
-    /// The step that first reached each state.
+    /// The step that first reached each state. A step is the index of its source state in `all`,
+    /// and an index into that state's enabled actions.
     origins: Vec<Option<Origin>>,
 }
 
@@ -131,9 +129,11 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
                 state.actors.crashed.iter().positions(|it| *it),
                 0..model.liveness.len(),
             );
-            // `covering` is a bit mask of the checks to run from this state. It has one bit per
-            // liveness property, and then one bit for a safety-only check. A liveness property may
-            // add its own client to a run. The safety-only check covers runs without such a client.
+            // A liveness property may add its own client to a run. Safety must also hold in runs
+            // without such a client, so those runs get a separate check, `plain`.
+            //
+            // `covering` selects the checks to run from this state. It has one bit per liveness
+            // property, followed by one bit for `plain`.
             let plain = (plan.throughout != 0 && !state.has_client()).then_some(own.end);
             let covering = mask(
                 own.clone()

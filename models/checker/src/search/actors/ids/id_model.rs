@@ -155,8 +155,7 @@ pub trait IdModel: Send {
     /// Whether the timer may fire. Returns `None` if the model has no `due` predicate.
     fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool>;
     fn goals(&self, running: &[Id]) -> Goals;
-    /// Evaluates the properties that the mask `open` selects. The actors in `down` count as
-    /// crashed.
+    /// Evaluates each property whose bit is set in `open`. The actors in `down` count as crashed.
     ///
     /// Returns the result of Stateright's `within_boundary`, and the mask of the properties for
     /// which `state` is an example or a counterexample.

@@ -42,15 +42,14 @@ pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
 /// One thread's cache of orbits. A value's orbit lists its image under every permutation.
 #[derive(Default)]
 pub struct Orbits {
-    /// The cached results of `Cache::orbit`. Each of the four kinds of `Part` has two tables: one
-    /// for single values, and one for sets of values.
+    /// The cached results of `Cache::orbit`. The function `table` gives the index into this array.
     places: [Vec<Option<(u32, Permutation)>>; 8],
     /// The values of all orbits, with their hashes.
     images: Vec<(Id, u64)>,
     renamed: Arc<Mutex<Renamed>>,
     /// The number of states considered for a symmetry check so far, which drives the sampling.
     tuples: usize,
-    /// The timeouts that were already passed to `Cache::note`, so that it can skip repeated calls.
+    /// The timeouts that `Cache::note` has already recorded for the report.
     pub noted: HashSet<(Mark, Input)>,
 }
 
@@ -191,9 +190,9 @@ impl Cache {
         }
     }
 
-    /// To check that the model is symmetric, the caller compares a state with permuted copies.
-    /// Returns the permutations to use. A large search checks only a sample of its states, and gets
-    /// an empty range for the other states.
+    /// Returns the permutations under which the caller should check its current state for symmetry.
+    /// A large search checks only a sample of its states. The range is empty if the current state
+    /// is not in the sample.
     pub(super) fn compared(&mut self) -> std::ops::Range<Permutation> {
         let (order, tuples) = (self.group.order(), self.orbits.tuples);
         self.orbits.tuples += 1;

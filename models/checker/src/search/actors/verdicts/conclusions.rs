@@ -29,8 +29,8 @@ pub fn empty_exploration<M: stateright::Model>() -> Exploration<M> {
         steps: 0,
         classes: 0,
         memory: Memory::default(),
-        // The callers compare states exactly, except in the cache in `timed::memo`. That cache
-        // identifies a state by a 96-bit fingerprint.
+        // The cache in `timed::memo` identifies states by 96-bit fingerprints. Everywhere else, the
+        // search compares states exactly.
         fingerprint_bits: 96,
         panic: None,
     }

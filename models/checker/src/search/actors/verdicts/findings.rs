@@ -14,8 +14,8 @@ pub type TimedEvent = (Option<Ticks>, Event);
 /// The point at which a run stabilises, that is, becomes synchronous. The first field is the last
 /// asynchronous state. The second field depends on the search:
 ///
-/// * In a subsumption search, it says which actors stay down. It indexes `Configurations::downs`.
-/// * In a full search, it says which action the run takes next. It indexes the state's actions.
+/// * Subsumption search: the actors that stay down, as an index into `Configurations::downs`.
+/// * Full search: the run's next action, as an index into the state's actions.
 pub type Origin = (Number, usize);
 
 /// A run whose steps are stored as ids. The `replay` module rebuilds its states and actions.

@@ -1,8 +1,9 @@
 //! Decides one liveness property on the zone graph, and finds the worst-case time to its goal.
 //!
 //! An edge is *due* if a run that takes it is waiting for the goal. A cycle with a due edge is a
-//! violation. Without such a cycle, the longest path to a due edge gives the worst-case time
-//! (unbounded if the path can include a cycle).
+//! violation. If there is no violation, the longest path to a due edge gives the worst-case time.
+//! That time can still be unbounded: a run may loop for arbitrarily long while the goal holds, and
+//! take a due edge afterwards.
 //!
 //! For a leads-to property, only the time from the trigger to the goal counts. The search therefore
 //! extends a path only while the run keeps waiting for the goal. After any other edge, a new
@@ -25,8 +26,7 @@ use crate::search::synchronous::tarjan::{Component, Digraph, Tarjan};
 /// limit is above its default, the search raises this maximum in proportion.
 const LATE_RUN_MAX: usize = 250_000;
 
-/// A special value for a node's worst-case time. It means that no run from the node has to wait for
-/// the goal.
+/// Stands in for the worst-case waiting time if no run ever has to wait for the liveness goal.
 pub const NEVER: i64 = i64::MIN;
 pub const UNBOUNDED: i64 = i64::MAX;
 
@@ -43,9 +43,9 @@ struct Labels {
     /// Records which combinations of actor states the search has visited, regardless of the clocks.
     /// The index is the id of the combination (a `Configuration`).
     is_entered: Vec<bool>,
-    /// For each node, the worst-case number of ticks to the goal. A run can enter a node within a
-    /// range of times, and the ticks are counted from the end of that range. The value is
-    /// [`UNBOUNDED`] until the search has finished the node's strongly connected component.
+    /// For each node, the worst-case number of ticks to the goal, counted from the latest time at
+    /// which a run can enter the node. The value is [`UNBOUNDED`] until the search has finished the
+    /// node's strongly connected component.
     longest: Vec<i64>,
 }
 

@@ -15,17 +15,16 @@ use crate::search::actors::model::span::Span;
 /// A list of pending timers, as `(timeout id, duration range)`.
 pub type TimerList = Arc<[(Id, Span)]>;
 
-/// A difference-bound matrix over points in time. Position 0 is the present, and position `i + 1`
-/// is the expiry of the timer `timer_list[i]`.
+/// A difference-bound matrix over the points in time `t[0]`, `t[1]` and so on. `t[0]` is the
+/// present, and `t[i + 1]` is the expiry of the timer `timer_list[i]`.
 #[derive(Eq, Hash, PartialEq)]
 pub struct Zone {
     pub timer_list: TimerList,
-    /// Row `i`, column `j` holds the maximum of (time at position `i`) − (time at position `j`), in
-    /// ticks.
+    /// Row `i`, column `j` holds the maximum of the time difference `t[i] - t[j]`, in ticks.
     bounds: Vec<i64>,
     /// Used to compute the worst-case latency. Imagine a stopwatch that starts when faults stop, or
     /// when the trigger of a leads-to property occurs. `latest[i]` is the stopwatch's highest
-    /// possible reading at position `i` of the matrix, minus its highest possible reading now.
+    /// possible reading at time `t[i]`, minus its highest possible reading now.
     latest: Vec<i64>,
 }
 
@@ -86,12 +85,13 @@ impl Zone {
         })
     }
 
-    /// Builds a zone for the timers in `timer_list`. `now` is a row of this zone's matrix, and the
-    /// time of that row becomes the new zone's present.
+    /// Advances time, and returns a new zone for the timers in `timer_list`. Each row of this
+    /// zone's matrix stands for a point in time, and `now` is the row to advance to.
     ///
-    /// `kept` is called for each timer. If the timer keeps running, `kept` returns `Ok` with the
-    /// timer's row in this zone. If the timer is restarted or is not in this zone, `kept` returns
-    /// `Err` with the range of the timer's remaining time.
+    /// For each timer, `kept` returns:
+    ///
+    /// * `Ok(row)` if the timer keeps running, where `row` is its row in this zone;
+    /// * `Err(span)` if the timer is new or restarted, where `span` bounds its remaining time.
     fn moved(
         &self,
         now: usize,
@@ -188,7 +188,7 @@ impl Zones {
     }
 
     /// Returns the smallest zone that includes `one` and `other`. Both must have the same timers.
-    /// The new zone measures latency from the present, so it ignores their `latest` fields.
+    /// In the new zone, the measurement of latency restarts at the present.
     pub fn hull(&mut self, one: u32, other: u32) -> u32 {
         let [one, other] = [one, other].map(|it| self.get(it));
         let bounds = Vec::from_iter(
