@@ -11,7 +11,8 @@ pub struct Proof {
     /// The number of actions. Each is enabled in some state that satisfies the invariant.
     pub actions: usize,
     /// The number of actions that were shown to change some reachable state. An action without
-    /// updates counts if a reachable state enables it. Every other action gets a [`Warning`].
+    /// updates only needs to be enabled in a reachable state. Each action that is not counted here
+    /// gets a [`Warning`].
     pub reached: usize,
     /// The number of conjuncts of the invariant.
     pub conjuncts: usize,

@@ -22,8 +22,8 @@ properties! {
         title "The target of a leadership transfer starts an election";
 }
 
-/// The properties that a leadership transfer can happen, and that every transfer succeeds. The
-/// second is included only if `parameters` guarantee success.
+/// Checks that a leadership transfer can happen. If `parameters` guarantee success, also checks
+/// that every transfer succeeds.
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     if parameters.transfers == 0 {
         return Vec::new();

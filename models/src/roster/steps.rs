@@ -128,7 +128,7 @@ impl Cluster {
         }
     }
 
-    /// Whether `node` has lost its disk and restarts without asking to rejoin.
+    /// Whether `node` has lost its disk and may restart without the leader's consent.
     ///
     /// The cluster's other initial members normally prevent such a restart. The model therefore
     /// allows it only with `--forced`, or if `node` was the only initial member.
@@ -346,8 +346,8 @@ impl Cluster {
 
     /// Applies all deterministic consequences of a step.
     fn settle(&self, world: &mut World) {
-        // Repeat until no node changes. A membership update that Raft refuses changes no node, so
-        // it cannot keep this loop running. It is proposed again after the model's next step.
+        // Repeat until no node changes. If Raft refuses a membership update, no node changes, so
+        // the loop still ends. The update is proposed again after the model's next step.
         loop {
             self.note_roster(world);
             self.reconnect(world);

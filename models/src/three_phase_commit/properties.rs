@@ -99,9 +99,9 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
             Condition::always(none_uncertain),
         ));
     }
-    // `STABILITY` says that decisions are final. Check it only if agreement holds, or if no crash
-    // can lose an unflushed record. In the remaining case, a process could abort, lose its abort
-    // record in a crash, and commit after recovery.
+    // `STABILITY` says that decisions are final. Skip it if agreement may fail and a crash can also
+    // lose unflushed records. A process could then abort, lose its abort record in a crash, and
+    // commit after recovery.
     if is_atomic == Some(true) || !crashes || environment.disk == Disk::Atomic {
         properties.push(Property::holds(
             STABILITY,
@@ -254,7 +254,7 @@ fn agreement_name(parameters: &Parameters, holds: bool) -> &'static str {
     } else if parameters.environment.timers == Timers::Accurate {
         AGREEMENT_PARTED
     } else if parameters.framework == Framework::ActorModel {
-        // A violation is expected here too, but the plain name is kept for backward compatibility.
+        // A violation is expected here too. For backward compatibility, the name omits the cause.
         AGREEMENT
     } else {
         AGREEMENT_ERRING

@@ -112,9 +112,9 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
     // The next two reachability properties are required only if timers can fire at any time. With
     // accurate timers they depend on message loss, which the instance might not allow.
     let timeouts = environment.timers == Timers::Asynchronous;
-    // `presumed_abort` looks for an inquiry that puts a new abort message in flight. That takes a
-    // lost message or a recovery. Without those faults, the coordinator's answer only duplicates
-    // the decision that it has already sent.
+    // `presumed_abort` looks for a step in which the coordinator answers an inquiry with an abort
+    // message that is not already in flight. Such a step requires a lost message or a recovery.
+    // Without those faults, the answer only duplicates the decision that was already sent.
     if timeouts && (environment.drops > 0 || (crashes && environment.recovery)) {
         properties.push(Property::holds(
             PRESUMES_ABORT,

@@ -136,8 +136,8 @@ struct JsonCell<'a> {
     features: Vec<&'static str>,
     fault: Option<&'static str>,
     kind: &'static str,
-    /// When `features` and `fault` are checked together: `default` means in an ordinary check,
-    /// `deep` means only with `--deep`, and null means never.
+    /// Says which check covers this combination of `features` and `fault`: `default` for an
+    /// ordinary check, `deep` if it requires `--deep`, and null if no check covers it.
     tier: Option<&'static str>,
     /// If `tier` is `default`, the model instance that checks `features` and `fault` together.
     instance: Option<&'static str>,

@@ -58,8 +58,8 @@ impl<'a> ShortSwarm<'a> {
 
     /// Runs one batch of random walks in this process, with seeds from `first_seed` upwards.
     ///
-    /// The result reports that every seed from 0 was tested. So the caller must already have run
-    /// the walks with lower seeds, and found no violation.
+    /// The seed range in the result starts at 0, not at `first_seed`. So the caller must already
+    /// have run the walks with lower seeds, and found no violation.
     fn batch(
         entry: &'a dyn Entry,
         first_seed: u64,
@@ -108,7 +108,7 @@ impl<'a> ShortSwarm<'a> {
         result
     }
 
-    /// Adds a batch of walks that a child process ran to the totals.
+    /// Updates the totals after a child process has run a batch of walks.
     ///
     /// `passed` holds the child's state counts, or is `None` if the child failed. After a failure,
     /// this process repeats the batch to get a full report.

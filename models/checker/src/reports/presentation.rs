@@ -41,9 +41,9 @@ pub struct Presentation {
     /// those models, after the last one. The line is omitted if that last model has fewer than two
     /// `headlines`.
     ///
-    /// In the headline's text, `{program}` becomes the program's name. `{models}` becomes the list
-    /// of all those models if the property holds in each. Otherwise it lists only the models in
-    /// which the property was not shown to hold. The line ends with the last listed model's bounds.
+    /// In the headline's text, `{program}` becomes the program's name. `{models}` lists the models
+    /// in which the property was not shown to hold. If the property holds everywhere, `{models}`
+    /// lists all models that check it. The line ends with the last listed model's bounds.
     pub shared: Option<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,
@@ -66,8 +66,8 @@ pub struct Presentation {
     pub free_play_instance: Option<&'static str>,
 }
 
-/// The flags for *free play*, the Explorer mode that lifts an instance's bounds. Every flag needs a
-/// value, as in `--terms 1000`. If a flag is repeated, the last value wins.
+/// The flags for *free play*, the Explorer mode in which a run can go beyond an instance's bounds.
+/// Every flag needs a value, as in `--terms 1000`. If a flag is repeated, the last value wins.
 ///
 /// When a run gets long, free play passes only a part of the run to the model's code for drawing
 /// diagrams. That code must therefore accept a run that starts in a non-initial state.
@@ -203,8 +203,8 @@ impl Headline {
         }
     }
 
-    /// Returns `(property, instance)`, or `None` if the property is expected to be violated.
-    /// `instance` is set if the headline names an instance whose bounds the summary should show.
+    /// Returns the headline's property, and the instance whose bounds it shows (if it names one).
+    /// Returns `None` if the property is expected to be violated.
     #[doc(hidden)]
     pub fn example(&self) -> Option<(&'static str, Option<&'static str>)> {
         (self.expected).then_some((self.property, self.bounds_of.or(self.instance)))

@@ -20,8 +20,8 @@ const SHARING_MAX: usize = 256;
 
 /// Selects how long the search compares states with `==` before it trusts their hashes alone.
 ///
-/// `FirstStates` and `WhileMemoryLasts` keep comparing until the search ends in two cases: a hash
-/// collision is found, or the model is an `ActorModel`.
+/// If the search finds a hash collision, or if the model is an `ActorModel`, then `FirstStates` and
+/// `WhileMemoryLasts` never stop comparing.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Comparison {
     Never,

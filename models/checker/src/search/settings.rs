@@ -59,8 +59,8 @@ pub struct Settings<'a> {
     pub fails_fast: bool,
     /// The seed of the first random walk (default 0). Each further walk increments the seed.
     pub first_seed: u64,
-    /// Receives the number of random walks taken. If the nth walk finds a violation that ends the
-    /// simulation, the number is n.
+    /// Receives the number of random walks taken. If a violation ends the simulation, walks are
+    /// counted up to and including the one that found the violation.
     pub walks_taken: Option<&'a AtomicU64>,
     /// Receives the number of distinct states visited while checking a mutant.
     pub mutant_states: Option<&'a AtomicUsize>,
@@ -151,9 +151,8 @@ impl<'a> Settings<'a> {
         self
     }
 
-    /// Makes random walks check step properties on stuttering steps too. If `Model::next_state`
-    /// returns `None`, the action then counts as a stuttering step. By default it counts as
-    /// disabled.
+    /// Makes random walks treat an action as a stuttering step if `Model::next_state` returns
+    /// `None`, and check step properties on that step. By default, such an action is disabled.
     #[doc(hidden)]
     #[must_use]
     pub fn with_stuttering(mut self) -> Self {

@@ -45,9 +45,9 @@ impl Workloads for Set<DatumId> {
         let mut elements: HashMap<DatumId, Element> = HashMap::new();
         // The invocation time of each successful read.
         let mut reads: Vec<Moment> = Vec::new();
-        // Whether an element counts as lost when the last successful read omits it. This is false
-        // if the reader tried another read afterwards and failed, because that read might have
-        // returned the element. The workload `set-full` makes no such exception.
+        // Whether an element counts as lost when the last successful read omits it. In the workload
+        // `set-full`, it always does. In other workloads, it does not if the same client later
+        // tried a read that failed, because that read might have returned the element.
         let mut is_last_read_conclusive = false;
         for (at, call) in operations.iter().enumerate() {
             match (&call.request, &call.response) {

@@ -173,9 +173,8 @@ fn matches_snapshot(state: &State<Register>, span: &Span) -> bool {
     (state.snapshot.iter()).any(|it| it.last.term == span.ballot && it.last.index <= span.through)
 }
 
-/// `span` describes a range of slots whose votes have the same ballot. To confirm that a server has
-/// those votes, the caller checks the server's log after the slot that this function returns. If
-/// the server's snapshot matches `span`, the check can skip the compacted slots.
+/// Returns the slot after which the server's log must contain the votes that `span` describes. If
+/// the server's snapshot matches `span`, the compacted slots need no check.
 fn backed_from(state: &State<Register>, span: &Span) -> Slot {
     match matches_snapshot(state, span) {
         true => span.after.max(state.log.before()),

@@ -103,9 +103,11 @@ fn is_pending(process: Knowledge<'_, AnyTConnected>, ticket: Ticket) -> bool {
     state.is_some_and(|state| state.pending.contains_key(&ticket))
 }
 
-/// Suppose that `process` acknowledges the version of `key` whose vector clock is `includes`.
-/// Returns whether the central process can ignore that acknowledgement, because it has a newer
-/// version or already knows that `process` has this one.
+/// Whether `centre` can ignore an acknowledgement from `process`. The vector clock `includes`
+/// identifies the acknowledged version of `key`.
+///
+/// The acknowledgement is redundant if `centre` has a newer version, or if `centre` already knows
+/// that `process` has the acknowledged version.
 fn has_acknowledged(
     rule: usize,
     centre: Knowledge<'_, AnyTConnected>,

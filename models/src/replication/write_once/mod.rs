@@ -83,8 +83,8 @@ impl Replicated<WriteOnceRegisters> for AnyWriteOnce {
         spent::is_past_for_receiver(rule, &envelope.message, receiver)
     }
 
-    /// If `timer` would start a ballot, returns that ballot's round. A round is a group of ballots,
-    /// one per proposer. The caller expects an election term, and rounds play that role in Paxos.
+    /// If `timer` would start a ballot, returns that ballot's round number. Each proposer owns one
+    /// ballot per round, so a round corresponds to an election term.
     fn campaign(me: ProcessId, state: &State<Key, Value>, timer: &Timer<Key>) -> Option<u64> {
         match timer {
             Timer::Decree {

@@ -21,7 +21,7 @@ use super::permutations::{Ranks, Symmetry};
 use super::state::{Contents, Counters, State, VIEW, cut_bits, cut_set, parts, parts_mut};
 use super::{Id, IdSystem, Part};
 
-/// Indexes into `Symmetry::permutations`: the result of `smallest_permutations`.
+/// A list of indexes into `Symmetry::permutations`.
 pub type Smallest = SmallVec<[usize; 6]>;
 
 /// The results of permuting the process ids in one part of a state, such as a message. `all[i]` is
@@ -90,8 +90,8 @@ impl<'a> IdSystem<'a> {
         smallest
     }
 
-    /// Returns a state that is symmetric to `state`, and possibly equal to it. The state's hash
-    /// selects the permutation of process ids. The identity is used only if there is no other.
+    /// Applies a permutation of process ids to `state`. The state's hash selects the permutation.
+    /// The identity is selected only if it is the only permutation. The result may equal `state`.
     pub fn another(&self, state: &[Id]) -> State {
         let hash = content_hash(&Contents(self, state));
         let other = self.symmetry().others(hash).next();
@@ -163,8 +163,8 @@ impl<'a> IdSystem<'a> {
     }
 
     /// Calls `permuted` for every permutation, and caches the list of results in `derived`. The
-    /// result with the smallest hash is repeated at the end of that list, so that later calls need
-    /// not search for it.
+    /// cached list has one extra element at the end: a copy of the result with the smallest hash.
+    /// That saves later calls from searching for the minimum.
     #[inline]
     fn forms<const INLINE: usize>(
         &self,

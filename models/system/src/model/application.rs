@@ -113,8 +113,8 @@ pub trait Application<P: Protocol> {
         0
     }
 
-    /// Each rule for obsolete messages (see `spent_rules`) has a condition on the sender's state.
-    /// Returns whether that condition of rule number `rule` holds for this message.
+    /// Whether the sender's state meets the condition for discarding this message as obsolete. Each
+    /// `rule` has its own condition: see `spent_rules`.
     ///
     /// Once the condition holds for a sent message, it must hold forever.
     fn is_past_for_sender(
@@ -126,8 +126,8 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Each rule for obsolete messages (see `spent_rules`) has a condition on the receiver's state.
-    /// Returns whether that condition of rule number `rule` holds for this message.
+    /// Whether the receiver's state meets the condition for discarding this message as obsolete.
+    /// Each `rule` has its own condition: see `spent_rules`.
     ///
     /// Once the condition holds, it must hold forever.
     fn is_past_for_receiver(
@@ -142,9 +142,9 @@ pub trait Application<P: Protocol> {
     /// Set this to true if the application overrides `is_past_for_view`.
     const SPENDS_BY_VIEW: bool = false;
 
-    /// A rule for obsolete messages (see `spent_rules`) may have a condition on the application's
-    /// state. Returns whether that condition of rule number `rule` holds for this message. Once the
-    /// condition holds, it must hold forever.
+    /// Whether the application's state meets the condition for discarding this message as obsolete.
+    /// Each `rule` has its own condition: see `spent_rules`. Once the condition holds, it must hold
+    /// forever.
     ///
     /// Use this if processes forget old requests, so that only the application knows whether a
     /// request can be submitted again.
@@ -158,8 +158,10 @@ pub trait Application<P: Protocol> {
     }
 
     /// If the model renumbers ballots or terms, this must return every possible renumbering of the
-    /// messages in `sent`. `System::check_forgetting` verifies that discarded messages would have
-    /// had no effect, and it must cover the renumbered messages too.
+    /// messages in `sent`.
+    ///
+    /// `System::check_forgetting` needs these variants to verify that a discarded message would
+    /// have had no effect, even after renumbering.
     fn with_other_numbers(
         &self,
         _sent: &[Interned<Envelope<P::Message>>],
@@ -169,9 +171,9 @@ pub trait Application<P: Protocol> {
 
     /// Whether [`scoped::recorded`](crate::scoped::recorded) properties can see this message.
     ///
-    /// The search may normally skip a state if another state differs only by having more messages.
-    /// But these properties may test for a message's absence, so the two states must then agree on
-    /// every message for which this function returns true.
+    /// The search normally skips a state if another state differs only by having additional
+    /// messages. But a `recorded` property may test for a message's absence. So the state is not
+    /// skipped if this function returns true for any of the additional messages.
     fn is_recorded(&self, _envelope: &Envelope<P::Message>) -> bool {
         false
     }

@@ -37,8 +37,8 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         Vec::new()
     }
 
-    /// The Explorer can draw the cluster. Returns the messages in flight, the blocked links and the
-    /// timers to draw for a state.
+    /// Returns a state's messages in flight, blocked links and timers, for the Explorer's drawing
+    /// of the cluster.
     fn scene(&self, _model: &M, _state: &M::State) -> Option<Scene> {
         None
     }
@@ -56,8 +56,8 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
     }
 
     /// If the state has reached a bound of the model, returns a sentence for the user, such as "The
-    /// clients have no new operation left." The Explorer's *free play* mode lifts most bounds, and
-    /// shows this sentence when a run reaches one that remains.
+    /// clients have no new operation left." The Explorer shows this sentence in *free play*, the
+    /// mode that removes most bounds but not all.
     fn limit(&self, _model: &M, _state: &M::State) -> Option<&'static str> {
         None
     }

@@ -28,8 +28,8 @@ pub struct Down {
 pub enum Kind {
     EventuallyAlways,
     LeadsTo,
-    /// Not a property of the user's. The search checks only two things after the network
-    /// stabilises: safety still holds, and the actors do not answer each other's messages forever.
+    /// A built-in check. After the network stabilises, safety must still hold, and the actors must
+    /// not answer each other's messages forever.
     DeliveriesEnd,
 }
 
@@ -79,9 +79,8 @@ pub struct Plan {
     /// The safety properties that are checked both before and after the network stabilises.
     pub throughout: Mask,
     pub crashes_max: usize,
-    /// True if the search discards messages that can no longer have an effect, while it explores
-    /// the deliveries between two timeouts. The model must give its timers durations, and must
-    /// identify such messages with `ModelCheck::spent`.
+    /// Whether the search discards obsolete messages between one timeout and the next. True if the
+    /// model gives its timers durations and identifies obsolete messages with `ModelCheck::spent`.
     pub forgets_in_exchanges: bool,
     /// True if the user declared that the model's predicates ignore the network.
     pub has_ignore_network: bool,
@@ -92,9 +91,9 @@ pub struct Plan {
     /// After the network stabilises, safety is checked with each of these sets of actors crashed.
     /// The sets are collected from all liveness properties, even those that are not being checked.
     ///
-    /// A liveness property may also declare a client that keeps sending requests. In this list,
-    /// `Down::properties` says which clients to try: bit `i` selects `goals[i].client`. The bit for
-    /// the last element of `goals` selects a check without any client.
+    /// A liveness property may also declare a client that keeps sending requests. If bit `i` of
+    /// `Down::properties` is set, safety is checked with `goals[i].client` running. The last
+    /// element of `goals` has no client, so its bit requests a check without one.
     pub safety_downs: Vec<Down>,
     /// The model's liveness properties, followed by one built-in check that the actors do not
     /// answer each other's messages forever. Empty if the model's timers have no durations.

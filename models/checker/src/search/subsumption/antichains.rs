@@ -18,8 +18,8 @@ pub struct Summary {
     /// A Bloom filter in which each message sets one bit. It speeds up subset tests: if set A has a
     /// bit that set B lacks, A is not a subset of B.
     pub bits: Bits,
-    /// A hash of the messages. A subsumed state's messages are discarded, so a replay of a run can
-    /// use this hash to recognise the state.
+    /// A hash of the messages. Replaying a run needs this hash to recognise a subsumed state,
+    /// because the search has discarded that state's messages.
     pub hash: u64,
 }
 
@@ -68,9 +68,9 @@ pub struct Candidate {
     pub key: Key,
     /// An estimate of how far the protocol has advanced. Lower values are expanded first.
     pub progress: u32,
-    /// The state's messages, renamed by the symmetry permutation that produced `tuple`. If some
-    /// processes are in equal states, several permutations produce the same `tuple`, but they may
-    /// rename the messages differently. This list holds each distinct result.
+    /// The state's messages, renamed by the permutation that puts the rest of the state in
+    /// canonical form. If some processes are in equal states, there are several such permutations,
+    /// and they may rename the messages differently. This list holds each distinct result.
     pub images: SmallVec<[(Summary, Vec<Id>); 1]>,
 }
 

@@ -1,9 +1,10 @@
 //! Lets the fast engine in `crate::ids` search an [`ActorSystem`].
 //!
 //! Stateright's `ActorModel` copies a whole state per step, whereas the engine caches steps in
-//! tables. This module adds two properties to check that the engine behaves like the `ActorModel`.
-//! One property replays each step of a process on the `ActorModel`, before the engine caches that
-//! step. The other property compares their enabled steps in a sample of the states.
+//! tables. This module adds two properties to check that the engine behaves like the `ActorModel`:
+//!
+//! 1. The `ActorModel` can reproduce each step of a process that the engine caches.
+//! 2. In a sample of the states, the engine and the `ActorModel` enable the same steps.
 
 use std::sync::Arc;
 
@@ -31,8 +32,8 @@ pub(crate) const CONFORMANCE: [&str; 2] = [
 /// in sync with `checks/titles.txt`.
 const SAMPLED: u128 = 64;
 
-/// `checked` and `actors` must be two models of the same system. Adds properties to `checked` that
-/// are violated if the two models disagree on a step.
+/// Adds properties to `checked` that are violated if `checked` and `actors` disagree on a step.
+/// Both must model the same system.
 pub(crate) fn conform<P, A>(checked: &mut Claimed<System<P, A>>, actors: ActorSystem<P, A>)
 where
     P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,

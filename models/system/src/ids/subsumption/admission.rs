@@ -17,11 +17,11 @@ pub enum Method {
     /// The subsumption search can prove or refute the property. Skipping subsumed states is safe,
     /// because adding messages to a state never invalidates an example or a counterexample.
     Decided(Scope),
-    /// The property may read the network, so the search might skip an example or a counterexample.
-    /// The model expects one to exist, so the search still looks for it. Finding none proves
-    /// nothing.
+    /// The search looks for an example or counterexample that the model expects to exist. Finding
+    /// none proves nothing: the property may read the network, so a skipped state could matter.
     Witnessed,
-    /// For `SAME_STEPS`, the soundness check of symmetry reduction. It runs on a sample of states.
+    /// The property is evaluated on a sample of the states. This is used for `SAME_STEPS`, which
+    /// checks that symmetry reduction is sound.
     Sample,
     /// For a liveness property under partial synchrony. A second search starts from each state that
     /// the safety search stored, and explores the runs in which faults stop at that state.

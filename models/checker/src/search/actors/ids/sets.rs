@@ -33,9 +33,9 @@ impl Hash for Set {
 
 pub struct Sets {
     table: Mirror<Set>,
-    /// Two actor states are in the same *class* if no property can distinguish them. For each set
-    /// of actor states, `classes` stores the list of its members' classes. This map takes the id of
-    /// the set to the index of that list.
+    /// Caches the equivalence classes that occur in each set of actor states. Two states are
+    /// equivalent if no property can distinguish them. The key is the set's id, and the value is an
+    /// index into `classes`.
     lists: HashMap<Id, u32>,
     classes: Lists,
     /// This map and the next two cache partial results of `witnessed_by_members`.

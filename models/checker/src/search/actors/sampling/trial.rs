@@ -141,10 +141,10 @@ impl Trial<'_> {
     /// Measures the failover time for the liveness property `all[own]`. Warms the system up until
     /// the property's goal holds, crashes actors, and waits until the goal holds again.
     ///
-    /// Some properties come with a client that sends requests. That client should start only at the
-    /// crash, so that its requests are new. The warm-up then waits for other properties instead:
-    /// those that need no client and are expected to hold. If the model has no such property, the
-    /// client starts before the warm-up.
+    /// The property may need a client that sends requests. That client should start only at the
+    /// crash, so that its requests are new. Without the client, the warm-up cannot wait for this
+    /// property's goal. It waits instead for the properties that need no client and are expected to
+    /// hold. If there are none, the client starts before the warm-up.
     fn fail_over(
         &self,
         world: &mut dyn World,

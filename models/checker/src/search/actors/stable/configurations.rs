@@ -282,8 +282,8 @@ impl Configurations {
         self.intern(&encoded)
     }
 
-    /// Symmetry reduction: returns the canonical form of the state `of`, and the permutations of
-    /// the actors that turn `of` into that form.
+    /// Returns the state's canonical form under symmetry, and the permutations of the actors that
+    /// produce that form.
     pub fn canonical(&mut self, of: Configuration) -> (Configuration, SmallVec<[Permutation; 8]>) {
         let (encoded, mut least) = (self.all.get(of), self.cache.group.all().collect());
         let own = &self.downs[encoded[DOWN] as usize].actors;

@@ -42,8 +42,9 @@ fn setters(segments: &[&Segment]) -> Vec<Vec<Option<usize>>> {
     of_segments.collect()
 }
 
-/// Returns the latest time at which each of `segments` can occur, given the timers' minimum and
-/// maximum durations. Uses the Bellman-Ford algorithm.
+/// Each of `segments` is an instantaneous part of a run, such as a timeout and the deliveries that
+/// follow. Returns the latest time at which each can occur, given the timers' minimum and maximum
+/// durations. Uses the Bellman-Ford algorithm.
 ///
 /// Time 0 is at the last `Segment` whose `restarts` flag is true, or else at `segments[0]`.
 fn times(segments: &[&Segment]) -> Vec<i64> {
