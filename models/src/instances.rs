@@ -48,8 +48,9 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
         read_placements(self.text)
     }
 
-    /// The instances that the library API offers. An instance is omitted if it needs a reduced
-    /// search, or sets a parameter that is not in the public struct `P`.
+    /// The instances that the library API offers. An instance is omitted if it declares its own
+    /// search algorithm, such as subsumption, or sets a parameter that is not in the public struct
+    /// `P`.
     pub fn released(&self) -> List<P> {
         let select = || {
             let (placements, mut all) = (self.placements(), self.all());

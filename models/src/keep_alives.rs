@@ -2,7 +2,7 @@
 //!
 //! The model sends each keep-alive as a separate message, which may be delayed or duplicated. A
 //! keep-alive may arrive even if the long message never does. This also happens in a real cluster:
-//! a follower that has no disk space for a message's values handles a keep-alive in its place.
+//! if a follower has no disk space for a long message, it treats the message as a keep-alive.
 
 use quorate::protocol::{Effect, Protocol};
 

@@ -36,9 +36,11 @@ const PROVED: &[&str] = &[
     raft::local_rules::MARKS_COMMITTED,
 ];
 
-/// Each mutant declares an instance and a property that it violates there. This table replaces
-/// those declarations for some mutants, mostly because the declared property is not in `PROVED`.
-/// Each row is (mutant, instance, extra flags, property).
+/// Overrides how some mutants are checked. Each row is (mutant, instance, extra flags, property).
+///
+/// A mutant declares one property that it violates. This command skips the mutant unless that
+/// property is in `PROVED`. Most rows therefore name a proved property that the mutant also
+/// violates.
 const ALSO: &[(&str, &str, &str, &str)] = &[
     (
         "counts-earlier-promises",
@@ -72,7 +74,7 @@ const ALSO: &[(&str, &str, &str, &str)] = &[
     ),
 ];
 
-/// Returns the mutants of `entry` that violate a property that `quorate-proofs` proves. Each mutant
+/// Returns the mutants of `entry` that violate a property proved in `quorate-proofs`. Each mutant
 /// comes with any extra flags that are needed to find the violation.
 pub fn cases(entry: &dyn Entry) -> Vec<(MutantSummary, &'static str)> {
     let flags = entry.flags(Command::new("flags"));

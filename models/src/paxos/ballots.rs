@@ -24,8 +24,9 @@ use super::properties::AnyPaxos;
 use crate::system::renumbering::{Faults, Numbering, Renaming};
 use crate::system::{Number, Process, SystemState};
 
-/// Renumbers ballots as low as possible, preserving their order and their owners. The gap between
-/// two ballots is preserved as far as its size can still affect behaviour.
+/// Renumbers ballots as low as possible, preserving their order and their owners. Small gaps
+/// between ballots are preserved too, because they determine whether a restarted proposer's next
+/// ballot exceeds its rival's.
 pub fn canonical<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -55,9 +56,10 @@ pub fn canonical_with_gaps<P: AnyPaxos>(
     })
 }
 
-/// The ballots in a state are collected as `(round, proposer)` pairs. The same list also records
-/// facts about proposers, as `(proposer, marker)` pairs. This marker means that the proposer has no
-/// ballot on disk, and may therefore still pick its first ballot.
+/// A marker for a proposer that has no ballot on disk, and may still pick its first ballot.
+///
+/// `BallotNumbering::in_process` returns a process's ballots as a set of `(round, proposer)` pairs.
+/// To mark a proposer, it adds the special pair `(proposer, marker)` to that set.
 const MAY_TAKE_THE_FIRST: u16 = u16::MAX;
 /// A marker for a proposer that knows no rival's ballot.
 const BLIND: u16 = u16::MAX - 1;

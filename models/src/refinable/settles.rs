@@ -64,8 +64,8 @@ impl Settles {
     }
 }
 
-/// `--liveness` tries several sets of flags in order. Returns the first two sets for a model that
-/// supports `--symmetry`.
+/// Each model lists alternative sets of flags, and `--liveness` uses the first set that enables a
+/// liveness property. Returns the start of that list for a model that supports `--symmetry`.
 pub(crate) fn symmetric_choices() -> Vec<String> {
     vec![format!("{SETTLES} --symmetry true"), SETTLES.to_owned()]
 }

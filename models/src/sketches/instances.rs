@@ -82,8 +82,9 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ],
         ..Parameters::of(sketch, members)
     };
-    // With 2 nodes, the flawed majority rule lets a node elect itself. `CAN_ELECT` then holds, so
-    // remove it from the expected violations (`breaks`).
+    // This version of Raft elects a node that has more than `peers.len() / 2` votes. With only one
+    // peer, the node's own vote is enough. `CAN_ELECT` then holds, so remove it from the expected
+    // violations (`breaks`).
     let elects_itself = |mut parameters: Parameters| {
         parameters.breaks.retain(|claim| *claim != CAN_ELECT);
         parameters

@@ -20,8 +20,8 @@ const SHOWN_MAX: usize = 300;
 
 /// Returns the indices in `targets` of the liveness properties to measure.
 ///
-/// Each property lists in `downs` the sets of crashed actors that it tolerates. This function keeps
-/// only the sets with `settings.down` actors, or by default only the largest sets.
+/// Also filters each selected property's `downs`, the sets of actors that may be down together.
+/// Only the sets of size `settings.down` remain, or by default only the largest sets.
 fn select(targets: &mut [Target], settings: &Sampling) -> Result<Vec<usize>, String> {
     let (known, mut names) = (
         Vec::from_iter(targets.iter().map(|it| (it.name, it.name))),
@@ -159,10 +159,9 @@ impl<'a> Collector<'a> {
             }
             all.push((own, trial));
         }
-        // `all` has one distribution of waiting times for each way to begin a run. A distribution
-        // is empty if no run had to wait for the goal. Hide the empty distributions. When measuring
-        // a liveness property, there are two exceptions: the user asked for these distributions
-        // through `settings.from`, or all of them are empty.
+        // `all` has one distribution of waiting times for each starting scenario, such as a
+        // failover. Hide the scenarios in which no run had to wait. For a liveness property
+        // (`target`), hide nothing if the user chose the scenarios or if none would be left.
         if target.is_none() || settings.from.is_empty() && all.iter().any(|it| it.0.runs > 0) {
             all.retain(|it| it.0.runs > 0);
         }

@@ -273,9 +273,10 @@ impl<M: Checkable> ModelCheck<M> {
         self.symmetry_fn(Representative::representative)
     }
 
-    /// Enables symmetry reduction: states with the same `representative` count as one state, and
-    /// the search uses one thread. `--symmetry false` disables the reduction. The reduction is also
-    /// disabled when a liveness property is checked, because symmetry can hide a cycle.
+    /// Enables symmetry reduction: states with the same `representative` count as one state.
+    ///
+    /// The reduced search runs on one thread. `--symmetry false` disables the reduction. Checking a
+    /// liveness property also disables it, because symmetry can hide a cycle.
     ///
     /// The checker adds a property that tests `representative`. A state and its representative must
     /// satisfy the same state properties and have the same number of actions, and so must their

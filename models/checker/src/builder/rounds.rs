@@ -37,9 +37,9 @@ where
         self
     }
 
-    /// Gives a hint to the search that explores one round (term, ballot or view) at a time. `key`
-    /// receives the history `H` that the actor model records, and returns the part that later
-    /// rounds depend on, such as the committed log entries. The default is the whole history.
+    /// Tells `by_rounds` which part of the actor model's history `H` can affect later rounds
+    /// (terms, ballots or views). `key` extracts that part, such as the committed log entries. The
+    /// default is the whole history. Like the arguments of `rounds`, `key` is only a hint.
     ///
     /// # Panics
     ///

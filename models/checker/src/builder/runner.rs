@@ -71,8 +71,7 @@ pub struct Phases<M: Model> {
     pub postponed: fn(&M) -> Vec<&'static str>,
     /// The safety properties that are checked both before and after stabilisation.
     pub throughout: fn(&M) -> &[&'static str],
-    /// The check after stabilisation supports only properties that are known to ignore the network.
-    /// This list names the properties that it skips for that reason.
+    /// The properties that are not checked after stabilisation, because they may read the network.
     pub skipped: Vec<&'static str>,
     /// Whether the user gave the `ActorModel` a `representative` function. The check ignores that
     /// function, because it cannot permute the state that partial synchrony adds, such as clocks.
@@ -484,10 +483,12 @@ impl<M: Checkable> Runner for Check<M> {
             }
             let mut found = Found::of(model, &searched);
             found.stopped = ending.stopped.map(|it| it.to_string()).or(found.stopped);
-            // `with_deliveries_end` may have appended a built-in property to the user's properties:
-            // after stabilisation, the actors must not exchange messages forever without a timer
-            // firing. The search returns a verdict on that property only if it could not confirm
-            // it. The web page shows only the user's properties, so report an incomplete search.
+            // `with_deliveries_end` may have appended a built-in property: after stabilisation, the
+            // actors must not exchange messages forever without a timer firing.
+            //
+            // If there are more verdicts than user properties, the search could not confirm the
+            // built-in property. The Explorer shows only the user's properties, so drop the last
+            // verdict and report the search as incomplete instead.
             if let Some(added) = searched.verdicts.get(properties.len()) {
                 found.verdicts.truncate(properties.len());
                 found.exhausted = false;

@@ -16,7 +16,7 @@ use crate::reports::report::{CheckReport, Engine, Outcome, PropertyReport};
 use crate::search::memory_limit::MemoryLimit;
 use crate::search::{Settings, Walks};
 
-/// The instance name in the report that sums up all the random walks.
+/// All random walks are summed up in one report. That report uses this as its instance name.
 pub const NAME: &str = "swarm";
 
 /// The flags of the walk with this seed. See [`Family::SWARM`](crate::entry::Family::SWARM).

@@ -49,8 +49,8 @@ fn actions(run: &RunReport) -> Vec<String> {
 /// Describes each part of the state that keeps taking new values during `run`. To show the trend,
 /// it lists two of those values: the one halfway through, and the last one.
 ///
-/// A part is printed as a label, two spaces and a value. The label identifies the part from one
-/// state to the next.
+/// `run` holds its states as text, in which each part is a label, two spaces and a value. This
+/// function groups the values by label.
 fn growing(run: &RunReport) -> Vec<String> {
     let states = (0..=run.steps.len()).map(|steps| (steps, run.state(steps)));
     let all = states.flat_map(|(steps, state)| {

@@ -26,8 +26,7 @@ pub enum Sign {
     Text(&'static str),
     /// The model reports that the step uses the feature or fault with this name.
     Named(&'static str),
-    /// The step satisfies the predicate with this name, such as `crash`. The model evaluates the
-    /// predicate.
+    /// The step satisfies the model's predicate with this name, such as `crash`.
     Predicate(&'static str),
 }
 

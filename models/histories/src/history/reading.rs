@@ -41,8 +41,8 @@ impl From<&Reading> for Options {
     }
 }
 
-/// Reads a history that is still being written. Returns an error without waiting for the end of the
-/// input.
+/// Reads a history that is still being written. If an event is invalid, this function fails without
+/// waiting for the end of the input.
 ///
 /// # Errors
 ///

@@ -61,9 +61,9 @@ pub(super) fn keeps_votes(step: &Step<'_>) -> bool {
 
 /// True if `log` has a vote with `ballot` in every uncommitted slot up to `through`.
 ///
-/// An `Accepted` message makes this claim, and the claim must remain true after a restart. A slot
-/// therefore counts as committed only if the commit index on disk covers it. The commit index in
-/// memory may be higher.
+/// An `Accepted` message makes this claim, and the claim must remain true after a restart. This
+/// function therefore uses `log.committed()`, the commit index on disk. The commit index in memory
+/// may be higher.
 fn covers(log: &Log<u8>, through: Slot, ballot: Ballot) -> bool {
     has_run(log, log.committed(), through, ballot)
 }

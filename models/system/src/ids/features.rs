@@ -22,9 +22,9 @@ pub fn are_exercised_together(
     signs: &[Sign],
     states_max: usize,
 ) -> Option<bool> {
-    // Caches the features that each step exercises. They can depend on the acting process's state
-    // even if the step does not change that state, so the key always includes the state. For
-    // example, a Raft server grants or refuses a pre-vote depending on its state.
+    // Caches the features that each step exercises. The key includes the state of the acting
+    // process, even if the step changes nothing. For example, a pre-vote request may leave a Raft
+    // server's state unchanged, but that state decides whether the server grants the request.
     let mut known = HashMap::new();
     let model = claimed(subject).model;
     let environment = &subject.system().tables.environment;
@@ -53,8 +53,8 @@ pub fn are_exercised_together(
             .or_insert_with(|| of_process(subject, signs, (from, *action), changed));
         Some(of_process | of_network(subject, signs, from, *action))
     });
-    // The search skipped the runs that stabilise before all permitted faults have occurred. So if
-    // the model can stabilise, finding no run does not prove that none exists.
+    // If the model can stabilise, the closure above excluded the runs that stabilise early. One of
+    // those runs might exercise all of `signs`, so a negative result is inconclusive.
     found.filter(|is_found| *is_found || !environment.stabilises)
 }
 

@@ -49,8 +49,9 @@ pub trait Subject: Sync {
     /// example or a counterexample) for `properties[i]`.
     fn evaluate_step(&self, step: ClassStep<'_>, network: Network, properties: &[usize]) -> u64;
 
-    /// Whether `state` is an example or a counterexample for `property`, after removing every
-    /// process that is not in `processes`. The property must not look up a removed process.
+    /// Whether `state` is an example or a counterexample for `property`, considering only
+    /// `processes`. The property receives a copy of the state without the other processes, so it
+    /// must not assume that every process is present.
     fn is_witness_among(&self, property: usize, state: &[Id], processes: &[usize]) -> bool;
 
     fn sentence(&self, action: Action) -> String;
@@ -234,8 +235,6 @@ impl Unreduced<'_> {
         IdState { ids, hashes }
     }
 
-    /// Finds the first fairness assumption that covers `action`, and returns the action's class
-    /// under that assumption. `assumptions` is the number of assumptions to try.
     pub fn class(&self, assumptions: usize, action: Action) -> Option<ClassName> {
         (0..assumptions).find_map(|at| Some((at, self.0.class(at, action)?)))
     }
@@ -390,8 +389,9 @@ fn holds(model: &IdModel<'_>, state: &Representative<IdState>, predicate: Predic
 pub fn can_see_stuttering(system: &IdSystem<'_>, reads: &Reads) -> bool {
     match reads {
         Reads::ProcessStep => false,
-        // A promise is an assertion on protocol steps. It is checked when a step is first cached,
-        // and a failure sets this flag. While the flag is clear, there is no violation to report.
+        // A promise is an assertion on protocol steps, and even a stuttering step can break it.
+        // Each step is checked when it is first cached, and a failure sets this flag. Until the
+        // flag is set, stuttering steps can safely be skipped.
         Reads::Promise => system.tables.has_broken_promise.load(Ordering::Relaxed),
         _ => true,
     }

@@ -30,9 +30,10 @@ use crate::processes::{
 
 /// Interns values, and looks them up by id.
 ///
-/// The caller supplies each value's owner, such as the process that receives a request. The caller
-/// may also supply a hash that covers the value's metadata `M`. Equal values get different ids if
-/// their owners or hashes differ.
+/// Equal values share an id only if the caller also passes the same owner and the same hash:
+///
+/// * The owner is a process. For example, equal requests to two processes get different ids.
+/// * The hash may cover the metadata `M`, to tell apart values that differ only in their metadata.
 #[derive_where(Default)]
 pub(crate) struct Store<T: 'static, M: 'static = ()> {
     index: Index,
@@ -445,6 +446,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 }
 
-/// A callback that returns `(Application::permits, Application::may_withhold)` for a timer.
+/// Answers two questions about a timer. Does the process's own state allow the timer to fire
+/// (`Application::permits`)? Could the rest of the system's state still block the timer
+/// (`Application::may_withhold`)?
 type TimerBounds<'a, P> =
     dyn Fn(&<P as Protocol>::State, &<P as Protocol>::Timer) -> (bool, bool) + 'a;

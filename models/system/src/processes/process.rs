@@ -21,8 +21,8 @@ use crate::ids::interned::{Identity, Interned};
 pub struct Process<P: Protocol> {
     /// The id of the process.
     pub id: ProcessId,
-    /// The process's volatile state, or `None` while the process is down. The driver also holds the
-    /// records that are not yet flushed to disk, and the effects that wait for that flush.
+    /// Everything that a crash loses: the protocol's state, the records that are not yet flushed to
+    /// disk, and the effects that wait for that flush. `None` while the process is down.
     pub driver: Option<Driver<P>>,
     /// The contents of its disk, without the pending records.
     pub durable: P::Durable,
@@ -185,7 +185,8 @@ impl<P: Protocol> Process<P> {
 }
 
 struct Surroundings<'a, P: Protocol> {
-    /// A callback to invoke after each step, and the state that it will receive as `before`.
+    /// A callback to invoke after each step, and a copy of the process's state from before the
+    /// step.
     observer: Option<(Observer<'a, P>, P::State)>,
     id: ProcessId,
     protocol: &'a P,

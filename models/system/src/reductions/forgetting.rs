@@ -32,8 +32,9 @@
 //!
 //! # Proof sketch
 //!
-//! Induction on a run of the unreduced model shows three facts. The search found each state, minus
-//! its obsolete messages. The check covered those messages. Obsolete messages stay obsolete.
+//! The proof is by induction on a run of the unreduced model. The hypothesis for each state is: (a)
+//! the search found the state, minus its obsolete messages; (b) the check covered those messages;
+//! and (c) they stay obsolete.
 //!
 //! * *A step that neither delivers nor drops an obsolete message.* The reduced state has the same
 //!   process, timers, view and fault budgets, so the search took the same step. Obsolete messages
@@ -52,8 +53,8 @@
 //! * [`Application::is_lost`] is an assumption of the model, and is not checked.
 //! * [`Application::withholds`] must not read the network. If a property reads the network, its
 //!   verdict does not cover obsolete messages. The check detects neither kind of read.
-//! * Dropping an obsolete message may use up the unreduced model's drop budget. That adds no new
-//!   step.
+//! * Dropping an obsolete message may use up the unreduced model's drop budget. This is harmless,
+//!   because a smaller budget enables no new step.
 //! * Senders and receivers are checked separately, so the cost is local states × messages. A
 //!   violation may thus involve local states that never occur together. To confirm a violation, the
 //!   checker searches for a run of the [unreduced model](System::whole).
@@ -75,8 +76,8 @@ use crate::processes::{Action, Envelope, Process};
 /// The result of [`System::check_forgetting`].
 #[derive_where(Debug)]
 pub struct Asked<P: Protocol + 'static> {
-    /// The number of messages that can be obsolete. A message counts if some rule holds for it in
-    /// some visited state of its sender, of its receiver and of the application.
+    /// The number of messages that are obsolete in at least one combination of a sender state, a
+    /// receiver state and an application state. Only states that the search visited count.
     pub messages: usize,
     /// The number of distinct process states found.
     pub parts: usize,

@@ -49,9 +49,9 @@ pub struct Declaration {
     pub generated_search: Option<Search>,
     /// The most states that a generated instance may have if it is to run without `--deep`.
     pub instance_states_max: usize,
-    /// A budget for the total number of states in generated instances. Each fault has one such
-    /// budget for safety and one for liveness. Once a budget is used up, the generator adds
-    /// instances only for the feature combinations that `is_required` accepts.
+    /// Instances are generated in groups: for each fault, one group checks safety and one checks
+    /// liveness. Once a group has this many states in total, the generator adds instances to it
+    /// only for mandatory combinations of features (see `is_required`).
     pub column_states_max: usize,
     base: Flags,
     liveness: Flags,

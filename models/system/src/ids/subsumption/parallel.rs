@@ -5,10 +5,8 @@ use quorate_checker::subsumption;
 use super::admission::Declined;
 use super::probe::guarded;
 
-/// Like [`subsumption::map_chunks`], but returns `Declined` if `work` panics.
-///
-/// The subsumption search hides the network from predicates that must not depend on it. The result
-/// is also `Declined` if such a predicate tries to read the network.
+/// Like [`subsumption::map_chunks`], but returns `Declined` if `work` panics, or tries to read the
+/// messages of a state from which the network has been removed.
 pub fn map_chunks<W: Send, T: Sync, R: Send>(
     workers: &mut [W],
     (items, size): (&[T], usize),

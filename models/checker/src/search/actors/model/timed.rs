@@ -324,8 +324,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             tally: Arc::default(),
             ..self.clone()
         };
-        // `Durations::span` rounds a duration of zero up to one tick. Only a minimum above one tick
-        // therefore shows that the actor asked for a positive duration.
+        // Compare with 1 rather than 0, because `Durations::span` rounds zero up to one tick.
         let has_one = |state: &State<A, H>| {
             let mut timers = state.clocks.iter().flat_map(|it| it.timers.values());
             timers.any(|it| it.span.least > 1)

@@ -12,9 +12,10 @@ use crate::search::actors::ids::{Cache, Part, Tuple, at, locals};
 use crate::search::actors::model::scopes::{Round, RoundHints};
 use crate::search::erased::ErasedState;
 
-/// A per-thread cache for the user's `RoundHints` functions, which compute a state's round (term or
-/// ballot) and its key (the part that can affect later rounds). All clones intern the keys in one
-/// table, so a key has the same id on every thread.
+/// Caches the round (term or ballot) and the key of each state. The *key* is the part of the state
+/// that can affect later rounds. The user's `RoundHints` functions compute both.
+///
+/// Each thread has its own clone of this cache, but a key has the same id in all clones.
 #[derive(Clone)]
 pub struct Keys {
     hints: RoundHints,

@@ -141,9 +141,10 @@ pub fn continued<A: CheckableActor, C, H: History>(
 ) -> Option<Run<PartialSynchrony<A, C, H>>> {
     let (stem, lap) = steps.split_at(cycle.unwrap_or(steps.len()));
     follow(typed, &mut run, stem)?;
-    // The search ignores some parts of a model state, such as the `Network` variant and the status
-    // of other leads-to properties. Those parts may change during the first lap of a cycle that the
-    // search found. Replay up to three laps, until a lap ends in the state where it began.
+    // One lap of the cycle may not return the model to exactly the same state, because the search
+    // ignores some parts of a state. For example, it ignores which variant of Stateright's
+    // `Network` enum holds the messages, and the status of other leads-to properties. Replay up to
+    // three laps, until a lap ends in the state where it began.
     for _ in 0..3 * usize::from(cycle.is_some()) {
         let (first, mut lap) = (run.last().clone(), lap.to_vec());
         run.cycle = Some(run.steps.len());

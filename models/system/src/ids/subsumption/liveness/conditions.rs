@@ -21,8 +21,8 @@ fn maximal(kept: &Antichains) -> impl Iterator<Item = (&[Id], &[Id])> {
 /// Looks for a delivery or disk flush that can trigger itself through a chain of messages. Such a
 /// cycle could keep the network from draining after stabilisation.
 ///
-/// The search discards messages that the model declares obsolete. They cannot be part of a cycle,
-/// because `check_forgetting` verifies that delivering them has no effect.
+/// This function can ignore the messages that the model declares obsolete, because
+/// `check_forgetting` verifies that they cause no such cycle.
 pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> {
     let tables = system.tables;
     let (mut steps, mut known) = (Vec::new(), HashSet::default());

@@ -43,17 +43,18 @@ pub type Limit<'a> = &'a dyn Fn(usize) -> Option<quorate_checker::End>;
 
 type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
-/// A quiescent state, and the liveness goals that are unmet on at least one path to that state.
+/// A quiescent state, and a bit mask of liveness properties. Several paths of deliveries may lead
+/// to the state. A property's bit is set if the property is unmet on at least one of those paths:
 ///
-/// The goal of an *eventually always* property is unmet if it is false anywhere on the path. Any
-/// other goal is unmet if it is false along the whole path. For "P leads to Q", the goal is Q, and
-/// it counts as unmet only if P is also true along the whole path.
+/// * "Eventually always P" is unmet if P is false in some state of the path.
+/// * "P leads to Q" is unmet if P is true and Q is false in every state of the path.
+/// * Any other property is unmet if its goal is false in every state of the path.
 pub type End = (State, Mask);
 
 #[derive(Clone, Copy)]
 enum Mode {
-    /// All processes run. The field records which conditions of the liveness properties were true
-    /// in the previous state.
+    /// All processes run. The field records which liveness goals and leads-to triggers were true in
+    /// the previous state.
     Whole(Marks),
     /// Only some processes run. The field is the set of processes that are assumed to reply to
     /// messages without changing their state.
@@ -172,6 +173,8 @@ impl<'a> Deliveries<'a> {
         // 1. Every liveness property has the form "eventually always P". `goals.placeholders` is
         //    `Some` only if that is so.
         // 2. Every P is false just before `action`, or every P is false just after `action`.
+        //
+        // A cycle through this step then violates every property, whatever the skipped states are.
         let is_blind = self.goals.placeholders.is_some()
             && (marks.reached == 0 || self.marks(system, next).reached == 0);
         let by_parts = is_blind.then(|| self.ends_by_parts(context, action, next));

@@ -151,8 +151,8 @@ impl<'a> Replay<'a> {
 
     /// Extends the run to the nearest state that violates invariant `index`.
     ///
-    /// The violation must lie within one edge of the liveness graph. This function therefore tries
-    /// only one step, followed by the deliveries and disk flushes that the step causes.
+    /// Looks only one step ahead, plus the deliveries and disk flushes that the step causes.
+    /// Returns `None` if the violation is further away.
     pub fn violate(&mut self, index: usize) -> Option<()> {
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
         queue.push_back((self.last().clone(), Vec::new()));

@@ -10,8 +10,8 @@ use crate::search::synchronous::{Mask, Node};
 /// If a run keeps reaching new states, the report shows only this many of the run's timeouts.
 const SHOWN_SEGMENTS: usize = 12;
 
-/// `grown` detects an infinite state space by adding up the sizes of the states on a path. It
-/// starts to measure sizes only after this many states.
+/// The function `grown` detects an infinite state space by adding up the sizes of the states on a
+/// path. It starts to measure sizes only once the path has more than this many states.
 ///
 /// The first value is for liveness searches, and the second is for safety searches. The second is
 /// lower, because a safety search stores the model's history variable, which may keep growing.

@@ -69,8 +69,8 @@ pub struct Shared {
     pub exchanges: Exchanges,
     pub zones: Zones,
     /// Caches the states that the system can be in after a timer has fired and all resulting
-    /// messages are delivered. The key is (actors' states, timer, packed `Watch`). The value is the
-    /// id of a list in `exchanges.ends`.
+    /// messages are delivered. The key holds the actors' states, the timer, and the status of the
+    /// property being checked (`Watch::pack`). The value is the id of a list in `exchanges.ends`.
     ends: HashMap<(Configuration, Id, Id), u32>,
     expansions: u32,
     canonical: HashMap<Configuration, (Configuration, SmallVec<[Permutation; 8]>)>,
@@ -131,8 +131,10 @@ impl Graph {
         self.intern(&[configuration, zone, 0], NONE)
     }
 
-    /// Returns (actors' states, zone id, whether a leads-to property is waiting for its goal). A
-    /// start node has no zone, so its whole state is returned as `Err` instead.
+    /// Returns the actors' states in `node`, the id of its zone, and a flag. The flag is true if a
+    /// leads-to property is waiting for its goal.
+    ///
+    /// A start node has no zone, so its whole state is returned as `Err` instead.
     pub fn parts(&self, node: Node) -> Result<(Configuration, u32, bool), State> {
         match *self.nodes.get(node) {
             [configuration, zone, is_open] => Ok((configuration, zone, is_open == 1)),
@@ -194,8 +196,7 @@ impl<'b> Walker<'_, 'b> {
         )
     }
 
-    /// The weight of `node`, in ticks. The worst-case duration of a path is the sum of the weights
-    /// of its nodes.
+    /// The number of ticks that `node` adds to the worst-case duration of a path through it.
     pub fn wait(&self, node: Node) -> i64 {
         (self.graph.parts(node)).map_or(0, |(_, zone, _)| self.shared.zones.get(zone).wait())
     }
@@ -327,8 +328,8 @@ impl<'b> Walker<'_, 'b> {
     ///    zone (`zone`) does not track it.
     /// 2. It does nothing but restart itself (`is_idle`).
     ///
-    /// The order matters, because `is_idle` fires the timer. A timer that fails condition 1 may be
-    /// unable to expire yet, so firing it could explore unreachable states.
+    /// Condition 1 must be tested first, because `is_idle` fires the timer. A timer that fails
+    /// condition 1 may be unable to expire yet, so firing it could explore unreachable states.
     fn free(
         &mut self,
         zone: Option<u32>,
@@ -398,9 +399,9 @@ impl<'b> Walker<'_, 'b> {
             timer_list,
             set,
             free,
-            // Whether to reset the clock that measures how long the run has waited for its goal. A
-            // `DeliveriesEnd` check has no goal, so it resets the clock on every edge. Letting the
-            // clock run would only create more zones.
+            // Whether to reset the clock that measures how long the run has waited for its goal.
+            // `DeliveriesEnd` checks only safety and that the network drains, so it does not need
+            // this clock. Resetting the clock on every edge then avoids needless zones.
             restarts: !continues || self.graph.goal.kind == Kind::DeliveriesEnd,
         };
         let zone = self.shared.zones.after(firing, timers);
