@@ -26,8 +26,8 @@ use crate::system::System;
 use crate::system::refinement::refine;
 
 /// A large message takes long to arrive. Meanwhile, the receiver gets a small keep-alive message,
-/// so that it does not time out. Returns the keep-alive for `message`, or `None` if `message` would
-/// be small in a real cluster too.
+/// so that it does not time out. Returns the keep-alive for `message`, or `None` if `message` has
+/// no payload that could be large.
 fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
     match message {
         Message::Accept { entries: none, .. } | Message::Promise { votes: none, .. }

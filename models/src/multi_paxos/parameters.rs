@@ -145,7 +145,7 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// This model reuses the Raft model's clients and limits. Returns their parameters.
+    /// Converts these parameters for the Raft model's clients, which the Multi-Paxos model reuses.
     pub fn of_raft(&self) -> raft::Parameters {
         raft::Parameters {
             servers: self.servers,
@@ -162,9 +162,9 @@ impl Parameters {
             heartbeats: self.heartbeats || self.settles.settles,
             check_quorum: self.check_quorum,
             transfers: self.transfers,
-            // The Raft model's clients stop requesting leadership transfers once the leader's term
-            // reaches `terms`. Disable that limit, because this model's `Clients::requests` applies
-            // its own limit, based on ballots.
+            // Multi-Paxos reuses the Raft model's clients, which stop requesting leadership
+            // transfers at term `terms`. Disable that limit, because Multi-Paxos has its own limit
+            // on ballots in `Clients::requests`.
             terms: u64::MAX,
             entries_max: self.entries_max,
             in_flight_max: self.in_flight_max,

@@ -558,8 +558,8 @@ where
     fn spent_rules(&self) -> usize {
         match (self.forgets_spent, self.terms) {
             (false, _) => 0,
-            // Terms are unbounded, but the rule `REJECTED` needs a bound. It is the last rule, so
-            // its index equals the number of remaining rules.
+            // Count only the rules before `REJECTED`. That rule needs a bound on terms, and
+            // `--terms 0` sets no bound.
             (true, 0) => REJECTED,
             (true, _) => REJECTED + 1,
         }
@@ -597,9 +597,9 @@ where
         }
     }
 
-    /// The over-approximating search merges states that differ only in their messages, provided
-    /// that the messages yield the same set of keys. These keys keep states apart if they differ in
-    /// a vote request, a granted vote, or the last command of an `AppendEntries`.
+    /// The over-approximating search merges states that differ only in their messages. Giving a
+    /// message a key prevents some merges: two states stay separate if only one of them has a
+    /// message with that key.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {
@@ -618,8 +618,9 @@ where
     }
 
     /// Estimates how far a server has advanced, so that the search can expand early states first.
-    /// The search adds this estimate to the size of the clients' state. The factor 12 gives the
-    /// servers more weight in that sum.
+    ///
+    /// A state's rank is the sum of the servers' estimates and the size of the recorded requests
+    /// and outputs (`View`). The factor 12 gives the servers more weight in that sum.
     fn progress(&self, server: Knowledge<'_, P>) -> u32 {
         let Durable { term, log, .. } = server.durable;
         u32::try_from(12 * (term + log.last().index)).unwrap_or(u32::MAX)
@@ -653,9 +654,9 @@ where
         };
         match self.terms {
             0 if somebody_has_led(state) => true,
-            // Let the election timer fire if faults have ended or timers are accurate. With
-            // accurate timers, servers campaign one at a time, so they elect a leader before their
-            // terms drift apart.
+            // Do not withhold the election timeout if faults have ended or timers are accurate.
+            // With accurate timers, servers campaign one at a time, so they elect a leader before
+            // their terms drift apart.
             _ if state.stable || environment.timers == Timers::Accurate => false,
             0 => self.is_far_ahead(environment, state, knows.term),
             terms => knows.term >= terms,

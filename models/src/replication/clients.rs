@@ -172,9 +172,9 @@ impl<O: Object> Clients<O> {
 
     /// Returns the ticket (request id) for the next request of `session` at `process`.
     ///
-    /// The tickets that a process receives must increase. Clients that share a process own its
-    /// tickets in turn, so a ticket also identifies its client. With two clients, for example, one
-    /// gets the odd tickets and the other gets the even tickets.
+    /// The tickets that a process receives must increase. If several clients share a process, the
+    /// ticket numbers are divided among them round-robin, so a ticket also identifies its client.
+    /// With two clients, one gets the odd tickets and the other gets the even tickets.
     fn next_ticket(&self, view: &View<O>, process: ProcessId, session: Session) -> Ticket {
         let clients = self.clients_of(view, process);
         let last = view.tickets.get(&process).copied().unwrap_or(0);

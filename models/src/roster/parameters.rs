@@ -22,8 +22,8 @@ pub struct Parameters {
     /// Changes that are made before the search begins, such as add,add (or none)
     #[arg(long, value_name = "CHANGES")]
     pub before: String,
-    /// Changes to request, with / between operators: add, remove:ID, replace:ID or move:ID. Append
-    /// :new for a new address, or :wrong for an unusable one
+    /// Changes to request: add, remove:ID, replace:ID or move:ID. Append :new for a new address, or
+    /// :wrong for an unusable one. Use / between lists that run concurrently
     #[arg(long, value_name = "CHANGES")]
     pub operators: String,
     /// Nodes that are down from the start, such as 1,2 (or none)
@@ -53,7 +53,7 @@ pub struct Parameters {
     /// Number of connections that break, and lose their messages
     #[arg(long, value_name = "COUNT")]
     pub drops: u8,
-    /// Nodes of which at most one loses its disk and restarts as a new node (or none)
+    /// Nodes that may lose their disk and restart as new (or none); at most one does
     #[arg(long, value_name = "IDS")]
     pub wipes: String,
     /// Whether the wiped node is cut off from its peers for some time

@@ -185,8 +185,10 @@ where
     /// the timers' durations instead. An endless chain of deliveries is a violation.
     ///
     /// The model's `eventually` properties and [`leads_to`](Self::leads_to) need a search of every
-    /// state. On a duplicating network, a [`Liveness`] property can use subsumption instead. For
-    /// symmetry, use [`interchangeable`](ModelCheck::interchangeable), not `symmetry_fn`.
+    /// state. A [`Liveness`] property is cheaper on a duplicating network: the search can skip a
+    /// state if it has found the same state with more messages (subsumption).
+    ///
+    /// For symmetry, use [`interchangeable`](ModelCheck::interchangeable), not `symmetry_fn`.
     ///
     /// To compile faster, create the check with [`ModelCheck::new`] instead of
     /// [`actors`](crate::actors). `actors` compiles a specialised search, which is not used under
@@ -324,8 +326,9 @@ where
     /// one's requests are in flight. Use [`sample`](Self::sample) to cover both.
     ///
     /// Liveness is undecided if a timer's range starts at zero, as `model_timeout()` does, or if a
-    /// duration is not a multiple of the [resolution](Self::resolution). The model's own
-    /// `eventually` properties get no worst-case time, and are checked one clock tick at a time.
+    /// duration is not a multiple of the [resolution](Self::resolution). Only `Liveness` properties
+    /// get a worst-case time. The `ActorModel`'s `eventually` properties are checked one clock tick
+    /// at a time.
     ///
     /// ```
     /// # use std::borrow::Cow;
@@ -403,11 +406,12 @@ where
     /// system has stabilised. A property that may read the network is skipped with a warning.
     ///
     /// The system can reach new states after stabilisation, because `bound` and `postpone` no
-    /// longer apply. Each [`Liveness`] property can also add client requests and crashed actors.
+    /// longer apply. A [`Liveness`] property may also send client requests or keep actors down.
     ///
     /// This check tracks the history and the crashed actors, and explores every delivery order. It
-    /// can therefore cost several times as much as the liveness check. It can use subsumption only
-    /// if you call [`with_durations`](Self::with_durations).
+    /// can therefore cost several times as much as the liveness check. Subsumption, which skips a
+    /// state if the same state was found with more messages, is available only if you call
+    /// [`with_durations`](Self::with_durations).
     pub fn safety_after_stabilisation(mut self) -> Self {
         let scopes = &self.check.scopes;
         let (mut covered, mut skipped) = (Vec::new(), Vec::new());

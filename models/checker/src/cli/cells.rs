@@ -187,8 +187,8 @@ impl Cells {
     }
 }
 
-/// Whether a liveness property is undecided because the checker refused to decide it. The checker
-/// gives a `reason` when it refuses, but not when it merely runs out of time or memory.
+/// Whether the checker refused to decide a liveness property. A resource limit also leaves a
+/// property undecided, but only a refusal comes with a `reason`.
 fn is_refused(kind: &str, holds: Option<bool>, reason: &[String]) -> bool {
     is_liveness(kind) && holds.is_none() && !reason.is_empty()
 }

@@ -57,8 +57,8 @@ fn script(line: &CommandLine, program: &Path, shell: Shell) -> Result<String, Us
     })
 }
 
-/// Rejects a name that a shell would need quoted, because `clap_complete` writes names into the
-/// script unquoted.
+/// Rejects a name that would need quotes in a shell, because `clap_complete` writes names into the
+/// script without quotes.
 fn require_plain_word(name: &str) -> Result<(), UsageError> {
     let is_plain = |c: char| c.is_alphanumeric() || "-_.+".contains(c);
     match !name.is_empty() && name.chars().all(is_plain) {

@@ -75,8 +75,8 @@ impl Change {
     }
 }
 
-/// Builds variants of the model that the user has selected. Each variant changes one parameter, or
-/// several if the single change would be invalid.
+/// Builds variants of the selected model. Each variant changes one parameter, or several if the
+/// single change would be invalid.
 ///
 /// The variants with the fewest changes come first. Among those with equally many changes, numeric
 /// changes come first, because most bounds are numbers.

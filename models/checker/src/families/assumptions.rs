@@ -108,8 +108,8 @@ pub struct Assumed {
     pub fallback: Option<String>,
 }
 
-/// Chooses the flags that `--liveness` adds, because some models have liveness properties only when
-/// certain flags are set. The added flags never override the user's `flags`.
+/// Some models have liveness properties only when certain flags are set. This function chooses
+/// which of those flags `--liveness` adds. The added flags never override the user's `flags`.
 ///
 /// # Errors
 ///

@@ -80,7 +80,6 @@ impl<P, X> Extended<P, X> {
     }
 }
 
-/// Lets callers write `parameters.field` instead of `parameters.released.field`.
 impl<P, X> Deref for Extended<P, X> {
     type Target = P;
 

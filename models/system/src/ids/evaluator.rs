@@ -197,8 +197,8 @@ impl<'a> PropertyEvaluator<'a> {
         }
     }
 
-    /// Evaluates the properties of single messages, and appends those with an example or a
-    /// counterexample to `witnessed`.
+    /// Evaluates the properties that read one message at a time. If a message is an example or a
+    /// counterexample for a property, appends the property's index to `witnessed`.
     ///
     /// The search numbers the distinct messages on each link, and `messages` pairs each message
     /// with its number. The number selects the cache bit that marks the message as checked.
@@ -332,8 +332,8 @@ pub fn all_but_network(system: &IdSystem<'_>, state: &[Id]) -> Key {
     [hash as u64, (hash >> 64) as u64 | 1]
 }
 
-/// A 128-bit hash of a state, including its network. `with_outboxes` sums the hashes of the
-/// outboxes. The sum still distinguishes senders, because a non-empty outbox hashes its sender too.
+/// A 128-bit hash of a state, including its network. The network has one outbox per sender. The
+/// outbox hashes can simply be summed, because the hash of a non-empty outbox includes the sender.
 #[inline]
 pub fn whole_key(system: &IdSystem<'_>, state: &[Id]) -> Key {
     with_outboxes(system, state, all_but_network(system, state))

@@ -23,9 +23,9 @@ use super::{Action, Id, IdEvent, IdSystem, Input, Scratch, ViewUpdate, link};
 impl Tables {
     /// True if a partially synchronous system has stabilised or exceeded its crash limits.
     ///
-    /// Such states exist for the sake of liveness checks, so most safety properties are not checked
-    /// in them. The exception is that running processes must still satisfy their invariants after
-    /// stabilisation.
+    /// A liveness check may crash more processes than the limits allow, and then stabilises the
+    /// system. Most safety properties are not checked in the resulting states. However, running
+    /// processes must still satisfy their invariants after stabilisation.
     pub fn has_left_bounds(&self, counters: Counters, down: usize) -> bool {
         let environment = &self.environment;
         self.settles.is_some()
@@ -49,9 +49,9 @@ impl Tables {
 }
 
 impl IdSystem<'_> {
-    /// True if the system was made partially synchronous by the function `settle`, and its network
-    /// has stabilised in `state`. Always false if the system uses `Environment::stabilises`
-    /// instead.
+    /// There are two ways to make a network eventually stabilise: calling `settle`, or setting
+    /// `Environment::stabilises`. Returns true if this system uses `settle` and has stabilised in
+    /// `state`.
     #[inline]
     pub fn has_settled(&self, state: &[Id]) -> bool {
         self.tables.settles.is_some() && Counters::read(state).stable
@@ -104,8 +104,9 @@ impl IdSystem<'_> {
             }
             let mut new = Vec::new();
             self.callbacks.new_requests(state, &mut new);
-            // `new` holds the requests that the scripted client (`NewWork`) can send now. Timeouts
-            // and retries may delay the client's first request (stage 0), but not its later ones.
+            // `new` holds the requests that the scripted client (`NewWork`) can send now. While the
+            // client has sent nothing (stage 0), a timeout or a retry may happen first. After that,
+            // the client's requests take priority over timeouts and retries.
             if new.is_empty() || self.stage(state) == 0 {
                 self.timeouts(state, scratch, actions);
                 let mut requests = Vec::new();

@@ -125,8 +125,8 @@ impl IdSystem<'_> {
     /// Visits the running timers of each process that can accept input.
     ///
     /// A model bounds its terms or ballots by disabling timers in `Application::permits`. This
-    /// function skips the disabled timers. The exception is a liveness check set up by `settle`,
-    /// which lifts the bounds once the network has stabilised.
+    /// function skips the disabled timers, unless `has_settled` is true. In that case the network
+    /// has stabilised for a liveness check, and the bounds no longer apply.
     #[inline]
     fn armed(&self, state: &[Id], mut visit: impl FnMut(SetTimer)) {
         let is_unbounded = self.has_settled(state);

@@ -79,8 +79,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// The fairness assumptions for a `Quotient` model. Messages arrive, timers fire and writes
-    /// become durable. If `recoveries` is set, crashed processes also recover.
+    /// The fairness assumptions for a `Quotient`, a model that merges equivalent states. Messages
+    /// arrive, timers fire and writes become durable. If `recoveries` is set, crashed processes
+    /// also recover.
     ///
     /// With `Timers::Accurate`, timers are enabled only while the system is idle. A process that
     /// keeps sending then disables the other processes' timers again and again. Weak fairness would

@@ -106,7 +106,8 @@ struct PropertyMetadata {
     has_bound: bool,
     /// Whether the search stops at this property's first example or counterexample.
     ends_search: bool,
-    /// Whether the property is expected to hold. `None` for a reachability property.
+    /// `Some(is_expected_to_hold)` if the search tries to refute the property with a
+    /// counterexample. `None` if the search looks for an example instead.
     refutes: Option<bool>,
 }
 
@@ -424,8 +425,9 @@ impl<'a> Search<'a> {
 
     /// True if every property has an example or a counterexample.
     ///
-    /// The built-in property `SYMMETRIC`, which tests the symmetry that the user declared, is
-    /// exempt. The runs already found are real even if the model is not symmetric.
+    /// The search need not continue just for the built-in property `SYMMETRIC`, which tests the
+    /// symmetry that the user declared. Even if that declaration is wrong, the examples and
+    /// counterexamples already found are real.
     fn is_decided(&self) -> bool {
         let mut found = self.properties.iter().zip(&self.found);
         found.all(|(property, found)| property.name == SYMMETRIC || found.load(Ordering::Relaxed))
@@ -443,8 +445,8 @@ impl<'a> Search<'a> {
         self.caught.lock().expect("nobody panics holding it")
     }
 
-    /// Records a panic in the model's code. Several workers may catch one. The search keeps the
-    /// panic with the lowest state id and action index, whichever worker was faster.
+    /// Records a panic in the model's code. If several workers panic, the search keeps the panic
+    /// with the lowest state id and action index, regardless of which panic happened first.
     fn caught_in(&self, place: PanicSite, message: String) {
         let rank = |place| match place {
             PanicSite::Initial(_) => (0, 0),

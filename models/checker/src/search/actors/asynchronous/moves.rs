@@ -40,7 +40,7 @@ pub trait Space {
     fn forgets(&mut self, local: Id, envelope: Id) -> bool;
 }
 
-/// A step that changes the state of an actor or the model's history variable.
+/// A step that changes an actor's state, the model's history variable, or both.
 #[derive(Clone, Copy)]
 pub struct Move {
     pub step: StepId,
@@ -175,9 +175,8 @@ impl Moves {
                     *self.sent.entry(step).or_insert(self.sets.intern(&set))
                 });
                 let Step { outcome, event, .. } = space.step(step);
-                // If several steps have the same result, the search needs only the first. The
-                // report needs the others too, except for deliveries that violate no property. Only
-                // those deliveries are therefore skipped as duplicates.
+                // Skip a delivery if it violates no property and has the same result as an earlier
+                // step. Keep all other duplicate steps, because the report needs them.
                 let is_plain = matches!(event.1, Input::Deliver(_)) && outcome.violated == 0;
                 let local = outcome.local;
                 for history in space.histories(before, step) {

@@ -15,8 +15,9 @@ pub struct Obligations {
     /// Leads-to properties are checked once for each of these sets of crashed actors. `downs[0]` is
     /// the case in which no actor has crashed.
     downs: Vec<Down>,
-    /// For each state, which properties "P leads to Q" are waiting for Q (`pending`), and which
-    /// have both P and Q false (`idle`). Each mask is the union over all the cases in `downs`.
+    /// For each state, two sets of "P leads to Q" properties. In `pending`, P is true and Q is
+    /// false. In `idle`, both are false. A property is included if it qualifies under any of the
+    /// sets of crashed actors in `downs`.
     tuples: Vec<Goals>,
     /// The properties "P leads to Q" for which P went from true to false while Q was still false.
     pub dropped: Mask,

@@ -110,7 +110,7 @@ impl<A: CheckableActor, C, H: History> TypedModel<A, C, H> {
 
     /// Interns the parts of `state`, and returns two lists of ids:
     ///
-    /// 1. The history, `NONE` in place of the last delivered message, and each actor's state.
+    /// 1. `[history, last delivered message, actor 0, actor 1, ...]`, with `NONE` as the message.
     /// 2. The messages in flight. Messages on the same link keep their order.
     pub fn ids_of(&mut self, state: &State<A, H>) -> (Vec<Id>, Vec<Id>) {
         let actors = 0..self.model.model.actors.len();

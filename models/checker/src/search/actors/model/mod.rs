@@ -275,8 +275,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let down = crashed(&state.actors);
         let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
         let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
-        // The wrapped model's properties may also be checked after stabilisation. They have no
-        // client, so add `None`, which stands for stabilising without a client.
+        // A `Liveness` property may start its own client at stabilisation, and `None` means that no
+        // client starts. Add `None` if the wrapped `ActorModel`'s properties are also checked after
+        // stabilisation, because those properties never start a client.
         let own = (self.keeps_history() && down.is_empty()).then_some(None);
         let clients = own.into_iter().chain(clients);
         let may_lose =
@@ -486,8 +487,8 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
                     next
                 }
                 None => {
-                    // After stabilisation, each timer fires at most once per round. If this timer
-                    // has already fired, a new round has begun.
+                    // After stabilisation, the timers take turns in rounds, and each timer fires at
+                    // most once per round. A timer that fires again thus begins a new round.
                     if let (ActorModelAction::Timeout(id, timer), true) = (&action, is_stable)
                         && !fired.insert((*id, timer.clone()))
                     {

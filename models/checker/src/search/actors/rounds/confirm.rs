@@ -30,7 +30,6 @@ use crate::search::synchronous::Mask;
 const CHUNKS_MAX: usize = 1 << 10;
 const CHUNK: usize = 16;
 
-/// What `Guide::add` searches for within one round (a term or ballot).
 pub enum Target<'a> {
     /// The abstract state in which the next round begins.
     Start(&'a [Id]),
@@ -41,16 +40,18 @@ pub enum Target<'a> {
 /// towards the target, and whether that step delivers a message from another round.
 type NextHop = (u16, Option<(Step, bool)>);
 
-/// Steers the exact search towards an example or counterexample that may be spurious. Holds one
-/// table for each round, last round first. A table gives each state's distance from that result.
+/// The round-by-round search over-approximates, so the exact search must confirm each example or
+/// counterexample. A `Guide` steers the exact search towards that target. It holds one table per
+/// round, last round first, which gives each state's distance from the target.
 #[derive(Default)]
 pub struct Guide {
     rounds: Vec<(Round, HashMap<Tuple, NextHop>)>,
     farthest: u16,
 }
 
-/// Returns the key under which `Guide` stores a state of `round`. A real state must get the same
-/// key as the abstract state that represents it, even if the actors are permuted.
+/// Returns the key under which `Guide` stores a state of `round`. The over-approximating search
+/// stores states, and the exact search looks them up. Corresponding states of the two searches must
+/// therefore get the same key, even if the actors are permuted.
 ///
 /// The key contains the full state of each actor that has reached `round`. For the other actors and
 /// for the history, the key contains only the data that can affect later rounds.
@@ -66,9 +67,9 @@ fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> 
 }
 
 impl Guide {
-    /// Searches one round, and records the paths to `target`. The caller must start with the last
-    /// round and work backwards, because each round's distances continue from those of the next
-    /// round.
+    /// Searches one round (term or ballot), and records each state's path to `target` and its
+    /// distance. A distance also counts the steps in all later rounds, so the caller must add the
+    /// last round first and work backwards.
     pub fn add(
         &mut self,
         steps: &mut RoundSteps<'_>,

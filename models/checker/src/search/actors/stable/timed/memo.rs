@@ -1,6 +1,6 @@
-//! After each timeout, the search delivers messages until none is left. This module caches the
-//! result for each state along the way. The cache is bounded, and an evicted state is searched
-//! again.
+//! After each timeout, the search delivers messages until none is left. For each intermediate
+//! state, this module caches which final states the remaining deliveries can reach. The cache is
+//! bounded, and an evicted state is searched again.
 
 use crate::search::fingerprint::Fingerprint;
 

@@ -1,10 +1,11 @@
 //! Finds the *settled* nodes of the zone graph. As in timed automata, a node is a discrete state
-//! with a clock zone. The liveness goal is *pending* in a node if the property requires the goal,
-//! but the goal is false. A node is settled if the goal is never pending in any run from that node.
+//! with a clock zone. A node is settled if no run from that node ever waits for the liveness goal.
+//! For "eventually always Q", a run waits while Q is false. For "P leads to Q", a run waits from
+//! when P holds until Q holds.
 //!
 //! This is a reachability question, so the search can skip a zone that is included in another.
-//! Otherwise, two timers that drift apart slowly would need a zone for each difference between
-//! their clocks.
+//! Without that shortcut, two timers that drift apart slowly would need a zone for each difference
+//! between their clocks.
 //!
 //! A safety check has no liveness goal, so it needs only this search.
 
@@ -36,7 +37,7 @@ pub struct Reachability {
 }
 
 impl Reachability {
-    /// True if, in every run from `root`, the liveness goal holds whenever it is required.
+    /// True if no run from `root` ever has to wait for the liveness goal to become true.
     ///
     /// `novelty` estimates the total size of the states discovered on the path to `root`. If that
     /// size grows too large, the search assumes an infinite state space and returns an error.
@@ -113,9 +114,9 @@ impl Reachability {
         Ok(false)
     }
 
-    /// Tries to prove that the liveness goal holds whenever it is required, in every run from the
-    /// search frontier `open`. Zones with the same discrete state and timers are over-approximated
-    /// by their convex hull.
+    /// Tries to prove that no run from the search frontier `open` ever has to wait for the liveness
+    /// goal. The proof over-approximates: if nodes have the same discrete state and timers, it
+    /// replaces their clock zones with the convex hull of those zones.
     ///
     /// The proof fails if a hull enables a timeout that no node in `expanded` enables. Such a
     /// timeout is unexplored, so it might make the goal false.
