@@ -55,7 +55,10 @@ impl LogSettings {
         }
     }
 
-    /// The checker's unit of time: 1 ms, or 0.5 ms if `1.5 * election_milliseconds` is fractional.
+    /// The checker's unit of time, which must divide every timeout. It is normally 1 ms.
+    ///
+    /// By default, the longest election timeout is 1.5 times `election_milliseconds`. If
+    /// `election_milliseconds` is odd, the unit must therefore be 0.5 ms.
     pub fn resolution(self) -> Duration {
         milliseconds(1) / (1 + self.election_milliseconds % 2)
     }

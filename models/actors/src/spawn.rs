@@ -91,7 +91,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// If all processes have panicked.
+    /// If all processes have panicked. After a single panic, the other processes keep running.
     pub fn run(self) -> Result<(), String> {
         drop(self.sockets);
         (self.run)()
@@ -130,8 +130,8 @@ fn restored<P: Protocol>(bytes: &[u8]) -> serde_json::Result<P::Durable> {
     Ok(disk)
 }
 
-/// Binds `address` and validates its storage file. Stateright itself would skip a process whose
-/// address is in use, and would ignore a damaged file.
+/// Binds a process's `address`, and validates that process's storage file. Stateright itself would
+/// skip a process whose address is in use, and would ignore a damaged file.
 fn claim<P: Protocol>(address: &SocketAddrV4) -> Result<UdpSocket, String> {
     if address.port() == 0 || address.ip().is_unspecified() {
         return Err(format!(
@@ -152,7 +152,7 @@ fn claim<P: Protocol>(address: &SocketAddrV4) -> Result<UdpSocket, String> {
 struct Addressed<P: Protocol> {
     node: Node<P>,
     me: Id,
-    /// The socket address of each process, as an id.
+    /// The socket address of each process. Stateright encodes a socket address as an `Id`.
     ids: Vec<Id>,
 }
 

@@ -1,4 +1,4 @@
-//! Runs independent queries on several threads.
+//! Runs independent solver queries on several threads.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 

@@ -35,10 +35,10 @@ impl Deref for Clients {
     }
 }
 
-/// The outputs that the application has received. All should report the same chosen value.
+/// The outputs that the model's client has received. All should report the same chosen value.
 #[derive(Clone, Default, Eq, Hash, PartialEq, Permute)]
 pub struct View {
-    /// The chosen values, with the processes that reported them.
+    /// Contains `(process, value)` if `process` has reported that `value` is chosen.
     pub chosen: BTreeSet<(ProcessId, Value)>,
     /// The history for the linearizability check, if that check is on. The check treats Paxos as a
     /// register that proposers write and learners read.
@@ -302,8 +302,9 @@ where
     has_passed(proposer.durable, knows, ballot, progress)
 }
 
-/// Whether a proposer has permanently left certain phases of `ballot`. The predicate `progress` is
-/// true for those phases. `knows` is the proposer's volatile state, or `None` if it is down.
+/// Whether a proposer has left a phase of `ballot` and can never return to it. The predicate
+/// `progress` selects the phase or phases: for example, `is_preparing` selects phase 1. `knows` is
+/// the proposer's volatile state, or `None` if the proposer is down.
 pub(crate) fn has_passed(
     durable: &Durable<Value>,
     knows: Option<&Proposer<Value>>,

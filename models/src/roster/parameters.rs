@@ -170,7 +170,6 @@ fn change(text: &str, number: u16) -> Result<Change, String> {
 }
 
 impl Parameters {
-    /// Parses and validates the parameters.
     pub(super) fn scenario(&self) -> Result<Scenario, String> {
         let mut numbers = 0..CHANGES_MAX;
         let mut changes = |text| -> Result<Vec<Change>, String> {
@@ -211,7 +210,6 @@ impl Parameters {
 
 const CHANGES_MAX: u16 = 8;
 
-/// Describes the bounds of an instance.
 pub(super) fn bounds(parameters: &Value) -> String {
     let text = |name: &str, label: &str| {
         let text = parameters[name].as_str().filter(|text| *text != NONE)?;

@@ -30,7 +30,7 @@ properties! {
     /// is condition AC5 of Bernstein, Hadzilacos and Goodman.
     pub IN_DOUBT_DECIDES = "whoever is in doubt decides (AC5)",
         title "Every prepared participant eventually decides (AC5)";
-    /// Presumed abort: a commit need not be remembered forever.
+    /// The coordinator eventually deletes each commit record from its disk.
     pub COMMIT_FORGOTTEN = "a commit is forgotten when all have acknowledged it",
         title "The coordinator eventually forgets every commit";
     /// Non-blocking: no prepared participant waits for a crashed process. Two-phase commit is known
@@ -44,7 +44,8 @@ properties! {
         title "If a live participant has decided, its peers decide too",
         reason "A prepared participant learns from its peers only with --cooperative, and only if \
                 it can reach them.";
-    /// The coordinator and every prepared participant decide. Presumed abort violates this.
+    /// The coordinator and every prepared participant decide. Presumed abort violates this
+    /// property, because a coordinator that crashes before committing forgets the transaction.
     pub EVERYBODY_DECIDES = "everybody who took part decides",
         title "The coordinator, too, decides every prepared transaction",
         reason "Under presumed abort, a coordinator that crashes before it commits forgets the \

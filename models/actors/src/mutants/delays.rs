@@ -11,7 +11,8 @@ use crate::paxos::Paxos;
 use crate::raft::Raft;
 use crate::two_phase_commit::TwoPhaseCommit;
 
-/// Fixes a timer's duration at its minimum divided by `divisor`.
+/// Removes the randomness from `timer`: its duration becomes exactly its usual minimum divided by
+/// `divisor`.
 fn fix<P: Protocol>(timers: &mut Timers<P>, timer: &P::Timer, divisor: u32) {
     for range in timers
         .iter_mut()

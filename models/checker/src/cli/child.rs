@@ -12,7 +12,6 @@ use crate::reports::report::Outcome;
 use crate::search::memory_limit::MemoryLimit;
 use crate::search::{FingerprintBits, Settings};
 
-/// The result of a child process.
 pub struct Finished {
     pub json: String,
     pub states: States,

@@ -74,7 +74,8 @@ pub struct Extended<P, X> {
 }
 
 impl<P, X> Extended<P, X> {
-    /// Combines `released` and `added`. To leave `added` at its default, use `From<P>` instead.
+    /// Combines the original parameters (`released`) with the new ones (`added`). To leave the new
+    /// parameters at their defaults, use `From<P>` instead.
     pub fn new(released: P, added: X) -> Self {
         Self { released, added }
     }
@@ -132,10 +133,13 @@ fn with_optional_true(flag: Arg) -> Arg {
     }
 }
 
-/// Parses a list of instances. Each begins with a line `NAME: PURPOSE`. Indented lines follow, with
-/// flags that override the default parameters. An instance with `*` after its name is checked only
-/// on request. A line that begins with `#` is a comment. This function skips markers such as
-/// `(deep)` after a name.
+/// Parses a list of instances.
+///
+/// * An instance begins with a line `NAME: PURPOSE`.
+/// * The indented lines below it hold flags that override the default parameters.
+/// * An instance with `*` after its name is checked only on request.
+/// * A name may be followed by words in parentheses, such as `(deep)`. This function ignores them.
+/// * A line that begins with `#` is a comment.
 ///
 /// ```text
 /// # Elections alone

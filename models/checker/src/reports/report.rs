@@ -170,8 +170,8 @@ pub struct PropertyReport {
     /// qualify a property that holds, as in "within 300 ms of stabilisation".
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reason: Vec<String>,
-    /// The counterexample's URL. It assumes that the Explorer serves this instance at the default
-    /// address.
+    /// The URL of the counterexample in the Explorer, the checker's web interface. The URL works
+    /// while the Explorer serves this instance at the default address.
     #[serde(skip)]
     pub address: Option<String>,
 }
@@ -222,14 +222,14 @@ pub struct MutantReport {
     /// inconclusive.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reason: Vec<String>,
-    /// The counterexample's URL. It assumes that the Explorer serves the mutant at the default
-    /// address.
+    /// The URL of the counterexample in the Explorer, the checker's web interface. The URL works
+    /// while the Explorer serves this mutant at the default address.
     #[serde(skip)]
     pub address: Option<String>,
 }
 
-/// An additional table in a model's report. Tables with the same heading are printed as one, even
-/// if they belong to different models.
+/// A model-specific table that supplements the standard report of a check. Tables with the same
+/// heading are printed as one, even if they belong to different models.
 #[derive(Clone, Debug)]
 pub struct AddedTable {
     /// The sentence above the table.
@@ -292,10 +292,11 @@ impl Outcome {
 }
 
 impl CheckReport {
-    /// Adds an entry to `properties` which says that the search used subsumption. Such a search
-    /// skips a state if another state differs only by having more messages in flight.
+    /// Records that the search used subsumption, which skips a state if another state differs only
+    /// by having more messages in flight. The record is stored as an entry in `properties`.
     ///
-    /// For the meaning of the arguments, see the methods `tuples` and `is_merged`.
+    /// `tuples` is the number of distinct states if the messages in flight are ignored. `is_merged`
+    /// says whether the search also merged states by taking the union of their message sets.
     #[doc(hidden)]
     pub fn note_subsumption(&mut self, tuples: usize, is_merged: bool) {
         let (name, reason) = Subsumption { tuples, is_merged }.verdict();
@@ -324,8 +325,8 @@ impl CheckReport {
     /// search used subsumption.
     ///
     /// Subsumption drops a state if another state differs only by having more messages in flight.
-    /// [`States::unique`] omits the dropped states, but dropping them does not change the count
-    /// that this method returns.
+    /// That lowers [`States::unique`]. It does not lower this count, because the two states are
+    /// equal once their messages are ignored.
     pub fn tuples(&self) -> Option<usize> {
         self.subsumption().map(|it| it.tuples)
     }
@@ -346,7 +347,8 @@ impl CheckReport {
         self.has_liveness() && !self.properties.iter().any(is_open)
     }
 
-    /// The overall result. A check without any verdict never passes.
+    /// The overall result. If `properties` is empty, nothing was checked, and the result is never
+    /// `AsExpected`.
     pub fn outcome(&self) -> Outcome {
         self.outcome_if(self.exhausted || self.stop().is_some_and(Stop::is_requested))
     }

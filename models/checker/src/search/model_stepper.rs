@@ -12,7 +12,8 @@ use super::stepper::{Plane, Stepper, Successors, class_of, is_witness, is_witnes
 use super::{FingerprintBits, Options, Settings};
 use crate::properties::{Exploration, Fairness, Parts, Property};
 
-/// Maps a state to a symmetric state. Two symmetric inputs need not give the same result.
+/// Maps a state to a representative of its symmetry class. A class may have several
+/// representatives, although that makes symmetry reduction less effective.
 pub type Representative<S> = fn(&S) -> S;
 
 /// Visits every reachable state of `model`, and decides each property. Liveness properties assume
@@ -46,10 +47,11 @@ where
     explore_model((model, properties, fairness), None, &settings)
 }
 
-/// Searches a model, with symmetry reduction if `representative` is given. The reduction expands
-/// the first state reached in each symmetry class, rather than the class's representative. Every
-/// reported run is therefore a real run of the model. The reduction must not be combined with
-/// liveness properties.
+/// Searches a model, with symmetry reduction if `representative` is given. The reduction must not
+/// be combined with liveness properties.
+///
+/// The search uses representatives only to detect duplicates. It always continues from the state
+/// that the model actually produced, so every reported run is a real run of the model.
 pub fn explore_model<M>(
     (model, properties, fairness): Parts<'_, M>,
     representative: Option<Representative<M::State>>,

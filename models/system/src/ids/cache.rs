@@ -41,7 +41,6 @@ pub fn spread(number: u64) -> usize {
 /// A key of a [`Cache`]. `key[1]` must not be zero, because an empty slot has a zero key.
 pub type Key = [u64; 2];
 
-/// Packs three numbers into a `Key`.
 #[inline]
 pub fn key(first: u32, second: u32, third: u32) -> Key {
     [

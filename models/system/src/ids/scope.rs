@@ -34,7 +34,8 @@ pub enum Reads {
     EachPair,
     /// Each message in flight, with its sender and its receiver.
     EachMessage,
-    /// The application's state, and the messages that the application records.
+    /// The client's history of requests and outputs, and the messages for which
+    /// `Application::is_recorded` is true.
     Recorded,
     /// The process that a step changes, before and after the step.
     ProcessStep,
@@ -87,7 +88,7 @@ pub enum Purpose {
     EventuallyAlways,
 }
 
-/// The reply of a predicate to [`ask`].
+/// A predicate's answer when [`ask`] queries which parts of a state the predicate reads.
 #[derive(Clone, Default)]
 pub enum Reply {
     #[default]
@@ -119,7 +120,6 @@ thread_local! {
     static REPLY: Cell<Reply> = const { Cell::new(Reply::Opaque) };
 }
 
-/// The identity of a function.
 pub fn address<F: ?Sized>(function: &Arc<F>) -> usize {
     Arc::as_ptr(function).addr()
 }
@@ -138,9 +138,9 @@ pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
 
 /// Lets a predicate tell [`ask`] which parts of a state it reads.
 ///
-/// The predicate calls this function first, and passes its own address. If `ask` is waiting for
-/// this predicate, the function stores `reply()` and returns true. The predicate then skips its
-/// body.
+/// A predicate calls `replies` before its own body, and passes its own address. If the predicate is
+/// the one that `ask` is querying, `replies` stores `reply()` for `ask` and returns true. The
+/// predicate then skips its body.
 pub fn replies(predicate: usize, reply: &dyn Fn() -> Reply) -> bool {
     let Some(asked) = ASKED.get() else {
         return false;
@@ -152,12 +152,14 @@ pub fn replies(predicate: usize, reply: &dyn Fn() -> Reply) -> bool {
     asked == predicate
 }
 
-/// Builds a closure that knows its own [`address`], by passing that address to `function`.
+/// Builds a closure that knows its own [`address`]. `function` receives the address at which the
+/// closure will be stored, and returns the closure.
 pub fn with_address<F>(function: impl FnOnce(usize) -> F) -> Arc<F> {
     Arc::new_cyclic(|this: &Weak<F>| function(this.as_ptr().addr()))
 }
 
-/// Builds a predicate that normally evaluates `$holds`, but answers [`ask`] with `$reply`.
+/// Builds a predicate with the body `$holds`. `$reply` declares which parts of a state the body
+/// reads. The search retrieves that declaration with [`ask`].
 macro_rules! scoped {
     (|$($argument:ident: $type:ty),*| $holds:expr, $reply:expr) => {
         $crate::ids::scope::with_address(|this| {

@@ -1,4 +1,5 @@
-//! The interface through which a [`System`] finds and renames ballots or terms.
+//! The interface through which a [`System`] finds the ballots or terms in a state, and renames them
+//! to canonical values. The search treats two states as one if they are equal after renaming.
 
 use std::collections::BTreeSet;
 

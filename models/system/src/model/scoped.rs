@@ -47,7 +47,6 @@ impl Quantifier {
     }
 }
 
-/// A predicate that can be shared among threads.
 macro_rules! predicate {
     ($($argument:ty),*) => { impl Fn($($argument),*) -> bool + Send + Sync + 'static };
 }
@@ -55,9 +54,9 @@ macro_rules! predicate {
 /// Builds a condition that applies the user's predicate to parts of a state, for example to each
 /// process in turn.
 ///
-/// `has_witness(system, state, wanted)` must say whether the user's predicate returns `wanted` for
-/// any of those parts. `wanted` is `false` for an invariant, because the search looks for a
-/// violation. It is `true` for a reachability property.
+/// The search looks for a *witness*: a part for which the user's predicate returns `wanted`.
+/// `wanted` is `false` for an invariant, and `true` for a reachability property.
+/// `has_witness(system, state, wanted)` must say whether `state` contains a witness.
 pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     reads: Reads,
@@ -75,7 +74,7 @@ pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     }
 }
 
-/// A condition on the application's state.
+/// A condition on the client's history of requests and outputs (`Application::View`).
 pub fn views<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&System<P, A>, &A::View),
@@ -95,7 +94,8 @@ pub fn processes<P: Protocol + 'static, A: Application<P> + 'static>(
     })
 }
 
-/// A condition on each process together with the application's state.
+/// A condition on each process. `holds` also receives the client's history of requests and outputs
+/// (`Application::View`).
 pub fn processes_with_view<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&Process<P>, &A::View),
@@ -109,7 +109,8 @@ pub fn processes_with_view<P: Protocol + 'static, A: Application<P> + 'static>(
     )
 }
 
-/// A condition on each pair of processes. The one with the lower id comes first.
+/// A condition on each pair of processes. The first argument of `holds` is the process with the
+/// lower id.
 pub fn pairs<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&Process<P>, &Process<P>),
@@ -275,7 +276,6 @@ pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
     map_functions(property, on_state, on_case, |on_step| on_step)
 }
 
-/// Transforms each predicate of a property.
 pub(crate) fn map_functions<M: Model, N: Model>(
     property: Property<M>,
     on_state: impl Fn(OnState<M>) -> OnState<N>,
@@ -307,8 +307,9 @@ pub(crate) fn map_functions<M: Model, N: Model>(
     }
 }
 
-/// Converts a property of states into a property of their equivalence classes. Each predicate keeps
-/// its declaration of what it reads, so the search can still cache its results.
+/// Adapts a property of a `System` to the system's `Quotient`, which treats equivalent states as
+/// one. If a predicate declares which parts of a state it reads, that declaration is preserved, so
+/// the search can still cache the predicate's results.
 pub fn on_classes<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<Quotient<System<P, A>>> {

@@ -83,8 +83,8 @@ impl Session<'_> {
                 tables.extend(self.tables(entry, reports));
             }
         }
-        // Random walks (`swarms`) follow the exhaustive searches, unless the user selected only
-        // part of the default check.
+        // After the exhaustive searches, run random walks (`swarms`). Skip the walks if the user
+        // narrowed the check, for example to one instance or one property.
         let is_default_run = is_whole && (checked.len() > 1 || self.line.models.len() == 1);
         let swarms = match is_default_run && engine == Engine::Quorate {
             true => self.swarms(&models)?,
@@ -225,8 +225,8 @@ impl Session<'_> {
             true => 1,
             false => self.threads.min(count).clamp(1, LANES_MAX),
         };
-        // When several models are checked on a terminal, log only the instances that do not pass.
-        // Each model's summary covers the others.
+        // If several models are checked and stderr is a terminal, log only the instances that do
+        // not pass. The passing instances are covered by each model's summary.
         let has_one_model = instances.iter().map(|it| it.entry.name()).all_equal();
         let logs_all = self.is_verbose || has_one_model || !stderr().is_terminal();
         let check = |index: usize| {

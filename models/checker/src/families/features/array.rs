@@ -22,7 +22,8 @@ const NOT_FOUND: &str = "the search gave up";
 const APART_OR_NOT_FOUND: &str = "never together";
 const TOO_LARGE: &str = "left to --deep";
 
-/// A generated instance that is checked by default.
+/// An instance of the model that enables one combination of features and faults. It is checked by
+/// default.
 #[derive(Clone)]
 pub struct Row {
     pub name: &'static str,
@@ -34,8 +35,8 @@ pub struct Row {
 #[derive(Clone, Default)]
 pub struct Array {
     pub rows: Vec<Row>,
-    /// The combinations that need larger bounds before one run can use all their features. Each
-    /// entry records the smallest bounds that suffice.
+    /// Some features can occur in the same run only if the model's bounds are raised. This field
+    /// lists those combinations of features, each with the smallest bounds that suffice.
     pub larger: Vec<Combination>,
     /// The combinations whose features never occur together in one run. An exhaustive search found
     /// no such run at any of the model sizes that were tried.

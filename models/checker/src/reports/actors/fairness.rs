@@ -120,7 +120,8 @@ fn class(fingerprint: Fingerprint) -> u64 {
     (fingerprint >> 64) as u64
 }
 
-/// Passes the pieces of `value`'s `Debug` output to `take`, until `take` returns false.
+/// Formats `value` with `Debug`, and calls `take` on each string that the formatter writes, such as
+/// a field name. Stops when `take` returns false.
 fn scan(value: &dyn Debug, take: impl FnMut(&str) -> bool) {
     struct Scanner<F>(F);
     impl<F: FnMut(&str) -> bool> Write for Scanner<F> {
@@ -153,8 +154,10 @@ fn hash_of_characters(value: &dyn Debug) -> Fingerprint {
     fingerprint(&sum, Bits64)
 }
 
-/// Returns a delivery's fairness class: a hash of the sender and the receiver. Both precede the
-/// field `msg` in the action's `Debug` output, so that output is hashed only up to `msg`.
+/// If `action` is a delivery, identifies its link by hashing the sender and the receiver.
+///
+/// A delivery prints as `Deliver { src: .., dst: .., msg: .. }`, so this function hashes the
+/// `Debug` output only up to the word `msg`.
 fn link(action: &dyn Debug) -> Option<u64> {
     is_variant(action, "Deliver").then(|| {
         let mut hash = 0;

@@ -15,7 +15,8 @@ const BATCH_MAX: usize = 4096;
 /// have infinitely many states in which it barely advances, so that order alone might never reach a
 /// violation. Once in this many pops, the queue therefore takes the shallowest state instead.
 const BY_DEPTH_EVERY: usize = 32;
-/// Beyond this depth, the state space is probably infinite, so the queue turns breadth-first.
+/// A state deeper than this suggests that the search is following an infinite run. The queue then
+/// switches to breadth-first order, so that this run cannot starve the other states.
 const DEPTH_MAX: u32 = 256;
 
 /// A priority queue of unexpanded states.
@@ -31,12 +32,14 @@ pub struct Queue {
 }
 
 impl Queue {
-    /// An upper bound on the number of waiting states.
+    /// An upper bound on the number of states that remain to be expanded. The heap may still hold
+    /// states that have already been expanded or subsumed.
     pub fn waiting(&self) -> usize {
         self.by_progress.len()
     }
 
-    /// Enqueues the state that was last inserted into `kept`. `messages` is its number of messages.
+    /// Enqueues the state with the id `number`, which must be the newest state in `kept`.
+    /// `messages` counts the messages in that state.
     pub fn push(&mut self, number: Number, progress: u32, messages: u32, kept: &Antichains) {
         (self.by_progress).push((Reverse(progress), messages, Reverse(number)));
         self.by_depth.push(Reverse((kept.depth(number), number)));

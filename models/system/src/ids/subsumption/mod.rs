@@ -39,7 +39,6 @@ use messages::MessageCache;
 /// How many states of a batch a thread takes at a time.
 const CHUNK: usize = 32;
 
-/// The variants of the search.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub enum Mode {
     /// Never merges states, so every stored state is reachable.
@@ -51,7 +50,6 @@ pub enum Mode {
     Merging,
 }
 
-/// The result of a search.
 pub struct Subsumed<'a> {
     pub end: End,
     /// The search statistics. `progress.unique` counts only the states that no other state
@@ -101,8 +99,9 @@ pub type Inspect<'i> = Option<&'i mut dyn FnMut(&Subsumed<'_>)>;
 
 /// Runs the subsumption search on the first `count` properties of `subject`.
 ///
-/// With `inspect`, liveness is checked after the safety search. Otherwise the two are interleaved,
-/// which finds violations sooner.
+/// Normally the safety search and the liveness search are interleaved, which finds violations
+/// sooner. If the callback `inspect` is given, the safety search runs first, then the callback, and
+/// then the liveness search.
 ///
 /// # Errors
 ///

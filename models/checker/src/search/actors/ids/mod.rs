@@ -58,7 +58,7 @@ pub struct Cache {
     pub model: Box<dyn IdModel>,
     pub group: Arc<Group>,
     pub properties: Arc<Properties>,
-    /// The step cache, which all threads share.
+    /// The cached results of `Self::step`. All threads share them.
     steps: Arc<Mutex<Steps>>,
     records: HashMap<(Id, Record), Id>,
     orbits: Orbits,
@@ -134,7 +134,8 @@ impl Cache {
         next
     }
 
-    /// Returns the history after an actor in the state `local` handles `input` and sends `sent`.
+    /// Returns the value of the model's history variable after one step. In that step, an actor in
+    /// the state `local` handles `input` and sends the messages `sent`.
     pub fn history_after(&mut self, history: Id, (local, input): (Id, Input), sent: &[Id]) -> Id {
         let mut has_changed = false;
         let next = Record::all(input, sent).fold(history, |before, record| {
@@ -168,10 +169,12 @@ impl Cache {
         (self.group).refute(|| "the history differs from its image".to_owned());
     }
 
-    /// Records for the report how the search treated a step: taken, disabled, postponed and so on.
+    /// Records whether a step was taken, disabled, postponed and so on, so that this can be
+    /// reported to the user.
     pub fn note(&mut self, mark: Mark, (actor, input): Event) {
-        // Record a timeout under every permutation of actor ids. A timer may contain an id, so
-        // symmetry reduction would otherwise hide some timers from the report.
+        // A timer may contain an actor id, as in `Resend(1)`. With symmetry reduction, the search
+        // may fire `Resend(1)` but never the symmetric `Resend(2)`. Both can fire in the model, so
+        // record the timeout under every permutation of interchangeable actors.
         let is_timeout = matches!(input, Input::Timeout(_));
         if is_timeout && !self.orbits.noted.insert((mark, input)) {
             return;

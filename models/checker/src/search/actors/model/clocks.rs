@@ -119,11 +119,11 @@ pub struct Clocks<T> {
 #[derive(Clone, Debug, Default)]
 pub struct Stopwatch {
     pub now: u64,
-    /// One entry for each liveness property.
+    /// For each liveness property, how long the run has waited for that property's goal.
     pub waits: Vec<Wait>,
 }
 
-/// How long a run has waited for a goal.
+/// How long a run has waited for the goal of a liveness property, such as "a leader is elected".
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Wait {
     /// When the wait began: the time of the trigger for a leads-to property, and otherwise 0.

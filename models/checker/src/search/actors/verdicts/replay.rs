@@ -133,7 +133,8 @@ fn follow<A: CheckableActor, C, H: History>(
     Some(())
 }
 
-/// Appends `steps` to a run that has just stabilised. Returns `None` if a step is not enabled.
+/// Appends `steps` to `run`, which ends at the moment when the network stabilises. Returns `None`
+/// if a step is not enabled.
 pub fn continued<A: CheckableActor, C, H: History>(
     typed @ TypedModel { model, .. }: &TypedModel<A, C, H>,
     mut run: Run<PartialSynchrony<A, C, H>>,
@@ -141,10 +142,11 @@ pub fn continued<A: CheckableActor, C, H: History>(
 ) -> Option<Run<PartialSynchrony<A, C, H>>> {
     let (stem, lap) = steps.split_at(cycle.unwrap_or(steps.len()));
     follow(typed, &mut run, stem)?;
-    // One lap of the cycle may not return the model to exactly the same state, because the search
-    // ignores some parts of a state. For example, it ignores which variant of Stateright's
-    // `Network` enum holds the messages, and the status of other leads-to properties. Replay up to
-    // three laps, until a lap ends in the state where it began.
+    // The search that found the cycle ignores some parts of a state, so one lap may not return the
+    // model to exactly the same state. For example, the search ignores which variant of
+    // Stateright's `Network` enum holds the messages. It also ignores the status of the leads-to
+    // properties that it is not checking. Replay up to three laps, until a lap ends in the state
+    // where it began.
     for _ in 0..3 * usize::from(cycle.is_some()) {
         let (first, mut lap) = (run.last().clone(), lap.to_vec());
         run.cycle = Some(run.steps.len());

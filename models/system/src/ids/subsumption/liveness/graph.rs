@@ -21,8 +21,9 @@ use crate::ids::subsumption::parallel::map_chunks;
 /// If a run has this many timeouts without repeating a state, the graph is presumed infinite. The
 /// search raises this threshold if the user allows more memory.
 pub const TIMEOUTS_MAX: usize = 1000;
-/// Beyond this depth, the search expands only a few nodes at a time. It is then nearly depth-first,
-/// and reaches `TIMEOUTS_MAX` quickly if the graph is infinite.
+/// The search expands the newest nodes first, in batches. From this depth on, it uses very small
+/// batches, which makes it nearly depth-first. In an infinite graph, the search then quickly
+/// reaches the depth limit `TIMEOUTS_MAX`.
 const USUAL_DEPTH: u16 = 24;
 const CHUNK: usize = 16;
 
@@ -52,13 +53,13 @@ pub struct Graph {
     quiescent_states: HashMap<QuiescentState, Node>,
     middles: HashMap<(Node, Mask), Node>,
     unexpanded: Vec<Node>,
-    /// Maps each violated invariant to the first node where it failed, either in the node's own
-    /// state or along an outgoing edge.
+    /// Maps the index of each violated invariant to the first node where the search found a
+    /// violation. The violation is in the node's own state, or partway along an outgoing edge.
     pub violations: BTreeMap<usize, Node>,
 }
 
 impl Graph {
-    /// The number of quiescent states.
+    /// The number of vertices that hold a state. Dummy vertices do not count.
     pub fn states(&self) -> usize {
         self.quiescent_states.len()
     }
@@ -110,9 +111,10 @@ impl Graph {
 
     /// Expands nodes until the graph is complete.
     ///
-    /// The callback `limit` can stop the search early by returning `Some`. Its first argument is
-    /// the number of states in the graph. Its second is the number of newly visited intermediate
-    /// states, which the graph does not store.
+    /// The search regularly calls `limit(stored, visited)`, and stops early if the result is
+    /// `Some`. `stored` is the number of states in the graph. An edge stands for several steps, and
+    /// the graph does not store the states between those steps. `visited` is the number of such
+    /// states that the search has newly visited.
     pub fn complete(
         &mut self,
         goals: &Goals<'_>,

@@ -9,11 +9,12 @@
 //! * **Claim:** from a state, the enabled steps of one actor, A, suffice to reach every final state
 //!   of the exchange. Steps of different actors commute, so every run can be reordered to begin
 //!   with one of A's steps. These steps are a *persistent set* (Godefroid, 1996).
-//! * **Condition:** no other actor can send A a message that arrives before those steps. On a FIFO
-//!   link, a new message queues behind those in flight, so A meets the condition if it has only one
-//!   sender.
-//! * **Check:** `Exchanges::merge` looks for such a message in every run that follows A's first
-//!   step. Those runs cover everything that the other actors can do without A.
+//! * **Condition:** until A takes one of those steps, no other actor can send A a message that A
+//!   could receive first. A new message on a non-empty FIFO link is harmless, because it queues
+//!   behind the messages already in flight.
+//! * **Check:** the search takes one of A's steps, and explores the runs that follow. Those runs
+//!   include everything that the other actors can do without A. `Exchanges::merge` then tests
+//!   whether any of those runs sends A a message that breaks the condition.
 //!
 //! The reduction skips intermediate states, so it never applies to leads-to properties or
 //! invariants. For an eventually-always property, the search must learn whether the goal is false
@@ -57,7 +58,7 @@ const CYCLE_DEPTH_MIN: usize = 128;
 /// The timer id of the client's retry timer.
 pub const CLIENT: Id = NONE;
 
-/// Why the search stopped before finding all quiescent states.
+/// Why the search could not follow every run until the network was empty.
 pub enum Unfinished {
     /// Time or memory ran out, the user interrupted, or a timer has an unsupported duration.
     Limit,
@@ -97,7 +98,8 @@ struct Summary {
     /// The links on which at least one run sends a message. Only the partial-order reduction needs
     /// them. A safety check does not use that reduction, and leaves this set empty.
     links: Links,
-    /// The runs' final states, as an index into `Exchanges::ends`. `NONE` until one is found.
+    /// The set of states in which the summarised runs end, as an index into `Exchanges::ends`.
+    /// `NONE` until the search has reached the end of a run.
     ends: u32,
 }
 
@@ -130,7 +132,8 @@ pub struct Exchanges {
     visits: u32,
     frames: Vec<Frame>,
     encoded: Vec<Id>,
-    /// The stack of enabled events. Within a frame, the events of each actor are adjacent.
+    /// The enabled events of all the states in `frames`, concatenated. Within one state's events,
+    /// those of the same actor are adjacent.
     events: Vec<Event>,
     /// True while the steps of a run that the search has already found are being rebuilt. The time
     /// and memory limits must not interrupt that work.
@@ -188,9 +191,10 @@ fn list_events(all: &Configurations, encoded: &[Id], events: &mut Vec<Event>) {
             sent = sent.wrapping_add(1 << shift(sender(event)));
             received = received.wrapping_add(1 << shift(event.0));
         }
-        // The partial-order reduction needs an actor to which no other actor is about to send. The
-        // receiver of a broadcast usually qualifies, so sort likely receivers first. Such an actor
-        // has exactly one event, and the sender of that event has many messages in flight.
+        // The partial-order reduction needs an actor to which no other actor is about to send. An
+        // actor that is about to receive a broadcast usually qualifies, so try such actors first.
+        // As a heuristic, look for an actor with exactly one enabled delivery, from a sender that
+        // has many messages in flight.
         let is_exact = events.len() < first + 16;
         events[first..].sort_by_key(|it| match received >> shift(it.0) & 15 {
             1 if is_exact => (!sent >> shift(sender(it)) & 15, it.0),
@@ -237,7 +241,8 @@ impl Exchanges {
         watch
     }
 
-    /// Encodes the start state of a search. `set` lists the timers that have just been started.
+    /// Encodes the state in which a search starts. The argument `set` lists the timers that have
+    /// just been started.
     pub fn begin(
         &mut self,
         all: &mut Configurations,
@@ -263,8 +268,9 @@ impl Exchanges {
         }
     }
 
-    /// Applies `event` to the state `encoded`. Returns the links on which the actor sends messages,
-    /// and the properties that the step violates. Omits properties that are already decided.
+    /// Applies `event` to the state `encoded`. Returns the links on which the step sends messages,
+    /// and the properties that the step violates. The result omits properties that already have a
+    /// verdict.
     ///
     /// `event` may deliver a message that is not in flight. That is how client requests arrive.
     #[inline]
@@ -450,8 +456,8 @@ impl Exchanges {
         Ok(self.summaries[result.expect("the root is finished") as usize].ends)
     }
 
-    /// Returns the quiescent states reachable from the state `encoded`, as an index into
-    /// `self.ends`.
+    /// Starts in the state `encoded`, and delivers messages until the network is empty. Returns the
+    /// set of possible final states, as an index into `self.ends`.
     fn ends_of(&mut self, context: &mut Context<'_>, encoded: Vec<Id>) -> Result<u32, Unfinished> {
         self.memo.recent = 0;
         self.search(context, encoded).inspect_err(|_| {
@@ -491,12 +497,15 @@ impl Exchanges {
         }
     }
 
-    /// Delivers the client's requests (`causes`) in every order, collecting states in `seen`.
+    /// Delivers the client's requests (`causes`) in every order. Adds the resulting states to
+    /// `seen`.
     ///
-    /// `unused` holds the requests that can still arrive. `needed` holds those that must arrive
-    /// before the run may end. The two sets differ because a request may have no effect in `state`.
-    /// Such a request could arrive now and be ignored, so it leaves `needed`. It could also arrive
-    /// later, so it stays in `unused`.
+    /// `unused` and `needed` are bit masks over `causes`. `unused` marks the requests that can
+    /// still arrive. `needed` marks the requests that must arrive before the run may end.
+    ///
+    /// The masks differ when a request has no effect in `state`. That request could arrive now and
+    /// be ignored, so this function clears its bit in `needed`. The request could instead arrive
+    /// later and have an effect, so its bit in `unused` stays set.
     fn orders(
         &mut self,
         context: &mut Context<'_>,
