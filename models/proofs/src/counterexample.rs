@@ -26,7 +26,7 @@ impl Display for Counterexample {
 /// An atomic formula without variables. It refers to each element by its index in its sort.
 #[derive(Clone, Copy, PartialEq)]
 enum Atom {
-    /// The relation with this index contains the tuple.
+    /// `Fact(relation, tuple)` states that `relation` contains `tuple`.
     Fact(usize, Tuple),
     /// `Member(sort, set, member)` states that `set`, an element of `sort`, contains `member`.
     Member(usize, Element, Element),

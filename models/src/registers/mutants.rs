@@ -11,7 +11,10 @@ use crate::mutant::{self, Bug, Mutated};
 use crate::register::Value;
 use crate::replication::Key;
 
-/// A mutant of the register protocol. The protocol has no `Rules` trait to override, hence `()`.
+/// A mutant of the register protocol.
+///
+/// The first type argument is for mutants that override a method of their protocol's `Rules` trait.
+/// The register protocol has no such trait, so the argument is `()`.
 pub type Mutant = mutant::Mutant<(), Registers<Key, Value>>;
 
 impl Mutant {

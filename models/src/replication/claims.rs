@@ -1,4 +1,5 @@
-//! Builds a property for each guarantee of replicated objects, even those expected to be violated.
+//! Turns each guarantee that a replicated object could offer, such as availability, into a
+//! property. If a protocol does not offer the guarantee, the checker expects a violation.
 
 use itertools::Itertools;
 use quorate::protocol::Release;
@@ -18,7 +19,8 @@ use crate::system::{Disk, Process, System, SystemState, Timers};
 pub type Model<P, O = Registers> = System<P, Clients<O>>;
 
 properties! {
-    /// The records on disk match the durable state.
+    /// Replaying the records that a process has written, including unflushed ones, yields exactly
+    /// the durable part of its in-memory state.
     pub READS_BACK = "whoever comes up again finds what it believes durable",
         title "Recovery restores exactly the durable state";
     COMPLETES = "the clients of some workload come to an end",
@@ -43,8 +45,9 @@ pub fn model<O: Object, P: Replicated<O>>(
         // An immediate response (`AtOnce`) implies an eventual one (`Available`), so there is no
         // need to check both.
         let is_needless = *promise == Promise::Available && scenario.expects(Promise::AtOnce);
-        // Consensus protocols need accurate timers for a liveness check. Otherwise votes could
-        // split forever, and the bound on terms would hide such runs.
+        // Skip the liveness properties of a consensus protocol (`terms > 0`) unless timers are
+        // accurate. With inaccurate timers, votes could split forever. The check would miss such
+        // runs, because the model bounds the number of terms.
         let is_of_fair_runs = matches!(promise, Promise::Available | Promise::Convergent);
         let is_accurate = scenario.environment.timers == Timers::Accurate;
         let is_undecided = is_of_fair_runs && scenario.terms > 0 && !is_accurate;

@@ -1,4 +1,5 @@
-//! Checks replicated objects under the partitions of the CAP [adversary](crate::adversary).
+//! Tests the CAP trade-off on replicated objects. The [adversary](crate::adversary) partitions a
+//! writer from a reader, and looks for a loss of availability or linearizability.
 
 use quorate::protocol::ProcessId;
 use quorate::replication::{Operation, Output, Request, Response};

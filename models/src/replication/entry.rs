@@ -25,7 +25,6 @@ pub use super::interface::{ModelParameters, Replication, Visitor};
 #[derive(Clone, Copy, Debug)]
 pub struct ReplicationEntry<R>(pub R);
 
-/// A visitor that builds a model for the checker.
 struct ToCheck(Scenario);
 
 impl Visitor for ToCheck {

@@ -22,7 +22,7 @@ pub trait ModelParameters: Args + Clone + Serialize + Send + Sync + 'static {
     /// Returns a message that names the invalid parameter and says how to fix it.
     fn validate(&self) -> Result<(), String>;
 
-    /// The clients and the environment.
+    /// The parameters that describe the clients and the environment, such as the allowed faults.
     fn scenario(&self) -> &Scenario;
 }
 
@@ -31,13 +31,14 @@ pub trait Replication: Copy + Sync + 'static {
     /// The parameters.
     type Parameters: ModelParameters;
 
-    /// The name on the command line.
+    /// The model's name on the command line.
     const NAME: &'static str;
 
-    /// A one-line description of the objects.
+    /// A one-line description of the model.
     const SUMMARY: &'static str;
 
-    /// Guided tours: see [`Family::TOURS`](quorate_checker::entry::Family::TOURS).
+    /// Guided tours through runs of the model: see
+    /// [`Family::TOURS`](quorate_checker::entry::Family::TOURS).
     const TOURS: &'static str = "";
 
     /// The protocol features to check in combination: see
@@ -56,7 +57,8 @@ pub trait Replication: Copy + Sync + 'static {
     #[doc(hidden)]
     const INSTANCES: &'static str = "";
 
-    /// See [`Family::presentation`](quorate_checker::entry::Family::presentation).
+    /// The titles, bounds and highlighted properties to show in reports: see
+    /// [`Family::presentation`](quorate_checker::entry::Family::presentation).
     fn presentation() -> Presentation {
         super::presented::plain()
     }
@@ -82,7 +84,7 @@ pub trait Visitor {
     type Output;
 
     /// Visits the protocol that `protocol()` constructs. The visitor may call `protocol`
-    /// repeatedly.
+    /// repeatedly. `objects` is the data type that the protocol replicates, such as a register.
     fn visit<O, P>(
         self,
         objects: O,

@@ -117,7 +117,7 @@ fn no_write_is_lost(_: &Cluster, world: &World) -> bool {
         })
 }
 
-/// The writes in a log and its snapshot.
+/// The set of client-written values that `log` or `snapshot` contains.
 fn stored(log: &Log<Result<u8, Update>>, snapshot: Option<&Snapshot<Machine>>) -> Written {
     let in_log = log.entries().filter_map(|(_, entry)| match entry {
         Entry::Command { command, .. } => command.as_ref().ok(),
@@ -131,8 +131,8 @@ fn stored(log: &Log<Result<u8, Update>>, snapshot: Option<&Snapshot<Machine>>) -
     Written(in_log.chain(in_snapshot).fold(0, |all, value| all | value))
 }
 
-/// The memberships that are in effect or may take effect: the committed one, and each node's newest
-/// uncommitted one.
+/// Lists the cluster memberships that are in effect or may take effect. These are the committed
+/// membership, and the newest uncommitted membership in each node's log.
 fn memberships<'a>(model: &'a Cluster, world: &'a World) -> impl Iterator<Item = Membership> + 'a {
     let current = world.originals().map(|(_, process)| &process.raft);
     let version = world.roster.version;
@@ -184,15 +184,16 @@ fn addresses_are_usable(_: &Cluster, world: &World) -> bool {
     Published.has_quorum(world.roster.membership, Purpose::Election, usable)
 }
 
-/// The running members that were not wiped, and that listen on the address listed in the roster.
+/// The members that are running, have never lost their disk, and listen on the address that the
+/// roster lists for them.
 fn reachable(world: &World) -> ProcessSet {
     let up = world.originals();
     let up = up.filter(|(node, it)| world.roster.address(*node) == Some(&it.listens_at));
     up.map(|(node, _)| node).collect()
 }
 
-/// Whether the reachable members form a quorum. During a change, they must be a majority of both
-/// the old and the new voters.
+/// Whether the reachable members form a quorum. During a membership change, they must be a majority
+/// of both the old and the new voters.
 fn has_majority(model: &Cluster, world: &World) -> bool {
     let up = reachable(world);
     memberships(model, world).all(|it| Published.has_quorum(it, Purpose::Election, up))

@@ -1,4 +1,4 @@
-//! A simplified textbook sketch of two-phase commit, without a log, timeouts or retries. The
+//! A simplified textbook version of two-phase commit, without a log, timeouts or retries. The
 //! coordinator calls `prepare` on each participant in turn. At the first No vote it calls
 //! `rollback` on all of them, even those not yet asked. Otherwise it calls `commit` on each.
 
@@ -30,10 +30,10 @@ pub struct TwoPhaseCommit {
     pub reading: Participants,
 }
 
-/// A participant's methods.
+/// The remote procedure calls that the coordinator makes to a participant.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Method {
-    /// Returns the participant's vote.
+    /// Asks the participant to vote.
     Prepare,
     /// Commits the transaction.
     Commit,
@@ -44,11 +44,11 @@ pub enum Method {
 /// The state of the coordinator.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Coordinator {
-    /// No call of `commit` is in progress.
+    /// The coordinator is not handling a commit request from the client.
     Idle,
     /// The coordinator is waiting for a participant's response.
     Calling {
-        /// The number of the application's commit attempt, counted from 1.
+        /// Identifies the client's attempt to commit: 1 for the first attempt, and so on.
         number: u8,
         /// The method.
         method: Method,
@@ -62,7 +62,7 @@ pub enum Coordinator {
 pub enum Participant {
     /// The participant has no work for the transaction.
     Idle,
-    /// The participant will vote Yes.
+    /// The participant has work for the transaction, and will vote Yes when asked.
     Working,
     /// The participant has voted Yes.
     Prepared,
@@ -99,14 +99,14 @@ impl Debug for State {
 pub enum Message {
     /// The coordinator calls a method of a participant.
     Call {
-        /// The number of the application's commit attempt, counted from 1.
+        /// Identifies the client's attempt to commit: 1 for the first attempt, and so on.
         number: u8,
         /// The method.
         method: Method,
     },
     /// The return of a call, with its result.
     Return {
-        /// The number of the application's commit attempt, counted from 1.
+        /// Identifies the client's attempt to commit: 1 for the first attempt, and so on.
         number: u8,
         /// The method.
         method: Method,
@@ -115,7 +115,7 @@ pub enum Message {
     },
 }
 
-/// A request of the application.
+/// A request from the client.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Request {
     /// Asks a participant to work on the transaction.
@@ -287,13 +287,14 @@ impl Sketch for TwoPhaseCommit {
     }
 }
 
-/// The application. It gives every participant work, and then calls `commit`.
+/// The client. It gives every participant work, and then asks the coordinator to commit.
 #[derive(Clone, Copy, Debug)]
 pub struct Caller {
     sketch: TwoPhaseCommit,
-    /// The maximum number of `commit` calls. The application retries until one returns.
+    /// The maximum number of commit requests. The client stops retrying once the coordinator
+    /// reports a decision.
     calls: u8,
-    /// Whether the application may abort work at a participant.
+    /// Whether the client may ask a participant to abort its work.
     gives_up: bool,
 }
 
@@ -340,13 +341,13 @@ impl Application<Processes> for Caller {
     }
 }
 
-/// What the processes have reported to the application about the single transaction.
+/// What the processes have reported to the client about the transaction.
 fn told(view: &View) -> Told {
     let told = view.transactions.get(&TRANSACTION);
     told.copied().unwrap_or_default()
 }
 
-/// The model of the simplified two-phase commit and its application.
+/// The model of the simplified two-phase commit and its client.
 pub type Model = System<Processes, Caller>;
 type ModelState = SystemState<Processes, Caller>;
 
@@ -361,7 +362,8 @@ fn participant(case: usize) -> ProcessId {
     ProcessId(case as u16 + 1)
 }
 
-/// Builds the model, with the properties that real two-phase commit guarantees.
+/// Builds the model of the simplified protocol. The properties to check are the guarantees of the
+/// full two-phase commit protocol.
 pub fn model(parameters: &Parameters, reading: Participants) -> Claimed<Model> {
     let sketch = TwoPhaseCommit {
         participants: parameters.members,

@@ -10,7 +10,7 @@ use quorate::timing::{Durations, Timeouts};
 pub type Timers<P> = Vec<(<P as Protocol>::Timer, Option<Durations>)>;
 pub type Stepped<P> = (<P as Protocol>::State, Timers<P>);
 
-/// Changes the state or the input before a step.
+/// A hook that lets a mutant change a process's state or input just before a step.
 pub type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
 /// A hook that lets a mutant change which timers a step sets or cancels. Its arguments are:
 ///
@@ -54,13 +54,14 @@ impl<P: Protocol> Bug<P> {
 
 /// The code that a model runs: the production code by default, or a [mutant](crate::mutants).
 pub struct Code<P: Protocol, R: ?Sized + 'static> {
-    /// The protocol's rules.
+    /// An implementation of the protocol's `Rules` trait. A mutant can inject a bug by overriding
+    /// one of the trait's methods.
     pub rules: &'static R,
     pub(crate) bug: Bug<P>,
 }
 
 impl<P: Protocol, R: ?Sized> Code<P, R> {
-    /// The production code, with its protocol rules replaced by `rules`.
+    /// Runs the production code with the given implementation of the protocol's `Rules` trait.
     pub fn with_rules(rules: &'static R) -> Self {
         Self {
             rules,

@@ -13,7 +13,6 @@ use crate::search::distinct::lock;
 /// has run this long. A shorter search leaves them to the final report.
 const LONG: Duration = Duration::from_secs(1);
 
-/// The violations of one check.
 pub struct Violations<'a> {
     entry: &'a dyn Entry,
     what: &'a str,

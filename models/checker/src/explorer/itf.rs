@@ -162,7 +162,8 @@ fn record<'a>(fields: impl Iterator<Item = (&'a str, Json)>) -> Map<String, Json
         if name.is_empty() {
             name += "value";
         }
-        // Also rename `tag`, because ITF readers treat a record with that field as a variant.
+        // Avoid duplicate names. Avoid the name `tag` too, because ITF readers treat a record with
+        // a `tag` field as an enum variant.
         while record.contains_key(&name) || name == "tag" {
             name.push('_');
         }

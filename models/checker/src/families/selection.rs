@@ -1,7 +1,7 @@
 //! Encodes the user's choice of model, instance, mutant and parameters as a URL query.
 //!
-//! A parameter keeps the dashes of its flag, so that it cannot collide with a key of the API:
-//! `model=raft&instance=crash&--servers=5`.
+//! An example is `model=raft&instance=crash&--servers=5`. A parameter keeps the dashes of its flag,
+//! so that its name cannot collide with a fixed query key such as `model` or `instance`.
 
 use std::borrow::Cow;
 
@@ -26,7 +26,6 @@ pub struct Selection {
     pub flags: Vec<(String, String)>,
 }
 
-/// The decoded keys and values of a URL's query.
 fn pairs(query: &str) -> impl Iterator<Item = (String, String)> {
     let decoded = |text: &str| {
         let text = text.replace('+', " ");
@@ -99,7 +98,7 @@ impl Selection {
         }
     }
 
-    /// The query of a URL, without the question mark.
+    /// Encodes this selection as a URL query, without the leading question mark.
     pub fn query(&self) -> String {
         let names = [
             ("model", Some(&self.model)),

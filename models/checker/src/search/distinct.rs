@@ -20,7 +20,6 @@ pub struct Distinct<T> {
     bits: FingerprintBits,
 }
 
-/// The result of [`Distinct::identify`].
 pub struct Identity {
     pub fingerprint: Fingerprint,
     pub is_new: bool,

@@ -37,13 +37,14 @@ impl Place {
 pub(crate) struct Record {
     pub place: Place,
     pub event: Event,
-    /// The fractional part of the time, in billionths.
+    /// The timestamp's fractional part, multiplied by 10^9. `event.time` has the integer part.
     pub fraction: u32,
     pub synonym: Option<Synonym>,
-    /// Whether the event has Jepsen's mark `:final? true`.
+    /// Whether the event has `:final? true`, which Jepsen puts on the reads at the end of a test.
     pub is_final: bool,
     pub is_json: bool,
-    /// True if this event invokes a read without a key. The read's completion names the key.
+    /// True if this event invokes a read but does not say which key it reads. The key is then taken
+    /// from the event that completes the read.
     pub lacks_key: bool,
 }
 
@@ -180,7 +181,8 @@ fn time(datum: &Datum) -> Result<Option<(u64, u32)>, String> {
     }
 }
 
-/// The name of the transactional workload that an event belongs to.
+/// If an event belongs to one of Jepsen's transactional workloads that this crate cannot check,
+/// returns the workload's name.
 fn transactional(function: &str, value: &Datum) -> Option<&'static str> {
     match function {
         "transfer" => return Some("bank"),
@@ -190,7 +192,8 @@ fn transactional(function: &str, value: &Datum) -> Option<&'static str> {
     let Datum::List(steps) = value else {
         return None;
     };
-    // With Jepsen's independent keys, the value is `[key steps]`. Extract the steps.
+    // A transaction is a list of steps such as `[:append 1 2]`. A test that uses
+    // `jepsen.independent` wraps that list as `[key steps]`, so unwrap it.
     let steps = match &steps[..] {
         [key, Datum::List(steps)] if !matches!(key, Datum::List(_)) => steps,
         steps => steps,
@@ -205,8 +208,8 @@ fn transactional(function: &str, value: &Datum) -> Option<&'static str> {
         match (name.trim_start_matches(':'), arguments.len(), function) {
             ("append", 2, _) => Some("list-append"),
             ("send" | "poll", _, "txn" | "") => Some("kafka"),
-            // Do not reject reads and writes in an operation named `txn`. The checker supports
-            // those, and treats them as one operation on several registers.
+            // An operation named `txn` may consist of reads and writes. The checker supports this
+            // case, and treats it as one operation on several registers.
             ("r" | "w", 2, function) if function != "txn" => Some("read-write transaction"),
             _ => None,
         }

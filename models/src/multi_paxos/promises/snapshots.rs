@@ -1,4 +1,4 @@
-//! Step properties of taking, sending and assembling snapshots.
+//! Assertions about the steps in which a server takes, sends or receives a snapshot.
 
 use quorate::multi_paxos::Message;
 use quorate::protocol::{Input, ProcessId};

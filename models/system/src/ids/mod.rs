@@ -55,7 +55,6 @@ use tables::Tables;
 /// Identifies an interned value, such as a process state or a message, within one system.
 pub type Id = u32;
 
-/// The id of a message, with its sender and receiver.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Message {
     pub id: Id,
@@ -106,7 +105,6 @@ impl Action {
     }
 }
 
-/// The cause of a step of a process.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Input {
     Start,
@@ -117,17 +115,15 @@ pub enum Input {
     Crash,
 }
 
-/// The result of a step of a process.
 #[derive(Clone, Copy, Debug)]
 pub struct Outcome {
     pub process: Id,
     /// The id of the list of sent messages.
     pub sent: Option<Id>,
-    /// The id of the list of outputs to the application.
+    /// The id of the list of outputs to the clients.
     pub outputs: Option<Id>,
 }
 
-/// A submitted request, or the outputs of a step.
 #[derive(Clone, Copy, Debug)]
 pub enum ViewUpdate {
     Submitted(Id),
@@ -154,14 +150,13 @@ pub enum IdEvent {
     Stabilised,
 }
 
-/// Callbacks that run the protocol and the application when `Tables` has no cached result.
+/// Callbacks that run the code of the protocol and its clients when `Tables` has no cached result.
 pub trait Callbacks {
     /// Returns the state of `process` before it first starts.
     fn unstarted(&self, process: ProcessId) -> Id;
 
     fn step(&self, process: Id, input: Input) -> Outcome;
 
-    /// Applies `update` to the application's state.
     fn view_after(&self, view: Id, update: ViewUpdate) -> Id;
 
     /// Whether a process uses the named protocol feature when it steps from state `before` to state
@@ -171,19 +166,19 @@ pub trait Callbacks {
     /// Compares two messages by their contents, not by their ids.
     fn compare(&self, one: Id, other: Id) -> Ordering;
 
-    /// The kind of a timer that is set at a process.
     fn timer_kind(&self, process: Id, timer: Id) -> TimerKind;
 
-    /// Sets `withheld[i]` if the application forbids `timers[i]` to fire in `state`.
+    /// Sets `withheld[i]` if the model does not let `timers[i]` fire in `state`.
     fn withholds(&self, state: (&[Id], Network), timers: &[(ProcessId, Id)], withheld: &mut [bool]);
 
-    /// Whether the model's bounds let `process` start an election while the system is unstable.
+    /// Whether the model's bounds let `process` start an election before stabilisation.
     fn allows_unstable_campaign(&self, state: &[Id], process: ProcessId) -> bool;
 
-    /// Whether the application may keep submitting `request`: see [`crate::Settling::retrying`].
+    /// Whether a client may retry `request` after stabilisation: see [`crate::Settling::retrying`].
     fn is_retried(&self, request: Id) -> bool;
 
-    /// Adds the enabled requests of the [client that starts after stabilisation](crate::NewWork).
+    /// A liveness check may add a client that starts after stabilisation (`NewWork`). This function
+    /// appends to `actions` the requests that this client can submit in `state`.
     fn new_requests(&self, state: &[Id], actions: &mut Vec<Action>);
 
     /// A liveness check may add a client that starts after stabilisation. The application's state
@@ -191,19 +186,18 @@ pub trait Callbacks {
     /// state `view` with that position set to `stage`.
     fn view_at(&self, view: Id, stage: u8) -> Id;
 
-    /// See [`crate::Application::is_recorded`].
     fn is_recorded(&self, message: Id) -> bool;
 
     /// Calls [`crate::Application::merge_key`]. An over-approximating search merges two states only
     /// if their messages have the same set of keys.
     fn merge_key(&self, message: Id) -> Option<u64>;
 
-    /// Estimates how late in a run a process state, message or application state occurs. By
-    /// default, larger data counts as later. The search expands states with lower estimates first.
+    /// Estimates how late in a run `part` occurs, so that the search can expand early states first.
+    /// The default estimate grows with the size of the value.
     fn progress(&self, part: Part) -> u32;
 
-    /// The application has numbered rules that declare a message obsolete. Each rule has three
-    /// conditions: on the sender's state, the receiver's state and the application's state.
+    /// A model has a list of rules that declare a message obsolete. Each rule has three conditions:
+    /// one on the sender's state, one on the receiver's state and one on the clients' state.
     /// `operand` selects which condition this function evaluates for `message`.
     ///
     /// For example, if `operand` is `Sender`, then `parts` lists sender states. The function sets
@@ -217,14 +211,14 @@ pub trait Callbacks {
     /// Hashes the in-memory state of a running process, without its disk or its unflushed writes.
     fn state_hash(&self, process: Id) -> u128;
 
-    /// Tests whether delivering `messages` to `process` has any effect other than replies.
+    /// Delivers `messages` to a copy of `process`, to check that they are obsolete. An obsolete
+    /// message may cause replies, but must have no other effect.
     fn probe(&self, process: Id, messages: &[Id]) -> Probed;
 
     /// Permutes the process ids in `part`. The system must use symmetry reduction.
     fn permuted(&self, part: Part, permutation: &Permutation) -> Id;
 }
 
-/// A component of a state.
 #[derive(Clone, Copy, Debug)]
 pub enum Part {
     Process(Id),
@@ -247,7 +241,7 @@ pub struct Scratch {
     numbers: NumberCache,
     /// A buffer for the result of a trial step, which tests whether a delivery changes the state.
     trial: Vec<Id>,
-    /// The event log, if steps are recorded.
+    /// If this is `Some`, each step appends its events here, so that a report can show them.
     pub id_events: Option<Vec<IdEvent>>,
     /// If set, the predicates that decide whether a timer may fire cannot read the network. The
     /// search in the `subsumption` module stores most messages outside the state, so the predicates

@@ -20,7 +20,6 @@ pub struct Verdicts<'a> {
     pub titles: &'a Titles,
 }
 
-/// A property with its verdict, if it has one.
 struct Listed<'a>(ShownClaim, Option<&'a FoundVerdict>);
 
 impl Listed<'_> {

@@ -1,4 +1,5 @@
-//! Presents sampled runs as a model, so that reports and Explorers can show them.
+//! Reports and Explorers can show only the runs of a `Model`. This module therefore wraps the runs
+//! of a random simulation in a model that replays them.
 
 use std::sync::Arc;
 use std::time::Duration;

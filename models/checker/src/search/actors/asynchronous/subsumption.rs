@@ -1,9 +1,10 @@
 //! The search by subsumption. A state *subsumes* another state if it has the same *tuple* (local
 //! states and history) and a superset of the messages.
 //!
-//! * **Claim:** a search that keeps only the maximal states reaches every tuple, because a state
-//!   can take every step of the states that it subsumes. Message loss leads to a subsumed state. A
-//!   crash can be postponed until just before its recovery, so the two form one step.
+//! * **Claim:** a search that skips subsumed states still reaches every tuple, because a state can
+//!   take every step of the states that it subsumes. The search need not drop messages, because a
+//!   loss leads to a subsumed state. The search also treats a crash and its recovery as one step,
+//!   because any crash can be postponed until just before the recovery.
 //! * **Condition:** the network may duplicate messages, so a delivery removes none. The properties
 //!   and `within_boundary` read neither the network nor which actors are down.
 //! * **Check:** `reduced.rs` checks the kind of network. `plan.rs` accepts a property only if the
@@ -90,9 +91,10 @@ pub struct Subsumption {
     /// The parent of each state, and the step from that parent.
     pub causes: Vec<(Number, StepId)>,
     message_sets: Vec<u32>,
-    /// The depth of each local state. An actor's initial state has depth 0, and a newly found local
-    /// state is one deeper than its predecessor. Values of the history variable get depths in the
-    /// same way. Symmetric values share a depth.
+    /// The depth of each local state, which estimates how late in a run that state occurs. An
+    /// actor's initial state has depth 0, and a newly found local state is one deeper than its
+    /// predecessor. Values of the history variable get depths in the same way. Symmetric values
+    /// share a depth.
     ///
     /// The sum of the depths in a global state is the initial value of `Antichain::cost`.
     depths: HashMap<u32, u32>,
@@ -131,8 +133,10 @@ impl Subsumption {
         search
     }
 
-    /// Computes a successor of `parent`, without storing it. Returns the id of the successor's
-    /// combination of local states and history, and whether that combination is new.
+    /// Computes a successor of `parent`, without storing it.
+    ///
+    /// Returns `(id, is_new)`. The id identifies the successor apart from its messages. `is_new` is
+    /// true if the search has not seen that id before.
     #[inline]
     pub fn propose(&mut self, cache: &mut Cache, parent: &Parent, step: Move) -> (TupleId, bool) {
         self.cause = (parent.number, step.step);
@@ -296,7 +300,7 @@ impl Subsumption {
         Ok(())
     }
 
-    /// Chooses the next state to expand. Returns whether there is one.
+    /// Loads the next state to expand into `parent`. Returns `false` if no state is left.
     pub fn next(&mut self, space: &mut dyn Space, parent: &mut Parent) -> bool {
         while self.progress.frontier > 0 {
             if self.progress.depth > DEPTH_MAX || self.expanded.is_multiple_of(OLDEST_EVERY) {

@@ -1,5 +1,6 @@
-//! Records which timers fire, and which steps a model's *restrictions* remove. The restrictions are
-//! `within_boundary`, `postpone`, `due`, and the bounds on actor states.
+//! A user can restrict a model with `within_boundary`, with bounds on actor states, or by blocking
+//! timers (`ModelCheck::postpone` and `ModelCheck::due`). This module records which steps these
+//! restrictions remove, and which timers fire.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -17,7 +18,7 @@ use crate::search::distinct::lock;
 /// How the search treated a step.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub enum Mark {
-    /// Taken before stabilisation, and changed an actor's state or the history.
+    /// Taken before stabilisation, and changed an actor's state or the history variable.
     Changed,
     /// Taken before stabilisation, possibly without effect.
     Taken,
@@ -43,7 +44,8 @@ impl Mark {
 
 #[derive_where(Default)]
 pub struct Tally<T> {
-    /// A bit set of `Mark`s for each timer.
+    /// What happened to each timer during the search, such as firing or being postponed. The `u8`
+    /// has one bit for each variant of `Mark`.
     timers: RwLock<BTreeMap<T, u8>>,
     /// Descriptions of the removed steps, such as "deliveries of Vote". The first set is for steps
     /// that exceed a bound on an actor's state. The second is for steps that fail
@@ -60,7 +62,7 @@ pub struct Tally<T> {
 /// Describes which steps a search left out because of the model's restrictions, such as
 /// `within_boundary`, and which properties may be vacuous.
 pub struct Restrictions {
-    /// The lines to print in the report, one for each effect.
+    /// The lines to print in the report, such as "the bound removes no step".
     pub lines: Vec<String>,
     /// True if the restrictions removed all progress before stabilisation: they removed some steps,
     /// and no remaining step changed an actor's state or the history.

@@ -267,7 +267,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         (ticks <= clocks.soonest()?).then(|| clocks.pass(ticks))
     }
 
-    /// Fires a timer or delivers a client's request. Returns `None` if `action` is too early.
+    /// Fires a timer or delivers a client's request. Returns `None` if the timer's minimum
+    /// duration, or the client's interval between retries, has not yet elapsed.
     pub(super) fn fire(
         &self,
         state: &State<A, H>,
@@ -324,7 +325,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             tally: Arc::default(),
             ..self.clone()
         };
-        // Compare with 1 rather than 0, because `Durations::span` rounds zero up to one tick.
+        // `Durations::span` rounds a zero duration up to one tick, so a duration counts as positive
+        // only if it exceeds one tick.
         let has_one = |state: &State<A, H>| {
             let mut timers = state.clocks.iter().flat_map(|it| it.timers.values());
             timers.any(|it| it.span.least > 1)

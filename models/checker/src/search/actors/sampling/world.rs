@@ -27,7 +27,8 @@ const WALK_MAX: usize = 60;
 /// than this many events are queued.
 const FLOOD: usize = 10_000;
 
-/// The order of simultaneous events, as in the exhaustive search. A random number breaks ties.
+/// Simultaneous events run in the order of these variants, as they do in the exhaustive search.
+/// Events of the same kind run in random order.
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 enum Priority {
     Message,
@@ -58,15 +59,18 @@ struct Actors<'a, A: CheckableActor, C, H: History> {
     of: &'a Sampled<'a, A, C, H>,
     trial: &'a Trial<'a>,
     random: Rng,
-    /// The current state. It is never marked as stabilised, because some safety properties would
-    /// then be skipped. Its network is stale until `fill_network` copies the messages from `queue`.
+    /// The current state. Its `is_stable` flag stays false, because by default a safety property is
+    /// checked only before stabilisation.
+    ///
+    /// The messages in flight are kept in `queue`. The network in this state is stale until
+    /// `fill_network` copies them over.
     state: State<A, H>,
     hosts: Vec<Box<dyn Host<A>>>,
     queue: BTreeMap<Slot, Event<A>>,
     timers: BTreeMap<(Id, A::Timer), (Slot, Span)>,
     /// The queue position of the last message sent on each link, used to keep ordered links FIFO.
     links: BTreeMap<(Id, Id), Slot>,
-    /// Whether each liveness property is waiting for its goal.
+    /// For each liveness property, whether the run still has to reach the property's goal.
     is_waiting: Vec<bool>,
     /// The number of steps since the simulated clock last advanced.
     instant: usize,
@@ -368,8 +372,9 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
             .for_each(|it| _ = self.schedule([it; 2], Priority::Message, Event::Wake(id)));
         if let Some(before) = before {
             self.fill_network();
-            // The timeout of an actor's host (such as a simulated disk) is not an action of the
-            // model. Pass `Recover` to the properties as a stand-in.
+            // A `Host` wraps an actor, for example to simulate a slow disk, and has its own timer.
+            // If that timer caused this step, `action` is `None`. The properties need some action,
+            // so pass `Recover` as a stand-in.
             self.evaluate(Some((
                 &before,
                 action.clone().unwrap_or(ActorModelAction::Recover(id)),

@@ -19,7 +19,8 @@ use crate::search::actors::model::span::Span;
 use crate::search::actors::plan::Down;
 use crate::search::synchronous::Mask;
 
-/// With more messages than this in flight, the search assumes that their number grows forever.
+/// If more than this many messages are in flight, the search assumes that the number of messages
+/// grows without bound.
 pub const IN_FLIGHT_MAX: usize = 256;
 /// A run that keeps reaching new states has no end and no cycle, so a report must cut it short. The
 /// report shows this many steps of the endless part.
@@ -51,7 +52,6 @@ pub struct Safety {
     pub sees_crashes: bool,
 }
 
-/// The result of one actor's step.
 #[derive(Clone, Copy)]
 pub struct Step {
     local: Id,
@@ -64,11 +64,10 @@ pub struct Step {
     pub violated: Mask,
 }
 
-/// An envelope's sender, receiver and sort key.
 #[derive(Clone, Copy, Default)]
 pub struct Route {
-    /// The sort key, which numbers envelopes from 1 in order of discovery. Envelope ids are
-    /// unsuitable for sorting, because they depend on thread timing.
+    /// The search numbers envelopes from 1 as it discovers them, and sorts them by this number. It
+    /// cannot sort by their interned ids, because those depend on thread timing.
     pub sort_key: u32,
     pub sender: u32,
     pub receiver: u32,
@@ -88,7 +87,7 @@ pub struct Configurations {
     witnessed: HashMap<Configuration, Mask>,
     /// True once the search has seen a local state with a pending random choice.
     pub may_choose: bool,
-    /// The timeouts and random choices of each local state.
+    /// The timeouts and random choices that are pending in each local state.
     inputs: HashMap<Id, Vec<Input>>,
     spans: HashMap<Id, Vec<(Id, Span)>>,
     /// A crashed actor takes no more steps, so its local state matters only to the properties.
@@ -192,7 +191,7 @@ impl Configurations {
         witnessed & self.open()
     }
 
-    /// The timeouts and the random choices of the running actors.
+    /// Lists the pending timeouts and random choices of all actors that have not crashed.
     pub fn inputs(&self, encoded: &[Id]) -> impl Iterator<Item = Event> {
         let running = self.running(encoded).into_iter().skip(LOCALS).enumerate();
         let own = |(actor, local)| self.inputs[&local].iter().map(move |input| (actor, *input));
@@ -208,7 +207,7 @@ impl Configurations {
         });
     }
 
-    /// The timeouts of the running actors, each with its minimum and maximum duration.
+    /// The timers that the running actors have set, each with its minimum and maximum duration.
     pub fn spans(&mut self, configuration: Configuration) -> Vec<(Id, Span)> {
         let (running, mut all) = (self.running(self.encoded(configuration)), Vec::new());
         for &local in locals(&running).iter().filter(|it| **it != NONE) {
@@ -302,7 +301,6 @@ impl Configurations {
         )
     }
 
-    /// Returns the step that `actor` takes on `input`, or `None` if the model takes no step.
     #[inline]
     pub fn step(&mut self, encoded: &[Id], (actor, input): Event) -> Option<Step> {
         let key = (encoded[HISTORY], encoded[LOCALS + actor], input);

@@ -169,7 +169,8 @@ impl Searches {
         self.0.is_empty()
     }
 
-    /// Searches the runs after stabilisation, starting from each given state with an empty network.
+    /// Searches the runs after stabilisation. Each element of `tuples` is a state in which such
+    /// runs start. The runs start with no message in flight.
     pub fn visit_tuples(&mut self, monitor: &Monitor<'_>, plan: &Plan, tuples: &[(Number, &[Id])]) {
         // A liveness search sets `has_livelock` when it finds a violation that ends the whole
         // check. The flag stops the safety searches, which might otherwise follow the same
