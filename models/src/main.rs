@@ -40,7 +40,7 @@ fn limit_arenas() {
     command
         .arg0(arguments.next().unwrap_or_default())
         .args(arguments);
-    // `exec` returns only if it fails. The program then keeps the default number of arenas.
+    // `exec` returns only if it fails. The program then continues with malloc's default settings.
     let _ = command
         .env(VARIABLE, (bytes >> 30).max(1).to_string())
         .exec();

@@ -1,4 +1,5 @@
-//! The command `refinement` measures whether checking refinement detects mutants sooner.
+//! The command `refinement` compares two ways to detect a mutant: checking the property that the
+//! mutant breaks, and checking that the protocol refines its abstract specification.
 
 use std::sync::atomic::AtomicUsize;
 
@@ -38,9 +39,9 @@ const PROVED: &[&str] = &[
 
 /// Overrides how some mutants are checked. Each row is (mutant, instance, extra flags, property).
 ///
-/// A mutant declares one property that it violates. This command skips the mutant unless that
-/// property is in `PROVED`. Most rows therefore name a proved property that the mutant also
-/// violates.
+/// A mutant declares one property that it violates. The command `refinement` skips the mutant
+/// unless that property is in `PROVED`. To include such a mutant, a row replaces the declared
+/// property with a proved property that the mutant also violates.
 const ALSO: &[(&str, &str, &str, &str)] = &[
     (
         "counts-earlier-promises",

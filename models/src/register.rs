@@ -91,7 +91,8 @@ impl History {
         self.operations.is_pending(client.into())
     }
 
-    /// Records an invocation. If the client is already waiting, this is a retry and is ignored.
+    /// Records an invocation. If the client already has a pending operation, the invocation is a
+    /// retry and is ignored.
     pub fn invoke(&mut self, client: u16, operation: Operation) {
         if !self.waits(client) {
             let invoked = self.operations.invoke(client.into(), 0, operation);
@@ -99,7 +100,8 @@ impl History {
         }
     }
 
-    /// Records a response. If the client is not waiting, this is a duplicate and is ignored.
+    /// Records a response with the value `holds`. If the client has no pending operation, the
+    /// response is a duplicate and is ignored.
     pub fn answer(&mut self, client: u16, holds: Value) {
         if self.waits(client) {
             let returned = self.operations.respond(client.into(), holds);

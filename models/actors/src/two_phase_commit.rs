@@ -103,7 +103,7 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
         })
         .partial_synchrony()
         .with_durations()
-        // Each restart increments the coordinator's epoch, so this limits its restarts.
+        // Limit the coordinator's restarts by bounding its epoch, which each restart increments.
         .bound(move |state| match state {
             State::Coordinator(it) => it.epoch <= TRANSACTION.epoch + u64::from(size.restarts),
             State::Participant(_) => true,
@@ -206,7 +206,7 @@ fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     })
 }
 
-/// The coordinator has no open transaction. A commit is open until all participants acknowledge it.
+/// The coordinator has forgotten all transactions. It remembers a commit until all acknowledge it.
 fn coordinator_is_idle(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Coordinator(it) => it.transactions.is_empty(),

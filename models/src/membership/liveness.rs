@@ -24,13 +24,15 @@ properties! {
 
 /// Whether these parameters guarantee liveness.
 ///
-/// Timers must eventually be accurate. In addition, failed elections must not use up the model's
-/// limited number of terms. Either Pre-Vote or `--stabilises` ensures that a term is left.
+/// Timers must eventually be accurate. In addition, the model bounds the term number, and failed
+/// elections must not use up all terms. Pre-Vote avoids such elections. Alternatively,
+/// `--stabilises` allows additional terms once faults have ended.
 fn is_guaranteed(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     let is_synchronous = environment.timers == Timers::Accurate && environment.heals;
     // `NetworkKind::Set` can redeliver heartbeats forever, even after the leader is removed. With
-    // `pre_vote` or `ignores_candidates`, the followers then never vote for a successor.
+    // `pre_vote` or `ignores_candidates`, a follower refuses to vote while it hears from a leader.
+    // The followers would then never elect a successor.
     let is_replayed = environment.network == NetworkKind::Set
         && (parameters.pre_vote || parameters.ignores_candidates);
     parameters.heartbeats

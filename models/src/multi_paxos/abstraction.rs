@@ -23,7 +23,7 @@ pub(super) struct Mapping {
     slot: Slot,
 }
 
-/// The abstract meaning of an event for the tracked slot.
+/// An event of Multi-Paxos, seen as an event of the single-decree Paxos for `Mapping::slot`.
 enum Meaning {
     Promises(ProcessId, Ballot),
     Proposes(Ballot, Element),
@@ -140,8 +140,10 @@ impl Abstraction<Paxos> for Mapping {
                 state.perform("accept", &[server.0.into(), number(ballot), value]);
             }
             // A faulty server may send `Accepted` before it stores its vote. The leader still
-            // counts that vote, so add the vote to the abstract state, unless the slot's value has
-            // already been learned.
+            // counts that vote, so add the vote to the abstract state.
+            //
+            // Skip this once the slot's value has been learned. The slot may then be committed, and
+            // a correct server acknowledges committed slots without voting again.
             Meaning::Acknowledges(server, ballot) => {
                 let voter = [server.0.into(), number(ballot)];
                 if !state.has("vote", &voter) && !state.has("learned", &[]) {

@@ -50,13 +50,13 @@ properties! {
     /// Recovery restores the state that the process considered durable.
     pub RECOVERY_READS_BACK = "recovery reads back what was believed durable",
         title "Recovery restores exactly the durable state";
-    /// A value that is reported as chosen was chosen.
+    /// A process learns a value only if a quorum has accepted that value in one ballot.
     pub LEARNED_IS_CHOSEN = "what is learned is chosen",
         title "Only a chosen value is learned";
     /// A proposer adopts another proposer's value, because that value may have been chosen.
     pub ADOPTS = "a proposer proposes another's value",
         title "A proposer adopts another proposer's value";
-    /// A decree behaves as a linearizable write-once register.
+    /// Single-decree Paxos behaves as a linearizable write-once register.
     pub LINEARIZABLE = "a register that is a decree is linearizable",
         title "A decree is a linearizable write-once register";
     /// A value is chosen in some run.
@@ -157,6 +157,9 @@ fn proposals(sent: &Sent) -> impl Iterator<Item = (Ballot, Value)> + '_ {
 }
 
 /// The proposals that a quorum has ever accepted, in ballot order.
+///
+/// This function reads the votes from the network. The result is complete only if the network keeps
+/// messages after delivering them, as a lossless `NetworkKind::Set` does.
 pub fn chosen<P: AnyPaxos>(model: &Model<P>, state: &ModelState<P>) -> Vec<(Ballot, Value)> {
     chosen_by(model, &state.network.in_flight().collect::<Vec<_>>())
 }

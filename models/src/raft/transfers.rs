@@ -22,8 +22,8 @@ properties! {
         title "The target of a leadership transfer starts an election";
 }
 
-/// Checks that a leadership transfer can happen. If `parameters` guarantee success, also checks
-/// that every transfer succeeds.
+/// Returns the property that a leadership transfer can happen. If `parameters` guarantee success,
+/// also returns the property that every transfer succeeds.
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     if parameters.transfers == 0 {
         return Vec::new();
@@ -31,7 +31,8 @@ pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let happens = Property::holds(HAPPENS, Condition::some_step(a_server_takes_over));
     // The leader abandons a transfer after `check_quorum` heartbeats. Each heartbeat resends lost
-    // messages. With accurate timers, the transfer thus succeeds if `check_quorum > drops`.
+    // messages, and the network loses at most `drops` messages. With accurate timers, the transfer
+    // thus succeeds if `check_quorum > drops`.
     let is_sure = environment.timers == Timers::Accurate
         && (environment.crashes, environment.partitions) == (0, 0)
         && parameters.check_quorum > environment.drops;

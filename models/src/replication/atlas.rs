@@ -119,8 +119,9 @@ pub fn table<'a>(
     atlas_table::table(heading, &checked.collect_vec())
 }
 
-/// The names of the auxiliary properties that failed, such as the soundness checks of reductions.
-/// If any failed, the report's other verdicts cannot be trusted.
+/// Besides an object's guarantees, a report has properties that validate the check itself, such as
+/// the soundness of a reduction. Returns the names of the validating properties that failed. If any
+/// failed, the report's other verdicts cannot be trusted.
 pub fn failed_premises(report: &CheckReport) -> Vec<&'static str> {
     let claims = report.properties.iter();
     let premises = claims.filter(|claim| claim.name.parse::<Promise>().is_err());
@@ -205,7 +206,7 @@ fn named(reports: &[CheckReport]) -> impl Iterator<Item = (&'static Row, &CheckR
     ROWS.iter().zip(reports)
 }
 
-/// Checks all objects in an environment, as many at a time as the machine has cores.
+/// Checks each replicated object in `ROWS` under `environment`. Runs one check per core at a time.
 fn check_all(environment: &Surroundings) -> Result<Vec<CheckReport>, UsageError> {
     let next = AtomicUsize::new(0);
     let checked = Mutex::new(BTreeMap::new());

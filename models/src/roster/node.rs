@@ -13,7 +13,6 @@ use super::machine::{Machine, Server};
 pub(super) enum Caller {
     /// The operator who sets up the initial state, by making the membership changes in `--before`.
     Preparation,
-    /// The operator with this number.
     Operator(usize),
     /// A new node that asks to join.
     Joiner(ProcessId),
@@ -80,7 +79,8 @@ impl Outside<Server> for Sent {
     fn cancel_timer(&mut self, _: Timer) {}
 }
 
-/// The input that proposes a write (`Ok`) or a membership update (`Err`).
+/// The input that proposes `command`. `Ok` is a write, and `Err` is a membership update rather than
+/// a failure.
 pub(super) fn propose(command: Result<u8, Update>) -> Input<Server> {
     let origin = None;
     Input::Submit(Request::Propose(vec![Proposal::Command {
@@ -114,7 +114,6 @@ impl Process {
         sent
     }
 
-    /// The node's persistent state.
     pub(super) fn store(&self, server: &Server) -> Store {
         Store {
             disk: self.peering.disk().clone(),

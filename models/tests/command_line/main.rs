@@ -474,7 +474,7 @@ fn explore_refuses_an_address_that_is_in_use_or_none_and_asks_for_another() {
     let address = taken.local_addr().expect("it has one").to_string();
     let explore = |address| ["explore", "two-phase-commit", "--address", address];
     assert_refused(&explore(&address), &[&address, "another port"]);
-    // The flag is also accepted without a model.
+    // `explore` also tries to listen at `--address` if no model is named.
     let all = ["explore", "--address", &address];
     assert_refused(&all, &[&address, "another port"]);
     assert_refused(&explore("nowhere"), &["nowhere", "host and a port"]);
@@ -773,7 +773,8 @@ fn the_lattice_has_no_arrow_that_a_small_history_refutes() {
         "json",
     ];
     let output = models(&[&["lattice"], &sizes[..]].concat());
-    // Expect exit code 3 (undecided): such small histories cannot separate all consistency models.
+    // Expect exit code 3 (undecided). To show that two consistency models differ, the command needs
+    // a history that satisfies only one of them. For some pairs, these histories are too small.
     assert_eq!(code(&output), 3, "{output:?}");
     let relations = json_lines(&output);
     assert!(

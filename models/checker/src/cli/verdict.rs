@@ -10,7 +10,6 @@ use crate::reports::report::PropertyReport;
 pub const NOTHING_CHECKED: &str =
     "No property was checked. Add one to the model; a wrapper must forward `Model::properties`.";
 
-/// The kind of a property, in the terms of the literature.
 pub fn kind(property: &PropertyReport) -> &'static str {
     match property.kind {
         _ if property.name == SAME_STEPS => "reduction",

@@ -12,7 +12,6 @@ use crate::search::Options;
 use crate::search::as_stateright::AsStateright;
 use crate::search::model_stepper::explore;
 
-/// Counts to 3 by ones; half of its actions change nothing.
 struct Counter;
 
 impl Model for Counter {
@@ -329,7 +328,7 @@ fn fairness_that_a_cycle_keeps_is_told_from_fairness_that_it_breaks() {
             .collect::<Vec<_>>()
     };
     assert_eq!(kept("0/0/0/0/0?cycle=0"), [true]);
-    // The run stutters although a fair action is enabled.
+    // This run is unfair, because it stutters forever while a fair action is enabled.
     assert_eq!(kept("0/0?cycle=1"), [false]);
     assert_eq!(kept("0/0"), [true; 0]);
 }
@@ -432,7 +431,8 @@ fn the_api_tells_runs_searches_beside_and_passes_stateright_on() {
     };
     assert_eq!(found["verdicts"][0]["run"], "0/0/0/0");
     assert_eq!(found["verdicts"][0]["holds"], false);
-    // Stateright's page asks for absolute paths.
+    // Stateright's page is served under `stateright/`, but it requests the absolute path
+    // `/.status`. The server must therefore answer at the root too.
     for path in ["stateright/.status", ".status"] {
         assert_eq!(get(path).1["done"], false, "{path}");
     }

@@ -15,7 +15,8 @@ pub const SAME_STEPS: &str =
 pub const SYMMETRIC: &str =
     "a state and its representative agree on properties and enabled actions";
 
-/// The property name under which a nondeterministic model is reported: its runs cannot be replayed.
+/// The name of the property that the same action in the same state always has the same result. The
+/// checker cannot replay the runs of a model that violates this property.
 pub const DETERMINISTIC: &str = "each step has one result";
 
 /// A predicate over states.
@@ -153,7 +154,8 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// Whether a witness is an example rather than a counterexample.
+    /// True if a single run can prove this condition. For the other conditions, a single run can
+    /// only be a counterexample.
     pub(crate) fn witness_is_example(&self) -> bool {
         matches!(self, Condition::Sometimes(_) | Condition::SomeStep(_))
     }
@@ -292,18 +294,22 @@ impl<M: Model> Property<M> {
     }
 }
 
-/// The strength of a fairness assumption. A class of actions is *enabled* in a state if one of its
-/// actions leads to a different state.
+/// The strength of a fairness assumption.
+///
+/// An assumption applies to sets of actions, called *classes*. A class is *enabled* in a state if
+/// one of its actions leads to a different state.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Strength {
-    /// A class that stays enabled is eventually taken (TLA+: `WF`).
+    /// If a class of actions stays enabled, one of its actions is eventually taken (TLA+: `WF`).
     Weak,
-    /// A class that is enabled infinitely often is taken infinitely often (TLA+: `SF`).
+    /// If a class of actions is enabled infinitely often, actions of that class are taken
+    /// infinitely often (TLA+: `SF`).
     Strong,
 }
 
-/// A fairness assumption. It groups actions into classes, and applies to each class separately.
+/// A fairness assumption. It groups actions into classes, and applies to each class separately. For
+/// example, with one class per process, a run must be fair to every process.
 ///
 /// An action that no assumption covers may be postponed forever.
 #[derive_where(Clone)]
@@ -312,8 +318,10 @@ pub struct Fairness<M: Model> {
     pub name: &'static str,
     /// Whether the fairness is weak or strong.
     pub strength: Strength,
-    /// Returns an action's class number, or `None` if this assumption does not cover the action. If
-    /// several assumptions cover an action, only the first applies.
+    /// Maps an action to a number. Actions with the same number form one fairness class. `None`
+    /// means that this assumption does not cover the action.
+    ///
+    /// If several assumptions cover an action, only the first assumption applies.
     pub class: ClassOf<M>,
 }
 

@@ -28,12 +28,13 @@ where
     format!("http://{address}/#/steps/{}", RunNumbers::of(model, run))
 }
 
-/// A run encoded as indices.
+/// A run, encoded as the index of its initial state and the index of the action at each step.
 ///
-/// Its text form, such as `0/3/1?cycle=1`, appears in the Explorer's URLs.
+/// Its text form appears in the Explorer's URLs. For example, `0/3/1` starts in initial state 0,
+/// takes action 3, and then takes action 1. In `0/3/1?cycle=1`, a cycle begins after step 1.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct RunNumbers {
-    /// The index of the initial state.
+    /// The index of the run's first state in `Model::init_states`.
     pub initial: usize,
     /// The action of each step. In each state, the actions that change the state are numbered from
     /// 0.
@@ -170,7 +171,6 @@ pub enum NoSuchRun {
     Cycle(usize),
 }
 
-/// The effect of an action.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) enum Leads {
     /// The action changes the state. The field is its index among the state-changing actions.

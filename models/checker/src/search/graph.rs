@@ -30,7 +30,8 @@ pub struct Step {
 }
 
 /// The steps that one worker recorded during one breadth-first level, in the order of expansion.
-/// The ids of their target states are provisional until the level ends.
+///
+/// A new state gets its final id only when the level ends, so `Step::target` may be a temporary id.
 #[derive(Debug, Default)]
 pub struct Expansion {
     /// Each expanded state, with its number of outgoing steps.
@@ -39,7 +40,6 @@ pub struct Expansion {
 }
 
 impl Expansion {
-    /// Starts to record the steps of a state.
     pub fn begin(&mut self, state: Number) {
         self.states.push((state, 0));
     }
@@ -123,19 +123,18 @@ impl Graph {
         (step, (class & IS_LAST == 0).then_some(at + 1))
     }
 
-    /// Prefetches the steps of `state` into the CPU cache.
     pub fn prefetch_steps(&self, state: Number) {
         if let Some(first) = self.first_step(state) {
             self.steps.prefetch(first as usize);
         }
     }
 
-    /// Prefetches the index of the first step of `state` into the CPU cache.
     pub fn prefetch_state(&self, state: Number) {
         self.first_steps.prefetch(state as usize);
     }
 
-    /// The index of a state's first step.
+    /// The index in `self.steps` of the first step from `state`. Returns `None` if the state is
+    /// unexpanded or has no steps.
     pub fn first_step(&self, state: Number) -> Option<u32> {
         let first = self.first_steps.get(state as usize);
         (first < WITHOUT_STEPS).then_some(first)
@@ -165,8 +164,10 @@ pub struct Classes(Mutex<HashMap<(usize, u64), Class>>);
 pub type KnownClasses = foldhash::HashMap<(usize, u64), Class>;
 
 impl Classes {
-    /// Returns the id of a fairness class, and assigns one if the class is new. `known` is the
-    /// calling worker's cache.
+    /// Returns the id of a fairness class, and assigns one if the class is new.
+    ///
+    /// `class` is `(index of a fairness assumption, number of the class within that assumption)`.
+    /// `known` is the calling worker's cache.
     #[inline]
     pub fn number(&self, class: Option<(usize, u64)>, known: &mut KnownClasses) -> Class {
         let Some(class) = class else {
@@ -179,10 +180,10 @@ impl Classes {
         })
     }
 
-    /// Returns the strength and the rank of each fairness class, indexed by class id.
+    /// Class ids are assigned in order of discovery, so they depend on thread timing. This function
+    /// sorts the fairness classes into a deterministic order.
     ///
-    /// Ids are assigned in order of discovery, so they depend on thread timing. Ranks number the
-    /// same classes in a deterministic order.
+    /// The result is indexed by class id. It holds each class's strength and sorted position.
     pub fn settled(&self, strengths: &[Strength]) -> Vec<(Strength, usize)> {
         let all = self.0.lock().expect("nobody panics holding it");
         let mut named: Vec<_> = all.iter().map(|(&name, &number)| (name, number)).collect();

@@ -18,7 +18,7 @@ use crate::picture;
 use crate::text::{abridged, counted};
 use crate::workloads::{Summary, Workload};
 
-/// The text report shows at most this many operations per violation, or items per anomaly.
+/// The text report truncates long lists, such as the operations of a violation, to this length.
 const SHOWN_MAX: usize = 24;
 
 /// The maximum length of a key or a value in the text report, in characters.
@@ -41,7 +41,8 @@ impl Models {
         }
     }
 
-    /// The verdict on `model` that the recorded verdicts imply, if any.
+    /// Infers whether the history satisfies the consistency model `model`. It does if a stronger
+    /// model holds, and it does not if a weaker model is violated.
     pub fn implied(&self, model: Consistency) -> Option<bool> {
         if self.holding.iter().any(|holding| holding.implies(model)) {
             return Some(true);
@@ -69,7 +70,7 @@ struct JsonLine<'a> {
     #[serde(flatten)]
     answer: Answer<'a>,
     assumed: &'a Assumptions,
-    /// An initial value, written in EDN, that makes the violation disappear.
+    /// The violation would disappear if the checked object started with this value (in EDN).
     #[serde(skip_serializing_if = "Option::is_none")]
     holds_with_initial: Option<String>,
     /// Whether the violation disappears if events with equal times are treated as concurrent.
@@ -140,7 +141,8 @@ pub(super) struct Report<'a> {
 }
 
 impl<'a> Report<'a> {
-    /// Prints the heading, with the assumptions.
+    /// Prints the report's heading. Then prints what the checker assumed about the file, such as
+    /// its format and the object's initial value.
     pub fn begin(
         file: &'a str,
         history: &'a dyn Checked,

@@ -10,7 +10,8 @@ use crate::datum::Data;
 /// An inclusive range of counter values. `i128` keeps sums of 64-bit amounts from overflowing.
 type Range = (i128, i128);
 
-/// The most ranges that `possible_sums` keeps. If there are more, it merges them all into one.
+/// The most ranges that `possible_sums` keeps. If there are more, it merges them all into one. The
+/// merged range includes impossible sums, so the check may then miss a wrong value.
 const RANGES_MAX: usize = 256;
 
 /// Running totals of a counter's `add` operations, in time order. Each `Range` is

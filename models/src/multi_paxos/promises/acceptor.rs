@@ -59,11 +59,11 @@ pub(super) fn keeps_votes(step: &Step<'_>) -> bool {
         && log.last() >= old.last()
 }
 
-/// True if `log` has a vote with `ballot` in every uncommitted slot up to `through`.
+/// True if `log` has a vote with `ballot` in every uncommitted slot up to `through`. A server
+/// asserts this when it sends `Accepted`.
 ///
-/// An `Accepted` message makes this claim, and the claim must remain true after a restart. This
-/// function therefore uses `log.committed()`, the commit index on disk. The commit index in memory
-/// may be higher.
+/// The assertion must remain true after a restart, which loses the commit index in memory. A slot
+/// therefore counts as committed only up to `log.committed()`, the commit index on disk.
 fn covers(log: &Log<u8>, through: Slot, ballot: Ballot) -> bool {
     has_run(log, log.committed(), through, ballot)
 }
@@ -104,8 +104,10 @@ pub(super) fn acknowledges_truthfully(step: &Step<'_>) -> bool {
     })
 }
 
-/// Checks that the step forces state to disk before any message reveals that state. The check
-/// replays the step's effects in order. Forcing a record also makes all earlier records durable.
+/// Checks that the step makes state durable before it sends a message that reveals that state.
+///
+/// `Effect::Append` writes a record without syncing the disk. `Effect::Persist` is a forced write:
+/// it makes its own record and all earlier records durable.
 pub(super) fn forces_first(step: &Step<'_>, paxos: &MultiPaxos<Register>) -> bool {
     let mut written = match step.input {
         Input::Start(disk) => disk.clone(),

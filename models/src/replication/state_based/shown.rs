@@ -8,7 +8,7 @@ use quorate_checker::shown::{Fact, Value};
 
 use crate::replication::Key;
 
-/// The facts that the Explorer shows for a running process.
+/// The labelled values that the Explorer shows for a running process.
 pub fn facts<T: DataType>(protocol: &impl Protocol, state: &State<Key, T>) -> Vec<Fact> {
     let copies = state.copies.iter().flat_map(|(key, copy)| {
         let version = format!("version of {key}");

@@ -24,7 +24,7 @@ pub struct Item {
 }
 
 impl Item {
-    /// Whether `given` includes all of this item's flags.
+    /// Whether the command line `given` sets all of this item's flags to this item's values.
     pub fn is_in(&self, given: &str) -> bool {
         let given = given.split_whitespace().tuple_windows().collect_vec();
         let mut own = self.flags.iter();
@@ -37,7 +37,8 @@ impl Item {
 pub struct Declaration {
     pub features: Vec<Item>,
     pub faults: Vec<Item>,
-    /// The instance sizes above the base size, in increasing order.
+    /// Sets of flags that raise the model's bounds, ordered from the smallest bounds to the
+    /// largest.
     pub sizes: Vec<Item>,
     /// The names of the explicitly defined instances that `--deep` adds to the default ones.
     pub deep_instances: Vec<&'static str>,
@@ -49,9 +50,11 @@ pub struct Declaration {
     pub generated_search: Option<Search>,
     /// The most states that a generated instance may have if it is to run without `--deep`.
     pub instance_states_max: usize,
-    /// Instances are generated in groups: for each fault, one group checks safety and one checks
-    /// liveness. Once a group has this many states in total, the generator adds instances to it
-    /// only for mandatory combinations of features (see `is_required`).
+    /// A budget for the total number of states in one column. A *column* is a group of generated
+    /// instances that have the same fault and check the same kind of property (safety or liveness).
+    ///
+    /// Once a column has used up its budget, the generator adds an instance to the column only to
+    /// cover a mandatory combination of features (see `is_required`).
     pub column_states_max: usize,
     base: Flags,
     liveness: Flags,
@@ -145,7 +148,7 @@ impl Declaration {
         (self.searches).extend(instances.split_whitespace().map(|name| (name, search)));
     }
 
-    /// The flags that turn symmetry on, each with its value.
+    /// The `(flag, value)` pairs that enable symmetry reduction.
     pub fn symmetry_flags(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
         (self.symmetry.iter()).flat_map(|(flag, values)| values.iter().map(|value| (*flag, *value)))
     }
@@ -273,7 +276,8 @@ impl Combination {
         Ok(combination)
     }
 
-    /// Lists the names of the combination's parts. This is the inverse of [`parse`](Self::parse).
+    /// Returns names such as `["leases", "crash", "liveness"]`. This is the inverse of
+    /// [`parse`](Self::parse).
     pub fn names(self, declaration: &Declaration) -> Vec<&'static str> {
         let items = declaration.items(self).map(|item| item.name);
         let size = (self.size.checked_sub(1)).map(|at| declaration.sizes[at].name);

@@ -98,8 +98,8 @@ impl Generated {
         rows.collect()
     }
 
-    /// Looks up a generated instance. `name` is either a listed name such as `mix-3`, or a
-    /// comma-separated list of features. Returns `None` if it is neither.
+    /// Looks up a generated instance. `name` is either a name from `entry.combinations()`, such as
+    /// `mix-3`, or a comma-separated list of features. Returns `None` if it is neither.
     ///
     /// # Errors
     ///

@@ -42,7 +42,7 @@ pub struct Beat {
 /// An event that affects all processes from this point on.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum TurningPoint {
-    /// The network partitions into these sides.
+    /// The network partitions. The string describes the sides of the partition.
     Partition(String),
     /// The partition heals.
     Healing,

@@ -5,7 +5,7 @@
 
 use serde::Serialize;
 
-/// A sender and a receiver.
+/// A directed network link: `(index of the sending process, index of the receiving process)`.
 pub type Link = (usize, usize);
 
 /// The network and the timers in one state.
@@ -33,7 +33,7 @@ pub struct InFlight {
 }
 
 impl InFlight {
-    /// A message on this link.
+    /// Creates a message from process `from` to process `to`. `words` is the message as text.
     pub fn new((from, to): Link, words: impl Into<String>) -> Self {
         let words = words.into();
         Self { from, to, words }
@@ -49,9 +49,9 @@ pub enum Intervention {
     Deliver(InFlight),
     /// The network loses this message.
     Drop(InFlight),
-    /// The action's process crashes.
+    /// A process crashes.
     Crash,
-    /// The action's process restarts.
+    /// A crashed process restarts.
     Recover,
     /// The network partitions.
     Partition {

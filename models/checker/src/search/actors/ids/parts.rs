@@ -1,4 +1,5 @@
-//! Splits an `ActorModelState` into parts, and gives each part an id.
+//! Interns the parts of an `ActorModelState`: each actor's local state, the history variable and
+//! each message. A global state can then be stored as a list of ids.
 
 use std::hash::{Hash, Hasher};
 use std::iter::repeat_n;
@@ -68,7 +69,7 @@ pub struct Tables<A: Actor, H: History> {
     actions: Arc<Table<Action<A>>>,
 }
 
-/// One thread's access to the [`Tables`].
+/// One thread's copies of the shared interning tables. Reading a copy needs no lock.
 #[derive_where(Clone)]
 pub struct Mirrors<A: Actor, H> {
     pub locals: Mirror<Local<A>>,

@@ -1,8 +1,10 @@
 //! Adapts properties and fairness assumptions to partial synchrony.
 //!
-//! A run that never stabilises satisfies every liveness property, so no fairness is needed before
-//! stabilisation. However, a leads-to property may be triggered before stabilisation. The state
-//! therefore records which triggered properties still await their goals.
+//! Liveness is required only of runs that stabilise, so no fairness is needed before stabilisation.
+//!
+//! The trigger of a leads-to property may hold before stabilisation and never again. The run must
+//! still reach the property's goal. To check this after stabilisation, each state records which
+//! properties have been triggered and have not yet reached their goals.
 
 use std::sync::Arc;
 
@@ -131,8 +133,9 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
     /// A safety property is checked only before stabilisation, unless it is listed in
     /// [`Self::throughout`].
     ///
-    /// A liveness property is checked only on runs that stabilise with all actors up, and without
-    /// an extra client from `Liveness::with_client`.
+    /// A liveness property is checked only on runs that stabilise with all actors up. Another
+    /// property may add a client of its own to some runs (`Liveness::with_client`). The converted
+    /// liveness property ignores those runs.
     pub(crate) fn lift(&mut self, property: &Property<ActorModel<A, C, H>>) -> Property<Self> {
         let on_state = |holds: OnState<ActorModel<A, C, H>>| -> OnState<Self> {
             Arc::new(move |model, state| holds(&model.model, &state.actors))
@@ -251,8 +254,10 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         added.iter().cloned().chain(defaults).map(lifted).collect()
     }
 
-    /// Replaces the fairness of timeouts with the assumption that time keeps passing. This suffices
-    /// if timers have durations, because the durations decide which timer fires.
+    /// Replaces the assumption that timeouts are fair with the assumption that time keeps passing.
+    ///
+    /// Use this only if timers have durations. Such a timer must fire when its duration has passed,
+    /// so it needs no fairness assumption of its own.
     pub(crate) fn let_time_pass(fairness: &mut [Fairness<Self>]) {
         for it in fairness.iter_mut().filter(|it| it.name == ROUNDS) {
             *it = Fairness::weak(

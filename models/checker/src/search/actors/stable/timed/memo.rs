@@ -1,6 +1,8 @@
-//! After each timeout, the search delivers messages until none is left. For each intermediate
-//! state, this module caches which final states the remaining deliveries can reach. The cache is
-//! bounded, and an evicted state is searched again.
+//! Caches the results of delivering all messages in flight.
+//!
+//! After each timeout, the search delivers messages until the network is empty. Different delivery
+//! orders often pass through the same state. For each state on the way, the cache remembers where
+//! the remaining deliveries can end. The cache is bounded, and an evicted state is searched again.
 
 use crate::search::fingerprint::Fingerprint;
 
@@ -9,8 +11,8 @@ use crate::search::fingerprint::Fingerprint;
 const BUCKETS_MAX: usize = 1 << 20;
 const WAYS: usize = 4;
 
-/// One cache line, with the most recently used entry first. An entry packs the top 96 bits of a
-/// fingerprint with a 32-bit value. An empty entry is 0.
+/// One CPU cache line, with the most recently used entry first. The top 96 bits of an entry come
+/// from a state's fingerprint. The low 32 bits are that state's cached result. An empty entry is 0.
 #[derive(Clone, Copy, Default)]
 #[repr(align(64))]
 struct Bucket([Fingerprint; WAYS]);
