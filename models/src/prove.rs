@@ -168,7 +168,6 @@ impl<'a> Attempt<'a> {
     }
 }
 
-/// The chosen specifications with their names.
 fn specifications(matches: &ArgMatches) -> Result<Vec<(&str, Specification)>, UsageError> {
     let texts = match matches.get_one::<String>("protocol") {
         None => (PROTOCOLS

@@ -130,7 +130,8 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
             .tolerating(minority(size), 0..servers),
         );
     if servers >= 5 {
-        // Unordered links would allow too many delivery orders between two timeouts.
+        // With this many servers, the search cannot try every order of message delivery, so use
+        // FIFO links.
         check = check.ordered_links();
     } else if !size.early_safety {
         check = check.safety_after_stabilisation();
@@ -165,7 +166,8 @@ fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Op
             first,
             last,
         } => {
-            // `term` is the entries' term, and `by` is the server's current term.
+            // A server in term `by` has committed the log entries `first..=last`, which were
+            // created in `term`.
             for index in first..=last {
                 let earliest = next.committed.entry((index, term)).or_insert(by);
                 *earliest = by.min(*earliest);
@@ -307,13 +309,13 @@ fn has_applied(running: &Running<'_, Node<Raft>>, command: u8) -> bool {
 #[derive(Clone, Copy, Debug, Parser, Serialize)]
 #[non_exhaustive]
 pub struct Size {
-    /// Competing servers
+    /// Number of servers
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
     pub servers: u8,
-    /// Terms before stabilisation
+    /// Maximum number of terms before stabilisation
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..))]
     pub terms: u8,
-    /// Different commands of the client
+    /// Number of distinct client commands
     #[arg(long, default_value_t = 1)]
     pub commands: u8,
     /// Let leaders also send heartbeats before stabilisation
@@ -327,7 +329,7 @@ pub struct Size {
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub rounds: bool,
-    /// Check safety only before stabilisation
+    /// Skip the safety checks after stabilisation
     #[arg(skip)]
     pub early_safety: bool,
     /// The nodes' settings
@@ -338,7 +340,8 @@ pub struct Size {
 
 /// Adds hints that speed up the search. The checker verifies them, so none can cause a wrong pass.
 fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, History> {
-    // With `--deployed`, ids break ties between pre-candidates, so servers are not symmetric.
+    // With `--deployed`, server ids break ties in the pre-vote phase, so the servers are not
+    // symmetric.
     if !size.settings.deployed {
         check = check.interchangeable_by(0..usize::from(size.servers), |it| {
             renamed(it).history(|history, to| History {

@@ -38,7 +38,6 @@ impl<'a> Sizes<'a> {
         self.phrase(parameter, noun, |count| count)
     }
 
-    /// Like `other`, but rewords the count with `phrase`.
     pub fn phrase(self, parameter: &str, noun: &str, phrase: fn(String) -> String) -> Self {
         let text = count(self.parameters, parameter, noun);
         self.note(text.map(phrase))
@@ -51,19 +50,16 @@ impl<'a> Sizes<'a> {
         })
     }
 
-    /// Adds `text` if `parameter` equals `value`.
     pub fn when(self, parameter: &str, value: impl Into<Value>, text: &str) -> Self {
         let applies = self.parameters[parameter] == value.into();
         self.note(applies.then(|| text.to_owned()))
     }
 
-    /// Adds `text` to `full` only.
     pub fn note(mut self, text: Option<String>) -> Self {
         self.full.extend(text);
         self
     }
 
-    /// Adds `text` to `brief` only.
     pub fn briefly(mut self, text: Option<String>) -> Self {
         self.brief.extend(text);
         self

@@ -72,7 +72,6 @@ fn role<P: AnyRaft>(state: &ModelState<P>) -> Option<&Role<quorate::raft::Regist
     Some(&state.processes[CANDIDATE.index()].state()?.role)
 }
 
-/// True if `CANDIDATE` is campaigning or if its term is below the model's bound.
 fn may_win<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> bool {
     let term = state.processes[CANDIDATE.index()].durable.term;
     term < model.application().terms || matches!(role(state), Some(Role::Candidate { .. }))

@@ -38,7 +38,7 @@ pub struct Parameters {
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub forgets_spent: bool,
     #[serde(flatten)]
-    /// The environment's assumptions.
+    /// The assumptions about the network, crashes, disks and timers.
     #[command(flatten)]
     pub environment: Environment,
 }

@@ -45,9 +45,10 @@ pub type Key = char;
 /// A written value. Each write has a distinct value.
 pub type Value = u8;
 
-/// A rule for obsolete messages: discard a message once its client request has finished.
+/// The search discards obsolete messages according to numbered rules. The rule with this number
+/// discards a message once the client request that caused the message has finished.
 pub const BY_REQUEST: usize = 0;
-/// A rule for obsolete messages: discard a message once its data has been replicated. Only models
+/// The number of the rule that discards a message once its data has been replicated. Only models
 /// without crashes use this rule, because a crash can make the message useful again.
 pub const BY_COPIES: usize = 1;
 
@@ -85,7 +86,8 @@ pub trait Replicated<O: Object>:
         sender: Knowledge<'_, Self>,
     ) -> bool;
 
-    /// Whether the receiver's state allows the message to be discarded as obsolete. See
+    /// Whether the receiver's state allows the message to be discarded as obsolete. `rule` selects
+    /// the reason for discarding: `BY_REQUEST` or `BY_COPIES`. See
     /// [`Application::is_past_for_receiver`].
     fn is_past_for_receiver(
         rule: usize,
@@ -93,7 +95,8 @@ pub trait Replicated<O: Object>:
         receiver: Knowledge<'_, Self>,
     ) -> bool;
 
-    /// The facts that the Explorer shows for a running process. See [`Application::facts`].
+    /// Describes a running process as labelled values, which the Explorer displays. See
+    /// [`Application::facts`].
     fn facts(&self, me: ProcessId, state: &Self::State, durable: &Self::Durable) -> Vec<Fact>;
 
     /// The term of the election that this timer would start, if any.
@@ -101,12 +104,12 @@ pub trait Replicated<O: Object>:
         None
     }
 
-    /// Whether the message carries a write to a replica. Coverage checks use this.
+    /// Whether the message carries a write to a replica.
     fn is_update(_message: &Self::Message) -> bool {
         false
     }
 
-    /// Whether the timer starts a hinted handoff. Coverage checks use this.
+    /// Whether the timer starts a hinted handoff.
     fn is_handoff(_timer: &Self::Timer) -> bool {
         false
     }

@@ -41,13 +41,13 @@ enum Command {
         #[command(flatten)]
         search: check::Search,
     },
-    /// Sample runs in which messages and disks take time
+    /// Simulate random runs with message and disk delays
     Sample {
         #[command(subcommand)]
         model: Model,
         #[command(flatten)]
         flags: SampleFlags,
-        /// The time of each sync of a disk
+        /// How long each disk sync takes
         #[arg(long, global = true, value_name = "MS", default_value_t = 0)]
         sync_ms: u32,
     },

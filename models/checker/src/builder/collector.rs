@@ -160,8 +160,11 @@ impl<'a> Collector<'a> {
             all.push((own, trial));
         }
         // `all` has one distribution of waiting times for each starting scenario, such as a
-        // failover. Hide the scenarios in which no run had to wait. For a liveness property
-        // (`target`), hide nothing if the user chose the scenarios or if none would be left.
+        // failover. A distribution is empty if no run had to wait, and the report normally omits
+        // it.
+        //
+        // When a liveness property is measured, the empty distributions stay in two cases: the user
+        // chose the scenarios with `--from`, or all distributions are empty.
         if target.is_none() || settings.from.is_empty() && all.iter().any(|it| it.0.runs > 0) {
             all.retain(|it| it.0.runs > 0);
         }

@@ -23,7 +23,6 @@ struct Tally {
     total: usize,
     finished: usize,
     failed: usize,
-    /// The latest line of progress.
     progress: String,
 }
 
@@ -68,7 +67,7 @@ pub fn note_progress(line: String) {
     tally().progress = line;
 }
 
-/// Counts a search that has ended.
+/// Records the outcome of one search, for the summary that is printed after Ctrl-C.
 pub fn note(outcome: Outcome) {
     let mut tally = tally();
     tally.finished += usize::from(outcome != Outcome::NotExhausted);

@@ -73,8 +73,9 @@ impl<'a> Printer<'a> {
     /// Prints the bounds, verdicts, fairness assumptions and counterexamples of one instance.
     pub fn instance(&self, report: &Report) {
         self.bounds(report);
-        // Print the purpose only for an unmodified instance, because it may not apply to a modified
-        // one. Overriding a parameter changes the instance's name, so `find` then has no match.
+        // Each predefined instance has a summary of its purpose. The summary may not apply if the
+        // user has overridden a parameter. An override changes the instance's name, so `find` then
+        // has no match and no summary is printed.
         let mut listed = self.entry.instances().into_iter();
         if let Some(listed) = listed.find(|listed| listed.instance == report.instance) {
             paragraph(&format!("Purpose: {}.", listed.summary));
@@ -111,7 +112,6 @@ impl<'a> Printer<'a> {
         self.findings(report, |_| true);
     }
 
-    /// Prints a table with a row for each instance.
     pub fn searches(&self, reports: &[Report]) {
         let mut table = Table::new(["instance", "states", "generated", "verdicts", "s", "result"]);
         for report in reports {
@@ -288,7 +288,8 @@ impl<'a> Printer<'a> {
         print("Liveness was not checked, because random walks cannot decide it.");
     }
 
-    /// Prints a mutant and its shortest counterexample. `flags` override the instance's parameters.
+    /// Prints a mutant and its shortest counterexample. `flags` holds the user's parameter
+    /// overrides, which are repeated in the printed `explore` command.
     pub fn mutant(&self, report: &MutantReport, flags: Option<&str>) {
         paragraph(&format!("{}: {}", report.mutant, report.summary));
         let (title, instance) = (self.presentation.title(report.breaks), report.instance);
@@ -423,7 +424,8 @@ fn indented(lines: &[String]) {
     }
 }
 
-/// Prints a model's additional tables. Tables with the same heading are printed as one.
+/// Prints the custom tables that models add to the standard report. Tables with the same heading
+/// are printed as one.
 pub fn tables(added: &[AddedTable]) {
     for first in added.iter().unique_by(|added| &added.heading) {
         let mut table = Table::new(first.columns.iter().copied());

@@ -27,7 +27,7 @@ use crate::search::{Options, Settings};
 pub struct ShownClaim {
     /// The property's name.
     pub name: &'static str,
-    /// See [`Condition::kind`](crate::Condition::kind).
+    /// The kind of property, such as "leads to". See [`Condition::kind`](crate::Condition::kind).
     pub kind: &'static str,
     /// Whether the property is expected to hold.
     pub expected: bool,
@@ -71,7 +71,8 @@ pub struct Next {
     /// The action.
     #[serde(flatten)]
     pub action: ShownAction,
-    /// The action's index among those that change the state. `None` if it changes nothing.
+    /// The actions that change the current state are numbered from 0, and this is the action's
+    /// number. `None` if the action changes nothing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub number: Option<usize>,
     /// The panic message, if this action makes the model panic.
@@ -95,7 +96,7 @@ pub struct Found {
     /// Why the search stopped, if it was not exhaustive.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stopped: Option<String>,
-    /// The verdict on each property, in order. `None` means undecided.
+    /// One verdict for each of the model's properties, in the same order. `None` means undecided.
     pub verdicts: Vec<Option<FoundVerdict>>,
 }
 
@@ -124,8 +125,9 @@ pub struct Exhibit {
 #[derive(Serialize)]
 pub(crate) struct Picture {
     scene: Option<Scene>,
-    /// The user can trigger deliveries, faults and repairs from the drawing. This list has one
-    /// element per action in [`ShownState::next`]. Other kinds of action have `None`.
+    /// The user can trigger some actions directly from the drawing: deliveries, faults and repairs.
+    /// This list has one element per action in [`ShownState::next`]. The element is `None` if the
+    /// drawing does not offer that action.
     pub interventions: Vec<Option<Intervention>>,
 }
 
@@ -143,7 +145,6 @@ pub(crate) trait Typed: Send + Sync {
     fn search(&self, watched: Watched<'_>) -> Found;
 }
 
-/// The settings of a search, plus callbacks for results that are not part of the final [`Found`].
 #[derive(Clone, Copy)]
 pub(crate) struct Watched<'a> {
     pub settings: &'a Settings<'a>,
@@ -379,8 +380,8 @@ impl Exhibit {
         })
     }
 
-    /// Converts a run to `RunNumbers`. `initial` is an index into the model's initial states, and
-    /// `actions` holds the text of each action.
+    /// Encodes a run as indices, which is the form used in the Explorer's URLs. `initial` is an
+    /// index into the model's initial states, and `actions` holds the text of each action.
     ///
     /// # Errors
     ///
@@ -427,8 +428,6 @@ impl Exhibit {
         actions
     }
 
-    /// Applies `action` to `state`. Returns `None` if the action changes nothing or the model
-    /// panics.
     fn step(
         &self,
         state: &ErasedState,
@@ -464,7 +463,8 @@ impl Exhibit {
     ) -> Result<Option<String>, NoSuchRun> {
         let mut run = numbers.follow(&self.claimed.model)?;
         if kept(&self.claimed, &run).iter().any(|kept| !kept.kept) {
-            // The cycle is unfair, so draw a finite run.
+            // Repeating the cycle forever would violate a fairness assumption, so draw the run as a
+            // finite one.
             run.cycle = None;
         }
         Ok(self.typed.diagram(&run, width, colours))

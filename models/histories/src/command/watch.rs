@@ -13,7 +13,7 @@ use quorate_checker::report::Outcome;
 
 use crate::text::{counted, escaped, escaped_json};
 
-/// The interval at which the limits are checked.
+/// The interval at which the time limit and the memory limit are checked.
 const POLL: Duration = Duration::from_millis(20);
 
 /// A progress line is printed if there has been no output for `max(SILENCE, elapsed / 4)`.
@@ -52,7 +52,7 @@ pub(super) enum Message {
 pub(super) struct Output(SyncSender<Message>);
 
 impl Output {
-    /// Returns `false` if a limit has stopped the command.
+    /// Returns `false` if the command has stopped because it reached its time or memory limit.
     pub fn send(&self, message: Message) -> bool {
         self.0.send(message).is_ok()
     }

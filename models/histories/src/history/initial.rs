@@ -25,7 +25,7 @@ pub(super) type OwnValues = BTreeMap<DatumId, DatumId>;
 /// The maximum number of alternative initial values to try. Each costs another search.
 const ALTERNATIVES_MAX: usize = 3;
 
-/// A plausible initial value.
+/// A guess at the object's initial value, in case the check assumed the wrong one.
 pub(super) struct Alternative<S> {
     /// The argument for `--initial`.
     pub value: Datum,
@@ -73,7 +73,8 @@ pub(super) trait Initial: Notation + NilReads {
     /// `_key` is the key of the operation's object.
     fn exchange(&self, _: &mut Call<Self>, _key: DatumId, _: &OwnValues) {}
 
-    /// The keys of the registers that an operation uses. `key` is the object's key.
+    /// Returns the names of the registers that an operation uses. `key` names the object on which
+    /// the operation was called. By default, that object is itself the only register.
     fn registers(_: &Call<Self>, key: DatumId) -> Vec<DatumId> {
         vec![key]
     }
@@ -91,8 +92,8 @@ pub(super) trait Initial: Notation + NilReads {
     }
 }
 
-/// The completed operations that may have seen the initial value, because no write to their object
-/// had returned when they began.
+/// Yields the completed operations that began before any write to their object had returned. These
+/// operations may have seen the initial value.
 fn early<'a, S: Notation>(
     specification: &S,
     operations: &'a [Call<S>],

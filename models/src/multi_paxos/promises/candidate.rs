@@ -12,7 +12,8 @@ use super::{
     leader, responses,
 };
 
-/// A candidate's knowledge of one server's promise.
+/// A server may split its promise over several messages. This struct records how much of one
+/// server's promise the candidate has received.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(super) struct Reported {
     received: Slot,
@@ -49,8 +50,8 @@ pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> Reported {
             shared: run,
             is_complete: true,
         },
-        // A promise may arrive in parts. A part counts only if it leaves no gap after the slots
-        // that the candidate already knows.
+        // This part of the promise carries the server's votes from slot `after + 1` onwards. It
+        // counts only if the candidate already knows the slots up to `after`.
         Some(Message::Promise {
             after, votes, last, ..
         }) if *after <= known.max(run) => {

@@ -8,7 +8,6 @@ use quorate_checker::words::words;
 
 use crate::replication::{Key, Value};
 
-/// The facts that the Explorer shows for a running process.
 pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
     let names = |processes: ProcessSet| match processes.is_empty() {
         true => "none".to_owned(),

@@ -154,9 +154,11 @@ fn confirmed(
     })
 }
 
-/// Returns `Declined`, which requests a search without subsumption, in two cases:
-/// * No step changes the state of any process, so the properties may hold vacuously.
-/// * A property is still undecided, and every decided property has its expected verdict.
+/// Decides whether the check must be repeated without subsumption, and returns `Declined` if so.
+///
+/// A repeat is needed if no step changes the state of any process, because the properties may then
+/// hold vacuously. It is also needed if a property is still undecided, unless another property has
+/// already failed the check.
 fn refuse_open<M: Model>(
     verdicts: &[Verdict<M>],
     subsumed: &Subsumed<'_>,
@@ -214,7 +216,8 @@ fn without_liveness<'p, 'a>(
     &properties[..first.unwrap_or(properties.len())]
 }
 
-/// Runs [`search_in_full`], and reports the properties that it skips as undecided.
+/// Searches without subsumption. For some models, that search cannot check liveness. Their liveness
+/// properties are reported as undecided.
 pub(super) fn search_instead<'a>(
     parts @ (_, properties, _): Parts<'_, 'a>,
     settings: &Settings<'_>,

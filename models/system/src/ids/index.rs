@@ -21,7 +21,6 @@ impl Index {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Finds an id that is stored under `hash` and satisfies `is_equal`.
     pub fn find(&self, hash: u64, is_equal: &dyn Fn(Id) -> bool) -> Option<Id> {
         let table = self.lock();
         let found = table.find(hash, |&(known, id)| known == hash && is_equal(id));
@@ -48,7 +47,6 @@ impl Index {
     }
 }
 
-/// Interned records, keyed by a slice.
 pub struct Records<R> {
     index: Index,
     pub all: boxcar::Vec<R>,

@@ -31,18 +31,21 @@ pub enum Fault {
     Panics(Id, String),
 }
 
-/// The result of delivering a list of messages to a process. Each `usize` is the index of a
-/// delivered message in that list.
+/// The result of delivering a list of messages to a process.
 #[derive(Default)]
 pub struct Probed {
-    /// The receiver's replies in order, except those that the model always loses.
+    /// The receiver's replies in order, each as `(index of the delivered message, reply)`. Replies
+    /// that the model always loses are omitted.
     pub answers: Vec<(usize, Id)>,
-    /// The first message that changes the process, or makes it panic.
+    /// The index of the first delivered message that changes the process or makes it panic, and
+    /// what went wrong.
     pub fault: Option<(usize, Fault)>,
 }
 
 impl IdSystem<'_> {
-    /// Checks that discarded messages have no effect. Requires a prior exhaustive search.
+    /// Checks that the messages that the search discards as obsolete would have had no effect. Call
+    /// this after an exhaustive search, because it tests only the states that the search has
+    /// recorded.
     pub fn check_forgetting(&self) -> ObsoleteCheckResult {
         if self.tables.symmetry.is_some() {
             // Symmetry reduction skips messages that differ from a known message only by a
@@ -67,7 +70,6 @@ impl IdSystem<'_> {
     }
 }
 
-/// A set of process states or application states, with one bit per state.
 #[derive(Clone, Eq, Hash, PartialEq)]
 struct Bits(Box<[u64]>);
 
@@ -142,8 +144,9 @@ impl Checked {
 /// The model supplies rules that declare messages obsolete. This struct records the states in which
 /// one rule matches one message.
 ///
-/// The rule matches while the sender's state is in the set `sender`, the receiver's state is in the
-/// set `receiver`, and the application's state is in the set `view`. Each set is stored as an id.
+/// A rule looks at three states: the sender's, the receiver's, and that of the model's clients (the
+/// `Application`). The rule matches while these states are in the sets `sender`, `receiver` and
+/// `view`, respectively. Each set is stored as an id.
 #[derive(Clone, Copy)]
 struct Rule {
     sender: u32,
@@ -158,7 +161,8 @@ struct ObsoleteCheck<'a> {
     parts: Vec<LocalStates>,
     views: Vec<Id>,
     view_sets: Sets,
-    /// The application's transitions, as pairs of indexes into `views`.
+    /// `views` lists the states of the model's clients. These are the transitions between those
+    /// states, as pairs of indexes into `views`.
     view_steps: Vec<(u32, u32)>,
     messages: Vec<Checked>,
     numbers: HashMap<Id, usize>,
@@ -325,7 +329,8 @@ impl<'a> ObsoleteCheck<'a> {
         })
     }
 
-    /// Tests each new message by delivering it to every receiver state in which it may be obsolete.
+    /// Tests each message in `self.messages[new]`, by delivering it to every receiver state in
+    /// which it may be obsolete.
     fn deliver(&mut self, new: Range<usize>) -> Result<(), Violation> {
         for at in 0..self.parts.len() {
             let is_for_it = |number: &usize| {
@@ -342,8 +347,10 @@ impl<'a> ObsoleteCheck<'a> {
         Ok(())
     }
 
-    /// Delivers to process `at` those `messages` that may be obsolete, and checks the effects. The
-    /// process states in `group` share their volatile state, so testing `group[0]` is enough.
+    /// Delivers to process `at` those `messages` that may be obsolete, and checks the effects.
+    ///
+    /// `group` lists states of that process that have the same volatile state. The reaction to a
+    /// message depends only on the volatile state, so delivering to `group[0]` is enough.
     fn deliver_to(
         &mut self,
         at: usize,
@@ -378,9 +385,9 @@ impl<'a> ObsoleteCheck<'a> {
         }
     }
 
-    /// Finds the receiver states in which `self.messages[number]` may be obsolete. `at` is the
-    /// receiver, and `group` lists the states to try. Yields `(rule index, state)` for each rule
-    /// that may declare the message obsolete in that state.
+    /// `group` lists states of process `at`, which is the receiver of `self.messages[number]`.
+    /// Yields each pair `(rule index, state)` such that the rule may declare the message obsolete
+    /// in that state.
     fn obsolete_at(
         &self,
         at: usize,

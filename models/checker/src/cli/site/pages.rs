@@ -217,7 +217,8 @@ impl Trace {
     }
 }
 
-/// The page of an instance. `traces` has an item for each property.
+/// Renders the page of an instance. `traces[i]` names the counterexample files of
+/// `report.properties[i]`, if there are any.
 pub fn instance(
     entry: &dyn Entry,
     report: &Report,

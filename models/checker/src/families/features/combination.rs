@@ -3,7 +3,7 @@
 /// A choice of features, fault and instance size, as indices into the model's [`Declaration`].
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Combination {
-    /// A bit for each feature.
+    /// Bit `i` is set if the combination includes feature `i`.
     features: u64,
     pub fault: Option<usize>,
     /// Whether liveness is checked as well as safety.

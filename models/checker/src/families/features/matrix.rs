@@ -76,10 +76,11 @@ impl Matrix<'_> {
         self.instance(cell)
     }
 
-    /// Names the first default instance that has the features and the fault of `cell`.
+    /// Searches the instances that are checked without `--deep`. Returns the name of the first one
+    /// that has the features and the fault of `cell`.
     ///
-    /// If `cell` asks only for safety, an instance that also checks liveness normally qualifies. It
-    /// does not qualify if the model makes extra assumptions when it checks liveness.
+    /// Some models make extra assumptions when they check liveness. An instance with those
+    /// assumptions may miss safety violations, so it does not cover a safety-only `cell`.
     pub fn covering(&self, cell: Combination) -> Option<&'static str> {
         let mut rows = self.array.rows.iter();
         let row = match self.declaration.has_liveness_flags() {
@@ -96,12 +97,13 @@ impl Matrix<'_> {
         }
     }
 
-    /// Names the instances that `--deep` checks. Combinations with equal flags share an instance.
+    /// Returns the names of the instances that `--deep` checks.
     pub fn deep_instances(&self) -> Vec<String> {
         let (mut names, mut known) = (Vec::new(), HashSet::new());
-        // If several combinations have equal flags, the loop keeps only the first. It therefore
-        // begins with those that check more: liveness before safety, and pairs of features before
-        // single features (`column` lists the pairs last).
+        // Each combination of features translates to command-line flags for the model. If several
+        // combinations give the same flags, the loop keeps only the first. It therefore begins with
+        // those that check more: liveness before safety, and pairs of features before single
+        // features (`column` lists the pairs last).
         for (fault, is_live) in self.faults().cartesian_product([true, false]) {
             for cell in self.column(fault, is_live).into_iter().rev() {
                 if let Ok((sized, ..)) = self.deep_instance(cell)

@@ -24,7 +24,8 @@ const TRIES: usize = 32;
 
 /// The error when the model fails to reproduce a run that the search found.
 struct Diverged<M: Model> {
-    /// The steps so far. `None` if the initial state differs.
+    /// The part of the run that was reproduced. `None` if the model did not even reproduce the
+    /// initial state.
     run: Option<Run<M>>,
     message: String,
 }
@@ -259,7 +260,9 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         let mut run = self.follow_way(&lasso.stem)?;
         run.cycle = Some(run.steps.len());
         for step in &lasso.cycle {
-            // Several actions may lead to `step.target`. Choose one in the recorded fairness class.
+            // Several actions may lead to `step.target`, and the fairness assumptions may treat
+            // them differently. Choose one in the same fairness class as the action that the search
+            // took, so that the replayed cycle is fair too.
             let is_of_class = |action: &M::Action| {
                 let class = class_of(self.fairness, self.model, action);
                 self.search

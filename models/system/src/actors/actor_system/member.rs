@@ -16,8 +16,8 @@ use crate::ids::interned::Interned;
 use crate::model::{Application, System};
 use crate::processes::{Envelope, InternedProcess, Process};
 
-/// Wraps a process as a Stateright actor. It uses the same [`Driver`] as a production node. Each
-/// record becomes durable in the step that writes it.
+/// Wraps a process as a Stateright actor. The actor uses the same [`Driver`] as a production node,
+/// but its disk writes become durable immediately.
 #[derive_where(Debug)]
 pub struct Member<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(super) system: Arc<System<P, A>>,

@@ -33,23 +33,26 @@ const SAMPLE_EVERY: usize = 256;
 
 pub type Permutations = SmallVec<[Permutation; 24]>;
 
-/// The result of permuting each value by each generator of the symmetry group.
+/// Maps an interned value and a permutation of actor ids to the permuted value. Only the
+/// permutations that generate the symmetry group have entries.
 type Renamed = HashMap<(Part, Id, Permutation), Id>;
 
 /// An actor's step, as `((local state, input), outcome)`.
 pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
 
-/// One thread's cache of orbits. A value's orbit lists its image under every permutation.
+/// One thread's cache of orbits. The orbit of a value, such as a message or an actor's state, lists
+/// the results of applying each permutation of actor ids to that value.
 #[derive(Default)]
 pub struct Orbits {
-    /// The cached results of `Cache::orbit`. The function `table` gives the index into this array.
+    /// The cached results of `Cache::orbit`, with a separate vector for each kind of value.
     places: [Vec<Option<(u32, Permutation)>>; 8],
-    /// The values of all orbits, with their hashes.
+    /// All orbits, concatenated. Each element is the id of a value and the hash of that value.
     images: Vec<(Id, u64)>,
     renamed: Arc<Mutex<Renamed>>,
-    /// The number of states considered for a symmetry check so far, which drives the sampling.
+    /// Counts the calls of `Cache::compared`, which uses the count to pick a sample of states.
     tuples: usize,
-    /// The timeouts that `Cache::note` has already recorded for the report.
+    /// The report says how the search treated each timeout, such as taken or postponed. This set
+    /// keeps `Cache::note` from recording the same fact twice.
     pub noted: HashSet<(Mark, Input)>,
 }
 
@@ -190,9 +193,9 @@ impl Cache {
         }
     }
 
-    /// Returns the permutations under which the caller should check its current state for symmetry.
-    /// A large search checks only a sample of its states. The range is empty if the current state
-    /// is not in the sample.
+    /// To verify that the model is symmetric, the caller compares a state with permuted copies of
+    /// that state. This method returns the permutations to use. A large search compares only a
+    /// sample of its states, and gets an empty range for the others.
     pub(super) fn compared(&mut self) -> std::ops::Range<Permutation> {
         let (order, tuples) = (self.group.order(), self.orbits.tuples);
         self.orbits.tuples += 1;

@@ -21,8 +21,8 @@ pub struct RoundSearch {
     /// The most recently expanded state. `edges` holds its outgoing transitions.
     pub parent: Parent,
     pub edges: Vec<(StepId, TupleId)>,
-    /// `is_taken[step]` is true once `step` has led to a new state. `check_boundary` runs only on a
-    /// sample of the states, and the sample includes the first new state from each step.
+    /// `is_taken[step]` is true once `step` has led to a new state. The first time that this
+    /// happens, `expand` checks that the new state is within the model's state-space boundary.
     is_taken: Vec<bool>,
 }
 

@@ -14,8 +14,8 @@ fn at_most(count: usize, runs: usize, chance: f64) -> f64 {
     terms.sum()
 }
 
-/// Tests whether at least `percent` of all runs are on time, given that `late` out of `runs`
-/// sampled runs were late. Returns `None` if the sample is inconclusive.
+/// In a sample of `runs` runs, `late` runs missed a deadline. Tests whether a random run meets that
+/// deadline with a probability of at least `percent`. Returns `None` if the sample is inconclusive.
 pub fn meets(percent: f64, late: usize, runs: usize) -> Option<bool> {
     let chance = 1.0 - percent / 100.0;
     if at_most(late, runs, chance) <= ERROR {

@@ -37,7 +37,7 @@ pub struct Sampling {
     /// The seed of the first run; each further run adds 1
     #[arg(long, global = true, default_value_t = 0)]
     pub seed: u64,
-    /// How runs begin; by default, in each way that applies
+    /// How runs begin; by default, in every way that the model allows
     #[arg(long, global = true, value_name = "BEGINNING", value_delimiter = ',')]
     pub from: Vec<Beginning>,
     /// How many actors are down; by default, the most that each property tolerates
@@ -68,7 +68,7 @@ pub struct Sampling {
 }
 
 impl Sampling {
-    /// The default settings, with these one-way delays.
+    /// The default settings, except that each message's one-way delay is drawn from `delays`.
     pub fn with_delays(delays: RangeInclusive<Duration>) -> Self {
         let matches = Self::augment_args(Command::new("")).get_matches_from([""]);
         Self {

@@ -12,7 +12,8 @@ use crate::search::monitor::Monitor;
 
 /// The number of steps between two checks of the resource limits.
 const CHECK_EVERY: usize = 1024;
-/// One run in this many continues for the whole `Sampling::horizon`, even after reaching its goal.
+/// Most runs end soon after they reach their goal. One run in this many continues until the time
+/// limit (`Sampling::horizon`), to detect a goal that becomes false again later.
 const WHOLE_EVERY: u64 = 20;
 
 /// A liveness property to measure.
@@ -29,9 +30,11 @@ pub struct Target {
 
 /// A state of a recorded run, and the step that led to it.
 pub struct Moment {
-    /// The simulated time. `None` in the untimed prefix of the run, which injects random faults.
+    /// The simulated time. A run may begin with a random walk that injects faults. The clock starts
+    /// after that walk, so the walk's states have `None`.
     pub time: Option<Duration>,
-    /// The step to this state. `None` for the initial state and for the state where timing begins.
+    /// The step to this state. `None` for the initial state and for the state in which the clock
+    /// starts.
     pub action: Option<Box<dyn Debug>>,
     pub state: Box<dyn Debug>,
     /// Each pending timer with its actor and its expiry.
@@ -49,11 +52,11 @@ pub struct Course {
     pub woken: Option<Id>,
     /// True if too many steps ran without time passing, or if too many events were queued.
     pub is_flooded: bool,
-    /// True if the goal seemed to hold permanently, but then became false again.
+    /// True if the liveness goal held for long enough to count as stable, but then became false
+    /// again.
     pub has_relapsed: bool,
     /// The examples and counterexamples found so far, as `(property index, run length in states)`.
     pub witnessed: Vec<(usize, usize)>,
-    /// The recorded part of the run.
     pub moments: Vec<Moment>,
 }
 
@@ -63,7 +66,8 @@ pub trait World {
     fn step(&mut self, until: Duration) -> bool;
     fn crash(&mut self, actors: &[Id]);
     fn start_client(&mut self, target: usize);
-    /// Whether property `target` would have an unmet goal if the actors in `without` crashed.
+    /// Whether the liveness property `target` would be waiting for its goal if the actors in
+    /// `without` crashed now. `target` is an index into `Sampler::targets`.
     fn waits(&self, target: usize, without: &[Id]) -> bool;
 }
 
@@ -71,18 +75,19 @@ pub trait World {
 #[derive(Clone)]
 pub struct Trial<'a> {
     pub settings: &'a Sampling,
-    /// The index of the liveness property to measure, or `None` if only safety is checked.
+    /// The liveness property to measure, as an index into `Sampler::targets`. `None` if only safety
+    /// is checked.
     pub target: Option<usize>,
     pub from: Beginning,
     pub seed: u64,
-    /// Continues the run for the whole `Sampling::horizon`, even after it reaches its goal.
+    /// If true, the run continues until the time limit (`Sampling::horizon`), even after it reaches
+    /// its goal.
     pub is_whole: bool,
     /// `is_open[i]` is true if this run must evaluate property `i` (a state or step property).
     pub is_open: Vec<bool>,
     pub recorded: std::ops::Range<usize>,
 }
 
-/// A model that can be sampled.
 pub trait Sampler: Sync {
     fn targets(&self) -> Vec<Target>;
     fn is_timed_from_start(&self) -> bool;
@@ -141,10 +146,10 @@ impl Trial<'_> {
     /// Measures the failover time for the liveness property `all[own]`. Warms the system up until
     /// the property's goal holds, crashes actors, and waits until the goal holds again.
     ///
-    /// The property may need a client that sends requests. That client should start only at the
-    /// crash, so that its requests are new. Without the client, the warm-up cannot wait for this
-    /// property's goal. It waits instead for the properties that need no client and are expected to
-    /// hold. If there are none, the client starts before the warm-up.
+    /// Some goals need a client, such as "a new command is applied". The client starts only at the
+    /// crash, so that the system cannot serve its requests beforehand. The warm-up then waits for
+    /// other goals, such as "a leader is elected": those that need no client and are expected to
+    /// hold. If the model has no such goal, the client starts before the warm-up.
     fn fail_over(
         &self,
         world: &mut dyn World,
