@@ -2,9 +2,9 @@
 //!
 //! Each input goes through [`Driver`], as it does on a real node. The adapter assumes:
 //!
-//! * **Disks are atomic.** A step makes its records durable and then sends its messages, with no
+//! * **Disks are atomic.** A step completes its disk writes and then sends its messages, with no
 //!   crash in between. Only the disk survives a crash.
-//! * **Process `i` is actor `i`.** The client is not an actor, and has the first unused id.
+//! * **Process `i` is actor `i`.** The client is not an actor. With `n` processes, its id is `n`.
 //! * **Requests are messages** in the initial network, so they can be lost, delayed and repeated.
 //! * **Timeouts are those of real nodes**, from [`quorate::timing`], but do not grow under load.
 
@@ -46,7 +46,7 @@ pub enum Message<M, R, O> {
 pub type MessageOf<P> =
     Message<<P as Protocol>::Message, <P as Protocol>::Request, <P as Protocol>::Output>;
 
-/// A process of a protocol. Its id determines its role.
+/// A Stateright actor that runs one process of protocol `P`.
 #[derive(Clone, Debug)]
 pub struct Node<P: Protocol> {
     pub(crate) protocol: P,
@@ -147,11 +147,11 @@ impl<P: Protocol + Clone> Node<P> {
             .collect()
     }
 
-    /// Steps the process, and makes its records durable.
+    /// Runs one step of the process. The step's disk writes become durable immediately.
     fn step(&self, state: P::State, input: Input<P>, out: &mut Out<Self>) -> Stepped<P> {
         let Self { protocol, me, .. } = self;
-        // Stateright provides the stored records only at start-up. In other steps, compute them
-        // from the state.
+        // Stateright passes the disk's contents to an actor only at start-up. In other steps,
+        // recompute the contents from `state`.
         let mut disk = match &input {
             Input::Start(recovered) => recovered.clone(),
             _ => protocol.durable(&state),
@@ -274,7 +274,6 @@ struct Commands<'a, P: Protocol + Clone> {
 }
 
 impl<P: Protocol + Clone> Commands<'_, P> {
-    /// Computes each timer's range of durations, which depends on the state after the step.
     fn finish(self, state: P::State) -> Stepped<P> {
         let timers = self.timers.iter().map(|(it, is_set)| {
             (

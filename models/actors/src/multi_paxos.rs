@@ -43,7 +43,7 @@ use quorate_checker::{Liveness, ModelCheck, Running};
 use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
-/// The protocol that the nodes run. `Register` keeps every command that it has applied.
+/// The protocol that the nodes run. Its state machine, `Register`, keeps every applied command.
 pub type MultiPaxos = paxos::MultiPaxos<Register, &'static dyn Rules>;
 
 type Server = paxos::State<Register>;
@@ -119,7 +119,7 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
             .tolerating(minority(size), 0..servers),
         );
     if servers >= 5 {
-        // Unordered links would allow too many delivery orders between two timeouts.
+        // Assume FIFO links. Otherwise the liveness search has too many delivery orders to explore.
         check = check.ordered_links();
     } else if !size.early_safety {
         check = check.safety_after_stabilisation();
@@ -184,13 +184,15 @@ pub(crate) fn leads(server: &Server) -> bool {
 
 /// Returns the ballot of `server` that is compared with the `--ballots` bound.
 ///
-/// The checker disables any step that exceeds the bound. For liveness checking, the disabled step
-/// must be a timeout, not a delivery. With pre-voting, however, a server enters its next ballot
-/// when a pre-vote is delivered. So this function returns the next ballot early, at the timeout
-/// that makes the server a pre-candidate.
+/// The checker disables any step that would exceed the bound. It may disable a timeout, but if it
+/// disables a delivery, liveness cannot be checked.
+///
+/// With Pre-Vote, a timeout only makes the server a pre-candidate. The server enters its next
+/// ballot later, when a pre-vote is delivered. To make the bound disable the timeout instead of
+/// that delivery, this function treats a new pre-candidate as already being in its next ballot.
 fn target_ballot(server: &Server, size: Size) -> Ballot {
     match server.role {
-        // A new pre-candidate has only its own pre-vote.
+        // A new pre-candidate has only its own pre-vote, so `own` is this server's id.
         Role::PreCandidate(votes) if let Ok(own) = votes.iter().exactly_one() => {
             Published.ballot(server.promised, own, size.servers.into())
         }
@@ -257,10 +259,10 @@ pub struct Size {
     /// Servers
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
     pub servers: u8,
-    /// Ballots before stabilisation, which the servers own in turn
+    /// Highest ballot before stabilisation; ballots are assigned round-robin
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..))]
     pub ballots: u8,
-    /// Different commands of the client
+    /// Number of distinct client commands
     #[arg(long, default_value_t = 2)]
     pub commands: u8,
     /// Let leaders also send heartbeats before stabilisation

@@ -14,15 +14,16 @@ use std::hash::BuildHasher;
 /// bounds memory use: each parsed element takes at least 32 bytes.
 pub(crate) const ELEMENTS_MAX: usize = 4_000_000;
 
-/// Counts the values of one event while it is parsed.
+/// Enforces `ELEMENTS_MAX` while one event of a history is parsed.
 #[derive(Default)]
 pub(crate) struct Quota(usize);
 
 impl Quota {
     /// Counts `element` towards `ELEMENTS_MAX`, and returns the element.
     ///
-    /// A `Datum::Other`, such as a map, is stored as text, and each enclosing map copies that text.
-    /// Every 64 bytes of the text therefore count as one more element.
+    /// A `Datum::Other`, such as a map, is stored as text. With nested maps, each outer map copies
+    /// the text of the inner ones, so a few elements can cause a lot of copying. To limit that
+    /// copying, every 64 bytes of text count as one more element.
     pub fn count(&mut self, element: Datum) -> Result<Datum, String> {
         self.0 += match &element {
             Datum::Other(text) => 1 + text.len() / 64,
@@ -69,7 +70,7 @@ impl Datum {
         Self::Other(text + "}")
     }
 
-    /// A tagged value. The tag includes its `#`.
+    /// Builds an EDN tagged element, such as `#uuid "..."`. `tag` must include the `#`.
     pub(crate) fn tagged(tag: &str, value: &Self) -> Self {
         Self::Other(format!("{tag} {}", AsEdn(value)))
     }

@@ -1,4 +1,5 @@
-//! Prepared initial states, which skip the interleavings of the cluster's start-up.
+//! Builds an initial state in which the cluster has already started. The search then need not
+//! explore every interleaving of the start-up.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Proposal, Request, Stage};

@@ -14,7 +14,7 @@ use super::workload::{Action, Client, Workload};
 use crate::cost::{Counted, cost_when};
 use crate::system::SystemState;
 
-/// The latency of operations in message delays, maximised over the processes that serve clients.
+/// The latency of operations, in message delays, at the slowest process that serves clients.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Delays {
     /// The latency of a write.

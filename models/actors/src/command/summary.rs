@@ -19,7 +19,7 @@ const ASSUMPTIONS: &str = "✓ is exhaustive. At first, messages are lost, dupli
     \"early\"). A * marks safety in that phase only. Then faults and bounds end, a minority of servers or \
     acceptors may stay down, and messages take no time. `check MODEL` has the details.";
 
-/// The number of runs in each sample.
+/// The number of random runs that `sample` simulates.
 const RUNS: u32 = 200;
 const DELAYS: RangeInclusive<Duration> = Duration::from_millis(30)..=Duration::from_millis(40);
 

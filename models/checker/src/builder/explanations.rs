@@ -31,7 +31,8 @@ const DECLARED: &str = "the properties and the boundary ignore the network (decl
                         on an empty and a full one)";
 
 impl<M: Checkable> Check<M> {
-    /// Describes the fairness that a counterexample satisfies, and how to strengthen it.
+    /// Writes the note for a liveness counterexample. The note lists the fairness assumptions, and
+    /// tells the user how to add stronger ones.
     fn fairness_note(&self, report: &CheckReport) -> Vec<String> {
         let assumed = report.fairness.iter().map(|it| match it.strength {
             Strength::Weak => format!("{} (weak)", it.name),
@@ -50,8 +51,8 @@ impl<M: Checkable> Check<M> {
         let repeated = cycles.flatten().collect_vec();
         let remedy = match (&self.actors, self.default_strength) {
             _ if self.phases.is_some() => return Vec::new(),
-            // The counterexample ends by stuttering forever. Do not suggest more fairness, because
-            // every action except a fault is already fair.
+            // The counterexample ends in a state where no fair action is enabled. Every action
+            // except a fault is already fair, so do not suggest more fairness.
             (Some(_), Some(_)) if repeated.is_empty() => return note,
             (Some(_), Some(Strength::Strong)) => "`ModelCheck::fairness`",
             (Some(_), _) => "`ModelCheck::with_strong_fairness` or `ModelCheck::fairness`",
@@ -259,9 +260,10 @@ impl<M: Checkable> Check<M> {
         report.note_subsumption(tuples, false);
         report.rounds.clone_from(&facts.rounds);
         report.symmetry.clone_from(&facts.symmetry);
-        // The last property is built in, and says that subsumption was sound. If the search stopped
-        // early with `Stop::Decided`, every verdict comes from a run that was replayed on the
-        // model. No verdict then relies on subsumption, so let the built-in property pass.
+        // The last property is built in, and says that subsumption was sound. `Stop::Decided` means
+        // that the search stopped once each of the user's properties had an example or a
+        // counterexample. Those runs were replayed on the model, so no verdict relies on
+        // subsumption, and the built-in property can pass.
         if report.stop == Some(Stop::Decided)
             && let Some(subsumed) = report.check.properties.last_mut()
         {

@@ -136,8 +136,8 @@ struct JsonCell<'a> {
     features: Vec<&'static str>,
     fault: Option<&'static str>,
     kind: &'static str,
-    /// Says which check covers this combination of `features` and `fault`: `default` for an
-    /// ordinary check, `deep` if it requires `--deep`, and null if no check covers it.
+    /// When this combination of `features` and `fault` is checked: `"default"` means by default,
+    /// `"deep"` means only with the `--deep` flag, and null means never.
     tier: Option<&'static str>,
     /// If `tier` is `default`, the model instance that checks `features` and `fault` together.
     instance: Option<&'static str>,

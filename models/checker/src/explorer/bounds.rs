@@ -35,13 +35,14 @@ struct Change {
     to: String,
 }
 
-/// A bound, and the actions that it disables in a state.
+/// Actions that a bound of the model, such as `--crashes 1`, disables in one state. `changes` lists
+/// the parameter changes that would enable those actions.
 #[derive(Serialize)]
 pub struct Bound {
     changes: Vec<Change>,
     /// The URL query that opens the model with `changes` applied.
     query: String,
-    /// The user's run, encoded for the changed model.
+    /// The steps that the user has taken, replayed in the changed model and encoded for a URL.
     run: String,
     actions: Vec<Disabled>,
 }
@@ -113,8 +114,8 @@ pub fn relaxations(entry: &dyn Entry, selection: &Selection) -> Vec<Relaxed> {
 }
 
 impl Exhibit {
-    /// Finds the bounds that disable actions in the last state of a run. Each disabled action is
-    /// listed under only one bound.
+    /// Finds the model's bounds, such as `--crashes 1`, that disable actions in the last state of a
+    /// run. Each disabled action is listed under only one bound.
     pub(super) fn bounds(
         &self,
         relaxations: &[Relaxed],
@@ -141,8 +142,9 @@ impl Exhibit {
                     }
                     _ => true,
                 };
-                // Report a client request only if raising a number enabled it. A non-numeric option
-                // that adds requests is not a bound: it selects a different workload.
+                // A numeric parameter, such as `--commands`, is a bound on client requests. A
+                // non-numeric option may also enable requests, but it selects a different workload.
+                // Do not report those requests as disabled by a bound.
                 let is_bound = is_number || it.action.kind != ActionKind::Request;
                 applies && is_bound && known.insert(it.key())
             });
@@ -154,7 +156,7 @@ impl Exhibit {
                 actions,
             })
         };
-        // A relaxed model may panic even if the user's model does not.
+        // Changing a parameter may make the model panic. Skip any such variant of the model.
         let bounds = relaxations.iter();
         Ok((bounds.filter_map(|it| catch_unwind(AssertUnwindSafe(|| bound(it))).ok()?)).collect())
     }

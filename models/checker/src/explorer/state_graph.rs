@@ -18,7 +18,7 @@ use crate::search::erased::{ErasedModel, ErasedState};
 /// The maximum number of states for which the whole graph is drawn. Larger graphs are unreadable
 /// and slow to draw.
 const WHOLE_MAX: usize = 120;
-/// The maximum number of states in the graph around one state.
+/// If the whole graph is too large, at most this many states near the current state are drawn.
 const NEARBY_MAX: usize = 16;
 /// The graph around a run's last state also shows this many of the steps that led to that state.
 pub const STEPS_BEFORE: usize = 2;

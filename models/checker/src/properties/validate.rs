@@ -188,16 +188,17 @@ where
     Ok(())
 }
 
-/// How an infinite run treats the actions of one fairness assumption.
+/// How an infinite run treats the actions of one fairness assumption. An assumption groups its
+/// actions into classes, such as one class per message, and applies to each class separately.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(crate) enum Treated {
     /// None of the actions is enabled in the cycle.
     Disabled,
-    /// Every fairness class that is enabled somewhere in the cycle is also taken in the cycle.
+    /// Every class of actions that is enabled somewhere in the cycle is also taken in the cycle.
     Taken,
-    /// Some fairness class is never taken, but is disabled at times. Weak fairness allows this.
+    /// Some class of actions is enabled intermittently and never taken. Weak fairness allows this.
     Interrupted,
-    /// The cycle is unfair: it starves a fairness class.
+    /// The cycle is unfair: it never takes a class of actions that the assumption requires.
     PutOffForEver,
 }
 

@@ -155,7 +155,8 @@ impl<M: Comparable> Quotient<M> {
             });
             steps.collect()
         };
-        // Ignore a panic here. The search reports it when it takes these steps.
+        // The model may panic in a step. Catch the panic here, because the search will take the
+        // same step and report the panic then.
         let steps = |state| catch_unwind(AssertUnwindSafe(|| steps(state))).ok();
         steps(state) == steps(&(self.canonical)(&self.model, state))
     }
@@ -221,9 +222,11 @@ impl<M: Comparable> Quotient<M> {
         self.witnessed_by(one, properties) == self.witnessed_by(other, properties)
     }
 
-    /// Converts a property of the original model to one of the quotient. State predicates read the
-    /// canonical form, so it does not matter which state of a class is found first. Step predicates
-    /// read the original states.
+    /// Converts a property of the original model to a property of the quotient.
+    ///
+    /// A state predicate receives the state's canonical form, so its result does not depend on
+    /// which of several equivalent states the search finds first. A step predicate receives the
+    /// states before and after the step as they are, not their canonical forms.
     pub fn claim(claim: Property<M>) -> Property<Self>
     where
         M: 'static,
@@ -274,8 +277,9 @@ impl<M: Comparable> Quotient<M> {
     /// Converts a run of the quotient to a run of the original model, with `turns` iterations of
     /// its cycle.
     pub fn unroll(&self, run: &Run<Self>, turns: usize) -> Run<M> {
-        // The stem and the first iteration of the cycle are already a run of the original model, so
-        // they are copied. Later iterations are recomputed.
+        // Up to the end of the cycle's first iteration, `run` is already a run of the original
+        // model, so copy those steps. The cycle may end in a state that is only equivalent to its
+        // first state, so the steps of later iterations must be recomputed.
         let begins = run.cycle.unwrap_or(run.steps.len());
         let (stem, cycle) = run.steps.split_at(begins);
         let first = stem.iter().chain(cycle.iter().filter(|_| turns > 0));

@@ -8,7 +8,7 @@ use quorate_checker::words::words;
 
 use crate::replication::Key;
 
-/// The facts that the Explorer shows for a running process.
+/// The variables that the Explorer shows for a running process.
 pub fn facts<T: DataType>(protocol: &impl Protocol, state: &State<Key, T>) -> Vec<Fact> {
     let numbers = |clock: &VectorClock| {
         let processes = (0..).map(ProcessId).take(protocol.processes());

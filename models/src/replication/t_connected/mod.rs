@@ -103,11 +103,12 @@ fn is_pending(process: Knowledge<'_, AnyTConnected>, ticket: Ticket) -> bool {
     state.is_some_and(|state| state.pending.contains_key(&ticket))
 }
 
-/// Whether `centre` can ignore an acknowledgement from `process`. The vector clock `includes`
-/// identifies the acknowledged version of `key`.
+/// Whether the central process can ignore a message in which `process` acknowledges a version of
+/// `key`. The parameter `includes` is the vector clock of that version.
 ///
-/// The acknowledgement is redundant if `centre` has a newer version, or if `centre` already knows
-/// that `process` has the acknowledged version.
+/// The acknowledgement is redundant if `centre` has a newer version. If `rule` is `BY_COPIES`,
+/// which assumes no crashes, it is also redundant if `centre` already knows that `process` has the
+/// acknowledged version.
 fn has_acknowledged(
     rule: usize,
     centre: Knowledge<'_, AnyTConnected>,

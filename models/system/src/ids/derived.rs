@@ -5,7 +5,9 @@ use super::Id;
 use super::atomic_map::AtomicMap;
 use super::index::ID_BITS;
 
-/// The kinds of results that can be cached for an interned value.
+/// The kinds of results that can be computed from an interned value and cached with that value.
+///
+/// Most kinds apply to an outbox: the messages from one sender that are still in flight.
 #[derive(Clone, Copy)]
 pub enum Derived {
     /// The outbox after a list of messages is sent.
@@ -18,12 +20,12 @@ pub enum Derived {
     PushedOut,
     /// Every set of messages that the outbox may lose if its sender crashes.
     CrashLosses,
-    /// The outbox with its message ids decoded into messages, as an index into the store's
-    /// `outboxes` table.
+    /// An outbox holds only message ids. The store's `outboxes` table has a copy that holds the
+    /// messages themselves. The cached result is the index of that copy.
     Typed,
-    /// The application's state after a request is submitted.
+    /// The clients' state after they submit a request.
     Submitted,
-    /// The application's state after it receives a list of outputs.
+    /// The clients' state after they receive a list of outputs from a process.
     Outputs,
     /// The list of the value's permuted copies, one for each permutation of the processes.
     Forms,
@@ -33,8 +35,8 @@ pub enum Derived {
     Renamed,
     /// Like `Sent`, but adds only the messages for which `Application::is_recorded` is true.
     Recorded,
-    /// Like `Sent`, but for a network that has become reliable and delivers exactly once per send.
-    /// The outbox therefore keeps duplicate messages.
+    /// Like `Sent`, but for a network that has become reliable. A message that is sent twice must
+    /// then be delivered twice, so the outbox keeps both copies.
     SentOnce,
 }
 

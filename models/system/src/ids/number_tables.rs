@@ -1,4 +1,5 @@
-//! Interns sets of ballots or terms. Also interns renamings, which map old numbers to new ones.
+//! Interns sets of ballots or terms. Also interns renamings, which map each ballot or term to a new
+//! value.
 
 use itertools::Itertools;
 

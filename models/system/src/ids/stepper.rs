@@ -19,8 +19,9 @@ use super::{Action, Id, IdSystem, Scratch};
 
 /// Visits every state of `model`.
 ///
-/// `properties` must be a prefix of the model's own list of properties, because the search
-/// evaluates the model's property `i` in place of `properties[i]`. The same applies to `fairness`.
+/// `properties` must be a prefix of the model's own list of properties. The search identifies a
+/// property by its index, and evaluates the property at that index in the model's list. Likewise,
+/// `fairness` must be a prefix of the model's list of fairness assumptions.
 pub fn search<'a>(
     model: &IdModel<'a>,
     properties: &[Property<IdModel<'a>>],
@@ -230,8 +231,9 @@ impl<'a> Steps<'a> {
     /// Checks that `class.state` has the same transitions as its canonical form. Only a sample of
     /// states is checked. For a state outside the sample, the result is `true`.
     ///
-    /// This is a fast path, so `false` means "unknown". The caller must then run the complete
-    /// check, `Quotient::same_steps`.
+    /// This function is a fast path that handles only `Reduction::Numbers`. A result of `false`
+    /// does not prove that the transitions differ. The caller must then run the complete check,
+    /// `Quotient::same_steps`.
     fn are_same_in(&mut self, system: &IdSystem<'_>, class: Class<'_>) -> bool {
         if !is_sampled(&Contents(system, class.canonical)) {
             return true;

@@ -1,4 +1,4 @@
-//! Presents a system's processes, disks, network and application in the Explorer.
+//! Presents a system's processes, disks, network and clients in the Explorer.
 
 use std::fmt::Debug;
 
@@ -25,7 +25,7 @@ pub trait OfSystem:
 {
     /// The protocol.
     type Protocol: Protocol + 'static;
-    /// The application that uses the protocol.
+    /// The protocol's clients, which submit requests and record outputs.
     type Application: Application<Self::Protocol> + 'static;
 
     /// The system.
@@ -150,7 +150,6 @@ impl<M: OfSystem> Shows<M> for Processes {
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// One panel for each process, followed by the network, the application and the environment.
     fn panels(&self, state: &SystemState<P, A>) -> Vec<Panel> {
         let (narrator, mut panels) = (self.narrator(), Vec::new());
         let (notation, tree) = (Notation(A::shown), |value: &&dyn Debug| Value::of(value));

@@ -32,7 +32,8 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         }
     }
 
-    /// The events of a step, in order, as sentences.
+    /// Describes what happens during a step, such as the messages sent. Returns one sentence per
+    /// event, in order.
     fn events(&self, _model: &M, _state: &M::State, _action: &M::Action) -> Vec<String> {
         Vec::new()
     }
@@ -68,7 +69,7 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         false
     }
 
-    /// A sequence diagram of a run, as SVG. The width is approximate, and in pixels.
+    /// Draws a run as an SVG sequence diagram that is about `_width` pixels wide.
     fn diagram(&self, _model: &M, _run: &Run<M>, _width: u16, _colours: Colours) -> Option<String> {
         None
     }
@@ -95,7 +96,7 @@ pub enum Colours {
 pub struct ShownAction {
     /// The action, as a sentence.
     pub words: String,
-    /// The index of the acting process's panel.
+    /// The process that takes the action, as an index into the panels that `Shows::state` returns.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub process: Option<usize>,
     /// The kind of the action.
@@ -120,7 +121,7 @@ pub enum ActionKind {
     Other,
 }
 
-/// One part of a state, such as a process, the network or the application.
+/// A box in the Explorer that shows one part of a state, such as a process or the network.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Panel {
     /// The panel's heading.
@@ -304,7 +305,7 @@ pub struct Log {
 /// An entry of a log.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct LogEntry {
-    /// The term in which the entry was created. Entries of a term have one colour.
+    /// The term in which the entry was created. The Explorer colours entries by term.
     pub term: u64,
     /// The contents.
     pub words: String,

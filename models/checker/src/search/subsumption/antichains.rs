@@ -29,7 +29,7 @@ fn may_be_within(one: Bits, other: Bits) -> bool {
     one[0] & !other[0] == 0 && one[1] & !other[1] == 0
 }
 
-/// Operations on message sets. Each search chooses its own encoding.
+/// Operations on sets of messages. Each implementation decides how a `[Id]` encodes a set.
 pub trait MessageSets {
     /// Prepares `set` for use as the `selected` argument of `is_subset` and `is_superset`.
     fn select(&mut self, set: &[Id]);
@@ -68,9 +68,11 @@ pub struct Candidate {
     pub key: Key,
     /// An estimate of how far the protocol has advanced. Lower values are expanded first.
     pub progress: u32,
-    /// The state's messages, renamed by the permutation that puts the rest of the state in
-    /// canonical form. If some processes are in equal states, there are several such permutations,
-    /// and they may rename the messages differently. This list holds each distinct result.
+    /// The state's messages under symmetry reduction.
+    ///
+    /// `tuple` was made canonical by permuting the process ids, and the messages must be permuted
+    /// in the same way. If some processes are in equal states, several permutations give the same
+    /// `tuple` but may give different sets of messages. This list holds each of those sets.
     pub images: SmallVec<[(Summary, Vec<Id>); 1]>,
 }
 
@@ -106,7 +108,7 @@ struct Antichain {
 pub struct Antichains {
     table: HashTable<Antichain>,
     nodes: Vec<Node>,
-    /// The number of ids in a tuple (a state without its messages).
+    /// A state is stored as one slice. Its messages start at this offset, after its other parts.
     width: usize,
     states: usize,
 }

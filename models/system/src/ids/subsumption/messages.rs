@@ -11,7 +11,6 @@ use crate::ids::model::Subject;
 use crate::ids::state::parts;
 use crate::ids::{Id, IdSystem, Input, Message, Scratch};
 
-/// The cached attributes of a message.
 #[derive(Clone, Copy)]
 pub struct Attributes<'a> {
     pub message: Message,
@@ -38,14 +37,15 @@ pub struct Attributes<'a> {
 pub enum Delivery {
     /// The delivery has no effect.
     Ignored,
-    /// The receiver only sends replies. No property depends on the absence of those replies (see
-    /// `Attributes::is_recorded`).
+    /// The receiver sends replies, but keeps its state and outputs nothing. If a property may test
+    /// whether one of the replies was sent (`Attributes::is_recorded`), the delivery counts as
+    /// `Other` instead.
     Answered,
     /// Any other effect, such as a state change or an output.
     Other,
 }
 
-/// The cached results for one message and one state of its receiver.
+/// Caches how one message affects its receiver, for one state of that receiver.
 #[derive(Clone, Copy, Default)]
 struct Cell {
     delivery: Option<Delivery>,
@@ -58,13 +58,14 @@ struct Cell {
 pub struct MessageCache<'a> {
     subject: &'a dyn Subject,
     attributes: Vec<Attributes<'a>>,
-    /// Indexed by the id of the receiver's state, then by the message's `inbox_slot`. A step looks
-    /// up many messages for one receiver, so this layout touches few cache lines.
+    /// `cells[receiver's state id][message's inbox_slot]` caches the message's effect on the
+    /// receiver. A step looks up many messages for one receiver, so this layout touches few CPU
+    /// cache lines.
     cells: Vec<Vec<Cell>>,
     /// The number of cached messages for each `(sender, receiver)` pair.
     links: HashMap<(ProcessId, ProcessId), u32>,
-    /// A set of messages, indexed by id. A message is in the set if its entry equals `stamp`, so
-    /// incrementing `stamp` clears the set.
+    /// The set of messages that was last passed to `mark`. Message `id` is in the set if
+    /// `marks[id] == stamp`, so incrementing `stamp` clears the set.
     marks: Vec<u64>,
     stamp: u64,
 }
@@ -168,7 +169,8 @@ impl<'a> MessageCache<'a> {
         delivery
     }
 
-    /// Whether message `id` is obsolete, and should be removed.
+    /// Whether the model declares that message `id` can no longer matter in state `tuple`. The
+    /// search removes such messages from the network.
     #[inline]
     pub fn is_spent(
         &mut self,
@@ -229,7 +231,6 @@ impl<'a> MessageCache<'a> {
         self.marks.get(id as usize) == Some(&self.stamp)
     }
 
-    /// How many of `messages` are marked.
     #[inline]
     pub fn marked(&self, messages: &[Id]) -> usize {
         messages.iter().filter(|id| self.is_marked(**id)).count()

@@ -15,9 +15,11 @@ pub struct Obligations {
     /// Leads-to properties are checked once for each of these sets of crashed actors. `downs[0]` is
     /// the case in which no actor has crashed.
     downs: Vec<Down>,
-    /// For each state, two sets of "P leads to Q" properties. In `pending`, P is true and Q is
-    /// false. In `idle`, both are false. A property is included if it qualifies under any of the
-    /// sets of crashed actors in `downs`.
+    /// For each state, two sets of "P leads to Q" properties. `pending` has the properties for
+    /// which P is true and Q is false. `idle` has those for which both are false.
+    ///
+    /// P and Q depend on which actors have crashed. They are evaluated once for each element of
+    /// `downs`, and each of the two sets is the union of the results.
     tuples: Vec<Goals>,
     /// The properties "P leads to Q" for which P went from true to false while Q was still false.
     pub dropped: Mask,

@@ -30,8 +30,9 @@ fn relation<S: 'static, T: 'static>(
     Arc::new(move |one, other| holds(typed(one), typed(other)))
 }
 
-/// A condition to search for: the negation of an invariant, or a reachability goal. Each
-/// `Reader<ErasedState>` is a projection: it extracts the relevant part of an actor's state.
+/// A condition to search for: the negation of an invariant, or a reachability goal.
+///
+/// In the variants, `view` is a function that extracts the relevant part of an actor's state.
 #[derive(Clone)]
 pub enum Clause {
     History(Reader<bool>),
@@ -81,8 +82,9 @@ impl Clause {
 /// The conditions of an [invariant](crate::ModelCheck::invariant), all of which must hold. `S` is
 /// an actor's state, and `H` is the history.
 ///
-/// A `view` function extracts the part of an actor's state that a condition reads. The search
-/// caches the condition's results by argument, so extracting less makes the search faster.
+/// `each_actor` and `each_pair` take a `view` function, which extracts the part of an actor's state
+/// that the condition reads. The search caches the condition's result for each extracted value. A
+/// smaller view gives more cache hits, and so a faster search.
 #[must_use = "return it to `ModelCheck::invariant`"]
 pub struct Invariant<S, H>(pub(crate) Vec<Clause>, pub(crate) PhantomData<fn(&S, &H)>);
 

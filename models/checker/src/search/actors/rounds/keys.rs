@@ -1,5 +1,6 @@
-//! Groups local states and histories by *key*: the part that can affect later rounds (terms or
-//! ballots). The user defines the keys in `RoundHints`.
+//! Only part of an actor's state, or of the history variable, can affect later rounds (terms or
+//! ballots). That part is called the *key*, and the user defines it in `RoundHints`. This module
+//! groups states and histories by their keys.
 
 use std::sync::Arc;
 

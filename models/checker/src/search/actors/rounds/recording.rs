@@ -1,6 +1,10 @@
 //! Checks that sorting a run's steps by round (term or ballot) preserves Stateright's `history`.
 //!
-//! A `Record` is one call of `record_msg_in` or `record_msg_out`. A record is a no-op if it changes
+//! The search explores only runs that are sorted by round. This is sound only if every other run
+//! produces the same history as its sorted version.
+//!
+//! A step updates the history through calls of `record_msg_in` and `record_msg_out`. Each call is a
+//! `Record`. The order of a record does not matter if it is a no-op, which means that it changes
 //! none of the histories reached so far. If a record leaves the initial history unchanged, the
 //! search guesses that the record is a no-op. After a wrong guess, the round is searched again.
 //!
@@ -8,8 +12,10 @@
 //! `A B e`, where `B` holds the steps from later rounds than `e`, and `A` holds the other steps.
 //! Sorting gives `A e B`. This preserves the history if `e` commutes with each step `f` of `B`.
 //!
-//! Write `e(h)` for the result of applying step `e` to the history `h`. The search reaches the
-//! histories of all sorted runs, including `A B` and `A e B`. So it suffices to check
+//! Write `e(h)` for the result of applying step `e` to the history `h`. Take the steps `f` of `B`
+//! in order, and let `h` be the history just before `f`. Then `f(h)` occurs in the run `A B`. If
+//! `e` commutes with the steps of `B` before `f`, then `e(h)` and `f(e(h))` occur in `A e B`. Both
+//! runs are sorted, so the search reaches all three histories. It therefore suffices to check
 //! `e(f(h)) == f(e(h))` for each history `h` such that `f(h)`, `e(h)` and `f(e(h))` were reached.
 
 use foldhash::HashMap;
@@ -27,13 +33,13 @@ use crate::search::actors::model::scopes::Round;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 
-/// If the search ended early, `check_commutation` runs only if it has at most this many
-/// `(history, Effect)` pairs to process. That many pairs take a few seconds.
+/// `check_commutation` applies every `Effect` to every history. If the search ended early, that
+/// check is skipped when there are more pairs than this. This many pairs take a few seconds.
 const QUICK_PAIRS_MAX: usize = 1 << 24;
 
 /// The updates that one step makes to Stateright's `history`, in order: one for each message that
-/// the step receives or sends. The list omits leading and trailing updates that have not changed
-/// any history on which they were tested.
+/// the step receives or sends. Updates that appear to be no-ops (see `Recorder::is_no_op`) are
+/// trimmed from both ends of the list.
 pub type Effect = SmallVec<[Record; 2]>;
 
 #[derive(Clone, Default)]
@@ -122,8 +128,8 @@ impl Recorder {
         !wrong.is_empty()
     }
 
-    /// True if `check_commutation` is cheap enough to run. It must fit into memory. If the search
-    /// ended early (`has_stopped`), the check must also finish within a few seconds.
+    /// True if `check_commutation` is cheap enough to run. Its tables must fit in memory. If the
+    /// search ended early (`has_stopped`), the check must also finish within a few seconds.
     pub fn is_affordable(
         &self,
         histories: usize,
@@ -176,7 +182,7 @@ impl Recorder {
         };
         let all = effects.iter().zip(tables.iter().flatten());
         for ((early, after_early), (late, after_late)) in iproduct!(all.clone(), all) {
-            // Poll `may_continue` once for each value of `early`, rather than for every pair.
+            // `early == late` only limits the polling of `may_continue` to once per `early`.
             if early == late && !may_continue() {
                 return Ok(false);
             }
