@@ -56,8 +56,9 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
     const COMBINATIONS: &'static str = "";
     const TOURS: &'static str = "";
     const SWARM: &'static str = "";
-    /// The library API uses the next two constants in place of `COMBINATIONS` and `SWARM`. They may
-    /// mention only the flags in `Self::Parameters`, because that API accepts no newer flags.
+    /// The model's public `Family` impl (in `released.rs`) uses the next two constants in place of
+    /// `COMBINATIONS` and `SWARM`. That impl accepts only the flags in `Self::Parameters`, so these
+    /// two constants must not mention a flag from `Self::Added`.
     const RELEASED_COMBINATIONS: &'static str = Self::COMBINATIONS;
     const RELEASED_SWARM: &'static str = Self::SWARM;
     /// By default, `--framework actor-model` checks each mutant in its usual instance, with disk
@@ -67,7 +68,7 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
 
     fn validate(parameters: &All<Self>) -> Result<(), String>;
 
-    /// Builds the model from valid parameters, optionally with one of [`Self::mutants`].
+    /// Builds the model. `parameters` must be valid, and `mutant` is a name from `Self::mutants`.
     fn model(parameters: All<Self>, mutant: Option<&str>) -> Built;
 
     fn mutants() -> Vec<MutantSummary>;
@@ -88,7 +89,8 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
     fn free_play(about: &About, parameters: &Value) -> FreePlay;
 }
 
-/// Implements `Family` for `D`, with both `D::Parameters` and `D::Added`.
+/// Adapts the model declaration `D` to the checker's `Family` trait. The adapter accepts all of the
+/// model's flags: those in the public struct `D::Parameters`, and the rest in `D::Added`.
 pub(crate) struct Declared<D>(PhantomData<D>);
 
 impl<D: Declaration> Declared<D> {

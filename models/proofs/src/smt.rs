@@ -66,8 +66,9 @@ pub(crate) struct Script<'a> {
 impl<'a> Script<'a> {
     /// Begins a script that declares the sorts and asserts the axioms.
     ///
-    /// If `sizes` is given, it bounds each sort, and a [`constant`] names each element. Quantifiers
-    /// are then expanded over those elements, which lets a solver find models much faster.
+    /// If `sizes` is given, sort `i` has at most `sizes[i]` elements, and a [`constant`] names each
+    /// element. Quantifiers are then expanded over those elements, which lets a solver find models
+    /// much faster.
     pub fn new(specification: &'a Specification, sizes: Option<&'a [Element]>) -> Self {
         let logic = sizes.map_or("UF", |_| "QF_UF");
         let options = format!("(set-option :produce-models true)\n(set-logic {logic})");
@@ -146,7 +147,8 @@ impl<'a> Script<'a> {
         });
     }
 
-    /// Asserts that [`Self::last_step`] changes the state.
+    /// Asserts that `action` changes the state, so that the state `NEW` differs from the state
+    /// `from`. Call [`Self::last_step`] first, because it defines `NEW`.
     pub fn assert_change(&mut self, action: &Action, from: &str) {
         let relations = action.updates.iter().map(|it| it.relation).unique();
         let changes = relations.map(|relation| {

@@ -1,4 +1,5 @@
-//! Defines the reachability properties of Multi-Paxos, and detects which features a step exercises.
+//! Defines the reachability properties of Multi-Paxos. Also detects whether a step uses one of the
+//! protocol features that `features.txt` lists.
 
 use quorate::multi_paxos::{Message, Output, Role, State};
 use quorate::replicated_log::{self, Entry, Progress, Register, Request, Sending, Timer, is_probe};
@@ -31,7 +32,7 @@ properties! {
     CHOOSES_FORGERY = "a forged command is chosen";
 }
 
-/// Additional reachability properties for particular instances, by instance name.
+/// Pairs an instance's name with reachability properties that the instance must satisfy.
 const PROMISED: &[(&str, &[&str])] = &[
     ("two-commands", &[LOSES_COMMITS]),
     ("three-ballots-restarts", &[LOSES_COMMITS]),
@@ -84,8 +85,8 @@ const PROMISED: &[(&str, &[&str])] = &[
 /// The reachability properties under these parameters.
 pub(super) fn witnesses(parameters: &Parameters) -> Vec<Property<Model>> {
     let environment = &parameters.environment;
-    // Whether a follower's log can be longer than a new leader's. This happens if one server votes
-    // in two slots, and another server then wins phase 1 with a quorum that excludes the first.
+    // Whether a follower's log can be longer than a new leader's. This happens if server A votes in
+    // two slots, and server B then wins phase 1 with a quorum that excludes A.
     let has_longer_log = parameters.servers > 2
         && parameters.ballots > 1
         && parameters.commands > 1
@@ -225,7 +226,7 @@ pub(super) fn exercises(feature: &str, before: &State<Register>, now: &State<Reg
     }
 }
 
-/// Whether a step is of the named kind. `features.txt` uses these names to describe steps.
+/// Whether a step satisfies `predicate`, a name from `features.txt` such as `heartbeat`.
 pub(super) fn recognises(predicate: &str, action: &Action<Paxos>, events: &[Event<Paxos>]) -> bool {
     match (predicate, steps::received(action)) {
         // Predicate names count servers from 1, but process ids start at 0.

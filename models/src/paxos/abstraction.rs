@@ -20,7 +20,7 @@ pub(super) struct Mapping {
     clients: Clients,
 }
 
-/// The meaning of an event in the abstract protocol.
+/// The action of the abstract protocol that an event of the implementation corresponds to.
 enum Meaning {
     Promises(ProcessId, Ballot),
     Proposes(Ballot, Value),

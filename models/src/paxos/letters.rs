@@ -24,7 +24,8 @@ impl Debug for Letter {
     }
 }
 
-/// See [`Application::shown`](crate::system::Application::shown).
+/// Takes a piece of Paxos data, such as a state or a message, and returns a copy that prints
+/// proposed values as letters. Returns `None` for a type that this function does not know.
 pub(super) fn shown(value: &dyn Any) -> Option<Box<dyn Debug>> {
     if let Some(own) = value.downcast_ref() {
         return Some(Box::new(state(own)));

@@ -47,7 +47,7 @@ impl Deref for Clients {
 /// The clients' record of their requests and of the servers' outputs.
 #[derive(Clone, Default, Eq, Hash, PartialEq, Permute)]
 pub struct View {
-    /// The leaders of each term.
+    /// The servers that have led each term. In a correct run, a term has at most one leader.
     pub leaders: BTreeMap<Term, ProcessSet>,
     /// `committed[index][term]` describes the log entry with that index and term. The value is the
     /// earliest term in which a server reported the entry as committed. In a correct run, only one
@@ -62,7 +62,7 @@ pub struct View {
     pub asked: BTreeSet<(Proposal<u8>, Term)>,
     /// The ids of the read requests that were made and not refused.
     pub reads: BTreeSet<Ticket>,
-    /// How many snapshots were made.
+    /// The number of log compactions that the servers have reported.
     pub snapshots: u8,
     /// The servers that were asked to take a snapshot, but not yet to compact their logs.
     pub taking: ProcessSet,
@@ -76,7 +76,6 @@ pub struct View {
 }
 
 impl View {
-    /// Records an output of a server.
     pub(super) fn told(
         &mut self,
         clients: &Clients,
@@ -99,7 +98,7 @@ impl View {
                 self.answered(Some(u64::from(clients.commands) + ticket), *reply);
             }
             Output::Refused { request, .. } => match request {
-                // Keep the proposal in `proposed`, so that it is not retried.
+                // With `--requests any`, clients do not retry a refused proposal.
                 Request::Propose(_) if clients.requests == RequestOrder::Any => {}
                 Request::Propose(entries) => entries.iter().for_each(|entry| self.refused(entry)),
                 Request::Read(reads) => reads.iter().for_each(|(ticket, ())| {
@@ -143,7 +142,7 @@ impl View {
         history.is_some_and(|history| history.invoked(client) > 0 && !history.waits(client))
     }
 
-    /// Whether every writer has received a response.
+    /// Whether every write has received a response. `commands` is the model's number of writes.
     pub(crate) fn has_answers(&self, commands: u8) -> bool {
         (0..commands).all(|client| self.has_answer(client))
     }
@@ -174,7 +173,6 @@ impl View {
         self.proposed.get(entry).copied().unwrap_or(0)
     }
 
-    /// The last term that this server led.
     pub(crate) fn last_led(&self, server: ProcessId) -> Option<Term> {
         let mut led = self.leaders.iter().rev();
         led.find_map(|(term, servers)| servers.contains(server).then_some(*term))
@@ -188,7 +186,7 @@ impl View {
 }
 
 impl Clients {
-    /// Whether a server is down from the start.
+    /// Whether `server` is down from the start of the run.
     pub fn is_absent(&self, server: ProcessId) -> bool {
         server.0 >= self.servers - self.absent
     }
@@ -325,7 +323,6 @@ const STRANGER: ClientId = ClientId([u8::MAX; 16]);
 /// The command that `STRANGER` sends.
 pub const FORGED: u8 = u8::MAX;
 
-/// The first command of a session.
 fn command(client: ClientId, session: Index, command: u8) -> Proposal<u8> {
     let origin = Some(Origin {
         client,
@@ -558,8 +555,8 @@ where
     fn spent_rules(&self) -> usize {
         match (self.forgets_spent, self.terms) {
             (false, _) => 0,
-            // Count only the rules before `REJECTED`. That rule needs a bound on terms, and
-            // `--terms 0` sets no bound.
+            // Two rules recognise obsolete messages. The second rule (`REJECTED`, index 1) needs a
+            // bound on terms. `--terms 0` sets no bound, so use only the first rule.
             (true, 0) => REJECTED,
             (true, _) => REJECTED + 1,
         }
@@ -597,9 +594,10 @@ where
         }
     }
 
-    /// The over-approximating search merges states that differ only in their messages. Giving a
-    /// message a key prevents some merges: two states stay separate if only one of them has a
-    /// message with that key.
+    /// `--search merging` merges states that differ only in their messages, which can cause
+    /// spurious violations. To limit the merging, this function returns a hash for vote requests,
+    /// granted votes and replicated commands. Two states merge only if their messages yield the
+    /// same set of hashes.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {
@@ -619,8 +617,8 @@ where
 
     /// Estimates how far a server has advanced, so that the search can expand early states first.
     ///
-    /// A state's rank is the sum of the servers' estimates and the size of the recorded requests
-    /// and outputs (`View`). The factor 12 gives the servers more weight in that sum.
+    /// The search adds up the estimates of all servers, and then adds the size of the clients'
+    /// state. The factor 12 makes the servers count more than the clients in that sum.
     fn progress(&self, server: Knowledge<'_, P>) -> u32 {
         let Durable { term, log, .. } = server.durable;
         u32::try_from(12 * (term + log.last().index)).unwrap_or(u32::MAX)
@@ -654,9 +652,10 @@ where
         };
         match self.terms {
             0 if somebody_has_led(state) => true,
-            // Do not withhold the election timeout if faults have ended or timers are accurate.
-            // With accurate timers, servers campaign one at a time, so they elect a leader before
-            // their terms drift apart.
+            // The last two arms block the election timer to limit the growth of terms. Do not apply
+            // that limit if faults have ended or timers are accurate. With accurate timers, servers
+            // campaign one at a time, so a leader is elected before any server's term gets far
+            // ahead of the others.
             _ if state.stable || environment.timers == Timers::Accurate => false,
             0 => self.is_far_ahead(environment, state, knows.term),
             terms => knows.term >= terms,

@@ -52,7 +52,7 @@ impl<P: AnyRaft> Served<P> for Clients {
         }
     }
 
-    /// Whether some leader has a non-empty, fully committed log.
+    /// The partition may begin once some leader has a non-empty, fully committed log.
     fn are_ready(&self, servers: &[&State<Register>]) -> bool {
         let mut servers = servers.iter();
         servers.any(|server| {
@@ -70,7 +70,8 @@ impl<P: AnyRaft> Served<P> for Clients {
     }
 }
 
-/// Canonicalises the terms on each side of the permanent partition independently.
+/// Renumbers the terms in `state` canonically, to keep the state space finite. Each side of the
+/// permanent partition gets its own numbering, because no message crosses the partition.
 pub fn canonical_on_each_side<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
     system: &System<P, A>,
     state: &SystemState<P, A>,

@@ -1,4 +1,4 @@
-//! Defines the Raft model: its application, properties, instances and mutants.
+//! Defines the Raft model: its clients, properties, instances and mutants.
 
 use std::num::NonZeroU16;
 
@@ -70,7 +70,8 @@ pub(crate) fn limits(parameters: &Parameters) -> Limits {
     }
 }
 
-/// Builds the protocol with the given rules. The parameters must be valid.
+/// Builds the protocol. `rules` supplies Raft's decision logic, which a mutant may override. The
+/// parameters must be valid.
 pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Raft<Register, R> {
     let extensions = Extensions {
         pre_vote: parameters.pre_vote,

@@ -56,7 +56,8 @@ impl<M: StateMachine, P> Server<M> for P where
 {
 }
 
-/// Adds the step properties. `voters` are the voters of the initial membership.
+/// Adds this module's properties, which check every step of a server, to `checked`. `voters` are
+/// the voting servers of the initial membership.
 pub(crate) fn add<M: StateMachine, P: Server<M>, A: Application<P> + 'static>(
     checked: &mut Claimed<System<P, A>>,
     voters: ProcessSet,
@@ -123,8 +124,8 @@ fn is_quorum<M: StateMachine, P: Server<M>>(
     })
 }
 
-/// Whether `log` contains the position `previous`, followed by the entries in `sent`. Compacted
-/// entries count as present.
+/// Whether `log` has an entry with the index and term of `previous`, followed by the entries in
+/// `sent`. Compacted entries count as present.
 fn has<C: Eq>(log: &Log<C>, previous: Position, sent: &Entries<C>) -> bool {
     let is_at = |index, term| index < log.begin().index || log.term(index) == Some(term);
     is_at(previous.index, previous.term)
@@ -208,8 +209,8 @@ fn is_elected<M: StateMachine, P: Server<M>>(
     }
 }
 
-/// The highest log index and the highest heartbeat round that `server` has acknowledged to the
-/// leader, up to and including `step`.
+/// `step` is a step of a leader. Returns the highest log index and the highest heartbeat round that
+/// `server` has acknowledged to that leader, including any acknowledgement received in `step`.
 fn reported<M: StateMachine, P: Server<M>>(
     step: &ProtocolStep<'_, P>,
     server: ProcessId,

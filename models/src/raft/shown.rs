@@ -49,7 +49,7 @@ pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable
     facts
 }
 
-/// The log of a server that is down.
+/// Describes a crashed server for the Explorer. Only the log on its disk is shown.
 pub fn facts_on_disk<M: StateMachine>(durable: &Durable<M>) -> Vec<Fact> {
     let entries = durable.log.entries().map(|(term, entry)| LogEntry {
         term,

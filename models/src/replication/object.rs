@@ -19,11 +19,11 @@ use crate::register;
 pub trait Object: Clone + Copy + Debug + Eq + Hash + Send + Sync + 'static {
     /// The argument of a write operation.
     type Write: Data + Send + Sync;
-    /// The value that a read returns. The default is the initial value.
+    /// The value that a read returns. `Value::default()` is the value before any write.
     type Value: Data + Default + Send + Sync;
-    /// A request, as a history records it.
+    /// The type of a request in the operation history that is checked for consistency.
     type Asked: Clone + Debug + Eq + Hash + Send + Sync;
-    /// A response, as a history records it.
+    /// The type of a response in the operation history that is checked for consistency.
     type Told: Clone + Debug + Eq + Hash + Send + Sync;
     /// The object's sequential behaviour.
     type Specification: Specification<Request = Self::Asked, Response = Self::Told>;

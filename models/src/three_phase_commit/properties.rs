@@ -51,7 +51,8 @@ properties! {
     /// Non-blocking: every participating process that stays up decides, even if others fail.
     pub NON_BLOCKING = "whoever does not fail decides: non-blocking",
         title "Every operational process eventually decides (non-blocking)";
-    /// Recovery: a recovered process eventually decides (AC5).
+    /// A recovered process eventually decides. This is the atomic commitment condition AC5 of
+    /// Bernstein, Hadzilacos and Goodman.
     pub RECOVERED_LEARN = "whoever has failed and come back learns the outcome (AC5)",
         title "Every recovered process eventually learns the outcome (AC5)",
         reason "If all processes crash while they are undecided, none of them knows the outcome \
@@ -130,7 +131,8 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
     properties.into_iter().map(without_network).collect()
 }
 
-/// All liveness properties, each marked as expected to hold.
+/// Returns all liveness properties, each marked as expected to hold. The function `properties`
+/// selects those that apply under the parameters, and sets their actual expected verdicts.
 pub fn claims<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let processes = usize::from(parameters.participants) + 1;
     let transactions = epochs(&parameters.environment) * usize::from(parameters.transactions);

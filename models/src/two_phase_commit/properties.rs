@@ -90,8 +90,12 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         ),
         Property::holds(IN_DOUBT, Condition::sometimes(in_doubt)),
     ];
-    // An abort has four possible causes: a timeout (the application may be slower than any timer),
-    // an abort request, a crash that loses work, or a commit request that arrives before the work.
+    // A transaction can abort for four reasons:
+    //
+    // * A timer fires. Even an accurate timer can fire, because a client may be arbitrarily slow.
+    // * A client requests the abort.
+    // * A participant crashes and loses the work that it did for the transaction.
+    // * A client requests the commit before a participant has done its work.
     let cause = environment.timers != Timers::Never
         || parameters.aborts
         || (crashes && environment.recovery)
@@ -109,12 +113,13 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
             Condition::some_step(recovery_finds_decision),
         ));
     }
-    // The next two reachability properties are required only if timers can fire at any time. With
-    // accurate timers they depend on message loss, which the instance might not allow.
+    // Check the next two reachability properties only if timers can fire at any time. With accurate
+    // timers, a run satisfies them only by losing a message, and the instance might not allow
+    // message loss.
     let timeouts = environment.timers == Timers::Asynchronous;
-    // `presumed_abort` looks for a step in which the coordinator answers an inquiry with an abort
-    // message that is not already in flight. Such a step requires a lost message or a recovery.
-    // Without those faults, the answer only duplicates the decision that was already sent.
+    // `presumed_abort` detects the coordinator's answer to an inquiry only if the same abort
+    // message is not already in flight. Without message loss or a recovery, the answer only
+    // duplicates a decision that was already sent, so `presumed_abort` would detect nothing.
     if timeouts && (environment.drops > 0 || (crashes && environment.recovery)) {
         properties.push(Property::holds(
             PRESUMES_ABORT,
@@ -143,8 +148,9 @@ fn committed_never_prepared<P: AnyTwoPhaseCommit>(_: &Model<P>, state: &ModelSta
     })
 }
 
-/// While the coordinator stays up, a committed transaction stays committed until it is forgotten,
-/// and a forgotten transaction stays forgotten.
+/// Checks that a running coordinator never reverses a decision. It may remove a committed
+/// transaction from its memory, but must not otherwise change that outcome. A removed transaction
+/// must not reappear.
 fn decision_never_undone<P: AnyTwoPhaseCommit>(before: &Process<P>, after: &Process<P>) -> bool {
     let (Some(State::Coordinator(before)), Some(State::Coordinator(after))) =
         (before.state(), after.state())

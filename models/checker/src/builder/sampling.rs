@@ -1,4 +1,5 @@
-//! Builder methods for sampling runs with message delays, and for models that depend on clocks.
+//! Builder methods that sample random runs with message delays, or that configure a model whose
+//! actors depend on clocks.
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -45,7 +46,8 @@ where
         own.safety_after_stabilisation()
     }
 
-    /// Wraps each actor of a sampled run in a `Host`, for example to model a slow disk.
+    /// Wraps each actor of a sampled run in a `Host`. The host intercepts the actor's steps, for
+    /// example to model a slow disk.
     #[doc(hidden)]
     pub fn hosted(mut self, host: impl Fn(&A) -> Box<dyn Host<A>> + Send + Sync + 'static) -> Self {
         Arc::make_mut(&mut self.check.model).host = Some(Arc::new(host));

@@ -19,13 +19,13 @@ use crate::reports::report::{Engine, PropertyReport, is_liveness};
 use crate::search::Settings;
 use crate::search::memory_limit::MemoryLimit;
 
-/// The maximum number of bounds that the advice suggests lowering.
+/// The maximum number of suggested commands that make the model smaller.
 const BOUNDS_MAX: usize = 2;
 
 /// The factor by which a suggested command raises a limit.
 const MORE: usize = 4;
 
-/// An undecided search, with its reports of progress.
+/// A search that left some property undecided.
 pub struct Undecided<'a> {
     pub line: &'a CommandLine,
     pub matches: &'a ArgMatches,
@@ -44,8 +44,8 @@ impl Undecided<'_> {
             false => format!(" of {} {}", report.model, report.instance),
         };
         if report.is_complete() {
-            // Give no advice if the model has no numeric flag to raise. The explanation under each
-            // verdict already says what to do.
+            // The advice below is to raise one of the model's bounds, so skip it if the model has
+            // no numeric parameter. The text under each verdict already says what to do.
             if !(report.parameters.as_object().into_iter().flatten()).any(|it| it.1.is_number()) {
                 return;
             }
@@ -90,7 +90,8 @@ impl Undecided<'_> {
     fn command(&self, verb: &str, flags: &FlagList, own: &str) -> String {
         let (entry, instance) = (self.planned.entry, &self.planned.instance);
         let mut words = vec![verb.to_owned(), entry.name().to_owned()];
-        // A bare `check MODEL` runs several instances, so even `DEFAULT` may need `--instance`.
+        // With no flags, `check MODEL` can run several instances. In that case the command must
+        // name its instance, even if that instance is `DEFAULT`.
         if instance != DEFAULT || flags.0.is_empty() && entry.instances().len() > 1 {
             words.extend(["--instance".to_owned(), instance.clone()]);
         }
@@ -167,8 +168,8 @@ impl Undecided<'_> {
         symmetric.flatten().into_iter().chain(search).collect()
     }
 
-    /// Whether `--search merging` applies to this instance. A model may have one extra instance
-    /// (`fixed_instance`) that is built on Stateright's `ActorModel`. The flag has no effect there.
+    /// Whether `--search merging` applies to the instance being checked. The flag has no effect on
+    /// the model's `fixed_instance`, because that instance is built on Stateright's `ActorModel`.
     fn allows_merging(&self) -> bool {
         let fixed = self.planned.entry.fixed_instance();
         let settings = Settings {
@@ -189,7 +190,8 @@ impl Undecided<'_> {
             && model.is_ok_and(|model| model.allows_subsumption(settings))
     }
 
-    /// Returns commands that each lower one bound. Bounds above their default value come first.
+    /// Suggests commands that check a smaller model. Each command lowers one bound, such as the
+    /// number of crashes. Bounds that exceed their default value are suggested first.
     fn smaller(&self) -> Vec<String> {
         let entry = self.planned.entry;
         let usual = entry.parameters(Subject::Instance(DEFAULT), &no_flags(entry));
@@ -218,9 +220,9 @@ impl Undecided<'_> {
             .collect_vec();
         let flags = entry.flags(Command::new(entry.name()));
         if flags.get_arguments().any(|it| it.get_id() == "depth") {
-            // Suggest `--depth` only for an undecided safety property, and only if the search did
-            // not use subsumption. A depth bound cannot prove liveness, and it disables
-            // subsumption.
+            // A depth bound cannot prove liveness, so suggest `--depth` only if a safety property
+            // is undecided. A depth bound also disables subsumption, so do not suggest it if the
+            // search used subsumption (`tuples()` is then `Some`).
             let depth = self.report.states.depth.saturating_sub(2);
             let applies = depth > 0
                 && self.is_safety_open()

@@ -39,8 +39,9 @@ pub fn run(
         let parameters = arguments::parameters(matches, entry, subject, flags)?;
         Ok::<_, UsageError>((subject, entry.open(subject, &parameters)?, parameters))
     };
-    // With `--stateright`, prefer the instance that is built on `ActorModel`. If it fails to open,
-    // fall back to the default instance silently, because the user never named an instance.
+    // If the user passes `--stateright` and names no instance, try the instance that is built on
+    // `ActorModel`. The user did not ask for that instance, so a failure to open it is not an
+    // error. The default instance opens instead.
     let as_actors = actor_instance(entry, asked, matches, flags).and_then(|it| open(it).ok());
     let (subject, opened, parameters) = as_actors.map_or_else(|| open(asked), Ok)?;
     note_flags_of_check(entry, &opened, matches)?;

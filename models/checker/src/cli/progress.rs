@@ -21,7 +21,7 @@ pub fn print_between(print: impl FnOnce()) {
     BARS.suspend(print);
 }
 
-/// Writes `line` to standard error, except on a terminal, where progress bars are shown instead.
+/// Writes `line` to standard error. Does nothing on a terminal, which shows progress bars instead.
 pub fn log(line: &str) {
     if !std::io::stderr().is_terminal() {
         eprintln!("{line}");

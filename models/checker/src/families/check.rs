@@ -40,15 +40,16 @@ pub trait AnyModel {
         self.check_mutant(mutant, &settings.options)
     }
 
-    /// Whether a single run exercises all the given features and faults. Returns `None` if the
-    /// search reaches its state limit first.
+    /// Each `Sign` detects the use of one protocol feature or fault. Returns whether a single run
+    /// shows all the signs, or `None` if the search reaches its state limit first.
     #[doc(hidden)]
     fn occur_together(&self, _signs: &[Sign], _states_max: usize) -> Option<bool> {
         None
     }
 
-    /// Whether the environment and the selected properties allow subsumption. This reduction skips
-    /// a state `s` if some visited state equals `s` plus extra messages in flight.
+    /// Whether the search may use subsumption, given the model's network and fault settings and the
+    /// selected properties. Subsumption skips a state `s` if some visited state equals `s` plus
+    /// extra messages in flight.
     #[doc(hidden)]
     fn allows_subsumption(&self, _settings: &Settings<'_>) -> bool {
         false

@@ -1,4 +1,4 @@
-//! Summaries of instances and mutants, and usage errors.
+//! Defines usage errors, and the summaries that listings show for instances and mutants.
 
 use serde::Serialize;
 use thiserror::Error;
@@ -44,7 +44,8 @@ pub struct UsageError(pub String);
 /// The maximum number of valid names that an error message lists.
 const LISTED_MAX: usize = 8;
 
-/// The minimum Jaro-Winkler similarity for suggesting a name.
+/// An error message suggests a valid name only if its Jaro-Winkler similarity to the mistyped name
+/// is at least this value.
 const LIKENESS_MIN: f64 = 0.8;
 
 impl UsageError {
@@ -69,5 +70,5 @@ impl UsageError {
     }
 }
 
-/// `(model name, instance name, parameters)`.
+/// Identifies the checked instance in a report: `(model name, instance name, parameters)`.
 pub type Named = (&'static str, String, serde_json::Value);

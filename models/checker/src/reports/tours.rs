@@ -25,7 +25,7 @@ pub struct GuidedRun {
     pub instance: Option<&'static str>,
     /// The mutant's name, if this is a run of a mutant.
     pub mutant: Option<&'static str>,
-    /// The index of the initial state.
+    /// The run's first state, as an index into the model's initial states.
     pub initial: usize,
     /// The text of each action, as the Explorer shows it.
     pub actions: Vec<&'static str>,

@@ -32,18 +32,17 @@ pub(super) struct Clock {
     goes_backwards: bool,
 }
 
-/// The result of ordering the events.
 pub(super) struct Order {
     /// Maps an event's index in the file to its position in real time. `None` is the identity map.
     pub moments: Option<Vec<Moment>>,
     /// True if `moments` holds times in nanoseconds, and false if it holds sequence numbers.
     pub has_times: bool,
     pub is_reordered: bool,
-    /// True if the events were sorted by time instead of kept in file order. The sort breaks ties
-    /// so that operations overlap where possible.
+    /// True if the events were sorted by time instead of kept in file order. Among events with the
+    /// same time, the sort puts invocations first where possible, so that their operations overlap.
     pub is_sorted: bool,
-    /// The first and last `Moment` of each tie. A tie is a group of events that share a timestamp,
-    /// come from several sessions, and were ordered arbitrarily.
+    /// The first and last `Moment` of each tie. A tie is a group of events from several clients
+    /// that share a timestamp and were ordered arbitrarily.
     pub ties: Vec<(Moment, Moment)>,
 }
 
@@ -130,8 +129,8 @@ impl Clock {
         })
     }
 
-    /// Finds each group of consecutive events that share a timestamp and come from several
-    /// sessions. Returns the indices of each group's first and last event.
+    /// Finds each group of consecutive events that share a timestamp and come from several clients
+    /// (sessions). Returns the indices of each group's first and last event.
     fn ties_of_lines(&self) -> Vec<(usize, usize)> {
         let (mut ties, mut first) = (Vec::new(), 0);
         for group in (self.stamps).chunk_by(|one, other| one.time() == other.time()) {
@@ -144,18 +143,18 @@ impl Clock {
     }
 
     /// Returns the event indices sorted by time. Also returns the first and last event of each
-    /// group whose order had to be chosen arbitrarily.
+    /// group whose order had to be chosen arbitrarily. `processes` holds the clients' names.
     ///
-    /// Events with the same time are ordered so that their operations overlap where possible. If a
-    /// session completes one operation and invokes the next at that time, those two events keep
-    /// their order. Such pairs are sorted by process name. All other invocations go before the
-    /// pairs, and all other completions go after them.
+    /// Events with the same time are ordered so that their operations overlap where possible:
+    /// invocations go first, and completions go last. The exception is a client that completes one
+    /// operation and invokes its next at the same time. That pair of events keeps its order, and
+    /// goes in the middle. Several such pairs are sorted by client name.
     fn sorted(&self, processes: &[Process]) -> (Vec<usize>, Vec<(usize, usize)>) {
         const FIRST: u8 = 0;
         const BETWEEN: u8 = 1;
         const LAST: u8 = 2;
         let mut ranks = vec![BETWEEN; self.stamps.len()];
-        // Each session's previous event, and whether that was an invocation.
+        // For each client: the index of its previous event, and whether that was an invocation.
         let mut previous: Vec<Option<(usize, bool)>> = vec![None; self.latest_of_session.len()];
         for (event, stamp) in self.stamps.iter().enumerate() {
             let previous = &mut previous[stamp.session as usize];

@@ -1,4 +1,5 @@
-//! Interns process states, messages, outboxes and application states, and caches their transitions.
+//! Interns the parts of a system's state, and caches their transitions. The parts are process
+//! states, messages, each sender's messages in flight, and the state of the model's clients.
 
 use std::hash::{Hash, Hasher};
 use std::sync::OnceLock;
@@ -27,7 +28,8 @@ pub struct Tables {
     /// Whether crashes count against the limit `Environment::crashes`. If not, a process may
     /// restart any number of times.
     pub counts_crashes: bool,
-    /// True if the model declares that, in every "P leads to Q", P is false until stabilisation.
+    /// True if the model declares that its liveness properties apply only after the network has
+    /// stabilised. That is, in each property "P leads to Q", P is false until then.
     pub triggers_are_stable: bool,
     /// Whether only the first process may start elections.
     pub has_one_campaigner: bool,
@@ -49,7 +51,8 @@ pub struct PartialSynchrony {
     /// The sets of processes that may stay down forever once the network has stabilised. Every
     /// subset of a listed set is listed too.
     pub tolerated: Vec<ProcessSet>,
-    /// Whether clients retry some requests after stabilisation.
+    /// Whether clients may retry requests once the network has stabilised. The model selects those
+    /// requests with `Settling::retrying`.
     pub retries: bool,
     /// A model may have a scripted client (`NewWork`) that starts once the network has stabilised.
     /// This field counts the requests and responses in the script. It is 0 if there is no script.
@@ -57,19 +60,21 @@ pub struct PartialSynchrony {
     /// Whether the safety search defaults to `Mode::Merging`. That mode merges states that differ
     /// only in their messages, so it may visit unreachable states.
     pub prefers_merging: bool,
-    /// Disables the actions that only liveness checks need: `Stabilise`, and crashes beyond the
-    /// model's crash limit. `Tables::within_bounds` sets this flag for the duration of a search.
+    /// Liveness checks need two kinds of action that safety checks do not: `Stabilise`, and crashes
+    /// that exceed the model's crash limit. While this flag is true, both kinds are disabled.
+    /// `Tables::within_bounds` sets the flag for the duration of a search.
     pub is_paused: AtomicBool,
 }
 
-/// The settings for discarding obsolete messages and messages that the network always loses.
+/// Controls which messages the search discards. A model can declare a message *lost* (the network
+/// never delivers it) or *obsolete* (delivering it can no longer change any process's state).
 #[derive(Clone, Copy)]
 pub struct Forgetting {
     /// Whether lost and obsolete messages are removed from states.
     pub is_on: bool,
-    /// The number of rules by which the application declares messages obsolete.
+    /// The number of rules that the model defines for recognising obsolete messages.
     pub rules: usize,
-    /// Whether the application's state can affect which messages are obsolete.
+    /// Whether the clients' state can affect which messages are obsolete.
     pub by_view: bool,
     /// If true, obsolete messages stay in flight, and `is_on` applies only to lost messages.
     pub keeps_spent: bool,
@@ -81,7 +86,7 @@ pub struct ProcessRecord {
     pub hash: u128,
     pub id: ProcessId,
     pub is_up: bool,
-    /// Whether the process is up and needs no flush before its next input.
+    /// Whether the process is up and has fewer than `pending_max` unflushed disk records.
     pub takes_input: bool,
     pub has_pending: bool,
     /// Whether the disk, once flushed, matches the part of the process's in-memory state that
@@ -89,7 +94,7 @@ pub struct ProcessRecord {
     pub reads_back: bool,
     /// The timers that are set.
     pub timers: Box<[Timer]>,
-    /// The [`Outcome`] of each [`Input`].
+    /// Caches the `Outcome` of handling each `Input` in this process state.
     pub steps: AtomicMap<3, 8>,
     /// The kind of each entry of `timers`, computed on demand. A model that assumes accurate
     /// timeouts uses the kind to decide when a timer may fire.
@@ -107,10 +112,10 @@ pub struct Timer {
     pub may_be_withheld: bool,
 }
 
-/// One state of the application.
+/// One state of the model's clients (an `Application::View`).
 pub struct ViewRecord {
     pub hash: u128,
-    /// The requests that may be made, each with its receiver.
+    /// The requests that the clients may submit in this state, as `(receiver, request id)`.
     pub requests: Box<[(ProcessId, Id)]>,
     /// The progress of the scripted client (`NewWork`) that starts once the network has stabilised:
     /// the number of requests that it has sent, plus the number of responses that it has received.
@@ -122,7 +127,7 @@ pub struct ViewRecord {
 pub struct MessageRecord {
     pub hash: u128,
     pub message: Message,
-    /// Whether the application declares that the network always loses this message.
+    /// Whether the model declares that the network always loses this message.
     pub is_lost: bool,
     pub derived: AtomicMap<1, 4>,
 }
@@ -202,7 +207,6 @@ impl ProcessRecord {
         }
     }
 
-    /// The steps that were computed so far.
     pub fn known_steps(&self) -> Vec<(Input, Outcome)> {
         let steps = self.steps.pairs();
         let steps = steps.map(|(key, words)| (Input::of_key(key), Outcome::of_words(words)));
@@ -236,7 +240,7 @@ impl ViewRecord {
     }
 }
 
-/// Wraps a list of messages so that it has the same hash as the typed [`crate::Outbox`].
+/// Hashes a list of messages exactly as a [`crate::Outbox`] with those messages is hashed.
 struct OutboxContents<'a>(&'a Tables, &'a [Message]);
 
 impl Hash for OutboxContents<'_> {
@@ -273,13 +277,11 @@ impl Tables {
         }
     }
 
-    /// The ids of the system's processes.
     pub fn process_ids(&self) -> impl Iterator<Item = ProcessId> + use<> {
         let count = u16::try_from(self.process_count).expect("ids are 16 bits");
         (0..count).map(ProcessId)
     }
 
-    /// The name of each process.
     pub fn names(&self, name: &dyn Fn(ProcessId) -> String) -> Vec<String> {
         self.process_ids().map(name).collect()
     }
@@ -309,14 +311,12 @@ impl Tables {
         self.lists.get(id)
     }
 
-    /// All process states so far, in the order of their content hashes.
     pub fn all_processes(&self) -> Vec<Id> {
         let mut all: Vec<Id> = (0..self.processes.count() as Id).collect();
         all.sort_unstable_by_key(|id| self.process(*id).hash);
         all
     }
 
-    /// All application states so far, in the order of their content hashes.
     pub fn all_views(&self) -> Vec<Id> {
         let mut all: Vec<Id> = (0..self.views.count() as Id).collect();
         all.sort_unstable_by_key(|id| self.view(*id).hash);
@@ -327,7 +327,6 @@ impl Tables {
         self.lists.intern(ids, |list| list, || ids.into())
     }
 
-    /// The messages with these ids.
     pub fn messages_of(&self, ids: &[Id]) -> Vec<Message> {
         ids.iter().map(|id| self.message(*id).message).collect()
     }
@@ -373,7 +372,8 @@ impl IdSystem<'_> {
         })
     }
 
-    /// The sets of messages that `outbox` may lose if its sender crashes, as `Tables::list` ids.
+    /// A crash may lose some of the sender's messages in flight (`outbox`). Returns one id for each
+    /// set of messages that may be lost. `Tables::list` maps that id to the messages' ids.
     pub fn crash_losses(&self, outbox: Id) -> &[Id] {
         let outbox = self.outbox(outbox);
         self.tables
@@ -394,7 +394,6 @@ impl IdSystem<'_> {
             }))
     }
 
-    /// The outcome of a step of a process.
     #[inline(always)]
     pub fn outcome(&self, process: Id, input: Input) -> Outcome {
         Outcome::of_words(self.process(process).steps.recall(input.key(), || {
@@ -404,7 +403,6 @@ impl IdSystem<'_> {
         }))
     }
 
-    /// Applies `update` to the application's state, and caches the result.
     #[inline]
     pub fn view_after(&self, view: Id, update: ViewUpdate) -> Id {
         let (kind, argument) = match update {

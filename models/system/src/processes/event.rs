@@ -22,7 +22,7 @@ pub enum Event<P: Protocol> {
     /// The network dropped a message. A full link drops its oldest message, and the network may
     /// drop all messages in flight when the system stabilises.
     PushedOut(Envelope<P::Message>),
-    /// A process released an output to the application.
+    /// A process delivered an output to the model's clients.
     Told(ProcessId, P::Output),
     /// A partition separated these processes from the others.
     Partitioned(ProcessSet),

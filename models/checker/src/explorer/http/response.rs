@@ -16,7 +16,7 @@ pub struct Response {
 }
 
 impl Response {
-    /// Status 200, with a body in UTF-8.
+    /// Creates a `200 OK` response. `body` must be UTF-8.
     pub fn new(content_type: &'static str, body: impl Into<Vec<u8>>) -> Self {
         Self {
             status: 200,

@@ -19,9 +19,9 @@ pub struct SampleReport {
     pub runs: u32,
     /// The seed of the first run.
     pub seed: u64,
-    /// The minimum and maximum one-way delay.
+    /// The minimum and maximum one-way message delay.
     pub delay_milliseconds: [f64; 2],
-    /// The duration of the sampling.
+    /// The wall-clock time that the sampling took.
     pub seconds: f64,
     /// Why the sampling ended early.
     pub stopped: Option<String>,
@@ -32,7 +32,7 @@ pub struct SampleReport {
     pub distributions: Vec<Distribution>,
     /// The results for the invariants and the reachability properties.
     pub observations: Vec<Observation>,
-    /// The liveness properties that were not measured.
+    /// The names of the liveness properties that have no entry in `distributions`.
     pub unmeasured: Vec<&'static str>,
     #[serde(skip)]
     pub(crate) recording: Recording,
@@ -67,11 +67,12 @@ pub struct Distribution {
     pub from: Beginning,
     /// The number of actors that are down.
     pub down: usize,
-    /// The number of measured runs. A run is ignored if its goal was true throughout.
+    /// The number of measured runs. A run does not count if the liveness property's goal was true
+    /// throughout, because such a run has no waiting time to measure.
     pub runs: usize,
     /// The number of runs that did not reach the goal within the limit on simulated time.
     pub stuck: usize,
-    /// The mean.
+    /// The mean time to reach the goal.
     #[serde(serialize_with = "in_milliseconds")]
     pub mean: Option<Duration>,
     /// The median.
@@ -88,7 +89,8 @@ pub struct Distribution {
     /// The deadline for reaching the goal.
     #[serde(serialize_with = "in_milliseconds")]
     pub within: Option<Duration>,
-    /// Whether the deadline is met, with 95% confidence. `None` if there are too few runs to tell.
+    /// Whether at least `percent`% of runs reach the goal by the deadline, with 95% confidence.
+    /// `None` if there is no deadline, or if there are too few runs to tell.
     pub is_met: Option<bool>,
     /// The seed of the slowest run.
     pub slowest_seed: Option<u64>,

@@ -1,4 +1,8 @@
-//! The searches of Stateright's `ActorModel`. `ARCHITECTURE.md` walks through an example.
+//! Checks models that are built on Stateright's `ActorModel`. `ARCHITECTURE.md` has an example.
+//!
+//! The checks assume partial synchrony, so a run has two phases. At first, faults can occur and
+//! messages can take arbitrarily long. At some point, called *stabilisation*, faults stop and
+//! messages begin to arrive promptly.
 //!
 //! | module | job |
 //! | --- | --- |
@@ -9,17 +13,21 @@
 //! | `rounds` | checks only safety, one term or ballot at a time |
 //! | `sampling` | simulates random runs with message delays |
 //! | `verdicts` | replays each example or counterexample in the `model` |
-//! | `plan`, `phases`, `reduced` | choose a method for each property, and run both phases |
+//! | `plan`, `phases`, `reduced` | choose how to check each property, and search both phases |
 //! | `full` | visits every state, as a fallback if the reductions do not apply |
 //!
 //! # Terms
 //!
 //! * A *local state* is one actor's state, timers, storage and pending random choices.
-//! * A *tuple* is a state without its messages: the history, plus each actor's local state.
-//! * A *configuration* is a tuple after stabilisation, plus the set of actors that stay down.
-//! * An *exchange* is the sequence of deliveries between two timeouts. Deliveries take no time. A
-//!   *cascade* is an exchange that never ends.
-//! * A *witness* violates an invariant, or satisfies a `sometimes` goal.
+//! * A *tuple* is a global state without its messages. It consists of every actor's local state and
+//!   the model's history variable.
+//! * A *configuration* is a global state after stabilisation, again without its messages. It also
+//!   records which actors stay down forever.
+//! * An *exchange* is the sequence of message deliveries between two timeouts, after stabilisation.
+//!   These deliveries take no time.
+//! * A *cascade* is an infinite sequence of such deliveries: the actors keep answering each other,
+//!   so the next timeout never occurs.
+//! * A *witness* is a state that violates an invariant or satisfies a reachability property.
 
 mod asynchronous;
 mod full;

@@ -22,9 +22,10 @@ use crate::search::Settings;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
-/// The pre-stabilisation search hands a batch of states to the post-stabilisation search whenever
-/// the number of expanded states has doubled. Once that number reaches `DOUBLING_MAX`, it must grow
-/// by a factor of [`LATER_FACTOR`] instead, because large batches get more cache hits.
+/// One search explores the states before the network stabilises. It passes them in batches to a
+/// second search, which continues from them with a stable network. At first, a batch ends whenever
+/// the number of expanded states has doubled. From `DOUBLING_MAX` states on, the growth factor is
+/// [`LATER_FACTOR`] instead of 2, because large batches get more cache hits.
 const DOUBLING_MAX: usize = 1 << 14;
 const LATER_FACTOR: usize = 256;
 /// The number of states to process before checking again whether the search is over.
@@ -40,7 +41,7 @@ pub struct Searched {
     pub findings: Vec<Finding<Script>>,
 }
 
-/// Receives the findings so far.
+/// An optional callback that receives interim results while the search is still running.
 pub type Publish<'a> = Option<&'a dyn Fn(Searched)>;
 
 struct Phases<'a, 'b> {
@@ -50,7 +51,7 @@ struct Phases<'a, 'b> {
     publish: Publish<'a>,
     prefix: Prefix<'b>,
     stable: Searches,
-    /// The number of pre-stabilisation states that have been passed to the `stable` search.
+    /// How many of the states found by the `prefix` search have been passed to the `stable` search.
     visited: usize,
     witnessed: Mask,
     /// The properties whose search is complete.
@@ -184,8 +185,8 @@ impl Phases<'_, '_> {
             return Ok(None);
         }
         if batch.len() > CHUNK {
-            // Sort the batch by the actors' storage to get more cache hits. Runs that begin with
-            // equal storage soon reach the same states.
+            // Runs soon reach the same states if their actors begin with the same durable storage.
+            // Sort the batch by storage, so that such runs are adjacent and get more cache hits.
             let (model, mut hashes) = (&steps.cache.model, Vec::new());
             batch.sort_by_cached_key(|id| {
                 let tuple = search.tuples.get(*id as TupleId);

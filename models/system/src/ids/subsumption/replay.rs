@@ -44,8 +44,8 @@ pub fn witness(
     let (system, steps) = (&subject.system(), &mut Expander::new(subject, &[]).steps);
     let (initial, state, actions) = run_to(subject, kept, number)?;
     let endings = successors(steps, system, &state).into_iter();
-    // `successors` omits no-op steps and steps that only send messages. The run may have to end
-    // with such a step, so also try each enabled action.
+    // `successors` omits no-op steps and steps that only send messages. Such a step may be the one
+    // that satisfies or violates `property`, so also try each enabled action as the last step.
     let single = system.enabled(&system.joined(&state.tuple, &state.messages));
     let mut endings = std::iter::once(Vec::new())
         .chain(endings.map(|(_, taken)| taken))

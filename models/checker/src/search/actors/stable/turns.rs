@@ -23,14 +23,15 @@ pub struct Turns {
     /// * `[2..]` are the messages in flight, sorted.
     states: Lists,
     pub search: SynchronousSearch,
-    /// For each violated property, where stabilisation occurs in the counterexample.
+    /// For each violated property, the state in which its counterexample's network stabilises.
     origins: Vec<Option<Origin>>,
     cascade_origin: Option<Origin>,
     pub stopped: Option<(Stop, Trace, Origin)>,
 }
 
 impl Turns {
-    /// Creates a search for `count` properties. `leads_to` has a bit set for each `P ~> Q`.
+    /// Creates a search for `count` liveness properties. Bit `i` of `leads_to` is set if property
+    /// `i` has the form "P leads to Q". The other properties have the form "eventually always P".
     pub fn new(count: usize, leads_to: Mask) -> Self {
         Self {
             states: Lists::default(),

@@ -17,8 +17,9 @@ use crate::ids::state::State;
 use crate::ids::subsumption::replay::{run_to, shorten};
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
-/// The maximum number of times to replay a cycle. The liveness graph omits the application's
-/// history, so the full state may repeat only after several passes.
+/// The maximum number of times to replay a cycle. The liveness search ignores the clients' record
+/// of requests and responses, but a replay updates that record. The replay may therefore have to go
+/// around the cycle several times before a state repeats exactly.
 const PASSES_MAX: usize = 8;
 
 /// The maximum number of states that `Replay::violate` searches.
@@ -149,10 +150,11 @@ impl<'a> Replay<'a> {
         found?.into_iter().try_for_each(|action| self.take(action))
     }
 
-    /// Extends the run to the nearest state that violates invariant `index`.
+    /// Extends the run to a state that violates the invariant at position `index` among the model's
+    /// properties.
     ///
-    /// Looks only one step ahead, plus the deliveries and disk flushes that the step causes.
-    /// Returns `None` if the violation is further away.
+    /// Tries each enabled action, followed by the deliveries and disk flushes that the action
+    /// causes. Returns `None` if that search finds no violation.
     pub fn violate(&mut self, index: usize) -> Option<()> {
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
         queue.push_back((self.last().clone(), Vec::new()));
@@ -176,8 +178,10 @@ impl<'a> Replay<'a> {
         None
     }
 
-    /// Replays `trace`. Returns `Some(Some(n))` if a cycle begins after `n` steps, `Some(None)` if
-    /// the trace has no cycle, and `None` if the replay fails.
+    /// Replays `trace`, a counterexample to the liveness property that the mask `bit` selects.
+    ///
+    /// Returns `Some(Some(n))` if a cycle begins after `n` steps, `Some(None)` if the trace has no
+    /// cycle, and `None` if the replay fails.
     pub fn follow(&mut self, graph: &Graph, trace: &Trace, bit: Mask) -> Option<Option<usize>> {
         let (mut stem, mut cycle, mut class) = (Vec::new(), Vec::new(), None);
         let begins = trace.cycle.unwrap_or(usize::MAX);
