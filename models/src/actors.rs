@@ -32,7 +32,8 @@ pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
     })
 }
 
-/// The bounds for these parameters, or `None` if they do not describe an actor instance.
+/// Describes the bounds of the `cargo actors` model that has these `parameters`. Returns `None` if
+/// there is no such model.
 pub(crate) fn bounds(parameters: &Value) -> Option<Bounds> {
     if parameters["framework"] != FRAMEWORK {
         return None;
@@ -57,7 +58,6 @@ pub(crate) fn bounds(parameters: &Value) -> Option<Bounds> {
     Some(Bounds { brief, full })
 }
 
-/// The summary line for a property of an actor instance.
 pub(crate) fn headline(property: &'static str) -> Headline {
     Headline::holds_in(property, INSTANCE, "ActorModel")
 }

@@ -15,7 +15,7 @@ pub struct Mutant<R: Copy, P: Protocol> {
     pub summary: &'static str,
     /// The property that the mutant must violate.
     pub breaks: &'static str,
-    /// The instance in which the violation must be found.
+    /// The instance (a named parameter set) in which the checker must find the violation.
     pub instance: &'static str,
     /// The injected bug.
     pub bug: Bug<R, P>,

@@ -17,8 +17,9 @@ properties! {
     pub(crate) KEEPS_LEADER = "a leader steps down only after a whole period without a quorum";
 }
 
-/// Whether `step` obeys CheckQuorum. A leader must remember which servers have responded. It may
-/// step down only if no quorum has responded for `period` heartbeat intervals.
+/// Whether `step` obeys CheckQuorum: a leader may step down only if no quorum has responded for
+/// `period` heartbeat intervals. While the leader counts those intervals, it must not forget any
+/// server that has responded.
 ///
 /// `responder` is the server whose response the leader receives in this step, if any. Only
 /// responses in the leader's current term count.

@@ -60,7 +60,7 @@ properties! {
 pub struct Event<M: stateright::Model> {
     /// The reachability property. Its name cites the section or figure of the paper.
     pub property: Property<M>,
-    /// The names of the instances in which the event happens.
+    /// The instances (named parameter sets) in which this situation must be reachable.
     pub instances: &'static [&'static str],
 }
 
@@ -74,9 +74,9 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         ..parameters.clone()
     };
     let mut parameters = plain(parameters);
-    // The instance `figure-8` (4 terms, FIFO links of capacity 1) should still match if the user
-    // switches it to an unordered network (`Set`). That network allows every run that the FIFO
-    // links allow, so the same reachability properties must hold.
+    // The instance `figure-8` has 4 terms and FIFO links of capacity 1. The user may switch it to
+    // an unordered network (`Set`), which allows every run that those links allow. The same
+    // situations must then be reachable, so undo the switch before looking up the instance.
     if parameters.terms >= 4 && parameters.environment.network == NetworkKind::Set {
         (
             parameters.environment.network,

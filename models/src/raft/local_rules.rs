@@ -54,7 +54,8 @@ pub(super) fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<
     properties
 }
 
-/// The election restriction (§5.4.1), which applies to pre-votes too (thesis §9.6).
+/// The election restriction (Raft paper, §5.4.1): a server votes only for a candidate whose log is
+/// at least as up to date as its own. The restriction applies to pre-votes too (Raft thesis, §9.6).
 fn votes_for_up_to_date_logs<P: AnyRaft>(
     envelope: &Envelope<Message<Register>>,
     voter: &State<Register>,

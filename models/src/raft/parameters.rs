@@ -25,10 +25,10 @@ pub struct Parameters {
     /// Use a star network with the first server at its centre
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub hub: bool,
-    /// Start the first server without an entry that all others have
+    /// Start the first server without a log entry that all others have
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub first_lags: bool,
-    /// Maximum term; 0 for unbounded terms until a leader is elected
+    /// Maximum term; with 0, terms grow without bound until a leader is elected
     #[arg(long, value_name = "COUNT")]
     pub terms: u64,
     /// Additional terms allowed after the system stabilises
@@ -60,7 +60,7 @@ pub struct Parameters {
     /// Send reads only to the first COUNT servers; 0 for all
     #[arg(long, value_name = "COUNT")]
     pub reads_at: u16,
-    /// Persist the commit index after this many newly committed entries; 0 for no limit
+    /// Persist the commit index whenever it advances by COUNT entries; 0 disables this rule
     #[arg(long, value_name = "COUNT")]
     pub unmarked_max: u64,
     /// Maximum number of snapshots, over all servers
@@ -97,7 +97,7 @@ pub struct Parameters {
     /// Maximum entries per message; 0 for no limit
     #[arg(long, value_name = "COUNT")]
     pub entries_max: u8,
-    /// Maximum unacknowledged messages with entries per follower
+    /// Maximum unacknowledged batches of log entries per follower
     #[arg(long, value_name = "COUNT")]
     pub in_flight_max: u8,
     /// Remove obsolete messages, which cannot change any state
@@ -425,8 +425,9 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// Returns the named instances of this model. An instance is omitted if it needs a reduced search,
-/// such as subsumption, or if `Parameters` cannot express all its settings.
+/// Returns the named parameter sets that the library API offers for this model. The command line
+/// offers more: those that need a special search algorithm, such as subsumption, and those with a
+/// setting that `Parameters` has no field for.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

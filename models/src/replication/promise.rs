@@ -19,9 +19,9 @@ pub enum Promise {
     Available,
     /// Each request is answered in the step that receives it, without contacting another process.
     AtOnce,
-    /// All copies eventually become equal and stay equal.
+    /// All replicas eventually become equal and stay equal.
     Convergent,
-    /// All copies are equal at every moment.
+    /// All replicas are equal at every moment.
     SameAtEveryMoment,
 }
 
@@ -74,7 +74,8 @@ impl Promise {
         models.map(Self::Consistency).chain(others)
     }
 
-    /// Whether the guarantee applies to `O`. Some consistency models apply only to registers.
+    /// Whether this guarantee is defined for objects of type `O`. Some consistency models are
+    /// defined only for registers.
     pub fn is_about<O: Object>(self) -> bool {
         match self {
             Self::Consistency(model) => {

@@ -33,8 +33,9 @@ pub enum Action {
     Read,
     /// Writes a value to a register.
     Write(Value),
-    /// Adds to a counter. `Increase(n)` is the workload's nth write or counter update, and adds
-    /// 2^(n - 1). The amounts repeat after 62 updates.
+    /// Adds to a counter. The workload numbers its writes and counter updates from 1, and the field
+    /// is that number. `Increase(n)` adds 2^(n - 1), so that a read reveals which updates it
+    /// includes. The amounts repeat after 62 updates.
     Increase(Value),
     /// Subtracts from a counter. The field determines the amount, as in `Increase`.
     Decrease(Value),

@@ -1,4 +1,4 @@
-//! Reads the values of flags, and refuses those that do not apply.
+//! Reads the values of command-line flags, and rejects flags that the subcommand does not support.
 
 use std::num::{NonZeroU16, NonZeroU32, NonZeroU64, NonZeroUsize};
 use std::time::Duration;
@@ -22,7 +22,6 @@ use crate::reports::report::Engine;
 use crate::search::limits::Limits;
 use crate::search::{FingerprintBits, Search, Walks};
 
-/// Whether `simulate --swarm` is given.
 pub fn wants_swarm(flags: &ArgMatches) -> bool {
     given(flags, SWARM) == Some(&true)
 }
@@ -45,13 +44,11 @@ pub fn walks(flags: &ArgMatches) -> Result<(Walks, u64), UsageError> {
     Ok((walks, seed))
 }
 
-/// The values of `explore --allow-host`.
 pub fn allowed_hosts(explore: &ArgMatches) -> Vec<String> {
     let hosts = explore.try_get_many(ALLOWED_HOSTS).ok().flatten();
     hosts.into_iter().flatten().cloned().collect()
 }
 
-/// Whether `explore --stateright` is given.
 pub fn wants_stateright(explore: &ArgMatches) -> bool {
     given(explore, STATERIGHT) == Some(&true)
 }
@@ -95,12 +92,10 @@ pub fn given<'a, T: Clone + Send + Sync + 'static>(
     flags.try_get_one(id).ok()?
 }
 
-/// Whether `--fail-fast` is given.
 pub fn fails_fast(matches: &ArgMatches) -> bool {
     given(matches, FAIL_FAST) == Some(&true)
 }
 
-/// The value of `--search`.
 pub fn search(matches: &ArgMatches) -> Search {
     given(matches, SEARCH).copied().unwrap_or(Search::Automatic)
 }
@@ -119,7 +114,6 @@ pub fn wants_only_safety(check: &ArgMatches) -> bool {
     is_set(check, "only-safety")
 }
 
-/// Whether `--deep` is given.
 pub fn is_deep(matches: &ArgMatches) -> bool {
     given(matches, DEEP) == Some(&true)
 }
@@ -173,7 +167,6 @@ pub fn states_max(matches: &ArgMatches) -> usize {
     given::<NonZeroUsize>(matches, STATES_MAX).map_or(usize::MAX, |limit| limit.get())
 }
 
-/// The value of `--shard`.
 pub fn shard(matches: &ArgMatches) -> Option<Shard> {
     given(matches, SHARD).copied()
 }
@@ -229,7 +222,6 @@ pub fn properties(check: &ArgMatches) -> Vec<&str> {
     values.flatten().map(String::as_str).collect()
 }
 
-/// The values of `--threads`, `--memory` and `--time`.
 pub fn limits(matches: &ArgMatches) -> Limits {
     Limits {
         threads: threads(matches),
@@ -239,7 +231,6 @@ pub fn limits(matches: &ArgMatches) -> Limits {
     }
 }
 
-/// The value of `--threads`, or else the machine's available parallelism.
 pub fn threads(matches: &ArgMatches) -> usize {
     match matches.get_one::<NonZeroU16>("threads") {
         Some(threads) => usize::from(threads.get()),

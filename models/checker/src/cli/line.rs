@@ -45,8 +45,9 @@ pub trait AddedCommand: Sync {
     /// If the arguments are invalid. The program then exits with status 2.
     fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError>;
 
-    /// Like [`run`](Self::run), but also receives the program's [name](CommandLine::name) for use
-    /// in hints. The command line always calls this method. The default implementation calls `run`.
+    /// Like [`run`](Self::run), but also receives the program's [name](CommandLine::name), so that
+    /// a message can suggest a command for the user to type. The checker always calls this method.
+    /// The default implementation calls `run`.
     ///
     /// # Errors
     ///
@@ -72,7 +73,6 @@ impl Debug for CommandLine {
 }
 
 impl CommandLine {
-    /// Whether the program adds its own command of this name.
     pub(super) fn adds(&self, name: &str) -> bool {
         (self.commands.iter()).any(|added| added.command().get_name() == name)
     }

@@ -11,7 +11,7 @@ use crate::families::entry::Entry;
 const TEMPLATE: &str = "{about-with-newline}\n{usage-heading} {usage}\n\n{before-help}{all-args}";
 const WIDTH: usize = 80;
 
-/// A model's command, with a flag for each parameter.
+/// Builds the subcommand that selects the model `entry`. Each model parameter becomes a flag.
 pub fn with_parameters(entry: &dyn Entry) -> Command {
     let (name, presentation) = (entry.name(), entry.presentation());
     let ungrouped = match presentation.parameter_groups.is_empty() {

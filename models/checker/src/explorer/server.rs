@@ -56,7 +56,7 @@ pub struct ServerSettings {
     pub front: Front,
     pub limits: Limits,
     pub allowed_hosts: Vec<String>,
-    /// The names and flags that select the default model.
+    /// Selects the default model, which serves the HTTP requests that name no model.
     pub first: Option<Selection>,
 }
 
@@ -304,14 +304,14 @@ fn refuse_free_play(exhibition: &Exhibition) -> Result<(), Refused> {
     }
 }
 
-/// Parses the value of `key` in `query`. Returns `None` if the key is absent.
 fn parsed<T: FromStr>(query: &str, key: &str, expected: &str) -> Result<Option<T>, Refused> {
     let invalid = |text| Refused(400, format!("invalid {key} “{text}”: expected {expected}"));
     let value = query_value(query, key).map(|text| text.parse().map_err(|_| invalid(text)));
     value.transpose()
 }
 
-/// Handles `/api/window`, which returns the states of a run from step `from` onwards.
+/// Handles `/api/window`, which returns the last states of a run. The query parameter `from` gives
+/// the step at which the response starts.
 fn window(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<Response, Refused> {
     // A liveness property depends on the whole run, but this response omits the steps before
     // `from`. So require `play=free`, because a model has no liveness properties in that mode.

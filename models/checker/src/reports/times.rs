@@ -16,11 +16,12 @@ use super::run::RunReport;
 pub struct WorstCase {
     /// The name of the property.
     pub property: &'static str,
-    /// The worst-case time, or `None` if there is no bound. There is no bound if a run can reach
-    /// the goal and then leave it again arbitrarily late.
+    /// The longest time that any run takes to reach the property's goal, or `None` if there is no
+    /// bound. There is no bound if the goal can become true and then false again arbitrarily late.
     #[serde(rename = "milliseconds", serialize_with = "in_milliseconds")]
     pub time: Option<Duration>,
-    /// The limit that [`Liveness::within`](crate::Liveness::within) has set.
+    /// The deadline for reaching the goal, if [`Liveness::within`](crate::Liveness::within) set
+    /// one.
     #[serde(rename = "deadline_milliseconds", serialize_with = "in_milliseconds")]
     pub deadline: Option<Duration>,
     /// A run that takes the worst-case time.

@@ -3,7 +3,7 @@
 const SEGMENT_BITS: usize = 14;
 const SEGMENT: usize = 1 << SEGMENT_BITS;
 
-/// A list in segments of equal size.
+/// A list that is stored in chunks of `SEGMENT` items. It grows by allocating another chunk.
 #[derive(Clone, Debug)]
 pub struct Segmented<T> {
     segments: Vec<Vec<T>>,
@@ -35,7 +35,6 @@ impl<T: Copy> Segmented<T> {
         self.segments[at >> SEGMENT_BITS][at & (SEGMENT - 1)]
     }
 
-    /// Prefetches the item at index `at` into the CPU cache.
     pub fn prefetch(&self, at: usize) {
         prefetch_index::prefetch_index(&self.segments[at >> SEGMENT_BITS], at & (SEGMENT - 1));
     }

@@ -7,7 +7,7 @@ use super::FileError;
 pub(crate) enum Problem {
     /// The parser reached the end of its text, and may succeed with more.
     Incomplete,
-    /// The text is invalid at this offset.
+    /// The text is invalid. The fields are the byte offset of the error, and the error message.
     Invalid(usize, String),
     /// The error is in a line that the parser has already consumed. The `FileError` names the line.
     File(FileError),
@@ -15,7 +15,7 @@ pub(crate) enum Problem {
 
 /// The item that a parser consumed, with its length in bytes.
 pub(super) enum Step {
-    /// An event, whose fields the parser has stored.
+    /// One event of the history, such as an invocation or a response.
     Event(usize),
     /// Text between events.
     Skip(usize),

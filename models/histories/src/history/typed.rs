@@ -1,4 +1,4 @@
-//! Checks a history whose object type is known.
+//! Checks a history against the specification of one data type, such as a register.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,7 +26,7 @@ struct Typed<S: Initial> {
     specification: S,
     paired: Paired<S>,
     data: Data,
-    /// The interned key of each object.
+    /// The key that names each object in the history file, indexed by object id.
     keys: Vec<DatumId>,
     own_values: OwnValues,
     nil: DatumId,
@@ -136,7 +136,6 @@ pub(super) fn build<S: Initial + Workloads + 'static>(
 
 type Check<'a, S> = &'a dyn Fn(&S, &[Call<S>]) -> bool;
 
-/// The operations that are checked together.
 struct Part<'a, S: Initial> {
     /// The object that the operations access, or `None` if this part covers all objects.
     object: Option<Object>,
@@ -145,7 +144,8 @@ struct Part<'a, S: Initial> {
 }
 
 impl<S: Initial> Typed<S> {
-    /// Splits the history into one part per object if `is_local`. Otherwise returns it whole.
+    /// A consistency model is local if each object can be checked separately, as with
+    /// linearizability. Returns one part per object if `is_local`, and otherwise the whole history.
     fn parts(&self, is_local: bool) -> Box<dyn Iterator<Item = Part<'_, S>> + '_> {
         let (operations, origins) = (&self.paired.operations, &self.paired.origins);
         let objects = self.paired.names.objects.len();

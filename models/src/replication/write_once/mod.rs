@@ -20,14 +20,15 @@ use crate::system::{Envelope, Knowledge};
 pub mod mutants;
 pub mod parameters;
 
-/// The type that selects this protocol on the command line.
+/// Defines the marker type that represents this protocol in the list of models.
 pub mod entry {
     /// Registers that are written once.
     #[derive(Clone, Copy, Debug)]
     pub struct WriteOnce;
 }
 
-/// Write-once registers with replaceable Paxos rules.
+/// Write-once registers that run Paxos. The Paxos rules are a trait object, so that a mutant can
+/// replace one rule with a buggy version.
 pub type Registers = registers::Registers<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyWriteOnce = Mutated<Registers>;

@@ -76,10 +76,12 @@ pub fn table(costs: &[CostReport]) -> AddedTable {
     }
 }
 
-/// Specifies the requests of a measured run, and where counting begins and ends.
+/// Describes a run whose cost is measured: which requests the clients submit, and which part of the
+/// run counts towards the cost.
 #[derive_where(Clone, Copy, Debug)]
 pub struct Counted<P: Protocol + 'static, A: Application<P> + 'static> {
-    /// Selects which of the application's enabled requests are submitted.
+    /// Filters the requests that the model's clients can make. The run submits a request only if
+    /// this function returns true for it.
     pub asks: fn(ProcessId, &P::Request) -> bool,
     /// Counting begins when this predicate first becomes true. The step that makes it true is
     /// counted.

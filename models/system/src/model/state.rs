@@ -31,11 +31,11 @@ pub struct ViewMemo<P, A>(
 /// Dereference a handle to read its value.
 #[derive_where(Eq, Hash, PartialEq)]
 pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
-    /// Each process, by id.
+    /// The processes, indexed by id.
     pub processes: SmallVec<[InternedProcess<P>; 8]>,
     /// The messages in flight.
     pub network: Network<P::Message>,
-    /// The application's history of requests and outputs.
+    /// A history variable that records the clients' requests and the protocol's outputs.
     pub view: InternedView<P, A>,
     /// The number of crashes so far.
     pub crashes: u8,
@@ -75,7 +75,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> SystemState<P, A> {
         })
     }
 
-    /// The leader according to the oracle Ω: the first running process, if any.
+    /// The leader according to the oracle Ω: the running process with the lowest id, if any.
     pub fn leader(&self) -> Option<ProcessId> {
         self.live().map(|(id, _)| id).next()
     }
@@ -108,7 +108,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> SystemState<P, A> {
         }
     }
 
-    /// The same state with a network that panics when it is read.
+    /// Returns a copy of this state whose network panics when it is read. The panic exposes a
+    /// property that reads the network although it has declared that it does not.
     pub(crate) fn without_network(&self) -> Self {
         Self {
             processes: SmallVec::from_slice(&self.processes),

@@ -1,4 +1,4 @@
-//! The actions of the environment.
+//! The actions of a model: message deliveries, timeouts, client requests, disk flushes and faults.
 
 use derive_where::derive_where;
 use quorate::protocol::{ProcessId, ProcessSet, Protocol};
@@ -15,9 +15,9 @@ pub enum Action<P: Protocol + 'static> {
     Drop(Interned<Envelope<P::Message>>),
     /// A timer fires.
     Timeout(ProcessId, Interned<P::Timer>),
-    /// The application submits a request.
+    /// A client submits a request to a process.
     Submit(ProcessId, Interned<P::Request>),
-    /// A process's oldest pending record becomes durable.
+    /// A process's oldest buffered disk write becomes durable.
     Flush(ProcessId),
     /// A process crashes, and the listed messages from that process are lost.
     Crash(ProcessId, Envelopes<P::Message>),

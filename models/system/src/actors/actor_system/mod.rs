@@ -125,8 +125,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
         Self { system, actors }
     }
 
-    /// Whether `timer` may fire at process `id`. Some environments let only process 0 start
-    /// elections.
+    /// Some environments let only process 0 start elections. In such an environment, this function
+    /// returns false for the election timers of all other processes.
     fn may_fire(&self, state: &SystemState<P, A>, id: ProcessId, timer: &P::Timer) -> bool {
         id == ProcessId(0)
             || !self.system.environment().has_one_campaigner()
@@ -143,7 +143,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
         })
     }
 
-    /// Records an action in the history, and applies the effects that `ActorModel` cannot express.
+    /// Updates the history variable for `action`, for example by counting a crash. Also applies the
+    /// effects that `ActorModel` cannot express, such as the loss of messages in a crash.
     fn record(&self, action: Action<P>, next: &mut State<P, A>) {
         let (system, history) = (&*self.system, &mut next.history.0);
         match action {
@@ -185,8 +186,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
         }
     }
 
-    /// Moves the actors' outputs to the history, and enforces the network's limits. Returns `false`
-    /// if the step is disabled because a link is full.
+    /// Finishes a step: moves the actors' outputs into the history variable, and enforces the
+    /// network's limits. Returns `false` if the step is disabled because a link is full.
     fn settle(&self, state: &mut State<P, A>) -> bool {
         let (system, history) = (&*self.system, &mut state.history.0);
         for (actor, mirror) in state.actor_states.iter_mut().zip(&mut history.processes) {
@@ -245,8 +246,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Model for ActorSystem<P
 
     fn actions(&self, state: &Self::State, actions: &mut Vec<Action<P>>) {
         let (environment, history) = (self.system.environment(), &state.history.0);
-        // List the enabled actions of the `System` and of the `ActorModel`. Only the `System`
-        // models requests, accurate timers, partitions, and message loss in a crash.
+        // The `ActorModel` does not model client requests, accurate timers, partitions, or message
+        // loss in a crash. So use the `System`'s actions (`assumed`) to filter and complete the
+        // `ActorModel`'s actions (`offered`).
         let (mut assumed, mut offered) = (Vec::new(), Vec::new());
         self.system.actions(history, &mut assumed);
         self.actors.actions(state, &mut offered);
@@ -293,7 +295,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Model for ActorSystem<P
             )
         };
         actions.extend(assumed().filter(is_of_environment));
-        // Use the `System`'s order of actions, so a run has the same Explorer URL in both models.
+        // An Explorer URL identifies each action by its position in this list. Sort the list in the
+        // `System`'s order, so that a run has the same URL in both models.
         actions.sort_by_cached_key(|action| assumed().position(|other| other == *action));
     }
 

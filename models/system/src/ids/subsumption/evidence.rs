@@ -1,5 +1,8 @@
-//! Evaluates properties for one thread of the subsumption search. Each state comes in two pieces: a
-//! list of messages, and a *tuple* that holds everything else.
+//! Evaluates properties for one thread of the subsumption search.
+//!
+//! The search skips a state if another state differs only by having additional messages. It
+//! therefore stores a state in two parts. `messages` holds the messages that are compared in this
+//! way, and `tuple` holds the rest of the state.
 
 use std::sync::atomic::Ordering;
 
@@ -27,7 +30,8 @@ pub struct Evidence<'a> {
     subject: &'a dyn Subject,
     evaluator: PropertyEvaluator<'a>,
     opaque: Vec<Opaque>,
-    /// The index of the property that checks symmetry on sampled states.
+    /// One of `subject`'s properties may check on sampled states that symmetry reduction is sound.
+    /// This field is the index of that property.
     sampled: Option<usize>,
     messages: Vec<(Message, u32)>,
     /// The properties with a new example or counterexample. The caller empties this list.
@@ -108,7 +112,8 @@ impl<'a> Evidence<'a> {
     /// protocol. `has_broken_promise` says that an assertion has failed, but not where. The search
     /// must then look at every step to find the failure.
     ///
-    /// If any other property needs these steps, a search without subsumption checks that property.
+    /// Only assertions are handled in this way. If an ordinary step property needs these steps, a
+    /// search without subsumption checks that property.
     #[inline]
     pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
         system.tables.has_broken_promise.load(Ordering::Relaxed)
@@ -143,9 +148,10 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Evaluates the step properties on `action`, which leads from the state `(tuple, messages)` to
-    /// `next`. Like `tuple`, `next` holds only the messages that satisfy
-    /// `Application::is_recorded`.
+    /// Evaluates the step properties on `action`.
+    ///
+    /// `tuple` and `messages` together form the state before the action. `next` is the state after
+    /// the action, but it omits every message for which `Application::is_recorded` is false.
     #[inline]
     pub fn step(
         &mut self,

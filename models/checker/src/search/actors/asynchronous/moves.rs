@@ -34,7 +34,8 @@ pub trait Space {
     /// is `None`, returns the steps that need no message, such as timeouts.
     fn steps(&mut self, local: Id, envelope: Option<Id>) -> Range<StepId>;
     fn step(&self, id: StepId) -> &Step;
-    /// The possible values of the history variable after step `id`.
+    /// The values that the history variable can have after step `id`, if its value was `history`
+    /// before. There can be several, because an abstraction may use one id for many real values.
     fn histories(&mut self, history: Id, id: StepId) -> SmallVec<[Id; 2]>;
     /// Whether an actor in state `local` ignores `envelope` forever, so the search may discard it.
     fn forgets(&mut self, local: Id, envelope: Id) -> bool;
@@ -51,7 +52,7 @@ pub struct Move {
     pub sent: u32,
 }
 
-/// The steps that an actor can take with a given local state, history and inbox.
+/// An actor's enabled steps, for one local state, one inbox and one value of the history variable.
 #[derive(Clone)]
 struct EnabledMoves {
     /// Some steps send messages and change nothing else. This is the set of all messages that those
@@ -64,7 +65,8 @@ struct EnabledMoves {
 pub struct Moves {
     /// True to keep even the messages that are addressed to nonexistent actors.
     pub keeps_all: bool,
-    /// The envelope for each slot (bit position) of a message set.
+    /// A set of messages is stored as a bit set. Bit `i` stands for `envelopes[i]`, and `i` is
+    /// called the slot of that message.
     pub envelopes: Vec<Id>,
     slots: HashMap<Id, Slot>,
     /// A cache for symmetry reduction. Permuting the actor ids turns the message in `slot` into the
@@ -77,7 +79,8 @@ pub struct Moves {
     pub sets: Lists,
     /// The messages that each step sends, as an index into `sets`.
     sent: HashMap<StepId, u32>,
-    /// The cache key of each entry in `enabled`: a local state, a history and an inbox.
+    /// The cache key of each entry in `enabled`. A key consists of the actor's local state, the
+    /// value of the history variable, and the actor's inbox.
     keys: Lists,
     enabled: Vec<EnabledMoves>,
     all: Vec<Move>,
@@ -175,8 +178,9 @@ impl Moves {
                     *self.sent.entry(step).or_insert(self.sets.intern(&set))
                 });
                 let Step { outcome, event, .. } = space.step(step);
-                // Skip a delivery if it violates no property and has the same result as an earlier
-                // step. Keep all other duplicate steps, because the report needs them.
+                // A delivery is redundant if it violates no property and has the same result as an
+                // earlier step. Other kinds of step are never skipped as duplicates, because the
+                // report must know, for example, which timers have fired.
                 let is_plain = matches!(event.1, Input::Deliver(_)) && outcome.violated == 0;
                 let local = outcome.local;
                 for history in space.histories(before, step) {

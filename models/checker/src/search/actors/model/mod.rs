@@ -1,6 +1,7 @@
 //! Wraps an `ActorModel` to make it partially synchronous.
 //!
-//! The unreduced search and the web UIs run this model. Reduced searches replay their traces on it.
+//! The web UIs run this model directly, and so does the search that uses no state-space reduction.
+//! A search that uses a reduction replays its traces on this model.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
@@ -55,7 +56,8 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     pub(crate) postponed: Vec<(&'static str, OnValue<A::Timer>)>,
     pub(crate) due: Vec<IsDue<A>>,
     pub(crate) obsolete: Vec<IsObsolete<A>>,
-    /// The sets of symmetric actors. The sets are sorted and disjoint.
+    /// Each entry is a set of symmetric actors, with the functions that permute their ids. The sets
+    /// are sorted and disjoint.
     pub(crate) interchangeable: Vec<(Vec<usize>, Renaming<A, H>)>,
     /// The safety properties that are checked both before and after stabilisation.
     pub(crate) throughout: Vec<&'static str>,
@@ -68,11 +70,12 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// other liveness properties.
     obligation_of: Vec<Option<usize>>,
     obligations: Vec<Obligation<A, C, H>>,
-    /// Whether a liveness property may read the history. If so, steps keep recording the history
-    /// after stabilisation.
+    /// Whether a liveness property may read the `ActorModel`'s history variable. If so, steps keep
+    /// updating that variable after stabilisation.
     extends_history: bool,
     pub(crate) stabilises: bool,
-    /// Whether the system stabilises in its initial state, with freshly set timers.
+    /// Whether the system is synchronous from the start. If so, each initial timer runs for its
+    /// full duration.
     pub(crate) is_timed_from_start: bool,
     pub(crate) host: Option<NewHost<A>>,
     /// Whether to omit `Drop` actions. Dropping a message usually has the same effect as never
@@ -88,9 +91,11 @@ pub struct Phased<S, T> {
     /// The state of the `ActorModel`.
     pub actors: S,
     is_stable: bool,
-    /// Whether steps still extend the history.
+    /// Whether steps from this state update the `ActorModel`'s history variable. The variable is
+    /// frozen at stabilisation, unless a property may read it afterwards.
     pub(crate) has_history: bool,
-    /// The timers that have fired in this round. A round ends when all enabled timers have fired.
+    /// After stabilisation, timers without durations take turns: each enabled timer fires once per
+    /// round. This set holds the timers that have fired in the current round.
     fired: BTreeSet<(Id, T)>,
     /// A leads-to property requires that a trigger is eventually followed by a goal. This has one
     /// flag for each such requirement: true if the trigger has occurred and the goal is still
@@ -99,7 +104,7 @@ pub struct Phased<S, T> {
     /// A liveness property can add a client that sends requests after stabilisation. If such a
     /// client is running, this is the name of the property that added it.
     client: Option<&'static str>,
-    /// The clocks of the timers, or `None` if timers have no durations.
+    /// Tracks the time left on each timer. `None` if the model's timers have no durations.
     pub(super) clocks: Option<Box<Clocks<T>>>,
 }
 
@@ -140,7 +145,8 @@ pub enum PhasedAction<T> {
         /// The timeout, or the delivery of the client's request.
         action: T,
     },
-    /// Time passes without a timeout.
+    /// Time passes, and no timer fires. A `Timed` action fires a timer either as early or as late
+    /// as possible. To fire the timer at a moment in between, a run takes `Wait` actions first.
     Wait(Duration),
 }
 
@@ -245,7 +251,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         is_due
     }
 
-    /// Whether steps after stabilisation extend the history.
+    /// Whether a property may read the history variable after stabilisation.
     fn keeps_history(&self) -> bool {
         self.extends_history || !self.throughout.is_empty()
     }
@@ -275,9 +281,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let down = crashed(&state.actors);
         let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
         let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
-        // A `Liveness` property may start its own client at stabilisation, and `None` means that no
-        // client starts. Add `None` if the wrapped `ActorModel`'s properties are also checked after
-        // stabilisation, because those properties never start a client.
+        // Each item of `clients` is one way to stabilise. `Some(name)` starts the client of that
+        // liveness property, and `None` starts no client. The wrapped `ActorModel`'s own properties
+        // have no client, so add `None` if they are checked after stabilisation too.
         let own = (self.keeps_history() && down.is_empty()).then_some(None);
         let clients = own.into_iter().chain(clients);
         let may_lose =
@@ -294,7 +300,6 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Returns each timer that is set, satisfies `is_due` and would have an effect if it fired.
     fn due(&self, state: &State<A, H>) -> Vec<(Id, A::Timer)> {
         let running = running(state);
         let timers = running.iter().flat_map(|(id, _)| {

@@ -51,7 +51,7 @@ pub enum Method {
 /// A search's result for one property. `R` represents a run.
 #[derive(Clone)]
 pub enum Finding<R> {
-    /// The search has not got far enough.
+    /// The search has not explored enough states to decide the property.
     Unknown,
     /// A run that is an example or a counterexample.
     Witness(R),
