@@ -87,7 +87,6 @@ impl SampledLine {
     }
 }
 
-/// Builds an `S` from the default values of its flags.
 fn by_default<S: Args>() -> S {
     let matches = S::augment_args(Command::new("size")).get_matches_from(["size"]);
     S::from_arg_matches(&matches).expect("every flag has a default")
@@ -137,9 +136,9 @@ impl Model {
         ]
     }
 
-    /// The models that `cargo models` checks, each with its flags. The flags select cheaper checks
-    /// of Multi-Paxos and Raft. Those checks suffice, because `cargo models` has other models of
-    /// both protocols.
+    /// The models that `cargo models` checks, each with its command-line flags. Multi-Paxos and
+    /// Raft get flags that make their checks cheaper than the default. This is enough, because
+    /// `cargo models` also checks separate models of both protocols.
     pub fn instances() -> [(Self, &'static str); 4] {
         Self::all().map(|mut model| match &mut model {
             Self::MultiPaxos(flags) => {
@@ -296,7 +295,7 @@ impl Model {
     ///
     /// # Errors
     ///
-    /// If the model has no such mutant.
+    /// If `--mutant` names an unknown mutant.
     pub fn mutant(&self) -> Result<Option<MutantSummary>, UsageError> {
         let (Self::TwoPhaseCommit(Flags { mutant, .. })
         | Self::Paxos(Flags { mutant, .. })
@@ -349,7 +348,7 @@ impl Model {
     ///
     /// # Errors
     ///
-    /// If the model has no such mutant.
+    /// If `--mutant` names an unknown mutant.
     pub fn check(&self) -> Result<Box<dyn AnyModel>, UsageError> {
         Ok(match self {
             Self::TwoPhaseCommit(flags) => Box::new(two_phase_commit::check(
@@ -401,7 +400,7 @@ impl Model {
     ///
     /// # Errors
     ///
-    /// If the model has no such mutant, or a setting is invalid.
+    /// If `--mutant` names an unknown mutant, or a setting is invalid.
     pub fn sample(&self, settings: &Sampling, sync: Duration) -> Result<SampleReport, UsageError> {
         match self {
             Self::TwoPhaseCommit(flags) => sample(
@@ -458,7 +457,7 @@ impl Model {
     ///
     /// # Errors
     ///
-    /// If the model has no such mutant, or an address or a file is unusable.
+    /// If `--mutant` names an unknown mutant, or an address or a file is unusable.
     pub fn cluster(
         &self,
         addresses: impl Fn(usize) -> Result<Vec<SocketAddrV4>, String>,
@@ -493,9 +492,9 @@ impl Model {
                     .map_err(text)?;
                 let model = multi_paxos::model(flags.size(), code);
                 let mut cluster = Cluster::new(&model, &addresses(model.actors.len())?)?;
-                // The model sends each command to one server that can lead within the bound on
-                // ballots. Over UDP there is no such bound, and any server may become the leader.
-                // Every server therefore gets every command.
+                // The model bounds the ballots, so it knows which servers can become the leader. It
+                // sends each command to just one of them. Over UDP, ballots are unbounded and any
+                // server may become the leader, so every server gets every command.
                 let commands = cluster.requests.iter().map(|it| it.1.clone());
                 cluster.requests = itertools::iproduct!(0..model.actors.len(), commands).collect();
                 Ok(cluster)

@@ -14,7 +14,8 @@ pub type Element = u32;
 /// The arguments of a relation, padded with zeros.
 pub type Tuple = [Element; ARITY_MAX];
 
-/// The sorted tuples of each relation. Successive states share the relations that do not change.
+/// A state of a specification. For each relation, it lists the argument tuples for which the
+/// relation is true, in ascending order. Successive states share the lists that do not change.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct State(Vec<Arc<Vec<Tuple>>>);
 
@@ -33,7 +34,8 @@ impl State {
     }
 }
 
-/// Performs the actions of a specification. Its methods panic if a name is unknown.
+/// Performs the actions of a specification. The methods take actions and relations by name, and
+/// panic if the specification has no such name.
 #[derive(Debug)]
 pub struct Evaluator {
     specification: Specification,
@@ -144,8 +146,8 @@ impl Evaluator {
         with_arguments(action, &named.collect_vec())
     }
 
-    /// Returns the description of the first violated axiom or initial condition. Both kinds are
-    /// evaluated in the state [`Self::initial`], and the axioms come first.
+    /// Checks the axioms, and then the initial conditions, in the state [`Self::initial`]. Returns
+    /// the description of the first one that is violated.
     pub fn violated_axiom(&self) -> Option<&str> {
         let both = [&self.specification.axioms, &self.specification.initial];
         (both.into_iter()).find_map(|it| self.violated(&self.initial(), it).next())

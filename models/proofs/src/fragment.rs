@@ -17,7 +17,8 @@ type Edge = (usize, usize);
 
 struct Graph<'a> {
     specification: &'a Specification,
-    /// Maps each edge between two sorts to the description of a formula that creates it.
+    /// There is an edge from sort A to sort B if a Skolem function takes an A and returns a B. Each
+    /// edge maps to the description of a formula that needs such a function.
     edges: BTreeMap<Edge, &'a str>,
     /// `(variable, sorts)` for each variable in scope. For a universal variable, `sorts` holds just
     /// its own sort. For an existential one, `sorts` holds its Skolem function's argument sorts.

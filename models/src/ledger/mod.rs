@@ -78,12 +78,12 @@ pub struct View {
     pub asked: BTreeSet<Ticket>,
     /// The outcomes that clients have received.
     pub finished: BTreeMap<Ticket, Decision>,
-    /// The outcomes of transactions at shards.
+    /// The decisions that shards have reported, as `(transaction, shard, decision)`.
     pub decided: BTreeSet<(TransactionId, ProcessId, Decision)>,
     /// The transactions that were in doubt at some shard at some time.
     pub prepared: BTreeSet<TransactionId>,
-    /// `None` until the client requests the balance. Then holds the transfers whose commit was
-    /// acknowledged before that request.
+    /// The transfers that a read of the balance must include, because their commits were
+    /// acknowledged before the read began. `None` until the read begins.
     pub reads: Option<BTreeSet<Ticket>>,
     /// The balances that reads have returned.
     pub balances: BTreeSet<Amount>,
@@ -227,7 +227,8 @@ properties! {
     pub ATOMIC_ERRING = "each transfer is done on all accounts or on none, though suspicions err",
         title "Transfers are atomic despite false suspicion",
         reason "Three-phase commit is atomic only if timeouts are accurate.";
-    /// Agreement on every outcome that a shard has reported (AC1).
+    /// All shards report the same outcome for a transaction. This is condition AC1 in Bernstein,
+    /// Hadzilacos, Goodman 1987, §7.3.
     pub AGREEMENT = "no transaction is committed at one shard and aborted at another (AC1)",
         title "Shards agree on the outcome of each transaction (AC1)";
     /// Agreement. A ledger on three-phase commit violates it after a false suspicion.
@@ -240,7 +241,7 @@ properties! {
     /// Reads are not stale.
     pub UP_TO_DATE = "a balance has what was done before it was asked for",
         title "A read includes every transfer acknowledged before it";
-    /// The records on disk match the durable state.
+    /// After a crash, a process recovers exactly the state that it believed to be durable.
     pub HAS_WORK = "whoever comes up again finds what it believes durable",
         title "Recovery restores exactly the durable state";
     UNLOCKS = "every running shard releases all locks",

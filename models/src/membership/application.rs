@@ -1,4 +1,5 @@
-//! The application: an operator who changes the members, and the clients of a register.
+//! The workload of the membership model. An operator changes the cluster's members, while clients
+//! read and write a replicated register.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Debug};
@@ -24,11 +25,12 @@ use crate::system::{
     Action, Application, Envelope, Environment, Event, Knowledge, Process, Timers,
 };
 
-/// The search discards obsolete messages according to numbered rules. Rule 0 discards late
-/// responses. Rule 1 discards requests that the receiver will always reject.
+/// The search discards two kinds of obsolete message: late responses (kind 0), and requests that
+/// the receiver will always reject (this kind). The `is_past_for_*` methods get the kind as `rule`.
 ///
-/// A rejection can tell the sender about a higher term. Rule 1 therefore applies only once the
-/// sender has reached the highest term that the model allows.
+/// A rejected request can still have an effect, because the rejection may raise the sender's term.
+/// Such a request is therefore discarded only if the sender's term cannot rise, because it has
+/// reached the model's bound on terms.
 const REJECTED: usize = 1;
 
 const CLIENT: ClientId = ClientId([0; 16]);
@@ -71,10 +73,10 @@ pub struct View {
     /// The committed log entries. `committed[index][entry_term]` is the earliest term in which a
     /// server committed that entry. In a correct run, each index has just one entry.
     pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
-    /// How often each change, command or session was proposed.
+    /// How many times each proposal was submitted, not counting the times when it was refused.
     pub proposed: BTreeMap<AnyProposal, u8>,
     session: Option<Index>,
-    /// The last command for which the writer has received a response.
+    /// The number of writes for which the client has received a response.
     written: u8,
     reads: BTreeSet<Ticket>,
     snapshots: u8,
@@ -88,7 +90,7 @@ impl View {
         self.proposed.get(proposal).copied().unwrap_or(0)
     }
 
-    /// The changes that a leader has accepted.
+    /// The membership changes that were proposed and not refused.
     pub fn changes(&self) -> impl Iterator<Item = Membership> {
         self.proposed.keys().filter_map(|proposal| match proposal {
             Proposal::Command {
@@ -121,8 +123,8 @@ impl View {
     }
 }
 
-/// Returns the membership to propose after `base`, so that `goal` eventually becomes the voter set.
-/// Builds a proposal even if that change is not allowed, so that leaders also see invalid requests.
+/// Returns the first step of a change from the membership `base` to the voters `goal`. If `base`
+/// does not allow that change, builds the step anyway, so that leaders also see invalid requests.
 fn change(base: Membership, goal: ProcessSet) -> Membership {
     base.change_to(goal).unwrap_or_else(|_| {
         let mut invalid = base;
@@ -156,9 +158,9 @@ impl Operator {
         self.rules.may_campaign(id, &self.members(server))
     }
 
-    /// True if `server` should not start an election once timers are accurate. There are two cases.
-    /// Either no quorum is running, or `server` is a candidate that would receive a leader's
-    /// heartbeat before its timeout.
+    /// Once the network is synchronous, the model suppresses useless elections, because the number
+    /// of terms is bounded. An election is useless if no quorum is running. It is also useless if
+    /// `server` is a candidate that would receive a leader's heartbeat before timing out.
     fn would_waste_a_term(
         &self,
         state: &ModelState,
@@ -172,7 +174,8 @@ impl Operator {
             || matches!(server.role, Role::Candidate { .. }) && state.live().any(sends_heartbeats)
     }
 
-    /// The request that changes the initial voters to the first set in `--goals`.
+    /// `--goals` lists the voter sets that the operator wants. Returns a request to change from the
+    /// initial voters to the first of those sets.
     pub(super) fn first_change(&self) -> Request<Machine> {
         Request::Propose(vec![proposal_of(change(self.first(), self.goals.0[0].0))])
     }
@@ -195,7 +198,6 @@ impl Operator {
             .collect()
     }
 
-    /// The writer's next proposal.
     fn write(&self, view: &View) -> Option<AnyProposal> {
         let command = |origin, value| Proposal::Command {
             origin,

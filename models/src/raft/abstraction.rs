@@ -43,7 +43,7 @@ enum Meaning<'a> {
     /// A leader sends log entries. The fields are the leader's term, the log index just before the
     /// entries, and the entries.
     Sends(Term, Index, &'a Entries<u8>),
-    /// The entries that follow this index are durable.
+    /// The server has written log entries to disk. `Index` is the log index just before them.
     Stores(Index, &'a Entries<u8>),
     Installs(Position),
     Acknowledges(Term, Index),
@@ -77,7 +77,8 @@ fn of_record(record: &Record<Register>) -> Option<Meaning<'_>> {
     match record {
         Record::Term { term, voted_for } => Some(Meaning::Term(*term, *voted_for)),
         Record::Append { after, entries } => Some(Meaning::Stores(*after, entries)),
-        // A snapshot that keeps the suffix only compacts the log.
+        // If the server keeps the log entries after the snapshot, it is merely compacting its log.
+        // The abstract protocol has no action for that.
         Record::Snapshot {
             snapshot,
             keeps_suffix,
@@ -144,9 +145,9 @@ impl Server<'_, '_> {
         }
     }
 
-    /// Looks up the vote request identified by `request`, which is `[candidate, term]`. Then
-    /// performs `action` with the arguments in `first`, followed by the request's last log index
-    /// and last log term.
+    /// Performs an abstract action that needs a candidate's last log index and last log term. Takes
+    /// both from the candidate's vote request, which `request` identifies as `[candidate, term]`.
+    /// `first` holds the action's arguments that precede those two.
     fn with_request(&mut self, action: &'static str, first: &[Element], request: [Element; 2]) {
         let request = self.state.tuples("request", &request).first();
         let arguments = [first, request.map_or(&[], |request| &request[2..])].concat();

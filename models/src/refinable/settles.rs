@@ -11,7 +11,8 @@ use super::Refinement;
 use crate::framework::Framework;
 use crate::system::{Application, Environment, Settling, System, settle};
 
-/// The flag that `--liveness` prefers, in models that support it.
+/// `--liveness` adds flags to the command line to enable a model's liveness properties. It tries
+/// this flag first, if the model supports it.
 pub(crate) const SETTLES: &str = "--settles true";
 
 /// The command-line flag `--settles`.
@@ -64,8 +65,8 @@ impl Settles {
     }
 }
 
-/// Each model lists alternative sets of flags, and `--liveness` uses the first set that enables a
-/// liveness property. Returns the start of that list for a model that supports `--symmetry`.
+/// `--liveness` tries several sets of extra flags in order, until one set enables a liveness
+/// property. Returns the first two sets to try for a model that supports `--symmetry`.
 pub(crate) fn symmetric_choices() -> Vec<String> {
     vec![format!("{SETTLES} --symmetry true"), SETTLES.to_owned()]
 }

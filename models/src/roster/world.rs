@@ -32,7 +32,7 @@ pub(super) struct Cluster {
     pub(super) scenario: Scenario,
     pub(super) server: Server,
     pub(super) rules: &'static dyn Rules,
-    /// The roster in the cluster file.
+    /// The initial members and their addresses, as listed in the cluster's configuration file.
     pub(super) first: Arc<Roster>,
     pub(super) hosts: Interner<Host, ()>,
     pub(super) connections: Interner<Connection, ()>,
@@ -54,7 +54,8 @@ pub(super) struct World {
     pub(super) has_accepted: bool,
     /// Whether an operator's address change was acknowledged before a majority had stored it.
     pub(super) has_reported_early: bool,
-    /// The number of membership changes accepted during setup (`--before`).
+    /// `--before` lists membership changes to make before the search begins. This field counts
+    /// those that have succeeded.
     pub(super) prepared: usize,
     pub(super) client: Client,
     /// For each node, the writes that were acknowledged before it joined.
@@ -78,7 +79,7 @@ pub(super) struct Client {
     /// The id and term of the leader that has yet to answer the client's last write.
     pub(super) waits_for: Option<(ProcessId, Term)>,
     pub(super) acknowledged: Written,
-    /// The term of the latest acknowledgement.
+    /// The term of the leader that last acknowledged a write.
     pub(super) term: Term,
     /// Whether a leader has acknowledged a write while lacking an earlier acknowledged write.
     pub(super) has_forked: bool,
@@ -119,7 +120,6 @@ impl World {
             .filter(|(node, _)| self.faults.wiped != Some(*node))
     }
 
-    /// The nodes whose stored rosters list `member` at `address`.
     pub(super) fn nodes_that_know(&self, member: ProcessId, address: &Address) -> ProcessSet {
         let knows = |node: &ProcessId| match self.host(*node) {
             Host::Running(it) => it.peering.committed().address(member) == Some(address),

@@ -22,7 +22,7 @@ static INSTANCES: Instances<Parameters> = Instances::by("", |_| {
         .collect()
 });
 
-/// The models of the textbook protocol sketches.
+/// The catalogue entry for the simplified versions of protocols that textbooks give.
 #[derive(Clone, Copy, Debug)]
 pub struct SketchesEntry;
 

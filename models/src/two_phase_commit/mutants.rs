@@ -123,7 +123,8 @@ wrong_rule!(
 wrong_rule!(
     PreparedPeersDecide,
     fn in_doubt(&self, peers: usize) -> Option<Decision> {
-        // Without peers, "all peers are prepared" is vacuously true.
+        // The bug: a prepared participant commits on its own if it is the only participant. All
+        // votes are then Yes, but the coordinator may still have aborted.
         (peers == 0).then_some(Decision::Commit)
     }
 );

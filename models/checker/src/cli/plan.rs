@@ -31,7 +31,7 @@ pub struct Planned<'a> {
 /// The instances to check, in order.
 pub struct Plan<'a> {
     pub instances: Vec<Planned<'a>>,
-    /// Whether the plan has all default instances of its models, with all their properties.
+    /// True if the plan checks every default instance of the selected models, and every property.
     pub is_whole: bool,
     /// Some models have a liveness property only if certain flags are set, such as `--stabilises`.
     /// `--liveness` sets those flags for the user, and this field records them.
@@ -71,7 +71,7 @@ impl<'a> Plan<'a> {
         }
     }
 
-    /// The plan of a `check` command. Its flags may come before or after the model's name.
+    /// Plans a `check` command. The command's flags may come before or after the model's name.
     pub fn of_command(line: &CommandLine, check: &'a ArgMatches) -> Result<Self, UsageError> {
         let name = arguments::last_given::<String>(check, "instance").map(String::as_str);
         let wants_liveness = arguments::wants_liveness(check);

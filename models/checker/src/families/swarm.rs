@@ -1,4 +1,5 @@
-//! A swarm of random walks, each in an instance with a random subset of a model's features.
+//! Swarm testing: takes many random walks through a model. Each walk enables a random subset of the
+//! model's features.
 
 use std::collections::BTreeMap;
 use std::panic::resume_unwind;
@@ -16,10 +17,11 @@ use crate::reports::report::{CheckReport, Engine, Outcome, PropertyReport};
 use crate::search::memory_limit::MemoryLimit;
 use crate::search::{Settings, Walks};
 
-/// All random walks are summed up in one report. That report uses this as its instance name.
+/// The instance name in the report that sums up all the random walks.
 pub const NAME: &str = "swarm";
 
-/// The flags of the walk with this seed. See [`Family::SWARM`](crate::entry::Family::SWARM).
+/// Randomly chooses the model's command-line flags for one walk. `declaration` lists the flags to
+/// choose from, in the format of [`Family::SWARM`](crate::entry::Family::SWARM).
 fn flags(declaration: &str, seed: u64) -> String {
     // The walk uses the same seed to choose its steps. Fork the generator, so that the choice of
     // flags is not correlated with the choice of steps.

@@ -41,12 +41,13 @@ pub enum End {
     Boundary(usize),
     /// The model's own code panicked: see [`Exploration::panic`].
     Panicked,
-    /// This many random walks were taken instead of a search.
+    /// The checker took random walks instead of searching. The field is the number of walks.
     Walks(u64),
 }
 
 impl End {
-    /// A phrase such as "at the time limit". `None` if the search was exhaustive.
+    /// Says why the search stopped early, in a phrase such as "at the time limit". Returns `None`
+    /// if the search was exhaustive.
     pub fn stopped(self) -> Option<String> {
         Some(match self {
             End::Exhausted => return None,
@@ -116,7 +117,6 @@ where
 }
 
 impl<M: Model> Run<M> {
-    /// Creates a run with no steps.
     pub(crate) fn of(initial: M::State) -> Self {
         Self {
             initial,
@@ -164,13 +164,16 @@ pub struct Verdict<M: Model> {
     /// vacuous if no run ever has to wait for the goal. An `Always` property is vacuous if the
     /// model has no initial state, and an `EveryStep` property if the model has no step.
     pub is_vacuous: bool,
-    /// An example for a reachability property, or a counterexample for any other property. If a
-    /// bound leaves a liveness property undecided, this is a finite run that reaches the bound.
+    /// An example for a reachability property, or a counterexample for any other property.
+    ///
+    /// A liveness property can be undecided because a bound of the model cuts a run short. This
+    /// field then holds that finite run.
     pub witness: Option<Run<M>>,
 }
 
 impl<M: Model> Verdict<M> {
-    /// Creates a verdict. `is_decided` says whether the absence of a `witness` is conclusive.
+    /// `witness` is the example or counterexample that the search found. If the search found none,
+    /// `is_decided` says whether the search has also shown that none exists.
     pub(crate) fn new(property: Property<M>, witness: Option<Run<M>>, is_decided: bool) -> Self {
         let example = property.condition.witness_is_example();
         let answer = match witness {
@@ -219,7 +222,7 @@ impl<M: Model> Debug for Verdict<M> {
 
 /// The result of a search.
 pub struct Exploration<M: Model> {
-    /// The final counts and the elapsed time.
+    /// The state counts and the elapsed time at the end of the search.
     pub progress: Progress,
     /// Why the search ended.
     pub end: End,

@@ -13,7 +13,8 @@ use crate::files::FileError;
 use crate::files::record::{Record, Synonym};
 use crate::notation::Notation;
 
-/// The names of the sessions and objects, by their numbers.
+/// The names that the history file uses for its client processes and objects. The checker replaces
+/// each name with an integer id, which is the name's index in these lists.
 #[derive(Default)]
 pub(super) struct Names {
     pub processes: Vec<Process>,
@@ -25,8 +26,10 @@ pub(super) struct Paired<S: Notation> {
     pub operations: Vec<Call<S>>,
     pub origins: Vec<Origin>,
     pub names: Names,
-    /// The number of sessions (client processes) in the file. `names` may list more, because
-    /// splitting a queue drain into dequeues can add sessions.
+    /// The number of client processes in the file.
+    ///
+    /// `names.processes` may be longer. A `drain` operation empties a queue, and is checked as one
+    /// dequeue per element. Each of those dequeues may get a made-up process of its own.
     pub sessions: usize,
     pub order: Order,
     /// True if another event occurs during some `drain` (an operation that empties a queue). The
@@ -70,7 +73,7 @@ struct Pending {
     lacks_key: bool,
 }
 
-/// Matches each session's invocations with their completions, for any type of object.
+/// Matches each client process's invocations with their completions.
 #[derive(Default)]
 struct Sessions {
     names: Names,
@@ -85,7 +88,8 @@ struct Sessions {
 const UNKNOWN_DRAIN: &str = "the outcome of this drain is unknown, so any element may be gone";
 
 impl Sessions {
-    /// Fails if a read succeeds without naming its key in either its invocation or its completion.
+    /// With `--keyed`, a successful read must say which key it read, either in its invocation or in
+    /// its completion. Returns an error if this event completes a read that has no key in either.
     fn require_key(&self, Record { event, .. }: &Record) -> Result<(), FileError> {
         if self.has_keys_in_values
             && (event.kind, &event.key) == (EventKind::Ok, &Datum::Nil)
@@ -98,7 +102,8 @@ impl Sessions {
         Ok(())
     }
 
-    /// Registers an event. Returns `(session, event index, operation that the event belongs to)`.
+    /// Registers an invocation or a completion. Returns the id of its client process, its index
+    /// among all events, and the operation that it belongs to.
     fn add(&mut self, record: &Record) -> Result<(Session, u64, Pending), String> {
         let event = &record.event;
         let process = &event.process;
@@ -173,7 +178,8 @@ fn number<T: Clone + Eq + std::hash::Hash>(
     names: &mut Vec<T>,
     name: &T,
 ) -> Result<u32, String> {
-    // A fast path that avoids hashing, because most histories have only one object.
+    // Avoid hashing if there is only one name. This is common, because most histories operate on a
+    // single object.
     if let [only] = &names[..]
         && only == name
     {
@@ -202,8 +208,9 @@ struct Builder<'a, S: Notation> {
     drained: Vec<(usize, Vec<S::Response>)>,
 }
 
-/// The logical time between consecutive events, if the history drains a queue. The gap leaves room
-/// to insert one dequeue (two events) for each drained element.
+/// A `drain` operation empties a queue. The checker inserts one dequeue for each drained element,
+/// and each dequeue needs two timestamps. If a history has a drain, all its timestamps are
+/// multiplied by this factor to make room for the dequeues.
 const DRAIN_SPACING: Moment = 2 * ELEMENTS_MAX as Moment + 2;
 
 impl<S: Notation> Builder<'_, S> {

@@ -123,7 +123,6 @@ impl Workloads for Mutex {}
 
 const NO_FINAL_READ: &str = "no read is marked as final or began after the last add";
 
-/// The indices of the successful reads that are marked as final.
 fn marked_reads<Q: PartialEq, A>(
     operations: &[Operation<Q, A>],
     origins: &[Origin],
@@ -136,10 +135,11 @@ fn marked_reads<Q: PartialEq, A>(
     (0..operations.len()).filter(is_marked).collect()
 }
 
-/// Returns the indices of the final reads, which should see the converged state.
+/// Finds the final reads, which should see the converged state. Returns indices into `operations`.
 ///
-/// These are the [marked reads](marked_reads) if there are any. Otherwise each session's last read
-/// counts as final, provided that it succeeded and began after the last update.
+/// A history file can mark these reads with the field `final?`. If no successful read is marked,
+/// each client's last read counts as final, provided that it succeeded and began after the last
+/// update.
 fn final_reads<Q: PartialEq, A>(
     operations: &[Operation<Q, A>],
     origins: &[Origin],
@@ -165,7 +165,6 @@ fn final_reads<Q: PartialEq, A>(
     reads
 }
 
-/// The elements as text, in ascending order.
 fn listed(elements: Vec<DatumId>, data: &Data) -> Vec<String> {
     let mut elements: Vec<&Datum> = elements.into_iter().map(|id| data.get(id)).collect();
     elements.sort_unstable();

@@ -81,8 +81,8 @@ pub(super) fn tracks_reports(step: &Step<'_>) -> bool {
         && own.heard.iter().all(was_heard)
 }
 
-/// True if the leader's send window for a follower is consistent. This sequence must strictly
-/// increase: `matched`, then the last slot of each message in flight, then `next`.
+/// True if the leader's send window for a follower is consistent. `last` is the last slot of the
+/// leader's log.
 fn has_ordered_window(progress: &Progress<Register>, last: Slot) -> bool {
     let in_flight = match &progress.sending {
         Sending::Pipeline { in_flight } => Some(in_flight),

@@ -173,8 +173,11 @@ fn matches_snapshot(state: &State<Register>, span: &Span) -> bool {
     (state.snapshot.iter()).any(|it| it.last.term == span.ballot && it.last.index <= span.through)
 }
 
-/// Returns the slot after which the server's log must contain the votes that `span` describes. If
-/// the server's snapshot matches `span`, the compacted slots need no check.
+/// `span` states that a range of slots holds votes of one ballot. Callers compare that statement
+/// with the server's log, starting just after the slot that this function returns.
+///
+/// Normally they compare the whole range. They skip the compacted slots if the last slot of the
+/// server's snapshot has the same ballot, and does not lie beyond the end of the range.
 fn backed_from(state: &State<Register>, span: &Span) -> Slot {
     match matches_snapshot(state, span) {
         true => span.after.max(state.log.before()),

@@ -22,7 +22,8 @@ pub mod entry {
     pub struct QuorumRegisters;
 }
 
-/// Quorum registers with replaceable rules.
+/// Quorum registers that make their decisions through `dyn Rules`, so that a mutant can inject a
+/// bug by overriding one method.
 pub type Registers = QuorumRegisters<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyQuorumRegisters = Mutated<Registers>;

@@ -1,4 +1,5 @@
-//! Wraps systems as models for the command line: see [`quorate_checker::entry::Family`].
+//! Converts a `System` to the type-erased `AnyModel` that the command line works with. See
+//! [`quorate_checker::entry::Family`].
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -40,7 +41,8 @@ where
     Box::new(SystemModel(Box::new(move || Box::new(build()))))
 }
 
-/// Like `in_system`, but with symmetry reduction if `interchangeable` is given.
+/// Like `in_system`, with optional symmetry reduction. If `interchangeable` is given, the search
+/// may permute the processes within each of its sets.
 pub fn in_system_or_orbits<P, A>(
     interchangeable: Option<Vec<ProcessSet>>,
     build: impl Fn() -> Claimed<System<P, A>> + 'static,

@@ -20,10 +20,10 @@ pub trait Application<P: Protocol> {
     /// histories compare equal, for example by ignoring repeated outputs.
     type View: Clone + Debug + Eq + Hash;
 
-    /// The application's state at the start of a run.
+    /// The client's history (`View`) at the start of a run.
     fn initial(&self) -> Self::View;
 
-    /// The application's possible initial states. By default, `initial()` is the only one.
+    /// All possible initial values of `View`. By default, `initial()` is the only one.
     fn initials(&self) -> Vec<Self::View> {
         vec![self.initial()]
     }
@@ -54,12 +54,13 @@ pub trait Application<P: Protocol> {
     }
 
     /// Overrides how a message, record, request, output, process state, disk or `View` is shown.
-    /// Return `None` to show the value itself. [`Self::facts`] does not use this function.
+    /// Return `None` to show the value itself. The variables that [`Self::facts`] returns are not
+    /// affected.
     fn shown(_value: &dyn Any) -> Option<Box<dyn Debug>> {
         None
     }
 
-    /// Additional variables to show for a crashed process, such as the log on its disk.
+    /// Variables from the disk of a crashed process, such as its log, for the Explorer to show.
     fn facts_on_disk(&self, _durable: &P::Durable) -> Vec<Fact> {
         Vec::new()
     }
@@ -83,9 +84,12 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether a step satisfies `predicate`, which is a name written after `=>` in a [feature
-    /// declaration](quorate_checker::entry::Family::FEATURES). These predicates are built in:
-    /// `crash`, `recovery`, `lost-write`, `loss`, `partition` and `healing`.
+    /// Whether a step satisfies the predicate with the name `predicate`.
+    ///
+    /// The checker needs to detect the steps that use a protocol feature. A [feature
+    /// declaration](quorate_checker::entry::Family::FEATURES) can name a predicate for this
+    /// purpose, as in `=> snapshot`. The following predicates are built in, and need no
+    /// implementation here: `crash`, `recovery`, `lost-write`, `loss`, `partition` and `healing`.
     fn recognises(&self, _predicate: &str, _action: &Action<P>, _events: &[Event<P>]) -> bool
     where
         P: 'static,
@@ -113,10 +117,11 @@ pub trait Application<P: Protocol> {
         0
     }
 
-    /// Whether the sender's state meets the condition for discarding this message as obsolete. Each
-    /// `rule` has its own condition: see `spent_rules`.
+    /// Whether the sender's state allows the search to discard this message as obsolete.
     ///
-    /// Once the condition holds for a sent message, it must hold forever.
+    /// A model may have several rules for discarding messages (see `spent_rules`), and `rule` is
+    /// the index of the one to apply. Once the result is true for a sent message, it must stay
+    /// true.
     fn is_past_for_sender(
         &self,
         _rule: usize,
@@ -126,10 +131,10 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether the receiver's state meets the condition for discarding this message as obsolete.
-    /// Each `rule` has its own condition: see `spent_rules`.
+    /// Whether the receiver's state allows the search to discard this message as obsolete.
     ///
-    /// Once the condition holds, it must hold forever.
+    /// A model may have several rules for discarding messages (see `spent_rules`), and `rule` is
+    /// the index of the one to apply. Once the result is true, it must stay true.
     fn is_past_for_receiver(
         &self,
         _rule: usize,
@@ -142,12 +147,12 @@ pub trait Application<P: Protocol> {
     /// Set this to true if the application overrides `is_past_for_view`.
     const SPENDS_BY_VIEW: bool = false;
 
-    /// Whether the application's state meets the condition for discarding this message as obsolete.
-    /// Each `rule` has its own condition: see `spent_rules`. Once the condition holds, it must hold
-    /// forever.
+    /// Whether the client's history (`view`) allows the search to discard this message as obsolete.
+    /// Use this if processes forget old requests, so that only the client knows whether a request
+    /// can be submitted again.
     ///
-    /// Use this if processes forget old requests, so that only the application knows whether a
-    /// request can be submitted again.
+    /// A model may have several rules for discarding messages (see `spent_rules`), and `rule` is
+    /// the index of the one to apply. Once the result is true, it must stay true.
     fn is_past_for_view(
         &self,
         _rule: usize,
@@ -157,11 +162,11 @@ pub trait Application<P: Protocol> {
         true
     }
 
-    /// If the model renumbers ballots or terms, this must return every possible renumbering of the
-    /// messages in `sent`.
+    /// Some models keep their state space finite by renumbering ballots or terms. Such a model must
+    /// return every message that renumbering can produce from the messages in `sent`.
     ///
-    /// `System::check_forgetting` needs these variants to verify that a discarded message would
-    /// have had no effect, even after renumbering.
+    /// The search discards obsolete messages. `System::check_forgetting` uses the result to verify
+    /// that those messages would have had no effect, even after renumbering.
     fn with_other_numbers(
         &self,
         _sent: &[Interned<Envelope<P::Message>>],
@@ -169,11 +174,12 @@ pub trait Application<P: Protocol> {
         Vec::new()
     }
 
-    /// Whether [`scoped::recorded`](crate::scoped::recorded) properties can see this message.
+    /// Whether this message is visible to the properties that inspect sent messages (see
+    /// [`scoped::recorded`](crate::scoped::recorded)).
     ///
-    /// The search normally skips a state if another state differs only by having additional
-    /// messages. But a `recorded` property may test for a message's absence. So the state is not
-    /// skipped if this function returns true for any of the additional messages.
+    /// The search normally skips a state A if a state B equals A except for having more messages.
+    /// But such a property may test that a message is absent, and so fail in A alone. The search
+    /// therefore keeps A if any of B's additional messages is visible.
     fn is_recorded(&self, _envelope: &Envelope<P::Message>) -> bool {
         false
     }

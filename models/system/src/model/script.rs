@@ -1,4 +1,4 @@
-//! An application that submits a fixed list of requests and records all outputs.
+//! A client that submits a fixed list of requests and records all outputs.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

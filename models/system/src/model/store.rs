@@ -30,10 +30,12 @@ use crate::processes::{
 
 /// Interns values, and looks them up by id.
 ///
-/// Equal values share an id only if the caller also passes the same owner and the same hash:
+/// Each value is stored with an *owner*, the process that it belongs to. Equal values with
+/// different owners get different ids, such as the same request sent to two processes.
 ///
-/// * The owner is a process. For example, equal requests to two processes get different ids.
-/// * The hash may cover the metadata `M`, to tell apart values that differ only in their metadata.
+/// Each value also has metadata of type `M`, and a hash that the caller supplies. Equal values with
+/// different hashes get different ids too. A caller can therefore distinguish values by their
+/// metadata, by including the metadata in the hash.
 #[derive_where(Default)]
 pub(crate) struct Store<T: 'static, M: 'static = ()> {
     index: Index,
@@ -99,20 +101,19 @@ impl<T: Clone + Eq + Hash> Store<T> {
     }
 }
 
-/// The interned values whose types depend only on the protocol.
 #[derive_where(Default)]
 pub(crate) struct Stores<P: Protocol + 'static> {
     system: SystemId,
     pub processes: Store<Process<P>, Identity>,
     pub network: NetworkStores<P::Message>,
     pub timers: Store<P::Timer>,
-    /// Each request is stored with the process that receives it.
+    /// For a request, `Store::owner` returns the process that receives it.
     pub requests: Store<P::Request>,
-    /// Each step's outputs are stored with the process that emits them.
+    /// Each value holds the outputs of one step. `Store::owner` returns the process that took the
+    /// step.
     pub outputs: Store<Reported<P>>,
 }
 
-/// What a step reports to the application and to the refinement check.
 #[derive_where(Eq, Hash, PartialEq)]
 pub(crate) struct Reported<P: Protocol> {
     pub outputs: Vec<P::Output>,
@@ -120,13 +121,13 @@ pub(crate) struct Reported<P: Protocol> {
     pub observed: Vec<Event<P>>,
 }
 
-/// The interned values whose types depend only on the message type.
 #[derive_where(Default)]
 pub(crate) struct NetworkStores<M: 'static> {
     pub envelopes: Store<Envelope<M>>,
     /// Each entry lists the messages that are lost in one crash.
     losses: Store<Vec<Interned<Envelope<M>>>>,
-    /// The outboxes, decoded from their ids on demand.
+    /// An outbox holds one sender's messages in flight. The search stores it as a list of message
+    /// ids. This field caches the outboxes that have been converted back to typed messages.
     outboxes: boxcar::Vec<InternedOutbox<M>>,
 }
 
@@ -446,8 +447,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 }
 
-/// Answers two questions about a timer. Does the process's own state allow the timer to fire
-/// (`Application::permits`)? Could the rest of the system's state still block the timer
-/// (`Application::may_withhold`)?
+/// Returns `(is_permitted, may_be_withheld)` for a timer. `is_permitted` says that the process's
+/// own state lets the timer fire (`Application::permits`). `may_be_withheld` says that the rest of
+/// the system's state could still block the timer (`Application::may_withhold`).
 type TimerBounds<'a, P> =
     dyn Fn(&<P as Protocol>::State, &<P as Protocol>::Timer) -> (bool, bool) + 'a;

@@ -151,8 +151,8 @@ impl Builder<'_> {
         self.send(before.sent(action, next));
     }
 
-    /// Adds the stabilisation line to the diagram. Also labels the undelivered messages that the
-    /// network drops at stabilisation.
+    /// Marks the point in the diagram at which the network becomes synchronous. Also labels the
+    /// undelivered messages that the network drops at that point.
     fn stabilise(&mut self, number: usize, next: &State) {
         self.begin_beat(number).turning_point = Some(TurningPoint::Stabilisation);
         let is_lost = |sending: &mut Sending| !next.in_flight.contains(&sending.envelope);

@@ -1,6 +1,8 @@
-//! Evaluates properties on interned states. A *scoped* property is split into *clauses*: predicates
-//! that each read a small part of the state, such as a projection of one actor's state (a *view*).
-//! A clause is evaluated once per distinct input.
+//! Evaluates properties on interned states.
+//!
+//! A property may be split into predicates that each read a small part of the state, such as one
+//! actor's log. Many states have that part in common, so this module evaluates each predicate once
+//! per distinct input, and caches the result.
 
 use std::sync::Arc;
 
@@ -38,15 +40,21 @@ type Class = u32;
 pub struct Views {
     of_actors: Vec<(Mask, Clause)>,
     of_history: Vec<(Mask, Clause)>,
-    /// The predicates of the form "every actor satisfies P". Each is given by its index in
-    /// `of_actors` and the mask of its property.
+    /// The predicates of the form "every actor satisfies P". Each pair holds the predicate's index
+    /// in `of_actors`, and a one-bit mask that says which property the predicate belongs to.
     pub(super) of_all: Vec<(usize, Mask)>,
     values: Mirror<Vec<ErasedState>>,
-    /// Maps the id of an actor state to `[view, class]`, both computed lazily. The *view* consists
-    /// of the parts of the state that the properties read, and is interned in `values`.
+    /// Caches two ids for each actor state, and is indexed by the state's id.
+    ///
+    /// The first id points into `values`, at the parts of the state that the properties read. The
+    /// second id is the state's equivalence class: states that the properties cannot tell apart
+    /// have the same class.
     of_locals: Vec<[Option<Id>; 2]>,
-    /// For each `Class`, lists what the properties read from an actor state of that class. The list
-    /// has one item per permutation of the actors, and each item is an id in `values`.
+    /// Actor states that the properties cannot tell apart form a `Class`. For each class, this
+    /// table stores the data that the properties read, as ids in `values`.
+    ///
+    /// The data may mention actor ids, which symmetry reduction permutes. The table therefore has
+    /// one version of the data for each permutation.
     classes: Lists,
     /// Caches the properties for which each history is an example or a counterexample. The next
     /// three fields cache the same for one actor, for a pair of actors, and for all actors
@@ -106,7 +114,8 @@ impl Cache {
         }
     }
 
-    /// Calls `evaluate` under every permutation, and checks that all results are equal.
+    /// Calls `evaluate` once for each permutation of the actor ids. Checks that all results are
+    /// equal, because symmetry reduction is unsound otherwise.
     #[cold]
     fn invariantly(&mut self, evaluate: &dyn Fn(&mut Self, Permutation) -> Mask) -> Mask {
         let own = evaluate(self, IDENTITY);
@@ -272,9 +281,11 @@ impl Cache {
     ) -> (bool, Mask) {
         let open = open & self.properties.unscoped;
         let own = self.model.evaluate((tuple, envelopes), down, open);
-        // The loop below checks that permuting the actors does not change the result. Skip the loop
-        // if there is no property to evaluate and the state is within the boundary. A permuted copy
-        // might be outside the boundary, but then the search merely covers extra states.
+        // Symmetry reduction requires that permuting the actors does not change the result. The
+        // loop below checks this.
+        //
+        // If no property is left (`open == 0`), only `within_boundary` could differ. That is
+        // harmless if it accepts this state (`own.0`): at worst, the search covers extra states.
         if open == 0 && own.0 {
             return own;
         }
@@ -300,7 +311,8 @@ impl Cache {
         own
     }
 
-    /// Evaluates the liveness goals. `running` is a state with `NONE` in place of crashed actors.
+    /// Evaluates the goals of the liveness properties in the global state `running`. The caller
+    /// must have replaced the state id of each crashed actor with `NONE`.
     pub fn goals(&mut self, running: &[Id]) -> Goals {
         let own = self.model.goals(locals(running));
         for by in self.compared() {

@@ -1,13 +1,16 @@
-//! Decides one liveness property on the zone graph, and finds the worst-case time to its goal.
+//! Decides one liveness property on the zone graph. Also finds the worst-case time to reach the
+//! property's goal, such as electing a leader.
 //!
-//! An edge is *due* if a run that takes it is waiting for the goal. A cycle with a due edge is a
-//! violation. If there is no violation, the longest path to a due edge gives the worst-case time.
-//! That time can still be unbounded: a run may loop for arbitrarily long while the goal holds, and
-//! take a due edge afterwards.
+//! An edge is *due* if the goal is required but unmet somewhere along the edge. A cycle with a due
+//! edge violates the property, because a run can repeat the cycle forever.
 //!
-//! For a leads-to property, only the time from the trigger to the goal counts. The search therefore
-//! extends a path only while the run keeps waiting for the goal. After any other edge, a new
-//! depth-first search starts from the edge's target, at time 0.
+//! If there is no violation, every run eventually stops taking due edges. The worst-case time is
+//! the latest time at which any run takes one. That time can still be unbounded: a run may loop for
+//! arbitrarily long while the goal holds, and take a due edge afterwards.
+//!
+//! For "P leads to Q", only the time from P to Q counts. The search therefore extends a path only
+//! while the run keeps waiting for Q. After any other edge, a new depth-first search starts from
+//! the edge's target, at time 0.
 
 use std::collections::VecDeque;
 use std::collections::hash_map::Entry;
@@ -30,7 +33,7 @@ const LATE_RUN_MAX: usize = 250_000;
 pub const NEVER: i64 = i64::MIN;
 pub const UNBOUNDED: i64 = i64::MAX;
 
-/// The search state that is kept from one start node to the next.
+/// Results that successive calls of `visit` share, so that they do not search a node again.
 #[derive(Default)]
 pub struct Results {
     tarjan: Tarjan<Edge>,
@@ -43,9 +46,12 @@ struct Labels {
     /// Records which combinations of actor states the search has visited, regardless of the clocks.
     /// The index is the id of the combination (a `Configuration`).
     is_entered: Vec<bool>,
-    /// For each node, the worst-case number of ticks to the goal, counted from the latest time at
-    /// which a run can enter the node. The value is [`UNBOUNDED`] until the search has finished the
-    /// node's strongly connected component.
+    /// For each node, the worst-case number of ticks that remain until the liveness goal is
+    /// reached. Runs can enter a node at different times, and the count starts at the latest such
+    /// time.
+    ///
+    /// The value is [`UNBOUNDED`] until the search has finished the node's strongly connected
+    /// component.
     longest: Vec<i64>,
 }
 
@@ -71,8 +77,8 @@ enum Stop {
     Ended(Ending),
 }
 
-/// Checks all runs from `start`. Returns the longest wait for the goal, in ticks, and the node at
-/// which that wait begins.
+/// Checks the liveness property on all runs from `start`. Returns the worst-case number of ticks
+/// until the property's goal is reached, and the graph node from which those ticks are counted.
 pub fn visit(
     walker: Walker<'_, '_>,
     results: &mut Results,
@@ -176,8 +182,9 @@ impl<'a, 'b> LivenessSearch<'a, 'b> {
         *self.labels.longest.get(node as usize).unwrap_or(&UNBOUNDED)
     }
 
-    /// Returns a run in which the goal is still unmet more than `limit` ticks after `root`. The run
-    /// has as few timeouts as possible. The caller guarantees that such a run exists.
+    /// Returns a run that passes through `root`, and still waits for the liveness goal more than
+    /// `limit` ticks later. The caller guarantees that such a run exists. The result has as few
+    /// timeouts as possible.
     fn run_beyond(&mut self, root: Node, limit: i64, timeouts_max: usize) -> Result<Steps, Ending> {
         let mut segments = self.walker.run_to(root, usize::MAX)?;
         let (mut parents, mut edges) = (HashMap::from_iter([((root, 0), None)]), Vec::new());
@@ -276,8 +283,9 @@ impl Digraph<Edge> for LivenessSearch<'_, '_> {
                 longest = longest.max(later.saturating_add(self.walker.wait(node)));
             }
         }
-        // A run can repeat a cycle of this component arbitrarily often, and then still be waiting
-        // for the goal. Each repetition takes at least one tick, so the wait is unbounded.
+        // `longest != NEVER` means that a run can wait for the goal in or after this component. If
+        // the component has a cycle, the run can first repeat that cycle arbitrarily often. Each
+        // repetition takes at least one tick, so the time to the goal is unbounded.
         if longest != NEVER && component.has_cycle() {
             longest = UNBOUNDED;
         }
