@@ -113,9 +113,9 @@ pub(crate) struct Update {
     pub adds: bool,
     pub relation: usize,
     pub arguments: Vec<Term>,
-    /// Each variable occurs exactly once in `arguments`.
+    /// The variables that the update ranges over. Each occurs exactly once in `arguments`.
     pub variables: Vec<usize>,
-    /// A quantifier-free condition.
+    /// Selects the values of `variables` to which the update applies. It has no quantifiers.
     pub condition: Formula,
 }
 
@@ -172,7 +172,6 @@ impl Specification {
 }
 
 impl Action {
-    /// Whether the action updates a relation that the formula reads.
     pub fn affects(&self, formula: &Formula) -> bool {
         self.updates.iter().any(|it| formula.reads(it.relation))
     }
@@ -183,7 +182,6 @@ impl Formula {
         Self::Not(Box::new(self))
     }
 
-    /// Whether the formula or one of its subformulas passes the test.
     pub fn any(&self, test: &dyn Fn(&Self) -> bool) -> bool {
         test(self)
             || match self {
@@ -210,7 +208,6 @@ impl Formula {
     }
 }
 
-/// Formats `name(a, b)`, or just `name` if there are no arguments.
 pub(crate) fn with_arguments(name: &str, arguments: &[String]) -> String {
     match arguments {
         [] => name.to_owned(),

@@ -1,4 +1,4 @@
-//! Defines the Multi-Paxos model: its application, properties, instances and mutants.
+//! Defines the Multi-Paxos model: its clients, properties, instances and mutants.
 
 use std::num::NonZeroU16;
 

@@ -92,11 +92,11 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Model<P>>>
     fairness
 }
 
-/// Adds the liveness property for partial synchrony, and limits the proposers to `unstable.ballots`
-/// ballots until the network stabilises.
+/// Adds the liveness property for partial synchrony, and keeps the proposers from using up all
+/// their ballots before the network stabilises.
 ///
-/// The caller must build `checked` with more ballots than that, so that some ballots are left after
-/// stabilisation.
+/// `unstable` holds the parameters that apply until then. The caller must build `checked` with more
+/// than `unstable.ballots` ballots, so that some are left afterwards.
 pub(super) fn reserve_ballots<P: AnyPaxos>(checked: &mut Claimed<Model<P>>, unstable: &Parameters) {
     let clients = Clients(unstable.clone());
     (checked.model).bound_unstable_campaigns(move |id, it| !clients.is_out_of_ballots(id, it));
@@ -118,7 +118,8 @@ pub(super) fn reserve_ballots<P: AnyPaxos>(checked: &mut Claimed<Model<P>>, unst
     }
 }
 
-/// Whether a proposer still has a ballot left after the maximum number of crashes.
+/// Whether the bound on ballots is high enough for a single proposer. The proposer needs one ballot
+/// at first, and another each time it restarts after a crash.
 fn has_ballots(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     !environment.recovery || parameters.ballots > u64::from(environment.crashes)

@@ -155,7 +155,8 @@ impl Cluster {
         })
     }
 
-    /// Whether a heartbeat could have an effect: a follower lags, or the leader has no quorum.
+    /// Whether a heartbeat from the leader `node` could have an effect. That is the case if a
+    /// reachable follower lags behind, or if the leader is cut off from a quorum.
     fn needs_heartbeat(&self, world: &World, node: ProcessId) -> bool {
         let Some((raft, Role::Leader(leader))) =
             world.process(node).map(|it| (&it.raft, &it.raft.role))
@@ -346,8 +347,10 @@ impl Cluster {
 
     /// Applies all deterministic consequences of a step.
     fn settle(&self, world: &mut World) {
-        // Repeat until no node changes. If Raft refuses a membership update, no node changes, so
-        // the loop still ends. The update is proposed again after the model's next step.
+        // Let the nodes act on pending membership requests until no node's state changes.
+        //
+        // Raft may refuse an update that a node proposes here. A refusal changes no state, so it
+        // cannot keep the loop running. The node proposes the update again after the next step.
         loop {
             self.note_roster(world);
             self.reconnect(world);

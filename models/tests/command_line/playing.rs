@@ -43,7 +43,6 @@ fn play(explorer: &Explorer, query: &str) -> End {
 }
 
 impl End {
-    /// The panel with this name, as JSON text.
     fn panel(&self, name: &str) -> String {
         let mut panels = items(&self.state["panels"]).iter();
         let panel = panels.find(|panel| panel["name"] == name);
@@ -63,7 +62,7 @@ fn every_card_opens_free_play_whose_runs_are_safe_with_random_faults() {
         let parameters = explorer.json(&format!("GET /api/parameters?{query}"));
         assert!(parameters["free_play"]["limits"].is_string(), "{query}");
         let end = play(&explorer, &format!("{query}&steps=150&faults=true&seed=1"));
-        // `sketches` models protocols that are flawed on purpose.
+        // The model named `sketches` is exempt, because its protocols are flawed on purpose.
         let is_safe = end.halt.is_null() && end.violated.is_empty();
         assert!(
             is_safe || card["model"] == "sketches",

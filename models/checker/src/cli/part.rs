@@ -26,7 +26,8 @@ pub struct Part {
 }
 
 impl Part {
-    /// Begins the report. The whole run has `total` units of work.
+    /// Begins the report. `total` is the number of instances, mutants or seeds (depending on
+    /// `work`) in all shards together.
     pub fn begin(line: &CommandLine, matches: &ArgMatches, work: Work, total: u64) -> Self {
         let header = arguments::shard(matches).map(|shard| Header {
             shard,

@@ -125,8 +125,8 @@ pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     in_full(line, entry, reports);
     let shares = |entry: &&dyn Entry| entry.presentation().shared.is_some();
     let is_last = shares(&entry) && !all[checked.len()..].iter().any(shares);
-    // `name_width` is `Some` if any model has a one-line summary. The output should then fit on one
-    // screen, so omit the blank line between models.
+    // A blank line normally separates the models. If any model has a one-line summary (`name_width`
+    // is `Some`), omit the blank lines to help the output fit on one screen.
     match shared_line(line, checked).filter(|_| is_last) {
         Some(shared) => paragraph(&shared),
         None if name_width.is_none() => print(""),

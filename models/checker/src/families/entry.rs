@@ -20,7 +20,8 @@ use crate::search::{Options, Settings};
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum ActorMutant {
-    /// The mutant can be checked. The string holds the extra flags that expose its bug.
+    /// The mutant can be checked. The string holds command-line flags, which override the
+    /// parameters of the mutant's instance so that the search finds the bug.
     Exposed(MutantSummary, String),
     /// The mutant cannot be checked, because it needs a feature that `ActorModel` lacks. The fields
     /// are the mutant's name and that feature, such as "a buffered disk".
@@ -51,7 +52,7 @@ pub trait Entry: Sync {
     }
 
     /// Lists the named instances. Those defined in the model's source come first, followed by those
-    /// generated from its features.
+    /// that `coverage --generate` has produced.
     fn instances(&self) -> Vec<InstanceSummary>;
 
     /// See [`Family::fixed_instance`](crate::entry::Family::fixed_instance).
@@ -104,7 +105,7 @@ pub trait Entry: Sync {
         Vec::new()
     }
 
-    /// Adds a flag for each parameter to a command.
+    /// Extends `command` with one flag per model parameter.
     fn flags(&self, command: Command) -> Command;
 
     /// Checks an instance. The given flags override its parameters.

@@ -90,7 +90,9 @@ pub struct Settings<'a> {
     pub(crate) stops_when_decided: bool,
     /// Whether the search stops when the state space looks infinite. See `Growth`.
     pub(crate) stops_at_growth: bool,
-    /// Whether a nondeterministic step is reported as a violation. If false, the search panics.
+    /// The search assumes that an action in a given state always leads to the same successor. This
+    /// flag decides what happens if the search notices otherwise: it reports a violation (true) or
+    /// panics (false).
     pub(crate) names_nondeterminism: bool,
     pub(crate) comparison: Comparison,
     /// Controls how random walks treat an action for which `Model::next_state` returns `None`. If

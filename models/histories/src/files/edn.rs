@@ -40,7 +40,7 @@ pub(super) fn event<'a>(text: &'a str, fields: &mut Fields<'a>) -> Parsed {
     Ok(Step::Event(reader.at))
 }
 
-/// Parses the value at the offset `at`, and returns the offset after it.
+/// Parses the value at the offset `at`. Returns the value and the offset just past it.
 pub(super) fn value_at(text: &str, at: usize) -> Result<(Datum, usize), Problem> {
     let mut reader = Reader::new(text, at);
     Ok((reader.value(0)?, reader.at))
@@ -94,7 +94,7 @@ impl<'a> Reader<'a> {
         &self.text[from..self.at]
     }
 
-    /// Skips white space, comments and discarded forms, and returns the next byte.
+    /// Skips white space, comments and values commented out with `#_`. Returns the next byte.
     fn start(&mut self, depth: usize) -> Result<u8, Problem> {
         if depth > NESTING_MAX {
             let message = format!("values are nested more than {NESTING_MAX} levels deep");

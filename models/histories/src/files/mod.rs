@@ -104,7 +104,6 @@ pub(crate) struct Parser<'a> {
     is_over: bool,
 }
 
-/// The facts that a parser has learnt about its file.
 pub(crate) struct Description {
     /// The format's name, such as "EDN (gzip)".
     pub format: String,

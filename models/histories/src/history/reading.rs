@@ -46,7 +46,8 @@ impl From<&Reading> for Options {
 ///
 /// # Errors
 ///
-/// If the input is not a valid history, or is ambiguous.
+/// If the input is not a valid history, or is ambiguous. For example, it may be unclear whether a
+/// two-element list is a `[key value]` pair or an ordinary value.
 pub fn read_live(
     input: impl BufRead,
     reading: &Reading,
@@ -58,7 +59,8 @@ pub fn read_live(
 ///
 /// # Errors
 ///
-/// If the input is not a valid history, or is ambiguous.
+/// If the input is not a valid history, or is ambiguous. For example, it may be unclear whether a
+/// two-element list is a `[key value]` pair or an ordinary value.
 pub fn read(
     input: impl BufRead + Send,
     reading: &Reading,

@@ -25,12 +25,12 @@ pub mod parameters;
 
 /// The type that selects this protocol on the command line.
 pub mod entry {
-    /// Registers on a replicated log.
+    /// The model of read/write registers that are stored in a replicated log.
     #[derive(Clone, Copy, Debug)]
     pub struct LogBased;
 }
 
-/// Log-based registers whose `Rules` a mutant can override.
+/// The protocol under test. Its `Rules` are a trait object, so that a mutant can replace them.
 pub type Registers = LogBased<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyLogBased = Mutated<Registers>;
@@ -84,10 +84,11 @@ impl Replicated<object::Registers> for AnyLogBased {
         }
     }
 
-    /// A forwarded write is obsolete once the receiver has committed it. Before that, a new leader
-    /// could still overwrite the entry.
+    /// Whether the message can no longer affect its receiver, so that the search may discard it.
     ///
-    /// A forwarded read is never obsolete, because a new leader would process it again.
+    /// Replicas forward client requests to the leader. A forwarded write may be discarded once the
+    /// receiver has committed the write. Before that, a new leader could overwrite its log entry. A
+    /// forwarded read is never discarded, because a new leader would process it again.
     fn is_past_for_receiver(
         _: usize,
         envelope: &Envelope<Message<Key, Value>>,

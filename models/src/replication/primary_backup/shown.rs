@@ -1,4 +1,4 @@
-//! Shows a replica's values, its last write number and the backups' progress in the Explorer.
+//! Describes the state of a primary or a backup for display in the Explorer.
 
 use quorate::protocol::Protocol;
 use quorate::replication::Operation;

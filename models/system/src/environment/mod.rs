@@ -11,7 +11,7 @@ pub mod framework;
 
 use cuts::PROCESSES_MAX;
 
-/// How records become durable.
+/// When disk writes become durable.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Disk {
@@ -271,7 +271,7 @@ impl Environment {
     }
 }
 
-/// The guarantees of a network: how often it delivers a message, and in which order.
+/// The guarantees of a network: whether it may duplicate or reorder messages.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum NetworkKind {

@@ -235,7 +235,8 @@ impl<K, V> Table<K, V> {
         loop {
             match self.descend(hash, |known| *known == entry.pair.0) {
                 Ok(pair) => return pair,
-                // If another thread fills the slot first, the next iteration descends further.
+                // `set` fails if another thread has filled the slot first. In either case, look the
+                // key up again.
                 Err(place) => drop(place.set(entry)),
             }
         }

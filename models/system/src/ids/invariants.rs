@@ -10,10 +10,11 @@ use super::model::{Class, Kind, Network, Predicate, Subject, outlines};
 use super::scope::Reads;
 use super::state::parts;
 
-/// One thread's invariant checker. It caches results per process state, or per pair of them.
+/// One thread's checker for invariants that read one process, or one pair of processes, at a time.
+/// Many global states contain the same process states, so the checker caches its results.
 pub struct Invariants<'a> {
     subject: &'a dyn Subject,
-    /// The indexes of the invariants that have not been violated yet.
+    /// The invariants that have not been violated yet, as indexes into the properties of `subject`.
     open: Vec<usize>,
     reads_pairs: bool,
     /// The pairs of process states that are known to satisfy every invariant in `open`. A single

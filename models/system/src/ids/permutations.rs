@@ -9,15 +9,18 @@ use super::Id;
 use super::interned::Memo;
 use crate::environment::cuts::PROCESSES_MAX;
 
-/// The interchangeable processes of a system.
+/// The permutations that symmetry reduction uses, and the statistics that it collects.
 pub struct Symmetry {
     /// Sets of processes that are interchangeable among themselves.
     pub interchangeable: Vec<ProcessSet>,
     /// Every permutation that maps each set in `interchangeable` to itself, paired with its
     /// inverse. The identity comes first.
     pub permutations: Vec<(Permutation, Permutation)>,
-    /// Caches the permutations that sort a state's processes by hash. The key gives each process's
-    /// rank in that order. The value is the id of a list, because ties allow several permutations.
+    /// Symmetry reduction sorts a state's interchangeable processes by hash. This cache maps the
+    /// processes' ranks in that order to the permutations that sort them. There are several such
+    /// permutations if hashes are equal.
+    ///
+    /// Each value is the id of an interned list of indexes into `permutations`.
     pub sorting: Memo<Ranks, Id>,
     /// The number of states covered so far, counting all distinct permutations of each state.
     pub states: AtomicUsize,

@@ -64,13 +64,14 @@ struct SetTimer {
 type SetTimers = SmallVec<[SetTimer; 8]>;
 
 impl IdSystem<'_> {
-    /// Whether timers are accurate now.
     pub fn has_accurate_timers(&self, stable: bool) -> bool {
         self.tables.environment.timers == Timers::Accurate || stable
     }
 
-    /// Appends a timeout action for each timer that may fire. `actions` must already hold the
-    /// enabled deliveries and flushes, which determine whether the system is quiescent.
+    /// Appends a timeout action for each timer that may fire.
+    ///
+    /// `actions` must already hold the enabled message deliveries and disk flushes, because some
+    /// timers may fire only when no such work is left.
     pub(super) fn timeouts(&self, state: &[Id], scratch: &mut Scratch, actions: &mut Vec<Action>) {
         let mode = match self.has_accurate_timers(Counters::read(state).stable) {
             true => Timers::Accurate,
@@ -164,8 +165,8 @@ impl IdSystem<'_> {
         timers.retain(|set| !set.timer.may_be_withheld || withheld.next() == Some(&false));
     }
 
-    /// Picks the one process that may start an election while timers are accurate. `timers` holds
-    /// the timers that could otherwise fire.
+    /// Picks the one process that may start an election now, so that elections do not compete.
+    /// `timers` holds the timers that are ready to fire.
     fn next_to_campaign(&self, state: &[Id], timers: &[SetTimer]) -> Option<ProcessId> {
         match self.tables.environment.campaigns {
             Campaigns::InTurn => {
@@ -218,8 +219,10 @@ impl IdSystem<'_> {
         timers.any(|set| set.timer.id == timer && !self.is_justified(state, set))
     }
 
-    /// True if an accurate timer may fire. For a `Suspects` timer, the suspected peer must be down
-    /// or unreachable. Any other timer may fire unless a reachable peer's heartbeats restart it.
+    /// Whether the timer can fire without falsely suspecting a peer of having failed.
+    ///
+    /// For a `Suspects` timer, the suspected peer must be down or unreachable. Any other timer may
+    /// fire unless a reachable peer's heartbeats restart it.
     fn is_justified(&self, state: &[Id], set: SetTimer) -> bool {
         let counters = Counters::read(state);
         let is_cut = |from| counters.is_cut(self.tables.environment.one_way, from, set.owner);

@@ -5,7 +5,7 @@ use std::net::Ipv6Addr;
 
 use super::Response;
 
-/// The size limit in bytes. It applies separately to the request line, the headers, the body and
+/// The maximum size in bytes of each part of a request: the request line, the headers, the body and
 /// the trailers.
 const PART_MAX: u64 = 256 << 10;
 const FIELDS_MAX: usize = 100;
@@ -92,7 +92,7 @@ impl Request {
 
     fn read_request_line(&mut self, input: &mut dyn BufRead) -> Parsed<String> {
         let (mut input, mut line) = (input.take(PART_MAX), Vec::new());
-        // Empty lines may come first (section 2.2).
+        // Empty lines may precede the request line (RFC 9112, section 2.2).
         loop {
             let is_whole = read_line(&mut input, &mut line)?;
             let line = String::from_utf8_lossy(&line);

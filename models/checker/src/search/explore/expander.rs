@@ -18,7 +18,6 @@ use crate::search::visited::{Level, Number, Visitor};
 /// the table must wait for the other threads to finish their batches.
 const BATCH: usize = 8;
 
-/// Expands a model's states level by level, and owns the frontier.
 pub(super) struct Expander<'a, M: Model, S: Stepper<M>> {
     search: &'a Search<'a>,
     model: &'a M,
@@ -47,7 +46,6 @@ impl<W> Frontier<W> {
         self.0[worker].lock().expect("nobody panics holding it")
     }
 
-    /// Takes the newest chunk of worker `own`, or else the oldest chunk of another worker.
     fn take(&self, own: usize) -> Option<Chunk<W>> {
         let mine = self.of(own).pop_back();
         let mut others = (0..self.0.len()).filter(|&worker| worker != own);
@@ -71,7 +69,6 @@ struct Worker<'a, M: Model, S: Stepper<M>> {
     search: &'a Search<'a>,
     stepper: MutexGuard<'a, S>,
     successors: Successors<'a>,
-    /// The new states for the next frontier.
     next: VecDeque<Chunk<S::Word>>,
     part: Part,
     /// The number of new states that have not yet been added to the search's total.
@@ -182,7 +179,6 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
         }
     }
 
-    /// Adds this worker's counts to the search's totals.
     fn count(&mut self) {
         let generated = std::mem::take(&mut self.successors.generated);
         let unique = std::mem::take(&mut self.unique);

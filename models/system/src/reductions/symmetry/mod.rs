@@ -103,7 +103,8 @@ where
         SAME_STEPS,
         Condition::Always(scoped!(
             |orbits: &Quotient<System<P, A>>, state: &Representative<SystemState<P, A>>| {
-                // Count the orbit here, because a search evaluates this predicate once per orbit.
+                // A search evaluates this predicate once per orbit, so this is the place to add the
+                // orbit's size to the total number of states.
                 orbits.model.count_orbit(state);
                 orbits.has_same_steps(state, &[], &claims, System::another)
                     && agrees_with_images(orbits, state.canonical(), &claims)
@@ -158,7 +159,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         Some(symmetry.states.load(Relaxed))
     }
 
-    /// The names of the liveness properties that symmetry reduction dropped.
+    /// The names of the liveness properties that are not checked. Symmetry reduction supports
+    /// liveness only under partial synchrony.
     pub fn left_out(&self) -> &[&'static str] {
         let symmetry = self.tables.symmetry.as_ref();
         symmetry.map_or(&[], |symmetry| &symmetry.left_out)

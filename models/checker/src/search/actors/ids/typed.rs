@@ -11,17 +11,18 @@ use super::parts::Mirrors;
 use super::table::Id;
 use crate::search::actors::model::types::History;
 
-/// A reusable `ActorModelState`. It is edited in place, because consecutive states differ little.
+/// A buffer into which the search decodes one state after another. Consecutive states differ
+/// little, so only the parts that differ are overwritten.
 pub struct Typed<A: Actor, H> {
     state: ActorModelState<A, H>,
     /// `state`, encoded as the ids of its interned parts.
     ids: Vec<Id>,
-    /// A placeholder for `state` while `lend` has moved it out.
+    /// A spare value that `lend` swaps into `state`, so that it can pass the real state by value.
     stand_in: Option<ActorModelState<A, H>>,
 }
 
 impl<A: Actor, H: History> Typed<A, H> {
-    /// Decodes the actors and the history from `ids`. The network starts empty.
+    /// Decodes the state `ids`, except for its messages: the network starts empty.
     pub fn new(parts: &Mirrors<A, H>, ids: &[Id], network: Kind) -> Self {
         let mut ids = ids[..parts.in_flight].to_vec();
         ids[LAST_DELIVERED] = NONE;

@@ -1,4 +1,5 @@
-//! Turns the findings of a search into verdicts. The model itself replays and confirms each run.
+//! Turns the results of a search into verdicts. An example or counterexample is accepted only if it
+//! can be replayed on the original model.
 
 use std::time::Duration;
 
@@ -48,7 +49,8 @@ pub struct Facts {
     pub settled: Vec<Settled>,
     /// The liveness properties that are undecided.
     pub refused: Vec<Refusal>,
-    /// The missed deadlines, as pairs of the measured wait and the deadline.
+    /// The liveness properties that missed their deadlines. Each pair holds the time that a run
+    /// waited for the property's goal, and the deadline.
     pub late: Vec<(Measured, Duration)>,
 }
 
@@ -95,7 +97,6 @@ impl Facts {
     }
 }
 
-/// The verdicts of one search.
 pub struct Conclusions<'a, A: CheckableActor, C, H: History> {
     pub parts: Parts<'a, PartialSynchrony<A, C, H>>,
     pub facts: Facts,
@@ -124,7 +125,10 @@ fn unconfirmed(name: &str) -> Declined {
 type Replayed<A, C, H> = Option<Run<PartialSynchrony<A, C, H>>>;
 
 impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
-    /// Turns a finding into a verdict. A run in `finding` is `None` if its replay has failed.
+    /// Turns `finding`, the search's result for `property`, into a verdict.
+    ///
+    /// The caller has already replayed each run in `finding` on the model. A run that could not be
+    /// replayed is `None`.
     pub fn verdict(
         &mut self,
         property: &Property<PartialSynchrony<A, C, H>>,
@@ -183,7 +187,10 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
         }
     }
 
-    /// Records that a liveness property holds, and returns the run with the longest wait.
+    /// Records that the model's liveness property at `index` holds.
+    ///
+    /// `within` says how long a run can take to reach the property's goal. If `within` includes a
+    /// run that takes this long, the function returns that run.
     fn settle(
         &mut self,
         index: usize,

@@ -10,7 +10,8 @@ use crate::search::actors::verdicts::findings::TimedEvent;
 /// The maximum number of times that `lasso` unrolls a cycle.
 const LAPS_MAX: usize = 1 << 12;
 
-/// A part of a run that takes no time: a timeout (or stabilisation) and the deliveries that follow.
+/// A part of a run that takes no time. It begins when a timer fires or when the network becomes
+/// synchronous, and it includes the message deliveries that follow.
 #[derive(Clone)]
 pub struct Segment {
     /// The timeout that begins this `Segment`: a list of the timers that were pending, and the
