@@ -6,14 +6,15 @@ use clap::Args;
 use quorate_checker::instances::{Extended, Instance, Placement, read_instances, read_placements};
 use serde::Serialize;
 
-/// A placeholder for a model that has no additional parameters.
 #[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
 pub(crate) struct NothingAdded {}
 
 type List<P> = Vec<Instance<P>>;
 
-/// A model's named instances. `P` is the model's public parameter struct, which cannot gain fields
-/// without breaking the API. `A` holds the newer parameters.
+/// A model's instances, which are named sets of parameter values.
+///
+/// The parameters are split between two structs. `P` is public, so it cannot gain fields without
+/// breaking the API. `A` holds the parameters that were added after `P` was released.
 pub(crate) struct Instances<P, A = NothingAdded> {
     text: &'static str,
     read: fn(&'static str) -> List<Extended<P, A>>,
@@ -48,9 +49,9 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
         read_placements(self.text)
     }
 
-    /// The instances that the library API offers. An instance is omitted if it declares its own
-    /// search algorithm, such as subsumption, or sets a parameter that is not in the public struct
-    /// `P`.
+    /// The instances that the library API offers. The API describes an instance only by the
+    /// parameter struct `P`. It therefore omits an instance that sets a parameter outside `P`, or
+    /// that asks for a particular search algorithm.
     pub fn released(&self) -> List<P> {
         let select = || {
             let (placements, mut all) = (self.placements(), self.all());
@@ -64,7 +65,6 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
         self.released.get_or_init(select).clone()
     }
 
-    /// Whether the named instance is in `all` but not in `released`.
     pub fn is_unreleased(&self, name: &str) -> bool {
         self.all().iter().any(|it| it.name == name)
             && self.released().iter().all(|it| it.name != name)

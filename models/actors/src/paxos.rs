@@ -133,7 +133,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     with_hints(check, acceptors)
 }
 
-// The client and the history
+// The client, and the record of chosen values
 
 /// The values that any process has reported as chosen. A crash does not erase them.
 pub type Chosen = BTreeSet<char>;
@@ -173,7 +173,7 @@ fn agreement(chosen: &Chosen) -> bool {
 
 /// Every chosen value was proposed: a proposer has received the value from the client.
 fn validity(proposals: &[&Option<char>], chosen: &Chosen) -> bool {
-    // The proposers have the first ids.
+    // The client sends 'A' to process 0, 'B' to process 1, and so on for each proposer.
     let proposed: Chosen = (proposals.iter().zip('A'..))
         .filter_map(|(own, sent)| own.filter(|it| *it == sent))
         .collect();
@@ -227,13 +227,13 @@ pub struct Size {
     /// Acceptors
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
     pub acceptors: u8,
-    /// The most ballots of each proposer before stabilisation
+    /// Maximum number of ballots per proposer before stabilisation
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
     pub ballots: u8,
-    /// Let the learner also inquire before stabilisation
+    /// Let the learner ask for the chosen value even before stabilisation
     #[arg(long)]
     pub early_timers: bool,
-    /// Check safety only before stabilisation
+    /// Skip the safety checks after stabilisation
     #[arg(skip)]
     pub early_safety: bool,
     /// The nodes' settings

@@ -84,11 +84,11 @@ impl Witnesses {
 /// The maximum number of operations in each kind of enumerated history.
 #[derive(Clone, Copy, Debug)]
 pub struct Sizes {
-    /// The limit for histories with real-time order.
+    /// The maximum number of operations in a history with real-time order.
     pub timed: usize,
-    /// The limit for histories with only session order.
+    /// The maximum number of operations in a history with only session order.
     pub untimed: usize,
-    /// The limit for histories that read both registers at once.
+    /// The maximum number of operations in a history whose reads return both registers at once.
     pub snapshots: usize,
 }
 
@@ -275,7 +275,7 @@ fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
 
 /// Every way to divide `size` operations among sessions. Each session's nth operation is at time n.
 fn untimed(size: usize) -> Vec<Shape> {
-    /// The integer partitions of `sum`, with parts in non-increasing order.
+    /// The ways to write `sum` as a non-increasing list of positive integers up to `largest`.
     fn parts(sum: usize, largest: usize) -> Vec<Vec<usize>> {
         if sum == 0 {
             return vec![Vec::new()];
@@ -441,7 +441,8 @@ impl AddedCommand for LatticeCommand {
     }
 }
 
-/// The expected relation between two models, and the result of testing it.
+/// Whether one consistency model is expected to imply another, and the result of testing that
+/// expectation on all small histories.
 #[derive(Debug, Serialize)]
 pub struct Relation {
     /// The left side of the relation "`model` implies `other`".
@@ -452,7 +453,7 @@ pub struct Relation {
     pub other: Consistency,
     /// Whether `other` is expected to admit every history of `model`.
     pub implies: bool,
-    /// The result of the enumeration.
+    /// Whether the tested histories agree with `implies`.
     pub finding: Finding,
     /// A smallest history that `model` admits and `other` does not.
     pub history: Option<Vec<ToldOperation>>,
@@ -462,14 +463,14 @@ fn by_name<S: serde::Serializer>(model: &Consistency, to: S) -> Result<S::Ok, S:
     to.serialize_str(model.name())
 }
 
-/// The result of testing an expected relation.
+/// The result of looking for a counterexample to "consistency model A implies model B". A
+/// counterexample is a history that satisfies A but violates B.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Finding {
-    /// The enumeration confirms the relation.
+    /// The result is as expected: a counterexample was found if and only if one should exist.
     Shown,
-    /// `Relation::model` is not expected to imply `Relation::other`, but the enumeration found no
-    /// counterexample to that implication within its size limits.
+    /// A counterexample should exist, but none was found among the histories of the tested sizes.
     Missing,
     /// A history contradicts the expected implication.
     Refuted,
@@ -492,7 +493,8 @@ fn are_compared(model: Consistency, other: Consistency) -> bool {
         && ((model != prefix && other != prefix) || (has_snapshots(model) && has_snapshots(other)))
 }
 
-/// The relation for each pair of comparable models.
+/// Pairs up the consistency models. For each pair, reports whether the first model is expected to
+/// imply the second, and whether `witnesses` agrees.
 pub fn relations(witnesses: &Witnesses) -> Vec<Relation> {
     let all = Consistency::ALL;
     let pairs = all.into_iter().cartesian_product(all);

@@ -28,7 +28,7 @@ const DECLARATIONS: [&str; 9] = [
 #[derive(Clone)]
 enum Declared<'a> {
     Relation(usize),
-    /// Holds the index of the variable's sort.
+    /// Holds the variable's sort, as an index into `Specification::sorts`.
     Variable(usize),
     /// A `define`: its parameters with their sorts, and the token position of its body. The parser
     /// expands each use by parsing the body again.

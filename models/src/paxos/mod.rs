@@ -1,4 +1,4 @@
-//! Defines the Paxos model: its application, properties, instances and mutants.
+//! Defines the Paxos model: its clients, properties, instances and mutants.
 
 use quorate::paxos::{Paxos, Rules};
 use quorate_checker::Claimed;

@@ -20,13 +20,13 @@ use super::{clients, protocol};
 use crate::actor::{ActorTimer, ProcessActor};
 use crate::system::Application;
 
-/// An `ActorModel` with one actor per Raft server, and `Clients` as its configuration.
+/// An `ActorModel` with one actor per Raft server. Its `cfg` field holds the `Clients`.
 pub type Actors = ActorModel<ProcessActor<Raft<Register>>, Clients>;
 /// A state of the actor model.
 pub type ActorsState = ActorModelState<ProcessActor<Raft<Register>>>;
 
-/// Builds the actor model and its properties. The environment is fixed: the network duplicates
-/// messages, timers are asynchronous, and requests arrive in any order.
+/// Builds the actor model and its properties. In this model, the network may always duplicate
+/// messages, timers may fire at any time, and requests arrive in any order.
 pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
     let clients = clients(parameters);
     let protocol = protocol(parameters, Published);

@@ -1,4 +1,5 @@
-//! Mutants of Raft. Each must violate a given property in a given instance.
+//! Mutants of Raft: variants with a deliberate bug. Each mutant names the property that it must
+//! violate, and the instance (set of model parameters) that exposes the bug.
 
 use std::sync::Arc;
 
@@ -20,8 +21,8 @@ use crate::logs::goals::{SERVES, SETTLES};
 use crate::mutant::{self, Mutated, instead, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
-/// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
-/// injects its bug through the `Mutated` wrapper.
+/// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or uses
+/// the `Mutated` wrapper to tamper with the protocol's effects, recovery or timers.
 pub type MutatedRaft = Mutated<Raft<Register, &'static dyn Rules>>;
 
 /// The correct protocol. It has the same type as its mutants, so generic code is compiled once.
@@ -384,7 +385,7 @@ fn counts_itself_at_once(
     effects
 }
 
-/// A leader omits the sessions from the snapshots that it sends.
+/// A leader omits the client sessions from the snapshots that it sends.
 fn sends_no_sessions(_: &State<Register>, _: &State<Register>, mut effects: Effects) -> Effects {
     for effect in &mut effects {
         if let Effect::Send { message, .. } = effect
@@ -399,7 +400,7 @@ fn sends_no_sessions(_: &State<Register>, _: &State<Register>, mut effects: Effe
     effects
 }
 
-/// A server loses the sessions when it restores its snapshot.
+/// A server loses the client sessions when it restores its snapshot.
 fn restores_no_sessions(_: ProcessId, durable: &mut Durable<Register>) {
     let Some(snapshot) = &mut durable.snapshot else {
         return;
@@ -434,7 +435,7 @@ fn asks_as_others_do(_: &State<Register>, _: &State<Register>, mut effects: Effe
     effects
 }
 
-/// A pre-candidate rejects the pre-votes of others.
+/// While a server is collecting pre-votes for itself, it refuses to grant any to other servers.
 fn refuses_pre_votes(
     before: &State<Register>,
     _: &State<Register>,
@@ -450,7 +451,7 @@ fn refuses_pre_votes(
     effects
 }
 
-/// A leader sends `TimeoutNow` once, and never resends it.
+/// During a leadership transfer, the leader fails to resend `TimeoutNow`.
 fn tells_once(before: &State<Register>, _: &State<Register>, effects: Effects) -> Effects {
     let has_told = match &before.role {
         Role::Leader(leader) => leader
@@ -500,8 +501,9 @@ fn resends_without_asking(
     effects
 }
 
-/// A leader sends `TimeoutNow` only if the target's match index equals the length of the leader's
-/// log. It should compare with the last index, which exceeds the length after a compaction.
+/// During a leadership transfer, the leader should send `TimeoutNow` once its successor's match
+/// index equals the last log index. This mutant uses the log's length instead, which is less than
+/// the last index after a compaction.
 fn compares_with_length(
     _: &State<Register>,
     now: &State<Register>,
@@ -520,7 +522,8 @@ fn compares_with_length(
     effects
 }
 
-/// A session keeps its first reply, and answers every later command with it.
+/// A server answers every command of a client session with the reply to the session's first
+/// command.
 fn repeats_first_reply(
     before: &State<Register>,
     _: &State<Register>,
@@ -543,8 +546,9 @@ fn unsent(mut effects: Effects, is_unsent: fn(&Message<Register>) -> bool) -> Ef
     effects
 }
 
-/// A leader omits the commit index from its heartbeats. If a follower has missed the commit index
-/// or has restarted, it never applies the last entry.
+/// A leader omits the commit index from its heartbeats. A follower may miss the message that says
+/// that the last log entry is committed, or may forget it in a restart. That follower then never
+/// applies the entry.
 fn heartbeats_without_commit(
     _: &State<Register>,
     _: &State<Register>,

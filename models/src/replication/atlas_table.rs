@@ -228,7 +228,7 @@ pub const ASYNCHRONOUS: usize = 1;
 /// The index in `ENVIRONMENTS` of the permanent partition.
 pub const CUT: usize = 2;
 
-/// The results for one object.
+/// The results of checking one replicated object, such as a primary-backup register.
 pub struct Checked<'a> {
     pub name: &'static str,
     pub delays: Delays,
@@ -326,9 +326,11 @@ pub fn property(report: &CheckReport, promise: Promise) -> Option<&PropertyRepor
 
 /// True if the search showed that the guarantee `promise` holds.
 ///
-/// A system that answers every request at once is available, so `AtOnce` implies `Available`. This
-/// function makes no such inference from a strong consistency model to a weaker one, because the
-/// weaker model may be undefined for the data type that was checked.
+/// `Available` also counts as shown if the stronger guarantee `AtOnce` holds, which says that every
+/// request is answered immediately.
+///
+/// A consistency model counts only if it was checked itself. It is not enough that a stronger model
+/// holds, because the weaker model may be undefined for the object's data type.
 pub fn is_kept(report: &CheckReport, promise: Promise) -> bool {
     let holds = |promise| property(report, promise).is_some_and(|claim| claim.holds == Some(true));
     holds(promise) || promise == Promise::Available && holds(Promise::AtOnce)
@@ -355,7 +357,7 @@ satisfies: the strongest models that hold; violates: the weakest that do not
 *: with one order of writes for all sessions; LWW: last writer wins
 delays: message delays of a write and of a read";
 
-/// Builds a table with one row for each entry of `checked`.
+/// Builds a table that shows which guarantees each replicated object in `checked` provides.
 pub fn table(heading: String, checked: &[Checked<'_>]) -> AddedTable {
     let row = |&Checked {
                    name,
@@ -433,7 +435,6 @@ pub fn table(heading: String, checked: &[Checked<'_>]) -> AddedTable {
     }
 }
 
-/// Why a row has no verdict on a guarantee.
 fn why_not_defined(promise: Promise) -> &'static str {
     match promise {
         Promise::Consistency(_) => "defined only for read/write registers",

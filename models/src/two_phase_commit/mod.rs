@@ -1,4 +1,4 @@
-//! Defines the two-phase commit model: its application, properties, instances and mutants.
+//! Defines the two-phase commit model: its clients, properties, instances and mutants.
 
 use quorate::two_phase_commit::{Rules, TwoPhaseCommit};
 use quorate_checker::Claimed;

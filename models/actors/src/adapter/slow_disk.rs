@@ -1,7 +1,7 @@
 //! Simulates a process whose disk syncs take time, to measure latency in random runs.
 //!
 //! `Driver` decides which effects wait for the disk, as it does on a real node. One sync runs at a
-//! time, and covers all records that were pending when it began.
+//! time. It makes durable all the writes that were pending when it began.
 
 use std::borrow::Cow;
 use std::fmt::Debug;
@@ -20,10 +20,10 @@ struct SyncEnds;
 pub struct SlowDisk<P: Protocol> {
     node: Node<P>,
     sync: Duration,
-    /// `None` before the first step.
+    /// The contents of the disk, or `None` before the process takes its first step.
     disk: Option<P::Durable>,
     hold_back: HoldBack<P>,
-    /// The number of records that the current disk sync covers.
+    /// The number of pending writes that become durable when the current sync ends.
     syncing: usize,
 }
 

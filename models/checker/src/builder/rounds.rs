@@ -39,7 +39,10 @@ where
 
     /// Tells `by_rounds` which part of the actor model's history `H` can affect later rounds
     /// (terms, ballots or views). `key` extracts that part, such as the committed log entries. The
-    /// default is the whole history. Like the arguments of `rounds`, `key` is only a hint.
+    /// default is the whole history.
+    ///
+    /// A badly chosen `key` costs time or leaves a property undecided, but never causes a wrong
+    /// verdict.
     ///
     /// # Panics
     ///

@@ -51,9 +51,11 @@ pub struct Check<M: Model> {
     pub actor_names: Vec<String>,
     pub representative: Option<Representative<M::State>>,
     pub choices: Choices,
-    /// A search specialised for the model's types. It does not support symmetry.
+    /// A search function written for `ActorModel`s, which replaces the generic search. It does not
+    /// support symmetry reduction.
     pub explore: Option<Explore<M>>,
-    /// A search that is reduced by subsumption. `scopes` says what each property may read.
+    /// A search function that skips a state if it has found the same state with more messages in
+    /// flight. It needs `scopes`, which says which parts of a state each property reads.
     pub reduce: Option<Reduce<M>>,
     pub scopes: Scopes,
     pub round_hints: Option<RoundHints>,
@@ -69,17 +71,19 @@ pub struct Phases<M: Model> {
     pub narrowed: fn(&M, bool, bool) -> M,
     pub deliveries_end: Property<M>,
     pub postponed: fn(&M) -> Vec<&'static str>,
-    /// The safety properties that are checked both before and after stabilisation.
+    /// The safety properties that are checked both before and after faults stop (stabilisation).
     pub throughout: fn(&M) -> &[&'static str],
-    /// The properties that are not checked after stabilisation, because they may read the network.
+    /// The properties that `safety_after_stabilisation` had to skip. That method supports only
+    /// properties that are known not to read the messages in flight.
     pub skipped: Vec<&'static str>,
-    /// Whether the user gave the `ActorModel` a `representative` function. The check ignores that
-    /// function, because it cannot permute the state that partial synchrony adds, such as clocks.
+    /// Whether the user gave the `ActorModel` a `representative` function for symmetry reduction.
+    /// Partial synchrony adds state, such as clocks, which that function cannot permute. The check
+    /// therefore ignores the function.
     pub had_representative: bool,
     pub restrictions: fn(&M) -> Restrictions,
     pub has_symmetry: fn(&M) -> bool,
     pub without_symmetry: fn(&M) -> M,
-    /// The model without stabilisation.
+    /// Returns a copy of the model that never becomes synchronous.
     pub asynchronous: fn(&M) -> M,
     pub sample: fn(&Check<M>, &Sampling) -> Result<SampleReport, UsageError>,
     pub is_timed_from_start: fn(&M) -> bool,
@@ -93,10 +97,9 @@ pub struct Phases<M: Model> {
     pub kinds: Vec<(&'static str, &'static str)>,
 }
 
-/// Search results that supplement an [`Exploration`].
 #[derive(Default)]
 struct Ending {
-    /// The requested stop condition that ended the search, if any.
+    /// The condition that ended the search early, such as `--stop-at-states`.
     stopped: Option<Stop>,
     facts: Option<Facts>,
 }

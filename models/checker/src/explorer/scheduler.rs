@@ -37,14 +37,16 @@ enum Class {
 pub enum Halt {
     /// The last step violated a property.
     Violation,
-    /// The scheduler is not allowed to take any of the enabled actions, or none is enabled.
+    /// No action is enabled, or only actions that the scheduler must not choose, such as a crash
+    /// while fault injection is off.
     Idle,
 }
 
 /// The response of `/api/play`.
 #[derive(Serialize)]
 pub struct Played {
-    /// The index of each chosen action among the successors of its state.
+    /// One number per step: the position of the chosen action in the list of actions that were
+    /// available at that step.
     actions: Vec<usize>,
     halt: Option<Halt>,
 }
@@ -86,8 +88,9 @@ impl Scheduler<'_> {
         let weighted = weighted.collect_vec();
         let class = match weighted.iter().map(|(_, weight)| weight).sum() {
             0 if self.is_free && self.exhibit.typed.limit(state).is_some() => return None,
-            // All enabled classes have weight 0. Try a `Disruption` anyway, because progress may
-            // depend on one, such as the abort of a stalled transaction.
+            // Every enabled action has weight 0, because fault injection is off. Try a `Disruption`
+            // anyway, because progress may depend on one, such as the abort of a stalled
+            // transaction.
             0 => Class::Disruption,
             total => {
                 let (drawn, mut sum) = (self.random.u32(..total), 0);
@@ -102,8 +105,9 @@ impl Scheduler<'_> {
         self.random.choice(numbers.collect_vec())
     }
 
-    /// Returns the relative probability of choosing `class`. `Work` has weight 1,000, so the other
-    /// weights are roughly frequencies per 1,000 steps.
+    /// Returns the relative probability that the next action is of the kind `class`. Most steps are
+    /// deliveries or disk writes (`Work`), with weight 1,000. The other weights are therefore
+    /// roughly frequencies per 1,000 steps. `is_busy` says whether a `Work` action is enabled.
     fn weight(&self, class: Class, is_busy: bool) -> u32 {
         match class {
             Class::Work => 1000,

@@ -1,4 +1,5 @@
-//! An instance that builds its own model, and so ignores the parameters of its `Family`.
+//! A `Family` normally builds a model from a named set of parameter values, called an *instance*.
+//! This module defines a kind of instance that supplies its own model instead.
 
 use std::fmt::{self, Debug};
 

@@ -133,8 +133,9 @@ struct Search<'a> {
     /// One entry per state: 0 before the state is visited, then its low-link, and finally the
     /// number of its component. Component numbers count down from `u32::MAX`.
     indices: Segmented<u32>,
-    /// The depth-first path. Each entry holds a state with its `IS_NOT_ROOT` flag, and the index of
-    /// the state's next step.
+    /// The depth-first path. Each entry holds a state, and the index of the next edge to follow
+    /// from that state. The bit `IS_NOT_ROOT` is added to the state once its low-link has
+    /// decreased, which shows that the state is not the root of its component.
     way: Segmented<[u32; 2]>,
     /// The visited states that are not yet assigned to a component.
     stack: Segmented<Number>,
@@ -261,7 +262,8 @@ enum Fair {
 struct FairnessCheck<'a> {
     graph: &'a Graph,
     strengths: &'a [Strength],
-    /// For each fairness class, the number of the component's states in which it is enabled.
+    /// A fairness class is a set of actions that one fairness assumption covers. For each class,
+    /// this counts the component's states in which one of those actions is enabled.
     enabled: Vec<usize>,
     /// For each fairness class, the last state seen to enable it. Avoids counting a state twice.
     seen_in: Vec<usize>,
@@ -318,8 +320,9 @@ impl<'a> FairnessCheck<'a> {
         let strength = |class: &Class| self.strengths[*class as usize];
         let mut put_off_classes = self.met.iter().filter(|class| put_off(class));
         if put_off_classes.any(|c| self.enabled[*c as usize] == size) {
-            // Some fairness class is enabled in every member but never taken. No subset of the
-            // component can be fair either.
+            // Some set of actions that is subject to fairness is enabled in every state of the
+            // component, but is never taken. The same is then true of every subset of the
+            // component, so no subset is fair either.
             return Fair::No;
         }
         let is_forbidden = |step: Step| {

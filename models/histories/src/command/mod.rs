@@ -27,12 +27,12 @@ use crate::workloads::Workload;
 
 /// The command `history`.
 ///
-/// A search cannot be interrupted. After the command reaches its `--time` or `--memory` limit, the
-/// search continues in the background until it exhausts its step budget or the process exits.
+/// The command cannot interrupt a consistency check that is in progress. After the command reaches
+/// its `--time` or `--memory` limit, the check continues in the background until it exhausts its
+/// step budget or the process exits.
 #[derive(Clone, Copy, Debug)]
 pub struct HistoryCommand;
 
-/// The values of `--consistency` that select a family of consistency models.
 const DELTA_ATOMIC: &str = "delta-atomic";
 const K_ATOMIC: &str = "k-atomic";
 const ALL: &str = "all";

@@ -1,4 +1,5 @@
-//! Operation-based CRDT mutants. Each names the property it violates, and the instance to check.
+//! Operation-based CRDTs with deliberate bugs. Each mutant names the property that it must violate,
+//! and the instance (set of model parameters) that exposes the bug.
 
 use quorate::replication::VectorClock;
 use quorate::replication::operation_based::{Durable, ObservedRemoveSet, Record, Rules, Timer};

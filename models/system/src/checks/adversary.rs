@@ -173,7 +173,8 @@ pub enum GivenUp {
     Linearizability,
 }
 
-/// The result for one writer, reader and partition.
+/// The result of one experiment: the network partitions, a client writes on one side, and another
+/// client reads on the other side.
 #[derive(Clone, Debug)]
 pub struct Attack {
     /// The process that receives the write.

@@ -10,17 +10,17 @@ use super::{Disk, Environment, Timers};
 /// exists because the search stores a permuted copy of every interned value for each permutation.
 const PERMUTATIONS_MAX: usize = 5040;
 
-/// The framework that provides the environment of the processes.
+/// The framework that models the network, timers and crashes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Framework {
     /// Quorate's own environment, which is faster and has buffered disks.
     System,
-    /// Stateright's `ActorModel`, within the same bounds.
+    /// Stateright's `ActorModel`.
     ActorModel,
 }
 
-/// In what order the application makes its requests.
+/// The order in which the model's clients submit their requests.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum RequestOrder {

@@ -3,8 +3,8 @@
 //! That search splits a state in two: the messages in flight, and everything else. The second part
 //! is called the *tuple*.
 //!
-//! There is one exception. A property may test that a certain message is not in flight, so such a
-//! message must stay in the tuple. `Application::is_recorded` selects these messages.
+//! A few messages in flight are stored in the tuple nevertheless, because a property may test that
+//! they are absent from the network. `Application::is_recorded` selects these messages.
 
 use super::derived::Derived;
 use super::obsolete::Touched;

@@ -25,7 +25,7 @@ pub(crate) fn release<P: Protocol + 'static>(
 }
 
 impl<P: Protocol + 'static> Process<P> {
-    /// Describes the records that are not durable yet.
+    /// Describes the disk writes that are not durable yet.
     pub(crate) fn pending_text(&self, narrator: &Narrator<'_>) -> Vec<PendingText> {
         let (names, notation) = (&narrator.names, narrator.notation);
         let mut texts = Vec::new();
@@ -157,7 +157,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.narrator().event(&event.text(Notation(A::shown)))
     }
 
-    /// Describes a state: the processes, the messages in flight and the application.
+    /// Describes a state: the processes, the messages in flight and the clients.
     pub fn beliefs(&self, state: &SystemState<P, A>) -> String {
         let (narrator, mut processes) = (self.narrator(), Vec::new());
         for process in &state.processes {

@@ -114,7 +114,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Forgetful for Quotient<
 /// The result of checking that the messages removed as obsolete have no effect.
 #[derive_where(Debug; M, M::State, M::Action)]
 pub struct Finding<M: Model> {
-    /// Whether the property holds, or `None` if it is undecided.
+    /// Whether the removed messages really have no effect. `None` if the check could not decide.
     pub holds: Option<bool>,
     /// True if no message ever became obsolete, so there was nothing to check.
     pub is_vacuous: bool,
@@ -195,7 +195,6 @@ pub(crate) fn finding<M: Model>(
     finding
 }
 
-/// Copies `options`, and makes the search stop at the first violation of [`SPENT`].
 pub(crate) fn to_first_witness<'a>(options: &Options<'a>) -> Options<'a> {
     Options {
         stop_at: Some(SPENT),
@@ -228,7 +227,7 @@ pub struct Symmetry {
     /// Each visited state stands for a class of symmetric states. This is the total size of those
     /// classes, or `None` if it is unknown.
     pub states: Option<usize>,
-    /// The names of the liveness properties that were skipped.
+    /// The names of the liveness properties that were skipped because symmetry reduction was on.
     pub left_out: Vec<&'static str>,
     /// The duration of the check.
     pub seconds: f64,

@@ -1,5 +1,8 @@
-//! Decides whether subsumption is sound for a model. It is sound only if no step or property
-//! depends on the absence of a message.
+//! Decides whether subsumption is sound for a model.
+//!
+//! *Subsumption* skips a state if the search has found the same state with additional messages in
+//! flight. That is sound only if the additional messages can neither disable a step nor hide a
+//! violation. No step or property may therefore require that a message is absent from the network.
 
 use quorate_checker::quotient::SAME_STEPS;
 
@@ -14,11 +17,13 @@ pub struct Declined(pub String);
 /// How a property is evaluated.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Method {
-    /// The subsumption search can prove or refute the property. Skipping subsumed states is safe,
-    /// because adding messages to a state never invalidates an example or a counterexample.
+    /// The search can prove or refute the property. It skips a state only if it has found the same
+    /// state with more messages in flight, and extra messages never invalidate an example or a
+    /// counterexample of this property.
     Decided(Scope),
-    /// The search looks for an example or counterexample that the model expects to exist. Finding
-    /// none proves nothing: the property may read the network, so a skipped state could matter.
+    /// The property is expected to have an example or a counterexample, and the search looks for
+    /// it. If the search finds none, the property stays undecided. The property may read the
+    /// network, so the search could have skipped the very state that decides it.
     Witnessed,
     /// The property is evaluated on a sample of the states. This is used for `SAME_STEPS`, which
     /// checks that symmetry reduction is sound.
@@ -32,7 +37,8 @@ pub enum Method {
 ///
 /// # Errors
 ///
-/// If a step or property may depend on a message's absence, or if a reduction is unsupported.
+/// If a step or property may require that some message is not in flight, or if the model uses a
+/// reduction that cannot be combined with subsumption.
 pub fn admit(subject: &dyn Subject, count: usize) -> Result<Vec<Method>, Declined> {
     let decline = |why: &str| Err(Declined(why.to_owned()));
     let environment: &Environment = &subject.system().tables.environment;
@@ -66,8 +72,9 @@ fn method(outline: &Outline) -> Result<Method, Declined> {
         }
         _ if !is_opaque => Ok(Method::Decided(scope)),
         _ if outline.expects_witness() => Ok(Method::Witnessed),
-        // The property does not declare what it reads, so try it with the network hidden. If it
-        // tries to read the network, the checker starts again without subsumption.
+        // The property does not declare which parts of a state it reads. Assume that it ignores the
+        // messages in flight. If the property does read them during the search, the checker detects
+        // the access and restarts the search without subsumption.
         Kind::Always | Kind::Sometimes => Ok(Method::Decided(Scope::of(Reads::AllButNetwork))),
         Kind::EveryStep | Kind::SomeStep => Err(Declined(format!(
             "'{name}' is a step property without a scope"

@@ -1,4 +1,4 @@
-//! Rebuilds the run to a state of the search, and removes its needless steps.
+//! Reconstructs the run by which the search reached a state, and removes unnecessary steps.
 
 use itertools::Itertools;
 
@@ -79,7 +79,7 @@ impl Walk {
         }
     }
 
-    /// Saturates the network: takes every step whose only effect is to send new messages.
+    /// Extends the run with every step whose only effect is to add new messages to the network.
     fn close(&mut self, steps: &mut Steps) {
         let (actors, history) = (locals(&self.tuple).len(), self.tuple[HISTORY]);
         for at in 0.. {

@@ -1,5 +1,6 @@
-//! Checks the steps between stabilisation and the first timeout. The main liveness search never
-//! sees those steps, because it starts from states with an empty network.
+//! When faults stop (*stabilisation*), messages may still be in flight. They are delivered before
+//! the next timeout. The main liveness search never sees those deliveries, because it starts from
+//! states with an empty network. This module checks them separately.
 
 use foldhash::HashSet;
 use itertools::Itertools;
@@ -36,7 +37,8 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
                 Input::Flush => None,
                 _ => continue,
             };
-            // Add every permuted copy of the step, because symmetry reduction explored only one.
+            // Add the step once for each permutation of the process ids, because a search with
+            // symmetry reduction explores only one of these variants.
             for at in 0..tables
                 .symmetry
                 .as_ref()
@@ -106,8 +108,8 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let mut note = |from: &[Id], to: &[Id]| {
         let [before, after] = [from, to].map(&mut evaluator);
         seen.step(before.0, after.0);
-        // If the goals are not symmetric in these states, record every permuted copy of the step
-        // too.
+        // `.1` is true if permuting the process ids in that state changes the value of a liveness
+        // property. In that case, record the step under every other permutation too.
         if before.1 || after.1 {
             for at in 1..system.symmetry().permutations.len() {
                 let [before, after] = [from, to].map(|state| {

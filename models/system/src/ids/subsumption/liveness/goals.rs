@@ -15,11 +15,13 @@ use crate::ids::{Id, IdSystem, ViewUpdate};
 /// a larger group, it tries only the swaps of two processes.
 const PERMUTATIONS_MAX: usize = 6;
 
-/// The goals and triggers that hold in a state.
+/// The goals and triggers that hold in a state. In "P leads to Q", P is the *trigger* and Q is the
+/// *goal*.
 #[derive(Clone, Copy, Default)]
 pub struct Marks {
     pub reached: Mask,
-    /// The triggers that hold. A property without a trigger counts as always triggered.
+    /// The triggers that hold. A property such as "eventually Q" has no trigger, so its bit is
+    /// always set.
     pub triggered: Mask,
 }
 
@@ -30,8 +32,8 @@ impl Marks {
     }
 }
 
-/// What the search has observed about the goals. A goal is *due* if it is triggered but not
-/// reached.
+/// What the search has observed about the properties "P (the trigger) leads to Q (the goal)". `due`
+/// holds the goals that were false in some state in which their trigger was true.
 #[derive(Clone, Copy, Default)]
 pub struct Seen {
     pub due: Mask,
@@ -72,9 +74,11 @@ pub struct Goals<'a> {
     /// Fixed values that replace the parts of a state that no liveness goal reads. After `forget`
     /// has substituted them, states that differed only in those parts are equal.
     ///
-    /// The first list replaces the application's state. It is indexed by `IdSystem::stage`, the
-    /// progress of the client that starts once the network is stable. The second list replaces the
-    /// states of crashed processes, and is indexed by process id.
+    /// The first list replaces the clients' state. One part of that state must be preserved: a
+    /// model may have a client that runs a script of requests once faults stop. The list therefore
+    /// has one value for each position in that script (`IdSystem::stage`).
+    ///
+    /// The second list replaces the states of crashed processes, and is indexed by process id.
     ///
     /// `None` if the data must be kept, because a property may read it or clients may retry
     /// requests.
@@ -180,8 +184,9 @@ impl<'a> Goals<'a> {
         })
     }
 
-    /// Turns a set of goals into the set of properties that own those goals. Each property is
-    /// represented by the bit of its first goal.
+    /// A liveness property may have several goals, such as one per process, and each goal has a bit
+    /// in `mask`. This function merges the bits of each property: if any of them is set, the result
+    /// has only the property's first bit set.
     ///
     /// The result is the same for symmetric states, because permuting the processes only reorders
     /// the goals within each property.
@@ -203,7 +208,7 @@ impl<'a> Goals<'a> {
     /// A model may have a client (`NewWork`) that starts once the network is stable. Returns
     /// whether that client has started and could react to `outputs`.
     ///
-    /// Always false if the search keeps the application's full state (`placeholders` is `None`).
+    /// Always false if the search keeps the clients' full state (`placeholders` is `None`).
     #[inline]
     pub fn concern_client(&self, system: &IdSystem<'_>, state: &[Id], outputs: Option<Id>) -> bool {
         let (Some(outputs), Some((views, _))) = (outputs, &self.placeholders) else {
@@ -213,8 +218,8 @@ impl<'a> Goals<'a> {
         system.stage(state) > 0 && views[1..].iter().any(changes)
     }
 
-    /// Shrinks the state space by erasing data that no goal reads: the fault counts, the
-    /// application's history and the states of crashed processes.
+    /// Shrinks the state space by erasing data that no liveness property reads: the fault counts,
+    /// the clients' history and the states of crashed processes.
     pub fn forget(&self, system: &IdSystem<'_>, state: &mut [Id]) {
         let Some((views, placeholders)) = &self.placeholders else {
             return;

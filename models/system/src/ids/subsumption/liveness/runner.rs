@@ -24,7 +24,8 @@ pub struct QuiescentState {
     pub due: Mask,
 }
 
-/// A liveness graph edge: a timeout or request, plus the resulting deliveries and disk flushes.
+/// An edge of the graph in which the liveness check looks for cycles. An edge consists of one
+/// timeout or client request, followed by all the deliveries and disk flushes that it causes.
 pub struct Exchange {
     pub to: QuiescentState,
     /// The liveness goals that stay unmet in every state along this edge. The goal of an
@@ -32,8 +33,8 @@ pub struct Exchange {
     pub due: Mask,
     pub class: Class,
     pub is_campaign: bool,
-    /// Whether reports count this edge as a timeout. True unless the edge submits a new request
-    /// from the scripted client (`NewWork`) that starts after stabilisation.
+    /// Whether reports count this edge as a timeout. A client's retry counts as a timeout, but a
+    /// new request does not.
     pub is_timeout: bool,
 }
 
@@ -61,8 +62,8 @@ pub fn class(action: Action, is_campaign: bool) -> Class {
     }
 }
 
-/// Lists the actions that crash the processes in `down` and then stabilise the system. Returns
-/// `None` if some other process is already down.
+/// Lists a crash for each process in `down` that is still running, followed by `Stabilise`, the
+/// action after which faults stop. Returns `None` if a process outside `down` has already crashed.
 pub fn stabilisation(system: &IdSystem<'_>, state: &[Id], down: ProcessSet) -> Option<Vec<Action>> {
     let already = system.down(state);
     let crashes = down.without(already).iter().map(|id| system.crash(id));

@@ -188,7 +188,9 @@ impl Zones {
     }
 
     /// Returns the smallest zone that includes `one` and `other`. Both must have the same timers.
-    /// In the new zone, the measurement of latency restarts at the present.
+    ///
+    /// A zone also tracks how long a run has waited for its liveness goal (`Zone::latest`). The new
+    /// zone does not inherit that information: it assumes that the wait begins now.
     pub fn hull(&mut self, one: u32, other: u32) -> u32 {
         let [one, other] = [one, other].map(|it| self.get(it));
         let bounds = Vec::from_iter(
