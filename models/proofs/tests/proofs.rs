@@ -154,8 +154,9 @@ fn a_cycle_of_quantifier_alternations_is_refused() {
     );
     let initial = cycle(r#"initially "Membership." exists Q. N in Q"#);
     assert!(initial.contains("a quorum: Membership."), "{initial}");
-    // The solver gets the negation of this property: "for each term T there is a larger term S".
-    // That quantifier alternation leads from the sort `term` back to `term`, which is a cycle.
+    // The solver gets the negation of this property: "for each term T there is a larger term S". A
+    // formula "for each A there is a B" adds an edge from sort A to sort B in the quantifier
+    // alternation graph. Here both sorts are `term`, so the edge forms a cycle.
     let negated = cycle(r#"property "A last term." exists T. forall S. S <= T"#);
     assert!(
         negated.contains("for each term there is a term: A last term."),

@@ -23,7 +23,7 @@ use crate::presentation::{self, Bounds, Group, Play, Sizes, Titles};
 use crate::refinable::settles::SETTLES;
 use crate::system::refinement::refine;
 
-/// The models of a ledger.
+/// Declares the ledger model for the command line and the Explorer.
 #[derive(Clone, Copy, Debug)]
 pub struct LedgerEntry;
 
@@ -125,8 +125,10 @@ impl Declaration for LedgerEntry {
     }
 }
 
-/// Builds the model and its properties. The correct ledger has the same type as its mutants, so
-/// generic code is compiled only once.
+/// Builds the model and its properties.
+///
+/// Even the correct ledger is wrapped in `Mutated`. It then has the same type as its mutants, so
+/// the generic code is not compiled a second time for them.
 fn claimed<P: Checked>(
     parameters: &All<LedgerEntry>,
     ledger: Mutated<Ledger<P>>,

@@ -39,7 +39,7 @@ pub(super) struct Clients {
     shared: raft::Clients,
 }
 
-/// The history of a run. Crashes do not erase it.
+/// The model's history variables, which record what has happened so far. Crashes do not erase them.
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub(super) struct View {
     pub clients: raft::View,
@@ -230,8 +230,9 @@ impl Application<Paxos> for Clients {
         }
     }
 
-    /// The over-approximating search merges states that differ only in their messages. Returning a
-    /// key for promises and proposals keeps two states separate if they differ in those messages.
+    /// The over-approximating search merges states that differ only in their messages, but only if
+    /// this function yields the same set of hashes for both states. Hashing promises and proposals
+    /// therefore keeps states apart if they differ in those messages.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {

@@ -244,7 +244,8 @@ impl Declaration for RaftEntry {
     }
 
     fn liveness_assumptions(parameters: &All<Self>) -> Vec<String> {
-        // Reserve enough terms for each server to lose one election, and one more for the winner.
+        // The model bounds the number of terms. After stabilisation, allow enough extra terms for
+        // each server to lose one election, and one more term for a successful election.
         let own = format!(
             "--terms-left {} --heartbeats true",
             parameters.servers.saturating_add(1)

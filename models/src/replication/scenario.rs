@@ -35,7 +35,7 @@ const WORKLOADS_OF_CONSENSUS: [&str; 4] = [
     "0:wx,wy/1:ry,rx",
 ];
 
-/// The clients, the environment, and what is expected.
+/// The clients, the environment, and the guarantees that are expected to hold.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Scenario {
     /// Clients and their operations, such as 0:wx,ry/1:wy,rx
@@ -104,7 +104,7 @@ impl Scenario {
         }
     }
 
-    /// Validates the parameters for this protocol.
+    /// Checks that `protocol` can run this scenario.
     ///
     /// # Errors
     ///

@@ -21,10 +21,10 @@ use crate::search::actors::{
 };
 use crate::search::as_stateright::AsStateright;
 
-/// These methods add properties that cannot read the network. On a duplicating network, the search
-/// can then use *subsumption*: it skips a state if it has found the same state with additional
-/// messages in flight. This often makes the search a thousand times smaller, but a counterexample
-/// may not be the shortest one.
+/// The properties that these methods add have no access to the network. If the network duplicates
+/// messages, such properties allow a reduction called *subsumption*: the search skips a state if it
+/// has found the same state with additional messages in flight. Subsumption often makes the search
+/// a thousand times smaller, but a counterexample may not be the shortest one.
 ///
 /// If some property or the model's `within_boundary` may read the network, the checker visits every
 /// state instead (the *full search*). The report then says why.
@@ -99,8 +99,9 @@ where
         self.scoped(name, make(Invariant(Vec::new(), PhantomData)).0, false)
     }
 
-    /// Adds a reachability property, like [`sometimes`](Self::sometimes). It holds if some
-    /// reachable state meets a condition that `make` adds. See [`invariant`](Self::invariant).
+    /// Adds a reachability property, like [`sometimes`](Self::sometimes). The closure `make`
+    /// receives an empty builder and adds conditions to it. The property holds if some reachable
+    /// state meets one of those conditions. See [`invariant`](Self::invariant) for an example.
     ///
     /// # Panics
     ///
@@ -153,8 +154,9 @@ where
     /// Declares that the predicates defined on the `ActorModel` itself never read the network.
     /// These are `within_boundary` and the `always` and `sometimes` properties.
     ///
-    /// The search evaluates those predicates with and without the messages in flight, and compares
-    /// the results. This test can miss a read, so the report also states the assumption.
+    /// To catch a wrong declaration, the search evaluates those predicates with and without the
+    /// messages in flight, and compares the results. Equal results do not prove the declaration, so
+    /// the report lists it as an assumption.
     pub fn ignore_network(mut self) -> Self {
         self.check.scopes.has_ignore_network = true;
         self.check.reduce = Some(explore_actor_tuples);
@@ -326,9 +328,10 @@ where
     /// one's requests are in flight. Use [`sample`](Self::sample) to cover both.
     ///
     /// Liveness is undecided if a timer's range starts at zero, as `model_timeout()` does, or if a
-    /// duration is not a multiple of the [resolution](Self::resolution). Only `Liveness` properties
-    /// get a worst-case time. The `ActorModel`'s `eventually` properties are checked one clock tick
-    /// at a time.
+    /// duration is not a multiple of the [resolution](Self::resolution).
+    ///
+    /// The report gives a worst-case time only for `Liveness` properties. The `ActorModel`'s own
+    /// `eventually` properties use a different search, which advances the clock one tick at a time.
     ///
     /// ```
     /// # use std::borrow::Cow;
@@ -364,7 +367,7 @@ where
     }
 
     /// Sets the clock's resolution, which is 1 ms by default. Every duration must be a multiple of
-    /// `tick`. The cost of a [`Liveness`] property does not depend on `tick`. Implies
+    /// `tick`. A smaller `tick` does not slow down the check of a [`Liveness`] property. Implies
     /// [`with_durations`](Self::with_durations).
     ///
     /// # Panics
@@ -389,11 +392,12 @@ where
         self
     }
 
-    /// Lets the search discard obsolete messages. `is_spent(state, message)` declares that the
-    /// receiver ignores `message` in `state` and all later states. Calls are cumulative.
+    /// Lets the search discard obsolete messages. `is_spent(state, message)` should return true if
+    /// the receiver ignores `message` in `state` and all later states. If you add several such
+    /// predicates, a message is obsolete when any of them returns true.
     ///
-    /// A handler ignores a message if it neither calls `to_mut` nor writes to `Out`. If the search
-    /// finds that a declaration is wrong, it starts again and keeps the messages.
+    /// A handler ignores a message if it neither calls `Cow::to_mut` on its state nor writes to
+    /// `Out`. If the search finds that `is_spent` is wrong, it restarts and keeps the messages.
     pub fn spent(
         mut self,
         is_spent: impl Fn(&A::State, &A::Msg) -> bool + Send + Sync + 'static,
@@ -408,10 +412,11 @@ where
     /// The system can reach new states after stabilisation, because `bound` and `postpone` no
     /// longer apply. A [`Liveness`] property may also send client requests or keep actors down.
     ///
-    /// This check tracks the history and the crashed actors, and explores every delivery order. It
-    /// can therefore cost several times as much as the liveness check. Subsumption, which skips a
-    /// state if the same state was found with more messages, is available only if you call
-    /// [`with_durations`](Self::with_durations).
+    /// This check can cost several times as much as the liveness check, because it tracks the
+    /// history variable and the crashed actors, and explores every delivery order.
+    ///
+    /// Unless you also call [`with_durations`](Self::with_durations), this method turns off
+    /// subsumption. That reduction skips a state if the same state was found with more messages.
     pub fn safety_after_stabilisation(mut self) -> Self {
         let scopes = &self.check.scopes;
         let (mut covered, mut skipped) = (Vec::new(), Vec::new());
@@ -432,7 +437,9 @@ where
         self
     }
 
-    /// Calls [`interchangeable_by`](Self::interchangeable_by) with Stateright's [`Rewrite`].
+    /// Enables symmetry reduction for `actors`, like
+    /// [`interchangeable_by`](Self::interchangeable_by). Uses Stateright's [`Rewrite`] trait to
+    /// permute the actor ids.
     #[track_caller]
     pub fn interchangeable(self, actors: impl IntoIterator<Item = impl Into<Id>>) -> Self
     where

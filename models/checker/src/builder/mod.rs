@@ -1,4 +1,4 @@
-//! Checks an existing Stateright model with its own properties.
+//! The `ModelCheck` builder, which configures and runs a check of an existing Stateright model.
 
 use std::ffi::OsString;
 use std::fmt::{self, Debug};
@@ -232,15 +232,18 @@ impl<M: Checkable> ModelCheck<M> {
         check
     }
 
-    /// Adds a fairness assumption. In an `ActorModel`, actions outside the assumption keep their
-    /// default fairness. In other models, the default fairness no longer applies at all.
+    /// Adds a fairness assumption.
+    ///
+    /// The checker makes some fairness assumptions by default: see "Default fairness" under
+    /// `ModelCheck`. In an `ActorModel`, the defaults still apply to the actions that `fairness`
+    /// does not cover. In any other model, this call turns the defaults off.
     pub fn fairness(mut self, fairness: Fairness<M>) -> Self {
         self.check.fairness.push(fairness);
         self
     }
 
-    /// Uses strong fairness for every default assumption. An actor then receives its messages and
-    /// timeouts even if it crashes infinitely often.
+    /// Upgrades the checker's default fairness assumptions from weak to strong. An actor then
+    /// receives its messages and timeouts even if it crashes infinitely often.
     pub fn with_strong_fairness(mut self) -> Self {
         self.check.default_strength = Some(Strength::Strong);
         self
@@ -361,8 +364,8 @@ impl<M: Checkable> ModelCheck<M> {
         self.program().check()
     }
 
-    /// Checks every property, and returns the report. It [stops early](Self::stop_early) by
-    /// default.
+    /// Checks every property, and returns the report. By default, the search
+    /// [stops](Self::stop_early) once every property has an example or a counterexample.
     ///
     /// # Panics
     ///

@@ -18,7 +18,7 @@ use crate::reports::report::{
 };
 use crate::reports::settled::Settled;
 
-/// Prints an object on a line.
+/// Prints `object` as one line of JSON.
 pub fn json(object: &impl Serialize) {
     print(&json_line(object));
 }

@@ -48,7 +48,6 @@ pub struct TitledRun {
 }
 
 impl Titles {
-    /// Takes the titles from `entry`. If `entry` is `None`, each name is its own title.
     pub fn of(entry: Option<&dyn Entry>) -> Self {
         Self(entry.map(Entry::presentation))
     }

@@ -60,8 +60,10 @@ pub trait Stepper<M: Model>: Send {
     /// states of a liveness property. Every call receives the same `planes`.
     fn mark(&mut self, state: &[Self::Word], planes: &[Plane], containing: &mut Vec<usize>);
 
-    /// Whether to store a state's outgoing steps for the liveness check. Must return `true` for
-    /// each state that triggers a liveness property, and for all states reachable from it.
+    /// Whether to store a state's outgoing steps for the liveness check.
+    ///
+    /// Must return `true` for each state that triggers a liveness property, such as a state that
+    /// satisfies P in "P leads to Q". Must also return `true` for all states reachable from there.
     fn keeps_steps(&self, _state: &[Self::Word]) -> bool {
         true
     }
@@ -69,8 +71,11 @@ pub trait Stepper<M: Model>: Send {
     /// Reports the steps from a state, in the order of the model's actions.
     fn expand(&mut self, state: &[Self::Word], successors: &mut Successors<'_>);
 
-    /// Appends the state with index `candidate` to `frontier`. Appends to `witnessed` the index of
-    /// each property for which that state is an example or a counterexample.
+    /// `propose` and `expand` store states in a temporary buffer. This method appends the buffered
+    /// state at index `candidate` to `frontier`.
+    ///
+    /// If that state is an example or a counterexample for a property, the method also appends the
+    /// property's index to `witnessed`.
     fn keep(
         &mut self,
         candidate: usize,
@@ -91,9 +96,9 @@ pub trait Stepper<M: Model>: Send {
 pub enum Plane {
     /// The states that meet the goal.
     Goal(usize, usize),
-    /// The states that satisfy the trigger of a leads-to property.
+    /// For a property "P leads to Q", the states that satisfy P.
     Trigger(usize, usize),
-    /// The states in which a bound of the model disables a step.
+    /// The states in which a bound of the model, such as a maximum term, disables a step.
     Bound(usize),
 }
 
@@ -145,7 +150,8 @@ pub fn class_of<M: Model>(
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Successor {
     pub fingerprint: Fingerprint,
-    /// The stepper's index for the next state. `None` if that state fails `within_boundary`.
+    /// The index of the next state in the stepper's buffer of generated states. `None` if that
+    /// state fails `within_boundary`.
     pub candidate: Option<u32>,
     pub class: Class,
     /// The position of this step's action among the parent state's actions, counted from 1.
@@ -180,7 +186,7 @@ impl<'a> Successors<'a> {
         }
     }
 
-    /// The fingerprint of a state in this search.
+    /// Hashes `state` to a fingerprint with the number of bits that this search uses.
     #[inline]
     pub fn fingerprint(&self, state: &impl Hash) -> Fingerprint {
         fingerprint(state, self.bits)
@@ -203,8 +209,9 @@ impl<'a> Successors<'a> {
         self.generated += 1;
     }
 
-    /// Records a step. `candidate` is the stepper's index for the successor state. `class` computes
-    /// the step's fairness class, and is called only if the search checks liveness.
+    /// Records a step. `candidate` is the index of the next state in the stepper's buffer of
+    /// generated states. `class` computes the step's fairness class, and is called only if the
+    /// search checks liveness.
     #[inline]
     pub fn step(
         &mut self,

@@ -83,7 +83,8 @@ impl Parameters {
         }
     }
 
-    /// Builds the protocol with the given rules. The parameters must be valid.
+    /// Builds the protocol. `rules` supplies its decision logic, which a mutant can replace. The
+    /// parameters must be valid.
     pub fn protocol(&self, rules: &'static dyn Rules) -> Registers {
         PrimaryBackup::with_rules(self.configuration(), rules).expect("valid parameters")
     }

@@ -109,7 +109,8 @@ pub(super) fn add_verdicts<'a>(
                 None
             }
             None => None,
-            // This mode over-approximates. An exact search runs next and gives the verdict.
+            // A search that merges states may visit unreachable ones, so this finding may be
+            // spurious. An exact search runs next and gives the verdict.
             Some(_) if mode == Mode::Merging => None,
             Some(Finding::Violated(run)) => {
                 let is_valid = |run: &_| {

@@ -20,13 +20,15 @@ use super::{Action, Id, IdSystem, Message};
 /// Up to 64 predicates that read the same parts of a state, and are evaluated together.
 struct Group<T> {
     scope: Scope,
-    /// The index by which the caller identifies each predicate.
+    /// `indexes[i]` is the number that the evaluator reports to its caller for `predicates[i]`,
+    /// such as the index of a property.
     indexes: Vec<usize>,
     predicates: Vec<T>,
     /// The predicate inputs that are known to yield no example or counterexample.
     cache: Cache<()>,
-    /// Cached bit masks. For liveness predicates, a bit is a predicate's value. For predicates on
-    /// messages, a bit means that a message was already checked.
+    /// Maps the predicates' input to a bit mask. In a group of liveness predicates, bit `i` is the
+    /// value of `predicates[i]`. In a group of predicates on single messages, each bit stands for a
+    /// message, and is set once that message is known to yield no example or counterexample.
     bits: Cache<u64>,
 }
 
@@ -71,7 +73,8 @@ fn add<T>(groups: &mut Vec<Group<T>>, scope: Scope, index: usize, predicate: T) 
     groups[at].predicates.push(predicate);
 }
 
-/// Keeps only the properties in `open`. Their cached results stay valid.
+/// Removes each property whose index is not in `open`. The cached results stay valid for the
+/// remaining properties.
 fn retain<T>(groups: &mut Vec<Group<T>>, open: &[usize]) {
     for group in groups.iter_mut() {
         let mut indexes = group.indexes.iter();
@@ -90,12 +93,11 @@ pub struct PropertyEvaluator<'a> {
     of_states: Vec<Group<Predicate>>,
     of_steps: Vec<Group<usize>>,
     planes: Vec<Group<Predicate>>,
-    /// A buffer for the cache keys that missed in the current state.
+    /// Scratch space for the method `state`, which collects its cache misses here.
     missing: Vec<Key>,
 }
 
 impl<'a> PropertyEvaluator<'a> {
-    /// Creates an evaluator for the first `count` properties of `subject`.
     pub fn new(subject: &'a dyn Subject, count: usize, caches: bool) -> Self {
         let mut evaluator = Self::with_scopes(subject, std::iter::empty());
         evaluator.caches = caches;
@@ -200,8 +202,8 @@ impl<'a> PropertyEvaluator<'a> {
     /// Evaluates the properties that read one message at a time. If a message is an example or a
     /// counterexample for a property, appends the property's index to `witnessed`.
     ///
-    /// The search numbers the distinct messages on each link, and `messages` pairs each message
-    /// with its number. The number selects the cache bit that marks the message as checked.
+    /// `messages` pairs each message with a number that is unique on the message's link. The cache
+    /// keeps a bit set of the messages that it has checked, and that number indexes the bit set.
     pub fn messages(
         &mut self,
         system: &IdSystem<'_>,
@@ -306,7 +308,6 @@ impl<'a> PropertyEvaluator<'a> {
     }
 }
 
-/// A cache key that identifies an action.
 pub fn action_key(action: Action) -> Key {
     match action {
         Action::Deliver(message) => key(0, 0, message.id),
@@ -322,8 +323,10 @@ pub fn action_key(action: Action) -> Key {
     }
 }
 
-/// A 128-bit hash of a state without its network. The process hashes can simply be summed, because
-/// each includes its process id.
+/// A 128-bit hash of a state without its network.
+///
+/// The function adds up the hashes of the processes. Each of those hashes covers the process id, so
+/// swapping the states of two processes still changes the sum.
 #[inline]
 pub fn all_but_network(system: &IdSystem<'_>, state: &[Id]) -> Key {
     let counters = u128::from(state[1]) << 32 | u128::from(state[2]);
@@ -332,8 +335,11 @@ pub fn all_but_network(system: &IdSystem<'_>, state: &[Id]) -> Key {
     [hash as u64, (hash >> 64) as u64 | 1]
 }
 
-/// A 128-bit hash of a state, including its network. The network has one outbox per sender. The
-/// outbox hashes can simply be summed, because the hash of a non-empty outbox includes the sender.
+/// A 128-bit hash of a state, including its network.
+///
+/// The network stores each sender's messages in an outbox, and the function adds up the hashes of
+/// the outboxes. A sum ignores order, but that loses nothing: the hash of a non-empty outbox
+/// already covers the sender's id.
 #[inline]
 pub fn whole_key(system: &IdSystem<'_>, state: &[Id]) -> Key {
     with_outboxes(system, state, all_but_network(system, state))
@@ -346,7 +352,9 @@ fn with_outboxes(system: &IdSystem<'_>, state: &[Id], [low, high]: Key) -> Key {
     [hash as u64, (hash >> 64) as u64 | 1]
 }
 
-/// Where a state differs from its parent. Bit `i % 64` is set if process or outbox `i` changed.
+/// Records which parts of a state differ from its predecessor. Bit `i % 64` of `processes` is set
+/// if process `i` changed. The same bit of `outboxes` is set if the messages in flight from process
+/// `i` changed.
 #[derive(Clone, Copy)]
 struct Difference {
     processes: u64,
@@ -393,7 +401,8 @@ fn for_each_set(mut bits: u64, count: usize, mut visit: impl FnMut(usize)) {
 }
 
 /// Calls `visit` with a cache key for each part of `state` that a predicate reads, such as each
-/// pair of processes. May skip the parts that have not changed.
+/// pair of processes. `new` marks the parts that differ from the predecessor state. The function
+/// may skip the other parts.
 #[inline]
 fn new_arguments(
     system: &IdSystem<'_>,

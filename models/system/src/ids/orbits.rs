@@ -21,7 +21,8 @@ use super::permutations::{Ranks, Symmetry};
 use super::state::{Contents, Counters, State, VIEW, cut_bits, cut_set, parts, parts_mut};
 use super::{Id, IdSystem, Part};
 
-/// A list of indexes into `Symmetry::permutations`.
+/// The permutations that turn a state into its canonical form, as indexes into
+/// `Symmetry::permutations`.
 pub type Smallest = SmallVec<[usize; 6]>;
 
 /// The results of permuting the process ids in one part of a state, such as a message. `all[i]` is
@@ -90,8 +91,9 @@ impl<'a> IdSystem<'a> {
         smallest
     }
 
-    /// Applies a permutation of process ids to `state`. The state's hash selects the permutation.
-    /// The identity is selected only if it is the only permutation. The result may equal `state`.
+    /// Returns a state that is symmetric to `state`, by permuting the process ids. The permutation
+    /// is picked by hashing the state, and is not the identity unless there is no other choice. The
+    /// result may still equal `state`.
     pub fn another(&self, state: &[Id]) -> State {
         let hash = content_hash(&Contents(self, state));
         let other = self.symmetry().others(hash).next();
@@ -162,9 +164,11 @@ impl<'a> IdSystem<'a> {
         (cut, counters.campaigned.permuted(to))
     }
 
-    /// Calls `permuted` for every permutation, and caches the list of results in `derived`. The
-    /// cached list has one extra element at the end: a copy of the result with the smallest hash.
-    /// That saves later calls from searching for the minimum.
+    /// Applies every permutation of process ids to one part of a state, such as a message. The
+    /// closure `permuted` applies a single permutation. `derived` caches the list of results.
+    ///
+    /// The cached list ends with an extra copy of the result that has the smallest hash, so later
+    /// calls need not search for the minimum.
     #[inline]
     fn forms<const INLINE: usize>(
         &self,

@@ -83,9 +83,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// arrive, timers fire and writes become durable. If `recoveries` is set, crashed processes
     /// also recover.
     ///
-    /// With `Timers::Accurate`, timers are enabled only while the system is idle. A process that
-    /// keeps sending then disables the other processes' timers again and again. Weak fairness would
-    /// let those timers starve, so timers get strong fairness.
+    /// Timers get strong fairness because of `Timers::Accurate`, which enables them only while the
+    /// system is idle. If one process sends periodically, each of its messages briefly disables the
+    /// other processes' timers. Under weak fairness, those timers would never have to fire.
     pub fn fairness_of_classes(
         environment: &Environment,
         recoveries: bool,

@@ -1,4 +1,4 @@
-//! [`settle`]: partial synchrony for a system with an unreliable network.
+//! Adds partial synchrony to a system with an unreliable network: see [`settle`].
 
 use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
@@ -54,15 +54,17 @@ impl<P: Protocol> Settling<P> {
         self
     }
 
-    /// Lets the application retry a request after stabilisation if `is_retried` returns true for
-    /// it. Retries occur only while no message is in flight, and no retry is postponed forever.
+    /// Lets the model's clients retry requests after stabilisation. `is_retried` selects those
+    /// requests. Retries occur only while no message is in flight, and no retry is postponed
+    /// forever.
     pub fn retrying(mut self, is_retried: fn(&P::Request) -> bool) -> Self {
         self.is_retried = Some(is_retried);
         self
     }
 
     /// Adds a client that starts after stabilisation. Also adds a liveness property: every request
-    /// of this client gets a response. The client's requests must differ from the application's.
+    /// of this client gets a response. Its requests must differ from those of the model's other
+    /// clients.
     pub fn serving(mut self, work: NewWork<P>) -> Self {
         self.new_work = Some(work);
         self
@@ -70,8 +72,8 @@ impl<P: Protocol> Settling<P> {
 
     /// Makes the default safety search merge states that differ only in their messages.
     ///
-    /// Merging is an over-approximation, so the search may visit unreachable states. To reduce
-    /// their number, the application should implement [`Application::merge_key`].
+    /// Merging is an over-approximation, so the search may visit unreachable states. Implement
+    /// [`Application::merge_key`] to make the approximation more precise.
     pub fn merging(mut self) -> Self {
         self.prefers_merging = true;
         self
@@ -168,8 +170,9 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
     environment: &Environment,
     is_retried: Option<fn(&P::Request) -> bool>,
 ) -> Vec<Fairness<System<P, A>>> {
-    // Timers and stabilisation need strong fairness, because they are not continuously enabled.
-    // Messages in flight disable timers, and crashes can disable stabilisation.
+    // Timers and the `Stabilise` action need strong fairness, because they are not continuously
+    // enabled. Timers are disabled while messages are in flight. `Stabilise` is enabled only while
+    // the crashed processes form a set that is allowed to stay down forever.
     let strong = |fairness| Fairness {
         strength: Strength::Strong,
         ..fairness
@@ -204,8 +207,8 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
 /// with one exception: invariants on one running process, or on a pair of them, still apply after
 /// stabilisation.
 ///
-/// A liveness property loses its `bound`. A counterexample therefore counts even if it reaches a
-/// limit of the model, such as the maximum term.
+/// A liveness property's `bound` normally excuses a cycle that hits a limit of the model, such as
+/// the maximum term. This function removes `bound`, so such a cycle counts as a counterexample.
 fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
@@ -222,9 +225,11 @@ fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     };
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // Finds out whether the predicate `holds` declares that it reads only process states. `ask`
-        // gets that declaration by calling the predicate. A predicate without a declaration simply
-        // runs, so the call needs a valid state.
+        // A predicate can declare which parts of a state it reads. This closure returns true if
+        // `holds` declares that it reads only process states.
+        //
+        // The function `ask` has to call a predicate to get its declaration. A predicate that has
+        // no declaration runs normally, so pass it a valid state: the first initial state.
         let is_of_processes = move |holds: &OnState<System<P, A>>, system: &System<P, A>| {
             *known.get_or_init(|| {
                 let call = || {

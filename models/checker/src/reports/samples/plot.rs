@@ -20,7 +20,8 @@ const HEIGHT: i32 = 210;
 const PANEL: i32 = HEIGHT + 95;
 
 impl SampleReport {
-    /// The distributions as SVG, with one panel for each property.
+    /// Plots, as SVG, how long the sampled runs took to reach each liveness property's goal. Each
+    /// property has its own panel.
     pub fn plot(&self) -> String {
         let panels = self
             .distributions

@@ -19,9 +19,9 @@ const LINE: i32 = 15;
 const MARGIN: i32 = 10;
 /// The vertical gap between rows of the diagram. Arrows slope down across it.
 const GAP: i32 = 14;
-/// The x coordinate of the application's lane.
+/// The x coordinate of the clients' lifeline, which is labelled "application".
 const APPLICATION: i32 = 66;
-/// The minimum distance from the application's lane to the first process lane.
+/// The minimum distance from the clients' lifeline to the first process's lifeline.
 const FIRST: i32 = 50;
 /// The left and right margin.
 const SIDE: i32 = 12;
@@ -84,7 +84,8 @@ struct Band {
 struct Placed<'a> {
     line: &'a Line,
     texts: Vec<String>,
-    /// The left end of `texts[0]`, or its right end if the text is left of the lane.
+    /// The anchor of the first line in `texts`. Text to the right of its lifeline starts at this
+    /// point. Text to the left of its lifeline ends here.
     at: Point,
 }
 
@@ -468,7 +469,7 @@ type Shape = fn(&mut Svg, Point);
 /// The position, text and icon of a legend entry.
 type Entry = (Point, &'static str, Shape);
 
-/// Lays out the legend across the diagram. Also returns the total height, including the legend.
+/// Returns the legend's entries, and the height of the whole diagram including the legend.
 fn legend(layout: &Layout<'_>, has_application: bool) -> (Vec<Entry>, i32) {
     let entries: [(&str, Shape); 11] = [
         ("message", |svg, (x, y)| {

@@ -66,7 +66,8 @@ impl Goal {
     }
 }
 
-/// What a search checks. Unless noted otherwise, bit `i` of a mask means `properties.names[i]`.
+/// Describes what a search checks. Each `Mask` field is a set of properties. Unless noted
+/// otherwise, bit `i` stands for the property named `properties.names[i]`.
 #[derive(Clone)]
 pub struct Plan {
     pub properties: Properties,
@@ -82,7 +83,8 @@ pub struct Plan {
     /// Whether the search discards obsolete messages between one timeout and the next. True if the
     /// model gives its timers durations and identifies obsolete messages with `ModelCheck::spent`.
     pub forgets_in_exchanges: bool,
-    /// True if the user declared that the model's predicates ignore the network.
+    /// True if the user called `ModelCheck::ignore_network`. That call declares that the
+    /// `ActorModel`'s state properties and `within_boundary` never read the network.
     pub has_ignore_network: bool,
     /// The leads-to properties. Bit `i` stands for the model's liveness property `i`.
     pub leads_to: Mask,
@@ -91,9 +93,9 @@ pub struct Plan {
     /// After the network stabilises, safety is checked with each of these sets of actors crashed.
     /// The sets are collected from all liveness properties, even those that are not being checked.
     ///
-    /// A liveness property may also declare a client that keeps sending requests. If bit `i` of
-    /// `Down::properties` is set, safety is checked with `goals[i].client` running. The last
-    /// element of `goals` has no client, so its bit requests a check without one.
+    /// A liveness property may also declare a client that keeps sending requests. In this list,
+    /// `Down::properties` selects the clients to check safety with. Bit `i` means "check with
+    /// `goals[i].client` running", or "check without a client" if that field is `None`.
     pub safety_downs: Vec<Down>,
     /// The model's liveness properties, followed by one built-in check that the actors do not
     /// answer each other's messages forever. Empty if the model's timers have no durations.

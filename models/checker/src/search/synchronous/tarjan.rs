@@ -37,15 +37,14 @@ impl Edge {
 /// strong, so an action that is enabled infinitely often must be taken.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Class {
-    /// The kind of action. Renaming the processes does not change it.
+    /// The kind of action. It stays the same when symmetry reduction permutes the process ids.
     pub kind: u8,
-    /// Distinguishes actions of the same kind. Renaming the processes may change it.
+    /// Distinguishes actions of the same kind. It may change when the process ids are permuted.
     pub action: u64,
-    /// Whether symmetry reduction renamed the processes in the edge's target state.
+    /// Whether symmetry reduction permuted the process ids to make the edge's target canonical.
     pub permutes: bool,
 }
 
-/// An edge type that can report its target node.
 pub trait Target {
     fn to(&self) -> Node;
 }

@@ -6,7 +6,6 @@ use stateright::actor::{Envelope, Id, Network};
 use super::member::Sent;
 use crate::environment::{Environment, FullLinks, NetworkKind};
 
-/// Wraps a message in Stateright's `Envelope`.
 pub fn addressed<M: Data>(msg: Sent<M>) -> Envelope<Sent<M>> {
     let [src, dst] = [msg.0.from, msg.0.to].map(|id| Id::from(id.index()));
     Envelope { src, dst, msg }

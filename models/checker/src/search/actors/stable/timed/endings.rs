@@ -29,8 +29,8 @@ pub type Steps = (Vec<TimedEvent>, Option<usize>);
 /// Why the check of a property ended early.
 #[derive(Clone)]
 pub enum Ending {
-    /// A run violates the liveness property or its deadline. Holds `None` if the checker could not
-    /// assign consistent times to the run's steps.
+    /// A run violates the liveness property or misses its deadline. The field is `None` if the
+    /// checker could not assign consistent times to the run's steps.
     Violated(Option<Steps>),
     /// A run keeps reaching new states.
     Grows(Steps),
@@ -58,7 +58,6 @@ impl Walker<'_, '_> {
         }
     }
 
-    /// Appends the outgoing edges of `node` to `edges`.
     pub fn expand(&mut self, node: Node, edges: &mut Vec<Edge>) -> Result<(), Ending> {
         if self.must_stop() {
             return Err(Ending::Limit);

@@ -7,7 +7,8 @@
 //! Without that shortcut, two timers that drift apart slowly would need a zone for each difference
 //! between their clocks.
 //!
-//! A safety check has no liveness goal, so it needs only this search.
+//! The search also checks safety in the states that it visits. If there is no liveness goal, every
+//! node is settled, and no search for cycles has to follow.
 
 use std::collections::VecDeque;
 
@@ -26,7 +27,8 @@ const HULLS_FROM: usize = 64;
 /// `settles_by_hulls` gives up after this many convex hulls per node expanded by the exact search.
 const HULLS_PER_NODE: usize = 16;
 
-/// An expanded node: `(discrete state id, clock zone id, index of the parent node)`.
+/// An element of the list of expanded nodes: `(discrete state id, clock zone id, parent)`. `parent`
+/// is an index into the same list.
 type Expanded = (u32, u32, Option<usize>);
 
 /// Caches the results of `is_settled`. Both fields map a discrete state's id to clock zone ids.
@@ -37,7 +39,8 @@ pub struct Reachability {
 }
 
 impl Reachability {
-    /// True if no run from `root` ever has to wait for the liveness goal to become true.
+    /// True if no run from `root` ever waits for the liveness goal. For example, if the property is
+    /// "eventually always Q", then Q must hold in every state reachable from `root`.
     ///
     /// `novelty` estimates the total size of the states discovered on the path to `root`. If that
     /// size grows too large, the search assumes an infinite state space and returns an error.
@@ -81,8 +84,10 @@ impl Reachability {
             if edges.iter().any(|it| it.is_due) {
                 break own;
             }
-            // Visit a new discrete state depth-first, to detect an infinite state space early.
-            // Visit a known one breadth-first, which finds its larger clock zones sooner.
+            // A node is a state plus a zone (a set of clock values). If the successor's state is
+            // new, go depth-first, to detect an infinite state space early. Otherwise go
+            // breadth-first. That order tends to find large zones first, and the search can then
+            // skip the zones that they contain.
             for edge in edges.drain(..) {
                 match walker
                     .graph
@@ -118,8 +123,9 @@ impl Reachability {
     /// goal. The proof over-approximates: if nodes have the same discrete state and timers, it
     /// replaces their clock zones with the convex hull of those zones.
     ///
-    /// The proof fails if a hull enables a timeout that no node in `expanded` enables. Such a
-    /// timeout is unexplored, so it might make the goal false.
+    /// `expanded` lists the nodes that the exact search has explored. The proof fails if a hull
+    /// enables a timeout that none of those nodes enables, because that unexplored timeout might
+    /// make the goal false.
     fn settles_by_hulls(
         &mut self,
         walker: &mut Walker<'_, '_>,
