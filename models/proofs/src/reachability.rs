@@ -24,15 +24,15 @@ struct Bounds {
     rounds: usize,
 }
 
-/// The bounds of the first search. A round tries the actions in declaration order, so one round
-/// usually suffices if each action is declared after those that enable it.
+/// The bounds of the first search. With `rounds: 1`, each action may run once, in declaration
+/// order. That usually suffices if each action is declared after the actions that enable it.
 const FIRST: Bounds = Bounds { size: 2, rounds: 1 };
 const LARGER: [Bounds; 2] = [Bounds { size: 3, rounds: 4 }, Bounds { size: 4, rounds: 9 }];
 
 /// The time limit for each search with `LARGER` bounds. A timeout causes only a warning.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// The prefix of the SMT names of the initial state's relations.
+/// The name of the initial state in SMT scripts.
 const INITIAL: &str = "initial";
 
 pub(crate) fn check(
@@ -98,8 +98,8 @@ impl Runs<'_> {
         self.solver.is_satisfiable(&script.text())
     }
 
-    /// Retries the search for `action` with the `LARGER` bounds. If the action is still not
-    /// reached, returns a warning with the largest bounds that were fully searched.
+    /// Searches again, with the `LARGER` bounds, for a run in which `action` takes effect. If no
+    /// run is found, returns a warning that gives the largest bounds that were fully searched.
     fn search_further(&self, action: &Action) -> Option<Warning> {
         let solver = &self.solver.within(PATIENCE);
         let (runs, mut exhausted) = (Runs { solver, ..*self }, FIRST);
@@ -119,8 +119,9 @@ impl Runs<'_> {
 
     /// Returns an SMT script that over-approximates the states reachable by the actions in `live`.
     ///
-    /// The script's state [`OLD`] satisfies the invariant. A relation may have gained tuples only
-    /// if one of these actions adds to it, and lost tuples only if one of them removes from it.
+    /// The script declares an initial state, and a later state `OLD` that satisfies the invariant.
+    /// Between these two states, a relation may grow only if an action in `live` adds to it.
+    /// Likewise, a relation may shrink only if an action in `live` removes from it.
     fn approximation(&self, live: &[&Action]) -> Script<'_> {
         let mut script = Script::new(self.specification, None);
         script.initial_state(INITIAL);
@@ -136,9 +137,9 @@ impl Runs<'_> {
         script
     }
 
-    /// Over-approximates the states that are reachable using only the actions in `live`. Returns
-    /// the index of the first action in `candidates` that can change one of those states. An action
-    /// without updates only needs to be enabled.
+    /// Returns the index of the first candidate that might take effect after some sequence of the
+    /// actions in `live`. A candidate takes effect if it changes the state. A read-only candidate
+    /// takes effect if it is enabled.
     fn first_possible(
         &self,
         candidates: &[&Action],
@@ -154,7 +155,8 @@ impl Runs<'_> {
         Ok(None)
     }
 
-    /// Explains why `dead` never takes effect. Returns a `Failure` if `dead` is never enabled.
+    /// Diagnoses the action `dead`, which is known never to change the state. Returns a `Failure`
+    /// if the action is never enabled, and a `Warning` if it might run but would change nothing.
     fn explain(&self, dead: &Action, live: &[&Action]) -> Result<Warning, Failure> {
         let is_satisfiable =
             |script: String| (self.solver.is_satisfiable(&script)).map_err(undecided(dead));

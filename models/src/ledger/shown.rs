@@ -8,7 +8,7 @@ use quorate_checker::shown::Fact;
 
 use crate::atomic_commit::Shown;
 
-/// The facts that the Explorer shows for a running process.
+/// Summarises the state of a running process for display in the Explorer.
 pub fn facts<S: Shown>(protocol: &impl Protocol, state: &State<S>) -> Vec<Fact> {
     let mut facts = state.commitment.facts();
     match &state.role {

@@ -20,7 +20,7 @@ pub(crate) mod goals;
 pub(crate) mod queues;
 pub(crate) mod situations;
 
-/// A protocol that replicates a [`Register`] on a log.
+/// A replicated-log protocol whose state machine is a [`Register`].
 pub(crate) trait AnyLog:
     Protocol<State: LogState<Register>, Request = Request<Register>, Output: Into<Output<Register>>>
     + 'static
@@ -39,7 +39,7 @@ impl<P> AnyLog for P where
 pub(crate) struct Replica<'a, M: StateMachine> {
     /// The current term in Raft, or the promised ballot in Multi-Paxos.
     pub term: Term,
-    /// The index before the first entry in memory.
+    /// The log index just before the first log entry that is still in memory.
     pub begin: Index,
     /// The last index that the snapshot covers.
     pub compacted: Index,
@@ -91,7 +91,7 @@ pub(crate) trait LogState<M: StateMachine> {
     /// The current leader according to server `me`. The leader may be `me`.
     fn known_leader(&self, me: ProcessId) -> Option<ProcessId>;
 
-    /// The entries after the snapshot.
+    /// The log entries that the snapshot does not cover.
     fn entries(&self) -> Vec<&Entry<M::Command>>;
 }
 

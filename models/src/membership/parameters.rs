@@ -58,7 +58,8 @@ impl Serialize for Servers {
     }
 }
 
-/// One or more sets of voters, written as `1,2,3/2,3`.
+/// The sets of voters that the operator asks the cluster to change to. On the command line, a slash
+/// separates the sets, as in `1,2,3/2,3`.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Goals(pub(super) Vec<Servers>);
 
@@ -123,7 +124,7 @@ pub struct Parameters {
     /// Number of clients that read once each
     #[arg(long, value_name = "COUNT")]
     pub reads: u8,
-    /// Persist the commit index after this many newly committed entries; 0 for no limit
+    /// Persist the commit index whenever it advances by COUNT entries; 0 disables this rule
     #[arg(long, value_name = "COUNT")]
     pub unmarked_max: u64,
     /// Maximum number of snapshots, over all servers
@@ -156,7 +157,7 @@ pub struct Parameters {
     /// Remove obsolete messages, which cannot change any state
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub forgets_spent: bool,
-    /// The environment's assumptions.
+    /// The assumptions about the network, disks, timers and faults.
     #[serde(flatten)]
     #[command(flatten)]
     pub environment: Environment,
@@ -205,7 +206,7 @@ impl Parameters {
         Membership::new(self.voters.0)
     }
 
-    /// The highest term of any run.
+    /// The bound on terms, including the additional terms that are allowed after faults stop.
     pub(super) fn last_term(&self) -> u64 {
         self.terms + self.terms_left
     }

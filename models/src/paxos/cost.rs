@@ -14,9 +14,10 @@ pub const ACCEPTORS: u16 = 3;
 
 type Decree = SystemState<MutatedPaxos, Clients>;
 
-/// Reports two costs of choosing a value with one proposer, one learner and majority quorums. The
-/// first covers both phases, starting at the request. The second covers only phase 2. Both count
-/// message delays until the learner knows the value.
+/// Measures the cost of choosing a value with one proposer, one learner and majority quorums.
+///
+/// Returns two reports, which count the message delays until the learner knows the value. The first
+/// report counts from the client's request. The second report counts from the start of phase 2.
 ///
 /// The second report is also the cost per value in Multi-Paxos, where a leader runs phase 1 only
 /// once for all future values (Lamport 2001, §3).

@@ -42,15 +42,15 @@ pub enum Kind {
 /// A function that maps a term of the given kind to its new value.
 pub type Rename<'a> = &'a mut dyn FnMut(Kind, Term) -> Term;
 
-/// Reads and renames the terms in a protocol's states, records and messages.
+/// Reads and replaces the term numbers in a protocol's processes and messages.
 pub trait HaveTerms<P: Protocol> {
     /// Yields the current term on the process's disk and, if the process is up, the one in memory.
     fn current(process: &Process<P>) -> impl Iterator<Item = Term>;
 
-    /// Renames the terms in a process.
+    /// Returns a copy of `process`, with `rename` applied to its term numbers.
     fn renamed_process(process: &Process<P>, rename: Rename<'_>) -> Process<P>;
 
-    /// Renames the terms in a message.
+    /// Returns a copy of `message`, with `rename` applied to its term numbers.
     fn renamed_message(message: &P::Message, rename: Rename<'_>) -> P::Message;
 }
 
@@ -95,7 +95,7 @@ pub(super) fn renamed_process<P: Like<Raft<Register>>>(
     }
 }
 
-/// Renames the terms in a server's volatile state.
+/// Returns a copy of a server's volatile state, with `rename` applied to its term numbers.
 pub fn renamed_state<M: StateMachine>(knows: &State<M>, rename: Rename<'_>) -> State<M> {
     State {
         term: rename(Kind::Current, knows.term),
@@ -104,7 +104,7 @@ pub fn renamed_state<M: StateMachine>(knows: &State<M>, rename: Rename<'_>) -> S
     }
 }
 
-/// Renames the terms on a server's disk.
+/// Returns a copy of a server's durable state, with `rename` applied to its term numbers.
 pub fn renamed_durable<M: StateMachine>(durable: &Durable<M>, rename: Rename<'_>) -> Durable<M> {
     Durable {
         term: rename(Kind::Current, durable.term),
@@ -156,7 +156,7 @@ fn renamed_output(output: &Output<Register>, rename: Rename<'_>) -> Output<Regis
     output
 }
 
-/// Renames the terms in a record.
+/// Returns a copy of a disk record, with `rename` applied to its term numbers.
 pub fn renamed_record<M: StateMachine>(record: &Record<M>, rename: Rename<'_>) -> Record<M> {
     let mut record = record.clone();
     match &mut record {
@@ -167,7 +167,7 @@ pub fn renamed_record<M: StateMachine>(record: &Record<M>, rename: Rename<'_>) -
     record
 }
 
-/// Renames the terms in a message.
+/// Returns a copy of `message`, with `rename` applied to its term numbers.
 pub fn renamed_message<M: StateMachine>(message: &Message<M>, rename: Rename<'_>) -> Message<M> {
     let mut message = message.clone();
     match &mut message {

@@ -11,15 +11,15 @@ use crate::register::Value;
 use crate::replication::Key;
 use crate::system::Knowledge;
 
-/// The rule that discards a message once its receiver has stored the chosen value.
+/// The id of the rule that discards a message once its receiver has stored the chosen value.
 pub const SETTLED: usize = 0;
-/// The rule that discards a message once its ballot or read has ended.
+/// The id of the rule that discards a message if it belongs to a ballot or a read that has ended.
 pub const PAST: usize = 1;
 /// The number of rules.
 pub const RULES: usize = 2;
 
-/// Whether `message` is obsolete as far as its sender is concerned. `rule` selects the criterion:
-/// `SETTLED` or `PAST`.
+/// A message is discarded only if the states of both its sender and its receiver allow that. This
+/// function checks the sender's state, under the given `rule` (`SETTLED` or `PAST`).
 ///
 /// A receiver that knows the chosen value may reply with that value, so discarding `message` also
 /// loses the reply. The callback `is_answered_in_vain` says whether that loss is harmless. For
@@ -51,8 +51,8 @@ pub fn is_past_for_sender<'a, P: AnyRegisters>(
     }
 }
 
-/// Whether `message` is obsolete as far as its receiver is concerned. `rule` selects the criterion:
-/// `SETTLED` or `PAST`.
+/// Whether the receiver's state allows `message` to be discarded under the given `rule` (`SETTLED`
+/// or `PAST`). The sender's state must allow it too.
 pub fn is_past_for_receiver<P: AnyRegisters>(
     rule: usize,
     message: &Message<Key, Value>,
@@ -80,8 +80,11 @@ pub fn has_written<P: AnyRegisters>(node: Knowledge<'_, P>, key: Key) -> bool {
     matches!(node.durable.0.get(&key), Some(Kept::Chosen(_)))
 }
 
-/// Whether `node` has promised a ballot that satisfies `is_wanted`. Also true once `node` has
-/// stored the chosen value, because it then makes no further promises or votes.
+/// Whether `node` has promised a ballot that satisfies `is_wanted`.
+///
+/// The caller uses this to learn whether `node` is past acting on an old `Prepare` or `Accept`. A
+/// node that has stored the chosen value never promises or votes again, so the result is true for
+/// such a node too.
 fn has_promised<P: AnyRegisters>(
     node: Knowledge<'_, P>,
     key: Key,

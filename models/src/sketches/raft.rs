@@ -1,4 +1,4 @@
-//! A sketch of Raft: a flawed one-page version from a textbook.
+//! A flawed one-page version of Raft from a textbook.
 //!
 //! A node that times out asks its peers for votes, one at a time. With enough votes, it becomes
 //! leader and sends its whole log once.
@@ -9,8 +9,9 @@
 //! A received log replaces the receiver's log unless the receiver's term is higher. This applies
 //! even to a leader. No leader steps down, and no entry is committed.
 //!
-//! The textbook's version never appends an entry, so the log properties would hold vacuously. This
-//! model therefore adds optional commands: a leader appends each one and resends its log.
+//! The textbook's version never appends a log entry, so the log properties would hold vacuously.
+//! This model therefore lets clients propose commands. A leader appends each command to its log,
+//! and then sends the log again.
 
 use std::collections::BTreeSet;
 
@@ -67,14 +68,14 @@ pub enum Role {
 pub enum Call {
     /// A call of `vote`.
     Vote {
-        /// The peer's index.
+        /// The index of the called node in the caller's list of peers.
         peer: u16,
         /// Votes so far, including the candidate's own.
         votes: u16,
     },
     /// A call of `append_entries`.
     Append {
-        /// The peer's index.
+        /// The index of the called node in the caller's list of peers.
         peer: u16,
     },
 }
@@ -117,7 +118,7 @@ pub struct Election;
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Propose(pub u8);
 
-/// An output of a node to the application.
+/// An event that a node reports to the clients.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Output {
     /// The node leads this term.
@@ -304,7 +305,8 @@ impl Sketch for Raft {
     }
 }
 
-/// The application. It proposes each command until a leader has appended it.
+/// The model's clients. They may propose a command to any node, repeatedly, until some leader has
+/// appended that command to its log.
 #[derive(Clone, Copy, Debug)]
 pub struct Clients {
     nodes: u16,
@@ -313,7 +315,7 @@ pub struct Clients {
     terms: Term,
 }
 
-/// The history of outputs.
+/// Everything that the nodes have reported to the clients so far.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct View {
     /// The leaders of each term.
@@ -407,7 +409,7 @@ pub fn model(parameters: &Parameters, peers: Peers) -> Claimed<Model> {
         ),
         Property::holds(LOG_MATCHING, Condition::always(logs_match)),
     ]);
-    // With only one term, this property would hold trivially.
+    // `rounds` is the bound on terms. With only one term, this property would hold trivially.
     if parameters.rounds > 1 {
         properties.push(Property::holds(
             LOG_TERMS_GROW,
@@ -435,7 +437,8 @@ fn answers_nothing(envelope: &Envelope<Message>, _: &Process<Nodes>, _: &Process
     )
 }
 
-/// True if the node's term does not decrease. A crash erases the term, which then counts as 0.
+/// True if the node's term does not decrease. The term is not stored on disk, so a crash counts as
+/// resetting it to 0.
 fn terms_grow(before: &Process<Nodes>, now: &Process<Nodes>) -> bool {
     let term = |process: &Process<Nodes>| process.state().map_or(0, |up| up.knows.term);
     term(before) <= term(now)

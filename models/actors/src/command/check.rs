@@ -56,7 +56,7 @@ pub struct Search {
     /// Check only safety properties and witnesses
     #[arg(long, global = true)]
     safety: bool,
-    /// Check safety only before stabilisation, which is several times as fast
+    /// Run several times as fast by not checking safety after faults stop
     #[arg(long, global = true)]
     early_safety: bool,
     /// Check only this property: all or part of its name; may be repeated
@@ -319,7 +319,8 @@ fn detail(text: &str) {
 
 pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
     let has_failed = report.outcome() == Outcome::NotAsExpected;
-    // The search stops at a violation, and the other verdicts would only distract from it.
+    // If a property failed, show only the failures. The search stopped at the violation, and the
+    // other verdicts would only distract the user.
     let is_shown =
         |it: &&PropertyReport| !has_failed || report.outcome_of(it) == Outcome::NotAsExpected;
     let is_plain = |it: &PropertyReport| {
@@ -417,8 +418,8 @@ fn print_verdict(
             } else {
                 run.narrated()
             };
-            // The run's final state normally shows what went wrong. Print `reason` in the two cases
-            // where it does not:
+            // `property.reason` explains the violation in words. It is usually redundant, because
+            // the printed final state shows what went wrong. Print it only in these cases:
             //
             // * The violation is expected, so the run is printed without states.
             // * The run misses a deadline, which is not visible in a state.

@@ -16,7 +16,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// Where the processes run.
 #[derive(Args)]
 pub struct Place {
-    /// The first of consecutive UDP ports; 0 takes free ones
+    /// The first UDP port of a consecutive range; 0 picks any free ports
     #[arg(long, global = true, default_value_t = 3001)]
     port: u16,
     /// Keep durable state here across restarts [default: a new temporary directory]
@@ -50,7 +50,8 @@ impl Place {
             .collect())
     }
 
-    /// Creates and enters the storage directory, because Stateright writes to the current one.
+    /// Creates the storage directory and makes it the working directory, because Stateright stores
+    /// the actors' durable state in the working directory.
     fn enter(&self) -> Result<PathBuf, String> {
         let (directory, created) = match &self.directory {
             Some(given) => (given.clone(), std::fs::create_dir_all(given)),

@@ -78,7 +78,7 @@ impl<'a> Request<'a> {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Report {
-    /// The verdicts and counts.
+    /// The verdict on each property, and the statistics of the search.
     pub check: CheckReport,
     /// Why the search stopped early, or `None` if it visited every state.
     pub(crate) stop: Option<Stop>,
@@ -181,7 +181,8 @@ impl Report {
         self.subsumption.map(|it| it.tuples)
     }
 
-    /// Whether the search merged states by taking the union of their message sets.
+    /// Whether the search merged states that differ only in their messages. A merged state has the
+    /// messages of all those states, and may be unreachable.
     pub fn is_merged(&self) -> bool {
         self.subsumption.is_some_and(|it| it.is_merged)
     }
@@ -191,7 +192,7 @@ impl Report {
         self.exhausted || self.stop.is_some_and(Stop::is_requested)
     }
 
-    /// See [`CheckReport::outcome`].
+    /// The overall result of the check, as defined by [`CheckReport::outcome`].
     pub fn outcome(&self) -> Outcome {
         self.outcome_if(self.is_complete())
     }
@@ -270,7 +271,8 @@ impl From<CheckReport> for Report {
     }
 }
 
-/// The result of a search or of random walks. The second field counts the walks, if any.
+/// The result of a search or of random walks, paired with the number of walks (`None` for a
+/// search).
 pub type Searched<M> = (Exploration<M>, Option<u64>);
 
 /// Performs a check. `search` visits the model's states, and `describe` formats a run.
@@ -343,7 +345,7 @@ pub(crate) fn search_with<M: Checkable>(
     }
 }
 
-/// Searches with one of Stateright's two engines.
+/// Runs Stateright's depth-first or breadth-first search, depending on `engine`.
 pub fn search_by_stateright<M: Checkable>(
     engine: Engine,
     shared: &Arc<M>,

@@ -97,8 +97,8 @@ impl RunReport {
                 continue;
             }
             lines.push(format!("{:>3}. {}", at + 1, step.action));
-            // Even if events are hidden, show a message lost on a full link, because no action in
-            // the run accounts for that loss.
+            // A message is lost if its link is full. That loss is only an event and has no action
+            // of its own, so show it even when other events are hidden.
             let events =
                 (step.events.iter()).filter(|it| with_events || it.ends_with(LINK_IS_FULL));
             lines.extend(events.map(|event| format!("       {event}")));
@@ -126,7 +126,7 @@ impl RunReport {
     }
 }
 
-/// Formats a heading followed by the given parts of a state.
+/// Returns `heading`, followed by all the lines in `parts`, indented.
 pub fn listed<'a>(heading: &str, parts: impl IntoIterator<Item = &'a [String]>) -> Vec<String> {
     let lines = parts.into_iter().flatten();
     let lines = lines.map(|line| format!("     {line}"));

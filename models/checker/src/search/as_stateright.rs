@@ -12,7 +12,8 @@ use crate::properties::{Condition, Property};
 /// so a fixed number of functions is generated at compile time, one for each property.
 pub const PROPERTIES_MAX: usize = 32;
 
-/// The name of the extra property that keeps Stateright from stopping early.
+/// The name of an invariant that is always true. Without it, Stateright would stop searching once
+/// every property had an example or a counterexample.
 const TO_THE_END: &str = "every state is visited";
 
 /// A model that exposes Quorate's state properties to Stateright. Step properties are omitted,
@@ -33,7 +34,7 @@ enum Purpose {
     /// An exhaustive search. Stateright stops once every property has an example or a
     /// counterexample, so `AsStateright` adds an always-true invariant to keep it going.
     Search,
-    /// The Explorer. Actions without a next state are omitted.
+    /// Browsing in Stateright's Explorer. The model hides the actions that have no next state.
     Explore,
 }
 
@@ -91,7 +92,8 @@ impl<M: Model> AsStateright<M> {
         }
     }
 
-    /// Entry `i` evaluates property `i`. Stateright takes function pointers, not closures.
+    /// `HOLDS[i]` evaluates state property `i`. Each index needs its own function, because
+    /// Stateright takes function pointers, which cannot capture `i`.
     const HOLDS: [fn(&Self, &M::State) -> bool; PROPERTIES_MAX] = holds![
         0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31
     ];

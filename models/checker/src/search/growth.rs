@@ -33,8 +33,8 @@ impl Growth {
     /// The maximum length of the run that is reported as evidence of an infinite state space.
     pub const STEPS_MAX: usize = 2 * FIRST_DEPTH;
 
-    /// The name of the invariant that limits queue lengths. A violation suggests an infinite state
-    /// space (see `ends_search`).
+    /// The name of the invariant that limits queue lengths. A queue that exceeds its limit probably
+    /// grows forever, which would make the state space infinite.
     pub const WITHIN_LIMITS: &'static str = "queues stay within their limits";
 
     /// Whether a violation of `property` ends the whole search.
@@ -65,7 +65,9 @@ impl Growth {
             && before.is_some_and(|it| (it / 2..=it * FACTOR_MAX).contains(&progress.frontier))
     }
 
-    /// Wraps `run` in a verdict for `BOUNDED`, to report that the state space looks infinite.
+    /// Reports that the state space looks infinite. The evidence is `run`, along which the state
+    /// keeps growing. A search returns runs inside verdicts, so this function creates a verdict for
+    /// a dummy property.
     pub fn verdict<M: Model>(run: Option<Run<M>>) -> Verdict<M> {
         let property = Property::holds(BOUNDED, Condition::always(|_, _| true));
         Verdict {

@@ -17,7 +17,7 @@ pub struct MemoryLimit {
     bytes_max: usize,
     resident_before: usize,
     start: Instant,
-    /// When the next reading is due, in microseconds from `start`.
+    /// When to measure the resident memory next, in microseconds from `start`.
     due: AtomicU64,
 }
 
@@ -32,8 +32,11 @@ impl MemoryLimit {
         }
     }
 
-    /// Whether the limit is exceeded. `allocated` is the search's own count of its bytes. That
-    /// count is needed because resident memory does not grow when the allocator reuses pages.
+    /// Whether the search has exceeded the limit. `allocated` is the number of bytes that the
+    /// search itself has counted.
+    ///
+    /// Resident memory alone could miss some of those bytes. The allocator may give the search
+    /// pages that were already resident before the search began.
     pub fn is_exceeded(&self, allocated: usize) -> bool {
         if allocated > self.bytes_max {
             return true;
@@ -48,7 +51,7 @@ impl MemoryLimit {
         grown > self.bytes_max || Ceilings::of_process().is_near(resident, mapped, grown)
     }
 
-    /// Describes the operating system's limit, if that limit stops a search before `bytes_max`.
+    /// Describes the operating system's memory limit, if it leaves a search less than `bytes_max`.
     pub fn of_system(bytes_max: usize) -> Option<String> {
         let lowest = Ceilings::of_process().lowest();
         (lowest.filter(|ceiling| ceiling.usable() < bytes_max)).map(|it| it.to_string())

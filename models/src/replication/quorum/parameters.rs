@@ -10,7 +10,7 @@ use super::super::object;
 use super::super::scenario::Scenario;
 use crate::instances::Instances;
 
-/// The origin of a write's tag.
+/// How a write chooses its tag, the timestamp that orders it among other writes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum TagsFrom {
@@ -45,13 +45,13 @@ pub struct Parameters {
     /// Number of replicas that a propagation phase waits for
     #[arg(long, value_name = "COUNT")]
     pub write_quorum: u16,
-    /// How a write gets the tag that orders its version
+    /// How a write chooses its tag (its logical timestamp)
     #[arg(long, value_enum)]
     pub tags: TagsFrom,
     /// Whether a read waits for its write-back
     #[arg(long, value_enum)]
     pub read_repair: ReadRepair,
-    /// Keep resending a version until all replicas have it
+    /// Keep resending a written value until all replicas have it
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub hinted_handoff: bool,
     #[serde(flatten)]

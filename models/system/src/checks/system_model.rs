@@ -1,4 +1,4 @@
-//! Connects a system to the command line and the Explorer. States are stored as interned ids.
+//! Lets the command line check a `System`, and lets the Explorer show one.
 
 use std::cell::{Cell, OnceCell};
 use std::fmt::Debug;
@@ -35,14 +35,14 @@ const WITHOUT_SYMMETRY: &str = "The full search decides liveness only without sy
 pub(crate) trait Built {
     fn subject(&self) -> Box<dyn Subject + '_>;
 
-    /// Keeps obsolete messages in flight, and adds a property to check that they have no effect. If
-    /// `is_only` is set, all other properties are removed.
+    /// A model normally discards obsolete messages, on the assumption that delivering them has no
+    /// effect. This method returns a model that keeps them, with a property that checks the
+    /// assumption. If `is_only` is set, the returned model has no other properties.
     fn whole(self: Box<Self>, is_only: bool) -> Box<dyn Built>;
 
-    /// See [`Settings::properties`].
     fn select(&mut self, names: Option<&[&str]>);
 
-    /// See [`crate::Settling::merging`].
+    /// Whether the default safety search should merge states that differ only in their messages.
     fn prefers_merging(&self) -> bool;
 
     fn exhibit(self: Box<Self>) -> Exhibit;
@@ -87,7 +87,8 @@ pub(super) fn found(subject: &dyn Subject, options: &Options<'_>) -> Found {
     Found::of(&claimed(subject).model, &explore_ids(subject, options))
 }
 
-/// Builds a system on demand, to check its properties and the soundness of its reductions.
+/// Holds a function that builds the system. One check may need several copies of the system, for
+/// example with and without a state-space reduction.
 pub(crate) struct SystemModel(pub Box<dyn Fn() -> Box<dyn Built>>);
 
 fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
@@ -96,8 +97,9 @@ fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
 
 /// Runs the requested check.
 ///
-/// `inspect` lets the caller examine the transitions that the safety search cached, before a
-/// liveness search adds more. Its argument is true if the safety search visited every state.
+/// Each search caches the transitions that it computes. The callback `inspect` runs after the
+/// safety search, so that the caller can examine the cache before a liveness search adds to it.
+/// `inspect` receives true if the safety search visited every state.
 fn run_on_ids<'a>(
     request: &Request<'_>,
     mode: Option<Mode>,
@@ -134,14 +136,15 @@ fn run_on_ids<'a>(
                 Some(Err(Declined(why))) => settings.decline(declined.insert(why)),
                 None => {}
             }
-            // Reset the state count, because an abandoned subsumption search may have added to it.
+            // The subsumption search above may have counted some states before it gave up. The full
+            // search below starts from the beginning, so reset the count.
             if let Some(symmetry) = &tables.symmetry {
                 symmetry.states.store(0, Ordering::Relaxed);
             }
-            // `inspect` checks the reductions against every cached transition. The reductions do
-            // not apply after the network stabilises, but the liveness search below caches
-            // transitions from that phase too. So first fill the cache with a search that ignores
-            // liveness, and then call `inspect`.
+            // `inspect` checks that the state-space reductions are sound on every cached
+            // transition. The reductions apply only until the network stabilises, so `inspect` must
+            // not see later transitions. The liveness search below would cache such transitions. So
+            // first run a search without properties, and call `inspect` on that cache.
             if let Some(inspect) = inspect
                 .as_mut()
                 .filter(|_| leaves_bounds && !is_inspected.get())
@@ -241,8 +244,11 @@ impl SystemModel {
         built
     }
 
-    /// Checks that obsolete messages have no effect. Returns the seconds taken and the
-    /// verdict. If the check fails and `options` is given, searches for a counterexample.
+    /// The search discards the messages that the model declares obsolete. This method checks that
+    /// delivering them would have had no effect. It returns the seconds taken and the verdict.
+    ///
+    /// If the check fails, the method searches for a counterexample within the limits in `options`.
+    /// Pass `None` to skip that search.
     fn check_obsolete(
         &self,
         subject: &dyn Subject,
@@ -276,7 +282,7 @@ impl SystemModel {
 
     /// Searches with Stateright. The soundness of the reductions is reported as unchecked.
     fn run_by_stateright(&self, request: &Request<'_>) -> Report {
-        // Stateright's threads may outlive the check, so the model is never freed.
+        // Leak the model, because Stateright's threads may still use it after this call returns.
         let subject: &'static dyn Subject =
             Box::leak(Box::leak(self.selected(&request.settings)).subject());
         let tables = subject.system().tables;
@@ -308,15 +314,17 @@ impl SystemModel {
             let shows = mode != Some(Mode::Merging) || !admits(subject);
             obsolete = self.check_obsolete(subject, is_exhausted, shows.then_some(options));
         };
-        // In `Mode::Confirming`, an earlier search has already checked the reductions (see
-        // `run_merging`). So skip `inspect` if it would delay a liveness verdict.
+        // `inspect` runs before the liveness search, and so delays it. Avoid that delay in
+        // `Mode::Confirming`, where an earlier search has already checked the reductions (see
+        // `run_merging`).
         let is_urgent =
             mode == Some(Mode::Confirming) && outlines(subject).any(|it| it.kind.is_liveness());
         let inspect = (!is_urgent).then_some(&mut inspect as &mut dyn FnMut(bool));
         let mut report = run_on_ids(request, mode, claimed(subject), inspect);
         let is_full = report.tuples().is_none();
         let check = &mut report.check;
-        // Add the time of the soundness checks. A subsumption search has already included it.
+        // The duration of a subsumption search already includes the soundness checks. For any other
+        // search, add their duration here.
         let mut add_time = |seconds: f64| check.seconds += if is_full { seconds } else { 0.0 };
         symmetry.iter().for_each(|it| add_time(it.seconds));
         obsolete.iter().for_each(|it| add_time(it.0));
@@ -332,18 +340,21 @@ impl SystemModel {
             check.properties.push(symmetry.claim);
         }
         if let Some((_, mut verdict)) = obsolete {
-            // Omit the link to the Explorer. This counterexample needs obsolete messages in flight,
-            // and the Explorer keeps those only for mutants.
+            // Omit the link to the Explorer, which could not replay this counterexample. The
+            // counterexample delivers an obsolete message, and the Explorer discards such messages
+            // unless it is showing a mutant.
             verdict.address = None;
             check.properties.push(verdict);
         }
         report
     }
 
-    /// Checks the properties with up to two searches. The first search merges similar states, and
-    /// so over-approximates the reachable states. It can prove invariants, but its examples and
-    /// counterexamples may be spurious. The second search does not merge states, and checks the
-    /// properties that are still undecided.
+    /// Checks the properties with up to two searches.
+    ///
+    /// The first search merges states that differ only in their messages. A merged state may be
+    /// unreachable, so this search can prove invariants, but its examples and counterexamples may
+    /// be spurious. The second search does not merge states, and checks the properties that are
+    /// still undecided.
     ///
     /// The second search checks all properties again in two cases:
     ///
@@ -443,8 +454,8 @@ impl Runner for SystemModel {
             }
             target => {
                 let mut built = self.showing(target);
-                // An unsupported property would prevent the subsumption search from running. So if
-                // that search is requested, keep only the property `target`.
+                // The subsumption search refuses to run if the model has any property that it
+                // cannot check. Only the property `target` matters here, so remove the others.
                 let only = target.filter(|_| mode(request).is_some());
                 built.select(only.as_ref().map(std::slice::from_ref));
                 run_on_ids(request, mode(request), claimed(&*built.subject()), None)

@@ -60,9 +60,10 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
                 let Reported { outputs, observed } = &*stores.outputs.get(id);
                 history = refined.map(|(it, history)| it.after(history, None, observed));
                 after = None;
-                // A liveness check may add an extra client (`new_work`), which submits requests
-                // after faults have stopped. `stage` is that client's progress. Once that client
-                // has started, the application needs outputs only for retrying its own requests.
+                // `self.application` models the regular clients. A liveness check may add one more
+                // client, `new_work`, which submits requests after faults have stopped. `stage`
+                // tracks the progress of `new_work`. Once `new_work` has begun, the regular clients
+                // need to see outputs only if they retry their requests.
                 let is_needed = !stage.has_begun() || self.is_retried.is_some();
                 let by = stores.outputs.owner(id);
                 for output in outputs.iter().filter(|_| is_needed) {
@@ -214,8 +215,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
     }
 }
 
-/// These methods are generic only over the protocol, so they are not compiled again for each
-/// application.
+/// These methods are on `Stores<P>` instead of `System<P, A>`, so that they are not compiled again
+/// for each `A`.
 impl<P: Protocol + 'static> Stores<P> {
     fn step(
         &self,
@@ -233,8 +234,11 @@ impl<P: Protocol + 'static> Stores<P> {
         )
     }
 
-    /// Returns the interned ids of a step's `(sent messages, outputs)`. The events in `observed`
-    /// are stored with the outputs, for use by the refinement check.
+    /// Interns two lists: the messages that a step sent, and the step's outputs. Returns the id of
+    /// each list, or `None` if there is nothing to store.
+    ///
+    /// `observed` holds the events that the refinement check needs. They are stored together with
+    /// the outputs.
     fn releases(
         &self,
         tables: &Tables,
@@ -322,8 +326,8 @@ impl<P: Protocol + 'static> Stores<P> {
                     Effect::ReportDurable(position) => {
                         consequences.push(format!("request a durability report for {position}"));
                     }
-                    // Ignore timer effects. Timers are derived from the state, which is compared
-                    // below.
+                    // A process's state determines which timers are set. The code below detects any
+                    // change of state, so timers need no check of their own.
                     Effect::SetTimer(_) | Effect::CancelTimer(_) => {}
                 }
             }

@@ -99,18 +99,19 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(crate) beginning: Option<State>,
     /// Symmetry reduction, set by [`crate::orbits`].
     pub(crate) permuting: Option<Permuting<P, A>>,
-    /// The renumbering of ballots or terms, set by [`crate::renumbering::quotient`].
+    /// A reduction that treats states as equal if they differ only in how their ballots or terms
+    /// are numbered. Set by [`crate::renumbering::quotient`].
     pub(crate) numbering: Option<QuotientBy<P, A>>,
     /// Decides whether a process may start an election while the system has not stabilised.
     pub(crate) unstable_campaigns: Option<Guard<P, A>>,
-    /// The check against the abstract protocol, set by [`refinement::refine`].
+    /// Checks that `protocol` refines an abstract specification. Set by [`refinement::refine`].
     pub(crate) refinement: Option<Refinement<P>>,
     pub(crate) promises: Promises<P>,
-    /// Selects the requests that the application keeps resubmitting.
+    /// Returns true for a request that the client keeps resubmitting.
     pub(crate) is_retried: Option<fn(&P::Request) -> bool>,
-    /// An extra client, which submits requests only after stabilisation.
+    /// A second client besides `application`. It submits requests only after faults have stopped.
     pub(crate) new_work: Option<NewWork<P>>,
-    /// Edits the application's enabled requests. Set by [`System::map_requests`].
+    /// The callback that was passed to [`System::map_requests`].
     pub(crate) more_requests: Option<MoreRequests<P, A::View>>,
 }
 
@@ -130,10 +131,9 @@ pub(crate) struct Permuting<P: Protocol + 'static, A: Application<P> + 'static> 
     pub differences: fn(&System<P, A>) -> Vec<String>,
 }
 
-/// The rules for renaming ballots or terms, and the canonicalisation function that applies them.
 type QuotientBy<P, A> = (&'static dyn Numbering<P, A>, CanonicalForm<P, A>);
 
-/// The next state and the events of a step.
+/// The result of a step: the next state, and the events that occurred during the step.
 pub type Step<P, A> = (SystemState<P, A>, Vec<Event<P>>);
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
@@ -215,7 +215,10 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         }));
     }
 
-    /// Lets `change` edit the application's enabled requests. Call this before a search.
+    /// Changes which requests the client may submit. Call this before a search.
+    ///
+    /// `change` receives the client's state and the list from `Application::requests`. It may add
+    /// requests to that list or remove them.
     pub fn map_requests(
         &mut self,
         change: impl Fn(&A::View, &mut Vec<(ProcessId, P::Request)>) + Send + Sync + 'static,
@@ -268,7 +271,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         &self.tables.environment
     }
 
-    /// The processes' names, by id.
+    /// The names of the processes, indexed by process id.
     pub fn names(&self) -> Vec<String> {
         self.tables.names(&|id| self.protocol.name(id))
     }

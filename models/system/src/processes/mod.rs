@@ -1,4 +1,4 @@
-//! Processes, messages and steps. These types depend on the protocol, but not on the application.
+//! Processes, messages and steps. These types depend on the protocol, but not on its clients.
 
 mod action;
 mod event;

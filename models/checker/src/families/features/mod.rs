@@ -28,10 +28,11 @@ pub(crate) use matrix::{Coverage, Matrix};
 
 pub use crate::search::together::{Sign, occur_together};
 
-/// Lists the required feature combinations that no generated instance covers.
+/// A model declares its optional features, and instances of the model are generated to test those
+/// features in combination. This function lists the required combinations that no instance tests.
 ///
-/// The combinations in `Array::too_large` have too many states to check by default. They and their
-/// supersets are not reported.
+/// The list omits the combinations that have too many states to check by default, and their
+/// supersets.
 pub fn uncovered(entry: &dyn Entry) -> Vec<String> {
     let (declaration, array) = &declared(entry);
     let matrix = Matrix {

@@ -20,9 +20,11 @@ const COLOURS: [(&str, &str, &str); 14] = [
     ("$told", "#fff9d1", "#5c4a00"),
 ];
 
-/// The CSS of a diagram. The prefix `quorate-` avoids clashes with the page's classes. The first
-/// rule is for Stateright's page: it makes a wide diagram scroll instead of moving below the other
-/// content.
+/// The CSS of a diagram. Class names start with `quorate-`, to avoid clashes with the web page that
+/// embeds the diagram.
+///
+/// `.main-flex-right` is a panel in Stateright's Explorer. Its rule makes a wide diagram scroll
+/// instead of moving below the other content.
 const STYLE: &str = "
 .main-flex-right { min-width: 0; }
 .quorate-diagram { font: 11px 'DejaVu Sans Mono', 'Liberation Mono', Menlo, Consolas, monospace; background: $paper; }
@@ -78,7 +80,6 @@ const STYLE: &str = "
 .quorate-diagram text.quorate-held-back-text { fill: $timer; font-style: italic; }
 ";
 
-/// The style of a diagram.
 pub fn style(colours: Colours) -> String {
     let mut style = STYLE.to_owned();
     for (name, dark, light) in COLOURS {

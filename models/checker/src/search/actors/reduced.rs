@@ -29,7 +29,8 @@ use crate::search::synchronous::each;
 /// A callback that receives verdicts before the search ends.
 pub type Early<'a, M> = Option<&'a dyn Fn(Reduced<M>)>;
 
-/// Turns a search result into verdicts. Fails if a run that was found does not replay on the model.
+/// A callback that converts a search result to verdicts and stores them. It fails if an example or
+/// a counterexample cannot be replayed on the model.
 type Conclude<'a> = dyn FnMut(Searched) -> Result<(), Declined> + 'a;
 
 pub fn guarded<T>(search: impl FnOnce() -> Result<T, Declined>) -> Result<T, Declined> {
@@ -232,7 +233,9 @@ fn reduce<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     })
 }
 
-/// Like [`explore_tuples`], but for a plain `ActorModel`, whose network never stabilises.
+/// Searches a plain `ActorModel`, whose network stays asynchronous forever. Like
+/// [`explore_tuples`], the search skips a state if another state differs only by having more
+/// messages in flight.
 pub fn explore_actor_tuples<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     model: &Arc<ActorModel<A, C, H>>,
     (_, properties, _): Parts<'_, ActorModel<A, C, H>>,

@@ -32,8 +32,8 @@ pub(crate) const CONFORMANCE: [&str; 2] = [
 /// in sync with `checks/titles.txt`.
 const SAMPLED: u128 = 64;
 
-/// Adds properties to `checked` that are violated if `checked` and `actors` disagree on a step.
-/// Both must model the same system.
+/// Adds two properties to `checked`. They assert that `checked` takes the same steps as `actors`,
+/// which must be the same system expressed as a Stateright `ActorModel`.
 pub(crate) fn conform<P, A>(checked: &mut Claimed<System<P, A>>, actors: ActorSystem<P, A>)
 where
     P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
@@ -106,7 +106,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
             TypedInput::Flush => None,
         };
         self.put(&mut state, process);
-        // Use a FIFO network, because it keeps every sent message, including duplicates.
+        // The code below reads the network to see which messages the step sent. Use a FIFO network,
+        // because it keeps every message, including duplicates.
         state.network = network::holding(NetworkKind::Fifo, in_flight);
         let (mut sent, mut outputs): (Vec<&Envelope<_>>, _) = (Vec::new(), Vec::new());
         for event in events {

@@ -55,8 +55,9 @@ impl Steps {
         let outcome = self.cache.step(from, input);
         match &outcome {
             Some(it) if !it.is_within_bound => return self.note_removed(Mark::Disabled, event),
-            // It is too early to mark this step as taken. The step changes the actor, so
-            // `within_boundary` may still reject the resulting system state.
+            // The marks record which steps the search took, and which steps a bound removed. Do not
+            // mark this step yet. It changes the actor's state, so `within_boundary` may still
+            // reject the resulting system state.
             Some(it) if it.local != from => self.obsolete.note_step(from, event, it.local),
             _ if matches!(input, Input::Timeout(_)) => self.cache.note(Mark::Taken, event),
             _ => {}

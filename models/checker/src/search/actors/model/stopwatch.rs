@@ -50,7 +50,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             && liveness.down.contains(&crashed(&state.actors))
     }
 
-    /// The longest time that the run ending in `state` has waited for the goal of `property`.
+    /// A run may wait several times for the goal of a liveness property. Returns the longest of
+    /// those waits for `property`, in the run that led to `state`.
     pub(crate) fn waited(&self, state: &State<A, H>, property: &str) -> Option<Duration> {
         let index = self.liveness.iter().position(|it| it.name == property)?;
         let clocks = state.clocks.as_ref();
@@ -64,7 +65,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         deadline.is_some() && self.waited(state, property) > deadline
     }
 
-    /// The time since stabilisation at which an action occurs. `None` for an untimed action.
+    /// When `action` occurs, measured from the moment at which the network stabilised. Returns
+    /// `None` for an action that carries no time.
     pub(crate) fn time_of(
         &self,
         state: &State<A, H>,

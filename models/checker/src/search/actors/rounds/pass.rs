@@ -32,8 +32,8 @@ const BATCH: usize = 256;
 /// A search checks its resource limits each time it has expanded this many states.
 const CHECK_EVERY: usize = 1024;
 
-/// The maximum number of times that a round is searched again. Beyond this, the search gives up,
-/// because later rounds would probably keep sending new messages to that round forever.
+/// A round (a term or ballot) is searched again if a later round sends it a new message. That could
+/// go on forever, so the search gives up after this many repeats of one round.
 const RETURNS_MAX: usize = 64;
 
 pub struct Results {
@@ -134,7 +134,8 @@ pub struct Pass<'a> {
     /// The search over-approximates, so a real run must confirm each example or counterexample.
     /// These are the properties for which a confirmation has failed.
     unconfirmed: Mask,
-    /// For each property, the number of suspected examples or counterexamples in this round.
+    /// For each property, how many possibly spurious examples or counterexamples the search has
+    /// found in the current round.
     suspects: [usize; Mask::BITS as usize],
 }
 
@@ -197,8 +198,9 @@ impl<'a> Pass<'a> {
         Ok(end)
     }
 
-    /// The search reorders steps by round. That is sound only if steps from different rounds
-    /// commute in their effect on Stateright's `history`. This function checks that they do.
+    /// Checks that steps from different rounds commute in their effect on the history variable. The
+    /// search is sound only if they do: it takes the steps round by round, whereas a real run may
+    /// interleave the rounds.
     ///
     /// Returns `Ok(false)` if the check is too expensive. If the search ended early
     /// (`has_stopped`), anything longer than a few seconds is too expensive.
