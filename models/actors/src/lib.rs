@@ -23,10 +23,11 @@
 //! # Assumptions
 //!
 //! **Until the system stabilises**, the network loses, duplicates and reorders messages, processes
-//! restart, and timers fire at any moment. Heartbeats and a learner's inquiries are disabled unless
-//! you pass `--early-timers`. Each model bounds its terms, ballots or coordinator restarts.
-//! `max_crashes` limits only how many processes are down at once. This limit hides no safety
-//! violation, because a process that is down behaves like a slow one.
+//! restart, and timers fire at any moment. Unless you pass `--early-timers`, leaders send no
+//! periodic heartbeats, and the Paxos learner does not poll for the result. Each model bounds its
+//! terms, ballots or coordinator restarts. `max_crashes` limits only how many processes are down at
+//! once. This limit hides no safety violation, because a process that is down behaves like a slow
+//! one.
 //!
 //! **After stabilisation**, nothing fails, each model's bound is lifted, and each message is
 //! delivered once. Timeouts have the same ranges as in production. Messages take no time, so votes

@@ -1,4 +1,4 @@
-//! The application that uses an atomic commit protocol, and the outputs that it has received.
+//! Models the *application*: the client that runs transactions through an atomic commit protocol.
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -84,7 +84,8 @@ impl Clients {
         for transaction in transactions {
             requests.push((Request::Work(transaction), None));
             requests.push((self.commit(transaction), None));
-            // Invalid participant sets: the empty set, and the coordinator itself.
+            // Also test invalid commit requests: one names no participants, and the other names the
+            // coordinator as a participant.
             for participants in [BTreeSet::new(), BTreeSet::from([COORDINATOR])] {
                 let commit = Request::Commit {
                     transaction,

@@ -115,9 +115,9 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
             steps(Any, overwrites),
         ),
         (
-            // With `--snapshot-spans`, a server gets no snapshot if it has already accepted the
-            // values in it. In a cluster of two, both servers accept every chosen value. With that
-            // flag, a candidate therefore fetches a snapshot only in a cluster of three or more.
+            // With `--snapshot-spans`, this case needs three servers instead of two. Under that
+            // flag, a server gets a snapshot only if it has not accepted all of the snapshot's
+            // values. In a cluster of two, both servers accept every chosen value.
             has_rivals
                 && servers > 1 + u16::from(parameters.snapshot_spans)
                 && parameters.snapshots > 0,
@@ -147,7 +147,8 @@ pub(super) fn goals(parameters: &Parameters) -> (Vec<Property<Model>>, Settling<
     let commands = parameters.commands;
     let are_answered = Box::new(move |view: &View| view.clients.has_answers(commands));
     let goals = Goals {
-        // The central server of a star topology must not stay down.
+        // The second number is the lowest id of a server that may stay down. In a star topology it
+        // is 1, because server 0 is the centre and must stay up.
         servers: (parameters.servers, parameters.star.into()),
         transfers_end: (parameters.transfers > 0).then_some(ENDS),
         reads_end: (parameters.reads > 0).then_some(ANSWERS_READS),

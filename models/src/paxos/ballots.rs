@@ -4,10 +4,10 @@
 //! A state's behaviour therefore depends mostly on the order and the owners of its ballots. For
 //! example, a rejected proposer picks its lowest ballot above the rival's, whatever the numbers.
 //!
-//! The exception is a proposer that starts or restarts. It knows only its own last ballot, and
-//! picks the next one *blindly*. Whether the new ballot exceeds the rival's depends on the gap
-//! between the two. If n blind picks can still occur, gaps of at most n rounds are therefore
-//! preserved, and larger gaps shrink to n.
+//! The exception is a proposer that starts or restarts. It knows only its own last ballot, so it
+//! advances by one round. Whether the new ballot exceeds the rival's depends on the gap between the
+//! two. Suppose that proposers can still start or restart n times. Then gaps of at most n rounds
+//! are preserved, and larger gaps shrink to n.
 //!
 //! With three proposers, gaps of any size matter, because a rejected proposer may not know the
 //! third one's ballot. This is the reason for [`PROPOSERS_MAX`](super::parameters::PROPOSERS_MAX).
@@ -56,12 +56,14 @@ pub fn canonical_with_gaps<P: AnyPaxos>(
     })
 }
 
-/// A marker for a proposer that has no ballot on disk, and may still pick its first ballot.
+/// Renumbering needs some facts about the proposers, as well as their ballots. `in_process` returns
+/// ballots as `(round, proposer)` pairs, so it encodes each fact as an extra pair.
 ///
-/// `BallotNumbering::in_process` returns a process's ballots as a set of `(round, proposer)` pairs.
-/// To mark a proposer, it adds the special pair `(proposer, marker)` to that set.
+/// The pair `(id, MAY_TAKE_THE_FIRST)` means that proposer `id` has no ballot on disk, and may
+/// still pick its first ballot.
 const MAY_TAKE_THE_FIRST: u16 = u16::MAX;
-/// A marker for a proposer that knows no rival's ballot.
+/// The pair `(id, BLIND)` in a set of ballots is not a real ballot. It records that proposer `id`
+/// will pick its next ballot without knowing any other proposer's ballot.
 const BLIND: u16 = u16::MAX - 1;
 
 /// Finds and renames the ballots in Paxos processes and messages.
@@ -124,9 +126,12 @@ pub(super) fn ballots(numbers: &[Number]) -> impl Iterator<Item = Ballot> {
     })
 }
 
-/// Renumbers rounds canonically, shrinking large gaps between them. A gap matters only when a
-/// proposer picks a ballot without knowing its rival's. Gaps are therefore capped at the number of
-/// such picks that remain: one for each future crash, and one for each `BLIND` proposer.
+/// Renumbers rounds canonically, shrinking large gaps between them.
+///
+/// A proposer that knows its rival's ballot jumps past it, however large the gap is. Otherwise the
+/// proposer advances by only one round. That can happen once for each future crash, and once for
+/// each proposer that knows no rival's ballot now (`BLIND`). Gaps larger than this total cannot be
+/// closed that way, so they shrink to the total.
 fn canonical_rounds(numbers: &[Number], faults: Faults) -> Renaming {
     rounds(numbers, u64::from(faults.crashes) + count(numbers, BLIND))
 }
@@ -146,7 +151,6 @@ fn raised_rounds(numbers: &[Number]) -> Renaming {
     ballots(numbers).map(raised).collect()
 }
 
-/// Collects the ballots that `visit` passes to its callback.
 fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
     let mut ballots = BTreeSet::new();
     visit(&mut |ballot| {

@@ -13,7 +13,7 @@ pub(crate) use titles::{Title, Titles, properties};
 /// A group of related flags. `--help` and the Explorer show the groups in the order below.
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 pub(crate) enum Group {
-    /// A model's five most important flags. They are in no other group.
+    /// A model's five most important flags.
     Main,
     Processes,
     Clients,
@@ -39,7 +39,7 @@ impl Group {
     }
 }
 
-/// The flags of the environment and of the reductions.
+/// The flags that the models have in common, by group.
 #[rustfmt::skip]
 const SHARED: [(Group, &str); 4] = [
     (Group::Faults, "crashes down-max recovery any-restarts drops partitions one-way heals"),

@@ -24,7 +24,8 @@ pub enum Participants {
 pub enum Peers {
     /// All other nodes.
     Others,
-    /// All nodes. A node rejects its own request for a vote, because the term is not newer.
+    /// All nodes, including the candidate. The candidate still does not get its own vote, because a
+    /// node votes only if the term in the request is higher than its current term.
     All,
 }
 
@@ -44,18 +45,18 @@ pub enum Compares {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Which {
-    /// Two-phase commit, with the given interpretation of participants.
+    /// Two-phase commit. The field says how participants vote.
     TwoPhaseCommit(Participants),
-    /// Raft, with the given interpretation of peers.
+    /// Raft. The field says whether a candidate counts itself among its peers.
     Raft(Peers),
-    /// Paxos, with a choice of which ballot an acceptor stores.
+    /// Paxos. The field says which ballot an acceptor stores.
     Paxos(Compares),
 }
 
 /// The parameters for a model of a textbook protocol.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
-    /// The sketch.
+    /// The textbook protocol to check.
     #[arg(skip = Which::Raft(Peers::All))]
     pub sketch: Which,
     /// Number of participants (2PC), nodes (Raft) or acceptors (Paxos)

@@ -49,7 +49,7 @@ pub fn late(run: &Measured, deadline: Duration) -> String {
     )
 }
 
-/// An actor's name without its number.
+/// For example, the role of "acceptor 2" is "acceptor".
 fn role(name: &str) -> &str {
     let numbered = name.rsplit_once(' ');
     numbered

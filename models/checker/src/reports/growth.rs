@@ -6,7 +6,7 @@ use itertools::Itertools;
 use super::facts::parts;
 use super::run::{RunReport, listed};
 
-/// The diagnosis lists at most this many distinct actions.
+/// The warning about an unbounded state space lists at most this many distinct actions.
 const ACTIONS_MAX: usize = 30;
 
 /// A part of the state counts as growing if, on average, it takes a new value at least once in this

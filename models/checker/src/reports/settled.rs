@@ -1,4 +1,5 @@
-//! The report for a liveness property that holds no matter in which state the system stabilises.
+//! The report for a liveness property that holds once the system *stabilises*: faults stop, and the
+//! network becomes synchronous. The system may stabilise in any reachable state.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 
@@ -10,8 +11,9 @@ use serde::Serialize;
 pub struct Settled {
     /// The name of the property.
     pub property: &'static str,
-    /// The maximum number of timeouts before the goal is reached, excluding timeouts that lie on a
-    /// cycle of states, such as idle heartbeats.
+    /// The maximum number of timeouts between stabilisation and the event that the property
+    /// requires, such as the election of a leader. Timeouts that can repeat forever, such as idle
+    /// heartbeats, are not counted.
     pub timeouts: u16,
     /// Like `timeouts`, but counts only the timeouts that start an election.
     pub campaigns: u16,

@@ -9,8 +9,8 @@
 //! Testing, ISSTA 2012). The probability of a kind does not depend on how many actions of that kind
 //! are enabled.
 //!
-//! A *witness* (an example or a counterexample) is shrunk by delta debugging (A. Zeller, R.
-//! Hildebrandt: Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002).
+//! A counterexample is shrunk by delta debugging (A. Zeller, R. Hildebrandt: Simplifying and
+//! Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002).
 
 use std::collections::HashSet;
 use std::hash::{BuildHasher, Hash};
@@ -116,8 +116,8 @@ where
     (simulation.result(stopped), taken)
 }
 
-/// Runs `work` on every thread. The argument tells `work` whether it is on the calling thread.
-/// Returns the resource limit that a thread has hit, if any.
+/// Runs `work(true)` on the calling thread, and `work(false)` on each additional thread. Returns
+/// the resource limit that a thread has hit, if any.
 fn on_all_threads(
     options: &Options<'_>,
     work: &(dyn Fn(bool) -> Option<End> + Sync),
@@ -196,7 +196,8 @@ struct Simulation<'a, M: Model> {
     first_seed: u64,
     judges_stuttering: bool,
     options: &'a Options<'a>,
-    /// For each property, the witness walk with the lowest seed.
+    /// For each property, the walk that found an example or a counterexample. If several walks
+    /// found one, the walk with the lowest seed is kept.
     shown: Vec<WitnessSlot<M>>,
     /// Of the walks that panicked, the one with the lowest seed.
     caught: Mutex<Option<(u64, CaughtPanic<M>)>>,
@@ -447,7 +448,6 @@ where
         }
         let run = self.shows(property, &walk.initial, &walk.actions);
         let run = run.expect("it has shown it before: otherwise the model is not deterministic");
-        // Validation is skipped if the model panics.
         let valid = catch_unwind(AssertUnwindSafe(|| {
             validate(self.model, property, &[], &run)
         }));

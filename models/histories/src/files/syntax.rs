@@ -76,7 +76,7 @@ impl Syntax {
         Ok(Step::Skip(1))
     }
 
-    /// Checks that the input is complete at the end of the file. `line` is used in the error.
+    /// Fails if the file has ended prematurely, for example before a closing bracket.
     pub fn finish(&self, line: u64) -> Result<(), FileError> {
         match self {
             Self::Maps { closing: None, .. } => Ok(()),

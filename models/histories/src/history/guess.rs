@@ -19,7 +19,8 @@ pub(super) struct Records<'a> {
 }
 
 impl<'a> Records<'a> {
-    /// Wraps `source`. If `keys` is `None`, the first records decide whether values contain keys.
+    /// `keys` says whether the values in `source` are `[key value]` pairs. If `keys` is `None`,
+    /// this function infers the answer from the first records.
     pub fn new(source: Source<'a>, keys: Option<Keys>) -> Result<Self, FileError> {
         let mut records = Self {
             source,
@@ -65,7 +66,8 @@ impl<'a> Records<'a> {
     }
 }
 
-/// Whether a two-element list is read as `[key value]` or as an ordinary value, and why.
+/// If an event's value is a two-element list, it may mean `[key value]`, or it may be an ordinary
+/// value. This enum says which interpretation applies to a history, and why.
 pub(super) enum Keys {
     /// A two-element list means `[key value]`, because the user passed `--keyed`.
     Given,
@@ -94,7 +96,8 @@ fn as_pair(value: &Datum) -> Option<(&Datum, &Datum)> {
     }
 }
 
-/// True if the operation takes no argument but has the value `[key nil]`, as a keyed read does.
+/// True for an event such as `read [key nil]`. A read takes no argument, so the first element of
+/// the pair can only be a key.
 fn has_only_a_key(event: &Event) -> bool {
     let has_argument = event.function.repeats_argument() || event.function == Function::Txn;
     !has_argument && matches!(as_pair(&event.value), Some((_, Datum::Nil)))
@@ -263,8 +266,8 @@ pub(super) fn object(
             }
             Function::Add if event.kind == EventKind::Invoke => match &event.value {
                 Datum::Integer(_) | Datum::Nil => has_adds = true,
-                // Treat a fraction as a counter's increment. The user then gets a clear error,
-                // because counters accept only integers.
+                // Take an operation such as `add 1.5` as a sign of a counter, not a set. The user
+                // then gets a clear error, because counters accept only integers.
                 Datum::Other(value) if value.parse::<f64>().is_ok() => has_adds = true,
                 _ => return Ok(ObjectKind::Set),
             },

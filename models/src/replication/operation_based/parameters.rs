@@ -42,7 +42,6 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// By default, two processes replicate sets.
     fn default() -> Self {
         Self {
             processes: const { NonZeroU16::new(2).expect("it is 2") },

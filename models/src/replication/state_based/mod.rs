@@ -20,7 +20,7 @@ pub(super) mod shown;
 
 /// The type that selects this protocol on the command line.
 pub mod entry {
-    /// State-based CRDTs, whose replicas merge their copies.
+    /// State-based CRDTs, whose replicas merge their states.
     #[derive(Clone, Copy, Debug)]
     pub struct StateBased;
 }
@@ -94,12 +94,12 @@ where
 
 /// The part of a process's state from which the model decides whether a message is obsolete.
 ///
-/// A crash erases volatile state, which could make a message useful again. `Known::of` therefore
-/// normally reads the disk. It reads volatile state only under the rule `BY_COPIES`, which is
-/// reserved for models without crashes.
+/// An obsolete message must stay obsolete even if the process crashes, so `Known::of` normally
+/// reads only the disk. Models without crashes may pass `BY_COPIES` to read volatile state instead.
 struct Known<'a, T: DataType> {
     copies: &'a BTreeMap<Key, Copy<T::State>>,
-    /// The peers that may lack this process's current copy. `None` means all, as after a crash.
+    /// For each object, the peers that may lack this process's latest version. `None` means that
+    /// every peer may lack it, which is what a process assumes after a crash.
     behind: Option<&'a Behind<Key>>,
 }
 

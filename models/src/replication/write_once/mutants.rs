@@ -1,5 +1,5 @@
-//! Mutants of write-once registers. Each must violate a given guarantee in a given instance.
-//! Mutants of the underlying Paxos are in [`crate::paxos::mutants`].
+//! Mutants of write-once registers. Each mutant names a property that it must violate, and the
+//! model instance to check. Mutants of the underlying Paxos are in [`crate::paxos::mutants`].
 
 use quorate::paxos::Rules;
 use quorate::registers::{Durable, Timer};
@@ -8,7 +8,7 @@ use super::Registers;
 use crate::mutant;
 use crate::paxos::mutants::OneIsEnough;
 
-/// A mutant of the registers.
+/// A deliberately broken variant of the write-once register protocol.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;

@@ -30,7 +30,8 @@ pub struct ProcessActor<P: Protocol> {
     pub protocol: P,
     /// The id of this process.
     pub me: ProcessId,
-    /// The requests to this process, each with a maximum count. `None` means no limit.
+    /// The requests that clients may submit to this process. The number beside a request limits how
+    /// often it is submitted, and `None` means no limit.
     pub requests: Vec<(P::Request, Option<u8>)>,
     /// Returns true for the outputs to store in the actor's state. Fewer outputs mean fewer states.
     pub keeps: fn(&P::Output) -> bool,
@@ -48,7 +49,8 @@ pub struct ActorState<P: Protocol> {
     pub outputs: BTreeSet<P::Output>,
 }
 
-/// A timer of the process, or a request that the application may make.
+/// A protocol timer or a client request. Requests are modelled as timers, because Stateright may
+/// fire a timer at any moment.
 #[derive_where(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum ActorTimer<P: Protocol> {
     /// A timer.

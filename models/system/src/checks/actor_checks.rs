@@ -102,9 +102,9 @@ fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) 
     let (mut report, actors) = (system.run(&request), LazyCell::new(|| actors.open(None)));
     for verdict in &mut report.check.properties {
         if verdict.name == SPENT || CONFORMANCE.contains(&verdict.name) {
-            // The Explorer can show only runs of the `ActorModel`. These properties check the
-            // soundness of the search itself, so their counterexamples need not be runs of that
-            // model. Drop their Explorer URLs.
+            // `SPENT` and `CONFORMANCE` test the checker's own soundness, so their counterexamples
+            // may not be runs of the `ActorModel`. The Explorer can show only runs of that model,
+            // so remove the link to the Explorer (`address`).
             (verdict.kind, verdict.address) = (KIND, None);
         } else if let (Some(false), Some(address)) = (verdict.holds, &verdict.address)
             && !actors.confirms(verdict.name, address)

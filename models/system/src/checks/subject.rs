@@ -118,7 +118,6 @@ pub fn explore<M: Searchable + Sync>(
     }
 }
 
-/// Checks all properties of `subject`.
 pub(crate) fn explore_ids<'a>(
     subject: &'a dyn Subject,
     options: &Options<'_>,

@@ -102,7 +102,6 @@ pub struct Class<'a> {
     pub canonical: &'a [Id],
 }
 
-/// A state, an action, and the next state.
 pub type ClassStep<'a> = (Class<'a>, Action, Class<'a>);
 
 /// Whether to include the messages when decoding ids into a `SystemState`. Omitting the messages
@@ -127,7 +126,8 @@ pub struct Outline {
     pub name: &'static str,
     pub expected: bool,
     pub kind: Kind,
-    /// The parts of a state that the property's main predicate (its goal or invariant) reads.
+    /// The parts of a state that the property's predicate reads. For "P leads to Q", this field
+    /// describes Q, and `trigger` describes P.
     pub goal: Scope,
     pub trigger: Option<Scope>,
     pub bound: Option<Scope>,
@@ -148,7 +148,8 @@ pub enum Kind {
     EveryStep,
     SomeStep,
     Eventually,
-    /// A leads-to property with this many independent trigger/goal pairs, such as one per process.
+    /// A conjunction of "P leads to Q" conditions, such as one for each process. The field is the
+    /// number of conditions.
     LeadsTo(usize),
     InfinitelyOften,
     EventuallyAlways,
@@ -167,10 +168,10 @@ impl Kind {
 #[derive(Clone, Copy)]
 pub struct Unreduced<'a>(pub &'a dyn Subject);
 
-/// Wraps a `Subject` as a Stateright model whose states are equivalence classes.
+/// Wraps a `Subject` as a Stateright model that merges equivalent states, such as states that
+/// differ only in their ballot numbers.
 pub type IdModel<'a> = Quotient<Unreduced<'a>>;
 
-/// A run of concrete states, without their canonical forms.
 #[derive(Clone)]
 pub struct IdRun {
     pub initial: State,
@@ -389,9 +390,9 @@ fn holds(model: &IdModel<'_>, state: &Representative<IdState>, predicate: Predic
 pub fn can_see_stuttering(system: &IdSystem<'_>, reads: &Reads) -> bool {
     match reads {
         Reads::ProcessStep => false,
-        // A promise is an assertion on protocol steps, and even a stuttering step can break it.
-        // Each step is checked when it is first cached, and a failure sets this flag. Until the
-        // flag is set, stuttering steps can safely be skipped.
+        // The property is an assertion on protocol steps, and even a stuttering step can violate
+        // it. Assertions run when a step is first computed, and a failure sets
+        // `has_broken_promise`. Until that happens, stuttering steps can safely be skipped.
         Reads::Promise => system.tables.has_broken_promise.load(Ordering::Relaxed),
         _ => true,
     }

@@ -232,7 +232,6 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Wording for System<P, A
     }
 }
 
-/// A state, and the action that follows it.
 type PathStep<P, A> = (SystemState<P, A>, Option<Action<P>>);
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
@@ -387,8 +386,8 @@ impl<'a> Story<'a> {
                 }
                 EventText::Lost(id, record) => self.line(id, LineKind::Lost, record.to_string()),
                 // `sent` is false if the network discarded the message as a duplicate. Such a
-                // message gets no arrow, except in a `Set` network, where resends would otherwise
-                // be invisible.
+                // message normally gets no arrow. But a `Set` network stores only one copy of each
+                // message, so its duplicates are drawn to keep retransmissions visible.
                 EventText::Sent(envelope, sent)
                     if sent || self.environment.network == NetworkKind::Set =>
                 {

@@ -1,12 +1,13 @@
 //! Removes *obsolete* messages from states: those that can no longer have an effect.
 //!
-//! The [`Application`] supplies rules. A rule tests a message against its sender, its receiver and
-//! the *view* (the history of requests and outputs). The message is obsolete if it passes all three
-//! tests of some rule ([`System::is_spent`]).
+//! The model's [`Application`] supplies rules that identify obsolete messages. Each rule has three
+//! tests. They compare a message with its sender's state, with its receiver's state, and with the
+//! *view* (the history of client requests and outputs). The message is obsolete if it passes all
+//! three tests of some rule ([`System::is_spent`]).
 //!
 //! The *reduced model* removes obsolete messages at once. The *unreduced model* keeps them in
-//! flight. There, a link's capacity (`link_max`) applies separately to obsolete messages, so they
-//! never displace other messages.
+//! flight. It counts obsolete and other messages separately against a link's capacity (`link_max`),
+//! so obsolete messages never displace the others.
 //!
 //! * **Claim:** the two models differ only in obsolete messages (in flight or awaiting a disk
 //!   flush), and in the steps that deliver or drop those. The models become quiescent in the same
@@ -87,7 +88,7 @@ pub struct Asked<P: Protocol + 'static> {
     pub violation: Option<Violation<P>>,
 }
 
-/// A message that the application wrongly declares obsolete.
+/// A message that the model declares obsolete, but that cannot safely be discarded.
 #[derive_where(Clone, Debug)]
 pub struct Violation<P: Protocol + 'static> {
     /// The message.
@@ -106,7 +107,8 @@ pub enum Fault<P: Protocol + 'static> {
         /// The process after the step.
         after: Process<P>,
     },
-    /// A change of the application's state makes the obsolete message relevant again.
+    /// A change of the clients' state (`Application::View`) makes the obsolete message relevant
+    /// again.
     RevivedByView,
     /// The message changes its receiver, or has an effect other than a reply.
     Changes {
@@ -192,8 +194,8 @@ impl<P: Protocol + 'static> Violation<P> {
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// True if the message is obsolete: by some rule of the application, it can no longer have an
-    /// effect. States that differ only in obsolete messages are equivalent.
+    /// True if the model declares the message obsolete, which means that the message can no longer
+    /// have an effect. States that differ only in obsolete messages are equivalent.
     pub fn is_spent(&self, state: &SystemState<P, A>, envelope: &Envelope<P::Message>) -> bool {
         let message = self
             .tables
@@ -208,8 +210,11 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self
     }
 
-    /// Checks a step of the unreduced model (`whole`). True if obsolete messages stay obsolete, and
-    /// delivering an obsolete message causes nothing but replies that are obsolete or lost.
+    /// Checks one step of a model that keeps obsolete messages in flight (see `Self::whole`).
+    /// Returns true if both conditions hold:
+    ///
+    /// * Every message that is obsolete in `state` is still obsolete in `next`.
+    /// * If `action` delivers an obsolete message, its only effects are obsolete or lost replies.
     pub fn keeps_spent_messages_spent(
         &self,
         state: &SystemState<P, A>,

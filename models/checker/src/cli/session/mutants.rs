@@ -30,8 +30,8 @@ impl Session<'_> {
         let watch = Watch::start(format!("{} mutant {name}", entry.name()));
         let progress = |progress: &Progress| watch.report(progress);
         let mut settings = self.settings(&progress);
-        // Do not stop at the first violation, because a mutant may violate other properties before
-        // its target property.
+        // Each mutant is meant to violate one particular property. The search may find violations
+        // of other properties first, so it must not stop at the first violation.
         settings.fails_fast = false;
         let report = check(&settings);
         watch.finish();

@@ -14,7 +14,8 @@ pub struct Trace {
     pub states: Vec<Node>,
     /// The number of steps before the cycle.
     pub cycle: Option<usize>,
-    /// The fairness class of each step of the cycle.
+    /// For each step of the cycle, the fair action that the step takes. `None` if no fairness
+    /// assumption covers the step.
     pub classes: Vec<Option<Class>>,
 }
 
@@ -86,7 +87,7 @@ impl Part {
     }
 
     /// Returns a run to `member`, followed by a cycle back to `member`. The cycle must be fair, so
-    /// it takes at least one edge of each fairness class that occurs in this subgraph.
+    /// it takes each fair action (`Edge::class`) in this subgraph at least once.
     ///
     /// This subgraph must be strongly connected.
     pub fn lasso(&self, component: &Component<'_>, member: usize) -> Trace {

@@ -1,5 +1,7 @@
-//! Interns sets of actor states and sets of histories. The `rounds` module represents many states
-//! at once by storing a set's id in place of a single value's id.
+//! Interns sets of actor states, and sets of values of Stateright's `history` variable.
+//!
+//! A system state normally holds one id for each actor's state, and one for the history. The
+//! `rounds` module replaces such ids with ids of sets, to represent many system states at once.
 
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::sync::Arc;
@@ -33,9 +35,9 @@ impl Hash for Set {
 
 pub struct Sets {
     table: Mirror<Set>,
-    /// Caches the equivalence classes that occur in each set of actor states. Two states are
-    /// equivalent if no property can distinguish them. The key is the set's id, and the value is an
-    /// index into `classes`.
+    /// Two actor states are equivalent if no property can distinguish them. For each interned set
+    /// of actor states, this map caches the equivalence classes of the set's members. The key is
+    /// the set's id, and the value is an index into `classes`.
     lists: HashMap<Id, u32>,
     classes: Lists,
     /// This map and the next two cache partial results of `witnessed_by_members`.

@@ -43,8 +43,10 @@ pub type Limit<'a> = &'a dyn Fn(usize) -> Option<quorate_checker::End>;
 
 type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
-/// A quiescent state, and a bit mask of liveness properties. Several paths of deliveries may lead
-/// to the state. A property's bit is set if the property is unmet on at least one of those paths:
+/// A state in which nothing is left to deliver or flush, and a bit mask of liveness properties.
+///
+/// Different delivery orders may give several paths to the same state. The mask holds each property
+/// that is *unmet* on at least one of those paths:
 ///
 /// * "Eventually always P" is unmet if P is false in some state of the path.
 /// * "P leads to Q" is unmet if P is true and Q is false in every state of the path.
@@ -53,11 +55,11 @@ pub type End = (State, Mask);
 
 #[derive(Clone, Copy)]
 enum Mode {
-    /// All processes run. The field records which liveness goals and leads-to triggers were true in
-    /// the previous state.
+    /// The search explores the steps of all processes. `Marks` records which predicates of the
+    /// liveness properties were true in the previous state.
     Whole(Marks),
-    /// Only some processes run. The field is the set of processes that are assumed to reply to
-    /// messages without changing their state.
+    /// The search explores the steps of only some processes. It assumes that the processes in the
+    /// `ProcessSet` reply to messages without changing their state.
     Part(ProcessSet),
 }
 
@@ -85,7 +87,8 @@ pub struct Deliveries<'a> {
     /// those goals. Under symmetry, the search therefore records only that a property has an unmet
     /// goal, and not which goal is unmet.
     pub is_symmetric: bool,
-    /// Whether permuting the processes changed a goal's value. Tested only if `is_symmetric`.
+    /// Whether a liveness predicate gave different results for a state and for a permutation of
+    /// that state. If so, symmetry reduction is unsound. Tested only if `is_symmetric`.
     pub has_seen_asymmetry: bool,
     pub scratch: Scratch,
     pub seen: Seen,
@@ -93,7 +96,8 @@ pub struct Deliveries<'a> {
     /// The indexes of the violated invariants. `Runner::take_violated` empties this list.
     pub violated: Vec<usize>,
     marks: Cache<Marks>,
-    /// Caches the quiescent states that each state can reach, as an interned list.
+    /// For each visited state, caches the states that can result once all messages are delivered
+    /// and all writes are flushed. The value is the id of an interned list.
     ends: HashMap<Key, Id>,
     /// Caches [`Self::search_part`], which is often called with the same arguments.
     parts: Cache<(Id, Option<ProcessId>)>,
@@ -155,8 +159,8 @@ impl<'a> Deliveries<'a> {
     /// Returns the quiescent states that `next` can reach by deliveries and disk flushes. They are
     /// sorted by content hash, so the order is deterministic.
     ///
-    /// `next` is the result of taking `action` in a quiescent state. `marks` holds the liveness
-    /// goals and leads-to triggers that were true before `action`.
+    /// `next` is the result of taking `action` in a quiescent state. `marks` records which
+    /// predicates of the liveness properties were true before `action`.
     pub fn ends(
         &mut self,
         context @ (system, _): Context<'_>,
@@ -174,7 +178,8 @@ impl<'a> Deliveries<'a> {
         //    `Some` only if that is so.
         // 2. Every P is false just before `action`, or every P is false just after `action`.
         //
-        // A cycle through this step then violates every property, whatever the skipped states are.
+        // A run that repeats this step forever then makes every P false infinitely often. Such a
+        // run violates every property, regardless of the skipped states.
         let is_blind = self.goals.placeholders.is_some()
             && (marks.reached == 0 || self.marks(system, next).reached == 0);
         let by_parts = is_blind.then(|| self.ends_by_parts(context, action, next));
@@ -257,8 +262,9 @@ impl<'a> Deliveries<'a> {
                             unchanging.insert(to);
                         }
                     }
-                    // A duplicate message is about to change the receiver a second time. Check the
-                    // invariants now, because no other code visits this intermediate state.
+                    // If this loop has already changed the receiver, and a duplicate message
+                    // changes it again, then `whole` is an intermediate state. No other code visits
+                    // that state, so check the invariants here.
                     if changes && receiver != parts(state).0[to.index()] {
                         self.check(&whole, None);
                     }

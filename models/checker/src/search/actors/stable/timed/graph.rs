@@ -94,7 +94,8 @@ pub struct Graph {
     nodes: Lists,
     /// The node from which each node was first reached, or `NONE`.
     parents: Vec<Node>,
-    /// For each `Configuration`, the cached id of its list of pending timers.
+    /// Caches the pending timers for each combination of actor states. The index is a
+    /// `Configuration`, and the value is the id of an interned list.
     timer_lists: Vec<Option<u32>>,
 }
 
@@ -131,10 +132,14 @@ impl Graph {
         self.intern(&[configuration, zone, 0], NONE)
     }
 
-    /// Returns the actors' states in `node`, the id of its zone, and a flag. The flag is true if a
-    /// leads-to property is waiting for its goal.
+    /// Decodes `node` into three parts:
     ///
-    /// A start node has no zone, so its whole state is returned as `Err` instead.
+    /// * the actors' states;
+    /// * the id of the zone (the bounds on when the timers expire);
+    /// * for a property "P leads to Q", whether the run is waiting for Q.
+    ///
+    /// A node from which the search starts has no zone yet. For such a node, `Err` holds the whole
+    /// state.
     pub fn parts(&self, node: Node) -> Result<(Configuration, u32, bool), State> {
         match *self.nodes.get(node) {
             [configuration, zone, is_open] => Ok((configuration, zone, is_open == 1)),
@@ -196,7 +201,8 @@ impl<'b> Walker<'_, 'b> {
         )
     }
 
-    /// The number of ticks that `node` adds to the worst-case duration of a path through it.
+    /// Time passes in a node while the actors wait for the next timeout. Returns the number of
+    /// ticks that this wait adds to the worst-case duration of a path through `node`.
     pub fn wait(&self, node: Node) -> i64 {
         (self.graph.parts(node)).map_or(0, |(_, zone, _)| self.shared.zones.get(zone).wait())
     }
@@ -321,8 +327,9 @@ impl<'b> Walker<'_, 'b> {
         ends.is_ok_and(|ends| ends.iter().all(is_same))
     }
 
-    /// Returns the timers that the zone at the end of an edge can omit, as a bit mask over
-    /// `timer_list`. A timer can be omitted if both conditions hold:
+    /// A zone tracks when each timer can expire, and tracking fewer timers gives fewer zones.
+    /// Returns the timers that need no tracking after an edge, as a bit mask over `timer_list`. A
+    /// timer needs no tracking if both conditions hold:
     ///
     /// 1. Its remaining time is still arbitrary: the edge did not set the timer, and the previous
     ///    zone (`zone`) does not track it.
@@ -399,9 +406,10 @@ impl<'b> Walker<'_, 'b> {
             timer_list,
             set,
             free,
-            // Whether to reset the clock that measures how long the run has waited for its goal.
-            // `DeliveriesEnd` checks only safety and that the network drains, so it does not need
-            // this clock. Resetting the clock on every edge then avoids needless zones.
+            // Whether to reset the clock that measures how long the liveness property has been
+            // waiting. A search of kind `DeliveriesEnd` has no liveness condition, and ignores this
+            // clock. It resets the clock on every edge, so that nodes do not differ in the clock
+            // alone.
             restarts: !continues || self.graph.goal.kind == Kind::DeliveriesEnd,
         };
         let zone = self.shared.zones.after(firing, timers);
@@ -463,7 +471,8 @@ impl<'b> Walker<'_, 'b> {
         Ok(())
     }
 
-    /// Rebuilds the steps of an edge.
+    /// An edge summarises several steps: usually a timeout and the deliveries that follow it. The
+    /// graph does not store those steps, so this function recomputes them.
     pub fn segment(&mut self, from: Node, edge: &Edge) -> Segment {
         let (fired, moves): (_, Vec<TimedEvent>) = match self.graph.parts(from) {
             Ok((configuration, zone, is_open)) => {
@@ -500,7 +509,6 @@ impl<'b> Walker<'_, 'b> {
         }
     }
 
-    /// Rebuilds the steps of each edge of `path`, which begins at the node `from`.
     pub fn segments(&mut self, mut from: Node, path: &[Edge]) -> Vec<Segment> {
         let segments =
             (path.iter()).map(|edge| self.segment(std::mem::replace(&mut from, edge.to), edge));

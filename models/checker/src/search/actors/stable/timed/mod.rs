@@ -22,8 +22,9 @@
 //! | `liveness` | finds violations and the worst-case time to the goal |
 //! | `endings`, `schedule` | rebuild a run, and assign times to its steps |
 //!
-//! `safety_after_stabilisation` uses a second graph, which keeps the history and each crashed
-//! actor's state. Invariants are evaluated in every state, including those between timeouts.
+//! With the option `safety_after_stabilisation`, a separate search checks invariants. Its states do
+//! include the `history` variable and each crashed actor's state. It evaluates the invariants in
+//! every state, including those between timeouts.
 
 use super::Context;
 use super::configurations::Configuration;
@@ -55,7 +56,7 @@ const TOO_LONG: &str =
     "A path misses the deadline, but has too many timeouts to be confirmed. Raise --memory.";
 const NO_TIMES: &str = "A path violates it, but no run with times was found for that path.";
 
-/// A state at the moment of stabilisation, from which the search starts.
+/// A state in which the network becomes synchronous. The search starts from such states.
 #[derive(Clone)]
 pub struct Start {
     pub origin: Origin,
@@ -64,7 +65,7 @@ pub struct Start {
     pub network: Vec<Id>,
     /// The properties to check from this state.
     pub properties: Mask,
-    /// The properties that are already waiting for their goal.
+    /// The "P leads to Q" properties for which P has already occurred, but Q has not yet followed.
     pub open: Mask,
 }
 
@@ -205,10 +206,10 @@ impl Timed {
                 it.visit(&mut self.shared, context, start);
             }
             self.is_over = it.is_violated() && it.graph.goal.ends_search;
-            // A property that is not expected to hold (`!expected`) can be violated without failing
-            // the check. The check must still fail if the actors can exchange messages forever
-            // without time passing. Keep looking for such a run, using a copy of the property that
-            // has no liveness condition.
+            // A property's search also detects livelock, in which actors exchange messages forever
+            // without time passing. The search ends at a violation, but an expected violation does
+            // not fail the check, so a livelock could go unnoticed. Start another search that
+            // ignores the liveness condition (`never_due`).
             if it.is_violated() && !it.graph.goal.expected {
                 let goal = it.graph.goal.never_due();
                 self.properties.push(Property::new(goal, true));
@@ -245,15 +246,15 @@ impl Timed {
             })
     }
 
-    /// Discards the violations and other failures that were found from certain start states.
-    /// `is_it` selects those start states. The search must not be resumed afterwards.
+    /// Discards each violation or other failure whose start state satisfies `is_it`. The search
+    /// must not be resumed afterwards.
     pub fn forget(&mut self, is_it: impl Fn(Origin) -> bool) {
         self.violations.retain(|it| !is_it(it.3.origin));
         (self.properties.iter_mut()).for_each(|it| _ = it.ending.take_if(|it| is_it(it.1.origin)));
     }
 
-    /// The longest time, in ticks, that any run waited for the goal of `property`. Returns `None`
-    /// if the goal was true whenever the property required it.
+    /// The longest time, in ticks, that any run took to reach the condition that the liveness
+    /// property requires. Returns `None` if no run ever had to wait for that condition.
     ///
     /// Messages take no time, so a wait can last zero ticks. Such a wait may be returned as `NEVER`
     /// (`i64::MIN`), so use the result only for comparisons.
@@ -300,8 +301,9 @@ impl Timed {
             (Some((Ending::Cascade(_), _)), _) => return Finding::Open(CASCADE.to_owned(), None),
             (Some((Ending::TooLong, _)), _) => return Finding::Open(TOO_LONG.to_owned(), None),
             _ if !is_complete => None,
-            // No worst-case time was recorded. Either the longest wait took zero ticks, or no run
-            // waited.
+            // No worst-case time was recorded. If the property ever had to wait for its condition
+            // to become true (`was_due`), the wait took zero ticks. Otherwise there is no time to
+            // report.
             (_, None) => {
                 let was_due = self.shared.exchanges.due >> it.graph.goal.property & 1 == 1;
                 was_due.then_some(Within::Ticks(Some(0), None))
