@@ -22,7 +22,7 @@ where
         asks: |at, request| !matches!(request, Request::Abort(_)) || at == ProcessId(1),
         begins: |_| true,
         ends: have_decided,
-        // The coordinator is co-located with the first participant.
+        // The coordinator (process 0) and the first participant (process 1) share node 0.
         node: |_, process| process.index().saturating_sub(1),
     };
     let runs = [("commits", false), ("aborts", true)].into_iter();

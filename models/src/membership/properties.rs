@@ -240,8 +240,9 @@ fn reachable(parameters: &Parameters) -> Conditions {
             }),
         ),
         (
-            // Truncation needs a leader that lacks one of a server's log entries. With fewer than
-            // three voters, every election needs that server's vote, which the server would refuse.
+            // A server truncates its log only if a new leader lacks one of the server's entries.
+            // The server would not vote for that leader, so the other voters must form a majority
+            // without it. That takes at least three voters.
             is_contested && first.voters.len() > 2 && !parameters.pre_vote,
             TRUNCATED,
             in_some_step(|before, now| {
@@ -321,9 +322,10 @@ fn servers_where(state: &ModelState, holds: impl Fn(&Server) -> bool) -> Process
     servers.map(|(id, _)| id).collect()
 }
 
-/// Checks Leader Completeness for every server that could win the next election. The check assumes
-/// that a candidate gets a vote whenever its log is at least as up to date as the voter's. It thus
-/// finds a violation even if the bound on terms prevents the election itself.
+/// Checks that every server that could win the next election has all committed entries (Leader
+/// Completeness). A server could win if its log is at least as up to date as each log in some
+/// quorum. The election need not take place, so this check finds a violation even if the bound on
+/// terms prevents another election.
 fn electable_servers_are_complete(model: &Model, state: &ModelState) -> bool {
     let operator = model.application();
     state.live().all(|(_, server)| {

@@ -52,7 +52,7 @@ const fn mutant(
     }
 }
 
-/// An acceptor that has compacted the requested slots reports that it has no votes.
+/// Bug: an acceptor that has compacted the requested slots reports that it has no votes.
 fn reports_nothing_compacted(_: &State<Register>, _: &State<Register>, all: Effects) -> Effects {
     instead(all, |message| match *message {
         Message::Compacted { ballot, .. } => Some(Message::Promise {
@@ -65,7 +65,7 @@ fn reports_nothing_compacted(_: &State<Register>, _: &State<Register>, all: Effe
     })
 }
 
-/// A `Promise` carries the log's first votes instead of the votes for the requested slots.
+/// Bug: a `Promise` carries the log's first votes instead of the votes for the requested slots.
 fn reports_from_the_start(_: &State<Register>, now: &State<Register>, mut all: Effects) -> Effects {
     for effect in &mut all {
         if let Effect::Send { message, .. } = effect
@@ -135,7 +135,8 @@ fn resends_without_asking(_: &State<Register>, now: &State<Register>, mut all: E
     all
 }
 
-/// Recovery truncates as Raft does: it drops trailing votes whose ballot is not the log's highest.
+/// Bug: a restarting server drops the votes at the end of its log if their ballots are lower than
+/// an earlier slot's ballot. This imitates Raft, where terms never decrease along the log.
 fn truncates(_: ProcessId, disk: &mut Durable<Register>) {
     let highest = disk.log.votes().map(|(_, ballot, _)| ballot).max();
     let records = std::mem::take(disk).records();
@@ -149,7 +150,8 @@ fn truncates(_: ProcessId, disk: &mut Durable<Register>) {
     }
 }
 
-/// Recovery drops the whole log if there is a snapshot, as Raft does for a conflicting snapshot.
+/// Bug: a restarting server drops its whole log if it has a snapshot. This imitates Raft, which
+/// discards a log that conflicts with a snapshot.
 fn drops_later_votes(_: ProcessId, disk: &mut Durable<Register>) {
     let has_snapshot = disk.snapshot.is_some();
     for record in std::mem::take(disk).records() {

@@ -28,7 +28,8 @@ use crate::system::{Campaigns, SystemState, Timers, renumbering};
 /// Paxos with any number of ballots.
 pub type Unbounded<P> = Quotient<Model<P>>;
 
-/// The model of Paxos with any number of ballots.
+/// Makes `model` finite without a bound on ballots, by treating states as equal if they differ only
+/// by a renumbering of their ballots.
 pub fn unbounded<P: AnyPaxos>(model: Model<P>) -> Unbounded<P> {
     renumbering::quotient(model, &BallotNumbering)
 }
@@ -111,9 +112,9 @@ pub(super) fn progress<P: AnyPaxos>(parameters: &Parameters) -> Property<Model<P
                         && follows(model, state, process)
                         && waits(state, process)
                 },
-                // The goal is that the process stops waiting. The goal also counts as met after a
-                // change of leader, if the new leader has no proposal or if this process was the
-                // old leader.
+                // The goal is that the process stops waiting. A change of leader can also end the
+                // obligation: the new leader may have no proposal (`!leads`), or this process may
+                // be a proposer that is no longer the leader (`!follows`).
                 |model: &Model<P>, state: &ModelState<P>, case| {
                     let process = waiting_process(model, case);
                     !leads(state) || !follows(model, state, process) || !waits(state, process)
@@ -129,8 +130,9 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Unbounded<
     Model::<P>::fairness_of_classes(environment, environment.crashes > 0 && environment.recovery)
 }
 
-/// Liveness is checked separately for each proposer and each learner. Returns the process for check
-/// number `case`. Proposers are numbered first.
+/// A liveness property has one case for each proposer, followed by one for each learner. Returns
+/// the process that `case` is about. The acceptors' ids lie between those two groups, and are
+/// skipped.
 pub(super) fn waiting_process<P: AnyPaxos>(model: &Model<P>, case: usize) -> ProcessId {
     let proposers = usize::from(model.application().proposers);
     let acceptors = model.protocol().quorums().acceptors();

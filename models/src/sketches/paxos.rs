@@ -34,7 +34,8 @@ pub struct Paxos {
     pub proposers: u16,
     /// The number of acceptors. Their ids follow the proposers' ids.
     pub acceptors: u16,
-    /// Selects the ballot that an acceptor stores: the last accepted or the last promised.
+    /// An acceptor compares each incoming ballot with one stored ballot. This field selects which
+    /// ballot is stored: the last accepted or the last promised.
     pub compares: Compares,
 }
 
@@ -115,10 +116,10 @@ pub enum Message {
     Accepted(Ballot, Value),
 }
 
-/// A request of the application to a proposer.
+/// A client's request to a proposer.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Request {
-    /// Starts phase 1 with the proposer's ballot for this round number.
+    /// Starts phase 1. The ballot consists of this round number and the proposer's id.
     Prepare(u64),
     /// Starts phase 2 with this value. The proposer ignores the request unless the value is its own
     /// or came in a `Promise`.
@@ -449,7 +450,8 @@ fn proposed(state: &ModelState) -> BTreeSet<(Ballot, Value)> {
     accepts.collect()
 }
 
-/// The proposals that a majority has accepted.
+/// The proposals that a majority has accepted. The network must keep every message ever sent,
+/// because this function counts the `Accepted` messages there.
 fn chosen(model: &Model, state: &ModelState) -> Vec<(Ballot, Value)> {
     let sketch = model.protocol().0;
     let has_majority = |(ballot, value): &(Ballot, Value)| {

@@ -31,8 +31,8 @@ fn coordinator<'a, P: AnyTwoPhaseCommit>(running: &[&'a Process<P>]) -> Option<&
     })
 }
 
-/// Requests `Begin` once no earlier transaction is collecting votes. Such a transaction could still
-/// commit, and the client would wrongly conclude that its own transaction had committed.
+/// An earlier transaction that is still collecting votes could commit, and the client would mistake
+/// that commit for its own. The client therefore requests `Begin` only once all voting has ended.
 fn begin<P: AnyTwoPhaseCommit>(running: &[&Process<P>]) -> Requests {
     let is_idle =
         |it: &Coordinator| (it.transactions.values()).all(|it| it.phase() != Phase::Voting);

@@ -50,7 +50,7 @@ fn assert_status(explorer: &Explorer, request: &str, status: u16) -> String {
     response
 }
 
-/// A request with a valid `Host`. `rest` has further fields, the empty line and the body.
+/// A request with a valid `Host` header. `rest` has any other headers, the empty line and the body.
 fn request(method_and_target: &str, rest: &str) -> String {
     format!("{method_and_target} HTTP/1.1|Host: localhost|{rest}")
 }

@@ -1,5 +1,5 @@
-//! Mutants whose bugs appear only in a model with timer durations, deadlines or new client
-//! requests.
+//! Mutants with liveness bugs. To find these bugs, a model must track timer durations or deadlines,
+//! or check that the servers still apply a newly submitted command.
 
 use std::time::Duration;
 
@@ -45,7 +45,7 @@ fn slow_heartbeat<P: Protocol<Timer = Timer>>(
     });
 }
 
-/// Keeps every message in the leader's in-flight window, even after the follower acknowledges it.
+/// Bug: a message stays in the leader's in-flight window even after the follower acknowledges it.
 fn leak(progress: &mut PerProcess<Progress<Register>>) {
     for follower in (0..).map(ProcessId).take(progress.iter().len()) {
         if let Sending::Pipeline { in_flight } = &mut progress[follower].sending {

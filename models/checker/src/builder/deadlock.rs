@@ -1,4 +1,4 @@
-//! Detects deadlocks, by testing whether a state has a step that makes progress.
+//! Detects deadlocks, by testing whether any enabled action changes the state.
 
 use stateright::Model;
 use stateright::actor::{ActorModel, ActorModelAction, ActorModelState, Network};

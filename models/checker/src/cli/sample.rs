@@ -1,4 +1,4 @@
-//! The command `sample`.
+//! The command `sample`, which simulates random runs in which messages have delays.
 //!
 //! This module is public for `quorate-actors`, and may change in any release.
 
@@ -36,7 +36,8 @@ pub struct SampleFlags {
     address: String,
 }
 
-/// A time in whole milliseconds, or "stuck".
+/// Formats the time that a run took to reach a liveness goal, in whole milliseconds. `None` means
+/// that the run did not reach the goal, and is formatted as "stuck".
 pub fn rounded(time: Option<Duration>) -> String {
     time.map_or("stuck".to_owned(), |it| {
         count((it.as_secs_f64() * 1e3).round() as usize)
@@ -197,7 +198,6 @@ impl SampleFlags {
     }
 }
 
-/// The `sample` command of a user's program. The field is the sampling function.
 pub(crate) struct SampleCommand<F>(pub F);
 
 impl<F: Fn(&Sampling) -> Result<SampleReport, UsageError> + Sync> AddedCommand

@@ -1,4 +1,4 @@
-//! Pages that show recorded runs without a server.
+//! Builds static Explorer pages, which show recorded runs and need no server.
 
 use serde_json::{Value, json};
 
@@ -44,8 +44,8 @@ impl RecordedPage {
     ) -> Result<(), NoSuchRun> {
         let (titles, exhibit) = (Titles::of(Some(entry)), &opened.exhibit);
         let (mut run, mut scenes) = (exhibit.run(numbers)?, exhibit.scenes(numbers)?);
-        // A static page cannot branch off the recorded run, so drop all enabled actions except
-        // deliveries. The picture of the cluster needs those.
+        // Each state lists its enabled actions, but the user of a static page cannot take them.
+        // Keep only the deliveries, which the page needs to draw the cluster.
         for (state, picture) in run.states.iter_mut().zip(&mut scenes) {
             let all = state.next.drain(..).zip(picture.interventions.drain(..));
             let deliveries = all.filter(|(next, _)| next.action.kind == ActionKind::Delivery);

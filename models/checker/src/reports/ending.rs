@@ -76,16 +76,16 @@ pub(crate) struct Subsumption {
 }
 
 impl Subsumption {
-    /// A report records that the search used subsumption by listing a dummy property with one of
-    /// these names. The second name means that the search also merged states, by taking the union
-    /// of their message sets.
+    /// If the search used subsumption, its report lists a dummy property with one of these names.
+    /// The second name means that the search also merged states, by taking the union of their
+    /// message sets.
     pub const NAMES: [&str; 2] = [
         "no guard or invariant depends on a message's absence",
         "merged states only prove invariants",
     ];
 
     /// A report has no field for this struct, so it stores the struct as a dummy property. Returns
-    /// the name and the reason of that property.
+    /// that property's name and explanatory text, which encode `is_merged` and `tuples`.
     pub fn verdict(self) -> (&'static str, String) {
         let name = Self::NAMES[usize::from(self.is_merged)];
         (name, format!("{} tuples", self.tuples))

@@ -34,16 +34,17 @@ pub struct Presentation {
     /// Each entry is a key on a line of its own, followed by the sentence on one or more indented
     /// lines. A lookup tries the key `MODEL: PROPERTY` first, then `PROPERTY`, then `MODEL`.
     pub reasons: &'static str,
-    /// The properties that the summary highlights. A model with fewer than two headlines gets a
-    /// one-line summary.
+    /// The properties that the summary highlights. If there are fewer than two, the summary has
+    /// only one line for the whole model.
     pub headlines: Vec<Headline>,
-    /// A headline for a property that several models check. The summary prints one line for all of
-    /// those models, after the last one. The line is omitted if that last model has fewer than two
-    /// `headlines`.
+    /// A property that several models check, and that the summary reports in one combined line.
+    /// That line follows the results of the last such model. It is omitted if that model has fewer
+    /// than two `headlines`.
     ///
-    /// In the headline's text, `{program}` becomes the program's name. `{models}` lists the models
-    /// in which the property was not shown to hold. If the property holds everywhere, `{models}`
-    /// lists all models that check it. The line ends with the last listed model's bounds.
+    /// The text may contain `{program}` and `{models}`. `{program}` becomes the program's name. If
+    /// the property holds in every model that checks it, `{models}` lists them all. Otherwise,
+    /// `{models}` lists only those in which the property was not shown to hold. The line ends with
+    /// the bounds of the last model in that list.
     pub shared: Option<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,
@@ -58,11 +59,13 @@ pub struct Presentation {
     /// group is a heading and a space-separated list of flag names without leading dashes. A flag
     /// belongs to the first group that lists it. Unknown flags are ignored.
     pub parameter_groups: Vec<(&'static str, &'static str)>,
-    /// Enables *free play*, the Explorer mode that lifts the model's bounds. The function receives
-    /// the instance or mutant that the user opened, with its parameters, and returns the flags to
-    /// apply. If this field is `None`, the Explorer offers only bounded instances.
+    /// Enables *free play*, the Explorer mode in which a run can go beyond the model's bounds. The
+    /// function receives the instance or mutant that the user opened, and its parameters. It
+    /// returns the flags that relax the bounds. With `None`, the Explorer offers only bounded
+    /// instances.
     pub free_play: Option<fn(&About, &Value) -> FreePlay>,
-    /// The instance that the front page opens for free play. `None` means the default instance.
+    /// The instance that the Explorer's front page opens with relaxed bounds (see `free_play`).
+    /// `None` means the default instance.
     pub free_play_instance: Option<&'static str>,
 }
 
@@ -74,9 +77,10 @@ pub struct Presentation {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct FreePlay {
-    /// The flags that lift the bounds. They override the user's flags.
+    /// The flags that relax the model's bounds, such as `--terms 1000`. They override the user's
+    /// flags.
     pub fixed: String,
-    /// The flags that the user may override.
+    /// Further flags for the model, which apply unless the user gives other values.
     pub defaults: String,
     /// Text that tells the user which limits still apply.
     pub limits: String,
@@ -164,8 +168,8 @@ pub struct Headline {
 }
 
 impl Headline {
-    /// Creates a headline that covers every instance in which `property` should hold. `text` states
-    /// the property and its assumptions in a few words.
+    /// Creates a headline that combines the results for `property` from all instances in which it
+    /// should hold. `text` states the property and its assumptions in a few words.
     pub fn holds(property: &'static str, text: &'static str) -> Self {
         Self {
             property,

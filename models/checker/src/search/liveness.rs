@@ -37,7 +37,8 @@ pub struct Space<'a> {
     pub has_boundary: bool,
 }
 
-/// A liveness property. Each predicate is given as the set of expanded states that satisfy it.
+/// A liveness property. Each predicate is given as the set of states that satisfy it. The sets
+/// cover only states whose successors the search has computed.
 pub struct LivenessProperty<'a> {
     pub kind: Kind<'a>,
     /// The states that meet the goal.
@@ -180,14 +181,14 @@ impl Space<'_> {
             property.kind,
             Kind::InfinitelyOften | Kind::EventuallyAlways
         ) {
-            // Every allowed state is a root and is already in `region`, so no traversal is needed.
+            // For these kinds, `is_root` equals `is_allowed`, so `region` is already complete.
             return region;
         }
         let all_roots = region.clone();
         let mut roots = all_roots.iter();
         let mut batch = Vec::new();
         loop {
-            // The steps of a batch are loaded together, so that the cache misses overlap.
+            // Prefetch the outgoing steps of several states at once, so that cache misses overlap.
             batch.extend(open.drain(open.len().saturating_sub(BATCH)..));
             batch.extend(roots.by_ref().take(BATCH - batch.len()));
             if batch.is_empty() {
@@ -398,7 +399,8 @@ impl<'a> UnmetRequirements<'a> {
         self.must = self.must.filter(|must| !must.contains(state));
     }
 
-    /// Records a step of the cycle. Every action that causes the same transition counts as taken.
+    /// Records that the cycle moves from `from` to `to`. Several actions may lead from the one
+    /// state to the other. A run can use a different action on each lap, so all count as taken.
     fn take(&mut self, from: Number, to: Number) {
         for step in self.space.graph.steps_of(from) {
             if step.target == to && self.members.contains(to) {

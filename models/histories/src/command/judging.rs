@@ -27,7 +27,7 @@ pub(super) struct Judging {
     pub svg: Option<PathBuf>,
 }
 
-/// The title and the operations of each violation to draw.
+/// The violations to draw. Each has a title and a list of the operations involved.
 type Pictures = Vec<(String, Vec<ToldOperation>)>;
 
 impl Judging {

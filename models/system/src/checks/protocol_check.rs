@@ -38,14 +38,15 @@ struct Added {
 
 /// A protocol with requests and properties to check. `docs/your-own/tutorial.md` has an example.
 ///
-/// One invariant is built in: replaying the records that a process has written must yield
-/// [`Protocol::durable`] of its state.
+/// One invariant is built in. [`Protocol::durable`] says what a process in a given state should
+/// have on disk. Replaying the records that the process has written must yield exactly that.
 ///
 /// # Default fairness
 ///
 /// Liveness properties assume that requests are submitted and messages in flight are delivered.
 /// They also assume each of the following if the environment enables it: timers fire, writes
-/// complete, processes recover, partitions heal, the system stabilises. Faults need not happen.
+/// complete, processes recover, partitions heal, the network becomes synchronous. Faults need not
+/// happen.
 ///
 /// Timers that fire only in quiescent states get strong fairness. All other fairness is weak.
 #[derive(Clone, Debug)]
@@ -161,7 +162,8 @@ where
         self.property(Property::holds(name, condition))
     }
 
-    /// Adds a fairness assumption. Actions that it does not cover keep their default fairness.
+    /// Adds a fairness assumption for some actions. All other actions keep the fairness described
+    /// under "Default fairness" in this type's documentation.
     pub fn fairness(mut self, fairness: Fairness<Model<P>>) -> Self {
         self.fairness.push(fairness);
         self
@@ -270,8 +272,9 @@ fn default_fairness<P: Protocol>(environment: &Environment) -> Vec<Fairness<Mode
     match environment.timers {
         Timers::Never => {}
         Timers::Asynchronous if !environment.stabilises => fairness.push(System::timers()),
-        // If timeouts are accurate or the system has stabilised, timers fire only in quiescent
-        // states. Retransmissions can then keep disabling a timer, so fairness must be strong.
+        // In the remaining cases, a timer may have to wait until no message is left to handle. Each
+        // retransmission then disables the timer briefly. Weak fairness would never force such a
+        // timer to fire, so fairness must be strong.
         _ => fairness.push(Fairness {
             strength: Strength::Strong,
             ..System::timers()

@@ -16,7 +16,8 @@ use super::{Id, IdSystem, Part};
 /// Maps ballots or terms to their new values. Those not in the map are unchanged.
 pub type Renaming = BTreeMap<Number, u64>;
 
-/// A type-erased `Numbering`: callbacks that find and rename ballots or terms.
+/// Callbacks that find and rename ballots or terms. They work on interned ids, so that this module
+/// need not be generic over the protocol.
 pub trait NumberCallbacks {
     /// The ballots or terms in a process or a message.
     fn numbers(&self, part: Part) -> BTreeSet<Number>;
@@ -24,12 +25,13 @@ pub trait NumberCallbacks {
     /// Applies `renaming` to a process or a message.
     fn renamed(&self, part: Part, renaming: &Renaming) -> Id;
 
-    /// Chooses the renaming that converts a state to `form`. `numbers` lists the state's ballots or
-    /// terms.
+    /// Chooses new values for `numbers`, which are all the ballots or terms in one state. `form`
+    /// selects either the canonical values or higher ones.
     fn renaming(&self, form: Form, numbers: &[Number], counters: Counters) -> Renaming;
 }
 
-/// Selects which equivalent state a renumbering of ballots or terms produces.
+/// Renumbering a state's ballots or terms yields a state with the same behaviour. There are many
+/// such states, and `Form` selects one.
 #[derive(Clone, Copy, Debug)]
 pub enum Form {
     Canonical,
@@ -44,8 +46,9 @@ pub struct NumberCache {
     /// For each process state, the hash of its set of ballots or terms, or 0 if not yet computed.
     in_processes: Vec<u128>,
     in_outboxes: Vec<u128>,
-    /// Caches the renaming that makes a state canonical. The key is a hash of the state's ballots
-    /// or terms, its crash count, and whether the system has stabilised.
+    /// Caches the renaming that makes a state canonical. The key is a hash of all that the renaming
+    /// depends on: the ballots or terms, the crash count, and whether the network is synchronous
+    /// yet.
     renamings: Cache<Id>,
     renamed: Cache<Id>,
 }

@@ -1,5 +1,6 @@
 //! Checks assertions about single calls of `Protocol::step`, such as the precondition for sending a
-//! message or emitting an output. They are called *promises*, but are unrelated to those of Paxos.
+//! message or emitting an output. Such an assertion is called a *promise*. It is unrelated to a
+//! promise in Paxos.
 //!
 //! A promise is evaluated once for each distinct step of a process, when that step is first cached.
 //! It therefore adds almost no cost to a search.
@@ -29,8 +30,10 @@ type Cause<P> = (InternedProcess<P>, TypedInput<P>);
 type Audit<P> = Box<dyn Fn(Cause<P>, &Stepped<P>) -> bool + Send + Sync>;
 
 /// Adds a *promise*: an assertion that every call of `Protocol::step` must satisfy, even a call
-/// that changes no state. Two kinds of call are not checked: the initial start-up of each process,
-/// and deliveries of messages that the model has removed as obsolete.
+/// that changes no state.
+///
+/// The initial start-up of each process is not checked. Also, a model may discard messages that can
+/// no longer have any effect. Those are never delivered, so the assertion does not see them.
 ///
 /// # Panics
 ///
@@ -51,13 +54,15 @@ pub fn promise<P: Protocol + 'static, A: Application<P> + 'static>(
 #[derive_where(Default)]
 pub(crate) struct Promises<P: Protocol + 'static> {
     all: Vec<Promise<P>>,
-    /// An optional `Audit`, with the index of the bit that records its violations in `broken`.
+    /// `(bit, assertion)`: an assertion about a process's whole response to an input, and the index
+    /// of the bit that records its violations in `broken`.
     audit: Option<(usize, Audit<P>)>,
     /// The assertions that each step violates, as a bit mask. A step is a process state and an
     /// input.
     broken: Mutex<HashMap<(Id, Input), u64>>,
-    /// True if the search bypasses the transition cache, as an `ActorSystem` does. Assertions run
-    /// only when a step is added to that cache, so `keeps_promise` must then add each step itself.
+    /// Assertions are evaluated only when a step is added to the transition cache. This field is
+    /// true if the search bypasses that cache, as the search of an `ActorSystem` does.
+    /// `keeps_promise` then adds each step to the cache, so that the assertions still run.
     pub misses_steps: bool,
 }
 

@@ -27,16 +27,20 @@ pub trait Abstraction<P: Protocol>: Send + Sync {
     /// The abstract protocol, with this instance's processes and quorums.
     fn evaluator(&self) -> &Evaluator;
 
-    /// Formats an element of the named sort for reports.
+    /// Formats a value of the abstract protocol for reports. `sort` names the value's type.
     fn element(&self, sort: &str, element: Element) -> String;
 
-    /// Whether an event may cause abstract actions.
+    /// Whether `event` may correspond to actions of the abstract protocol. Only such events are
+    /// passed to `happened`.
     fn observes(&self, event: &Event<P>) -> bool;
 
-    /// Performs the abstract actions for a submitted request. By default there are none.
+    /// Called when a client submits a request. Performs the corresponding actions of the abstract
+    /// protocol. By default there are none.
     fn submitted(&self, _state: &mut AbstractState<'_>, _request: &P::Request) {}
 
-    /// Performs the abstract actions for `event`. `later` holds the step's remaining events.
+    /// Performs the actions of the abstract protocol that correspond to `event`. One step of a
+    /// process can produce several events. `later` holds those that follow `event` in the same
+    /// step.
     fn happened(&self, state: &mut AbstractState<'_>, event: &Event<P>, later: &[Event<P>]);
 
     /// Describes how a process disagrees with the abstract state, or returns `None` if it agrees.
@@ -107,8 +111,9 @@ impl AbstractState<'_> {
 
 /// Adds the property [`REFINES`] to a system. Call this before the system's first search.
 ///
-/// Do not combine the result with symmetry reduction, a `Quotient` or an
-/// [`ActorSystem`](crate::ActorSystem), because they would lose the abstract state.
+/// The check stores the abstract protocol's state in each state of the system. Symmetry reduction,
+/// a `Quotient` (which merges equivalent states) and an [`ActorSystem`](crate::ActorSystem) would
+/// all lose that extra state, so do not use them with this check.
 ///
 /// # Panics
 ///
@@ -131,7 +136,6 @@ pub fn refine<P: Protocol + 'static, A: Application<P> + 'static>(
     (checked.properties).push(Property::holds(REFINES, condition));
 }
 
-/// Advances and checks the abstract state on behalf of a `System`.
 pub(crate) struct Refinement<P: Protocol>(Box<dyn Abstraction<P>>);
 
 impl<P: Protocol> Refinement<P> {
@@ -195,8 +199,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.refinement.as_ref().zip(state.view.memo().2.as_ref())
     }
 
-    /// Describes the abstract actions of a step. If the step violates the refinement, also explains
-    /// why.
+    /// Describes the actions of the abstract protocol that correspond to `action`. If `action`
+    /// violates the refinement, also explains why.
     pub(crate) fn abstract_sentences(
         &self,
         state: &SystemState<P, A>,

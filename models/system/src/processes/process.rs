@@ -1,7 +1,7 @@
 //! A process with its disk, and its step function.
 //!
-//! A step depends only on the process, the input, the protocol and the environment's parameters. It
-//! is therefore computed once for each pair of a process state and an input.
+//! A step depends only on the process, the input, the protocol and the environment's parameters.
+//! The last two are fixed during a search, so the search caches steps by process state and input.
 
 use std::hash::{Hash, Hasher};
 
@@ -24,7 +24,7 @@ pub struct Process<P: Protocol> {
     /// Everything that a crash loses: the protocol's state, the records that are not yet flushed to
     /// disk, and the effects that wait for that flush. `None` while the process is down.
     pub driver: Option<Driver<P>>,
-    /// The contents of its disk, without the pending records.
+    /// The contents of the process's disk, without the records that are not yet flushed.
     pub durable: P::Durable,
 }
 
@@ -45,7 +45,8 @@ impl<P: Protocol> Hash for Process<P> {
 /// A handle to an interned process.
 pub type InternedProcess<P> = Interned<Process<P>, Identity>;
 
-/// An `ids::Input` with values in place of ids.
+/// The cause of a process's step. `ids::Input` is the untyped version, which refers to messages,
+/// timers and requests by integer ids.
 #[derive_where(Clone, Copy)]
 pub enum TypedInput<P: Protocol + 'static> {
     /// The process starts or restarts.
@@ -54,9 +55,9 @@ pub enum TypedInput<P: Protocol + 'static> {
     Receive(Interned<Envelope<P::Message>>),
     /// A timer fires.
     Timeout(Interned<P::Timer>),
-    /// The application submits a request.
+    /// A client submits a request.
     Submit(Interned<P::Request>),
-    /// The oldest pending record becomes durable.
+    /// The oldest unflushed disk record becomes durable.
     Flush,
     /// The process crashes.
     Crash,
@@ -140,7 +141,8 @@ impl<P: Protocol> Process<P> {
         driver.map_or(0, |driver| driver.hold_back.len())
     }
 
-    /// Whether flushing the pending records would make the disk equal to `protocol.durable(state)`.
+    /// Whether the process has written all that it must persist. Applies the unflushed records to a
+    /// copy of the disk, and compares that copy with the contents that `Protocol::durable` expects.
     pub(crate) fn reads_back(&self, protocol: &P) -> bool {
         let Some(driver) = &self.driver else {
             return true;
@@ -152,7 +154,6 @@ impl<P: Protocol> Process<P> {
         durable == protocol.durable(&driver.state)
     }
 
-    /// Takes one step, and returns the new process and the events in order.
     pub(crate) fn after(
         &self,
         typed_input: TypedInput<P>,
@@ -338,8 +339,9 @@ fn rewritten<P: Protocol>(durable: &P::Durable) -> P::Durable {
     rewritten
 }
 
-/// The parts of a process that determine whether a message is obsolete. Unflushed disk records and
-/// the effects that wait for them are left out, because they must not affect that decision.
+/// The search discards messages that can no longer have any effect. To decide whether to discard a
+/// message, a model may read only these parts of a process. Unflushed disk records, and the effects
+/// that wait for them, must not affect the decision.
 #[derive_where(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Knowledge<'a, P: Protocol> {
     /// The state of the process; `None` if it is down.

@@ -189,7 +189,6 @@ impl Narrator {
         }
     }
 
-    /// Describes how a step changes its actor and the history, and which messages it sends.
     fn effects(&self, before: &State, action: &Action, next: &State) -> Vec<String> {
         let Some(id) = action.actor() else {
             return Vec::new();
@@ -271,7 +270,8 @@ impl Narrator {
         scene
     }
 
-    /// Formats `state` as a table. Each actor, each non-empty link and the history get one line.
+    /// Formats `state` as a table, with one line for each actor, each non-empty network link, and
+    /// the model's history variable.
     fn lines(&self, state: &State) -> Vec<String> {
         let mut rows: Vec<(String, String)> = Vec::new();
         for panel in self.panels(state) {

@@ -44,8 +44,8 @@ pub(super) struct Decision {
 type Case = (usize, usize);
 
 impl Decision {
-    /// A property may have several cases, such as one per process. `findings` has one item per
-    /// case, which is `None` if the case was not checked.
+    /// Combines the results for the cases of one property. For example, a property may have one
+    /// case per process. An item of `findings` is `None` if its case was not checked.
     fn of(findings: impl Iterator<Item = Option<Finding>>) -> Self {
         let mut decision = Self {
             lasso: None,
@@ -160,7 +160,8 @@ impl Search<'_> {
     }
 
     /// Collects the sets of states that satisfy a liveness property's predicates. Returns `None` if
-    /// they were not recorded, which happens if the option `stop_at` selects another property.
+    /// the search did not record those sets, because it was asked to decide a different property
+    /// (see the option `stop_at`).
     fn property<'b>(
         &self,
         (index, case): Case,

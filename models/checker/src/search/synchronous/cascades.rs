@@ -8,10 +8,10 @@
 //! SCC per process). A single test of all SCCs would find spurious cycles, through local states
 //! that never occur together.
 //!
-//! If no cycle causes a message, directly or indirectly, then that message eventually stops
-//! arriving. The test therefore removes the edges that deliver such messages, and repeats. If the
-//! removal splits an SCC, the test tries each part separately, because a process eventually stays
-//! in one part.
+//! A message can keep arriving only if it is on a message cycle, or if a message on a cycle causes
+//! it, directly or indirectly. The test therefore removes the edges that deliver any other message,
+//! and looks for cycles again. If the removal splits an SCC, the test tries each part separately,
+//! because a process eventually stays in one part.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
@@ -35,7 +35,7 @@ pub struct Reaction {
 pub struct Cascades {
     /// The SCC of each local state.
     component: Vec<usize>,
-    /// For each SCC, the reactions that start and end in it.
+    /// For each SCC, the message deliveries that keep the process within that SCC.
     inner: Vec<Vec<Reaction>>,
     /// Caches the lists of SCCs (at most one per process) for which `endless` returned `None`.
     passed: HashSet<Vec<usize>>,
@@ -100,7 +100,6 @@ fn endless(mut processes: Vec<Vec<&Reaction>>) -> Option<usize> {
     }
 }
 
-/// Groups one process's reactions by the strongly connected component of their source state.
 fn by_component<'a>(reactions: &[&'a Reaction]) -> Vec<Vec<&'a Reaction>> {
     let component = component_of(reactions.iter().map(|it| it.states));
     let mut groups = vec![Vec::new(); component.len()];
@@ -130,7 +129,8 @@ impl Cascades {
                 inner[before].push(reaction.clone());
             }
         }
-        // Ignore the SCCs that send no messages, because deliveries in them only drain the network.
+        // Ignore an SCC if the process sends nothing while it stays there. Deliveries in such an
+        // SCC only drain the network.
         for reactions in &mut inner {
             if reactions.iter().all(|it| it.sent.is_empty()) {
                 reactions.clear();
@@ -212,7 +212,8 @@ mod tests {
         assert!(is_endless_with(reaction([2, 3], high, &[chunk, reset])));
     }
 
-    /// True if some chain of reactions never ends. Assumes two processes, each with three states.
+    /// Whether deliveries can go on forever, with each delivery sending the next message. Assumes
+    /// two processes: one has the states 0 to 2, and the other has the states 3 to 5.
     fn circulates(reactions: &[Reaction]) -> bool {
         let node = |states: [usize; 2], message| (states[0] * 6 + states[1]) * 6 + message;
         let mut edges = Vec::new();

@@ -43,7 +43,8 @@ pub enum Stop {
     Limit,
 }
 
-/// The transition system after stabilisation. Timers fire only when no message is in flight.
+/// The transition system once the network has become synchronous: timers fire only when no message
+/// is in flight.
 pub trait Synchronous {
     /// Appends the steps from a state.
     fn steps(&mut self, state: Node, steps: &mut Vec<Edge>) -> Result<(), Stop>;
@@ -52,7 +53,7 @@ pub trait Synchronous {
     /// only if it has been triggered.
     fn pending(&self, state: Node) -> Mask;
 
-    /// The maximum length of a run without a repeated state. The search gives up beyond it.
+    /// The search gives up if a run visits more than this many states without repeating one.
     fn depth_max(&self) -> usize {
         usize::MAX
     }
@@ -64,14 +65,14 @@ pub trait Synchronous {
 /// a timeout that lies on a cycle and is subject to fairness.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Wait {
-    /// The number of timeouts, or `u16::MAX` if the number is unbounded.
+    /// The most timeouts that fire before the goal holds, or `u16::MAX` if there is no bound.
     pub timeouts: u16,
     /// The number of timeouts that start an election campaign.
     pub campaigns: u16,
 }
 
 impl Wait {
-    /// Returns the maximum of each field. `None` means that no run has to wait for the goal.
+    /// Returns the maximum of each field. If one argument is `None`, returns the other.
     pub fn longer(one: Option<Self>, other: Option<Self>) -> Option<Self> {
         let both = one.zip(other).map(|(one, other)| Self {
             timeouts: one.timeouts.max(other.timeouts),
@@ -106,7 +107,8 @@ pub struct Findings {
     pub properties: Vec<Finding>,
     /// A run in which messages keep causing each other, so that the network never drains.
     pub cascade: Option<Trace>,
-    /// The [`Finding::wait`] of the runs from each state, indexed by state and then by property.
+    /// For each state and each property, the most timeouts that a run from that state needs to
+    /// reach the property's goal. The index is `state * properties.len() + property`.
     waits: Vec<Option<Wait>>,
 }
 
@@ -234,8 +236,8 @@ impl<S: Synchronous> Judge<'_, S> {
                 }
             }
         }
-        // A run can repeat a cycle arbitrarily often, so a timeout on a cycle makes the count
-        // unbounded. Timeouts that are subject to fairness are exempt (see `Wait`).
+        // If a timeout lies on a cycle, a run can fire it any number of times before reaching the
+        // goal. `is_endless` ignores timeouts that are subject to fairness. `Wait` explains why.
         if let Some(wait) = wait.as_mut().filter(|_| is_endless) {
             wait.timeouts = u16::MAX;
         }

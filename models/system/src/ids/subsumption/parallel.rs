@@ -1,12 +1,14 @@
-//! Divides a list among threads. The result does not depend on the number of threads.
+//! Processes chunks of a list in parallel. The result does not depend on the number of threads.
 
 use quorate_checker::subsumption;
 
 use super::admission::Declined;
 use super::probe::guarded;
 
-/// Like [`subsumption::map_chunks`], but returns `Declined` if `work` panics, or tries to read the
-/// messages of a state from which the network has been removed.
+/// Like [`subsumption::map_chunks`], but returns `Declined` if `work` panics.
+///
+/// The search also requires some predicates to ignore the messages in flight, and calls them on
+/// states without a network. If such a predicate reads the network, the result is `Declined` too.
 pub fn map_chunks<W: Send, T: Sync, R: Send>(
     workers: &mut [W],
     (items, size): (&[T], usize),

@@ -1,4 +1,5 @@
-//! Checks symmetry by repeating each step of the search under every permutation.
+//! Checks that a model is symmetric. This module repeats each step of the search under every
+//! permutation. The permuted state and input must yield the permuted result of the original step.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

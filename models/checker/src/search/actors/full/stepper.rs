@@ -1,4 +1,4 @@
-//! Takes the steps of an `ActorModel` on one thread.
+//! Computes the successors of an `ActorModel`'s states. Each search thread has its own stepper.
 
 use std::ops::Range;
 
@@ -17,8 +17,8 @@ use crate::search::stepper::{
     ClassName, Fingerprint, Plane, Stepper, Successors, class_of, fingerprint, is_witness,
 };
 
-/// The size limit of each thread's `outcomes` cache. The cache key includes the history, so some
-/// models would otherwise add an entry for every step.
+/// The size limit of each thread's `outcomes` cache. The cache key includes the model's history
+/// variable. In some models that variable rarely repeats, so nearly every step adds a cache entry.
 const OUTCOMES_MAX: usize = 1 << 20;
 
 /// An `ActorModelAction` whose payload is interned.
@@ -42,7 +42,8 @@ pub struct ActorStepper<'a, A: CheckableActor, C, H: History> {
     fairness: &'a [Fairness<ActorModel<A, C, H>>],
     open: Vec<usize>,
     parts: Mirrors<A, H>,
-    /// Caches steps by `(actor state, history, input)`. A step with no successor maps to `None`.
+    /// Caches steps by `(actor state, history variable, input)`. A step with no successor maps to
+    /// `None`.
     outcomes: HashMap<(Id, Id, Input), Option<Outcome>>,
     /// Maps the id of an actor state to the range of `listed` that holds the actor's actions. The
     /// first action in a range is always `Crash`, or `Recover` if the actor is down.
@@ -53,7 +54,8 @@ pub struct ActorStepper<'a, A: CheckableActor, C, H: History> {
     typed: Option<Typed<A, H>>,
     /// The successor that is being built.
     next: Vec<Id>,
-    /// The successors reported to the search, each stored as its length followed by its ids.
+    /// The successors reported to the search, concatenated. Each successor is a list of interned
+    /// ids, and is preceded by the length of that list.
     candidates: Vec<Id>,
 }
 
@@ -181,7 +183,7 @@ impl<'a, A: CheckableActor, C, H: History> ActorStepper<'a, A, C, H> {
         self.local_actions[local as usize].clone()
     }
 
-    /// Applies `input` to `actor`. For a delivery, `delivered` is the message's index in `state`.
+    /// Applies `input` to `actor`. For a delivery, `state[delivered]` is the id of the message.
     #[inline]
     fn step(
         &mut self,

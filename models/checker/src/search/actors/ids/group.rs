@@ -100,7 +100,7 @@ impl Group {
         0..self.order() as Permutation
     }
 
-    /// The image of an actor. An id that belongs to no actor maps to itself.
+    /// Applies the permutation `by` to an actor's id. An id that no actor has maps to itself.
     #[inline]
     pub fn actor(&self, actor: usize, by: Permutation) -> usize {
         *self.maps[usize::from(by)].get(actor).unwrap_or(&actor)

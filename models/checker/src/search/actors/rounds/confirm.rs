@@ -31,7 +31,7 @@ const CHUNKS_MAX: usize = 1 << 10;
 const CHUNK: usize = 16;
 
 pub enum Target<'a> {
-    /// The abstract state in which the next round begins.
+    /// A state from which the search of the next round (term or ballot) started.
     Start(&'a [Id]),
     Property(usize),
 }
@@ -40,21 +40,25 @@ pub enum Target<'a> {
 /// towards the target, and whether that step delivers a message from another round.
 type NextHop = (u16, Option<(Step, bool)>);
 
-/// The round-by-round search over-approximates, so the exact search must confirm each example or
-/// counterexample. A `Guide` steers the exact search towards that target. It holds one table per
-/// round, last round first, which gives each state's distance from the target.
+/// Steers the exact search towards a target: an example or counterexample that the round-by-round
+/// search has found. That search over-approximates, so the target may be spurious.
+///
+/// `rounds` has one table per round, last round first. A table gives each state's distance from the
+/// target.
 #[derive(Default)]
 pub struct Guide {
     rounds: Vec<(Round, HashMap<Tuple, NextHop>)>,
     farthest: u16,
 }
 
-/// Returns the key under which `Guide` stores a state of `round`. The over-approximating search
-/// stores states, and the exact search looks them up. Corresponding states of the two searches must
-/// therefore get the same key, even if the actors are permuted.
+/// Returns the hash-map key for the state `tuple` in `Guide`'s table for `round`.
+///
+/// `Guide::add` fills the table with states of an over-approximation, but `Guide::follow` looks up
+/// states of the real model. A real state must get the same key as its approximation, even if the
+/// actors are permuted.
 ///
 /// The key contains the full state of each actor that has reached `round`. For the other actors and
-/// for the history, the key contains only the data that can affect later rounds.
+/// for the model's history variable, the key contains only the data that can affect later rounds.
 fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> Tuple {
     let tuple = map_tuple(tuple, |_, id| cache.first_member(id));
     let images = cache.group.all().map(|by| {
@@ -67,9 +71,11 @@ fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> 
 }
 
 impl Guide {
-    /// Searches one round (term or ballot), and records each state's path to `target` and its
-    /// distance. A distance also counts the steps in all later rounds, so the caller must add the
-    /// last round first and work backwards.
+    /// Searches one round (term or ballot). For each state that can reach `target`, records the
+    /// next step towards `target` and the remaining distance.
+    ///
+    /// The distance includes all later rounds, up to the final example or counterexample. The
+    /// caller must therefore add the last round first and work backwards.
     pub fn add(
         &mut self,
         steps: &mut RoundSteps<'_>,
@@ -149,8 +155,9 @@ impl Guide {
         Ok(())
     }
 
-    /// Searches the real model, guided by the distances that `add` recorded. Returns an example or
-    /// counterexample of `property`, or else a description of where the search got stuck.
+    /// Searches the real model for an example or counterexample of `property`. The search prefers
+    /// the states that `add` estimated to be closest to one. If the search fails, the inner `Err`
+    /// describes where it got stuck.
     pub fn follow(
         &self,
         worker: &mut Worker,
