@@ -22,7 +22,8 @@ use crate::sketches::entry::SketchesEntry;
 use crate::three_phase_commit::entry::ThreePhaseCommitEntry;
 use crate::two_phase_commit::entry::TwoPhaseCommitEntry;
 
-/// All models. This is a static so that their code is compiled only here, not in dependent crates.
+/// All models. This is a `static` because a `const` would make each crate that uses the list
+/// compile the models' code again.
 pub static MODELS: &[&dyn Entry] = &[
     &Declared::<TwoPhaseCommitEntry>::ENTRY,
     &Declared::<PaxosEntry>::ENTRY,

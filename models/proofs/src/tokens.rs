@@ -2,7 +2,7 @@
 
 use crate::SpecificationError;
 
-/// A cursor in the tokens of a text. Each token has its line number.
+/// The tokens of a text as `(line number, token)` pairs, and the index of the next token to read.
 pub(crate) struct Tokens<'a> {
     all: Vec<(usize, &'a str)>,
     pub position: usize,

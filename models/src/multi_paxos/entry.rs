@@ -25,9 +25,9 @@ use crate::refinable::settles;
 use crate::system::System;
 use crate::system::refinement::refine;
 
-/// A large message takes long to arrive. Meanwhile, the receiver gets a small keep-alive message,
-/// so that it does not time out. Returns the keep-alive for `message`, or `None` if `message` has
-/// no payload that could be large.
+/// Returns a small keep-alive message that stands in for `message`, or `None` if `message` has no
+/// payload that could be large. A large message may take a long time to arrive, and the keep-alive
+/// stops the receiver from timing out in the meantime.
 fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
     match message {
         Message::Accept { entries: none, .. } | Message::Promise { votes: none, .. }

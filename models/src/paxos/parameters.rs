@@ -81,7 +81,6 @@ pub(crate) struct Added {
 }
 
 impl Default for Parameters {
-    /// 2 proposers, 3 acceptors, a learner, 3 ballots, in an asynchronous network without crashes.
     fn default() -> Self {
         Self {
             framework: Framework::System,
@@ -209,7 +208,8 @@ impl Parameters {
         self.ballots == 0
     }
 
-    /// Whether the network keeps each message until it is obsolete, so properties can inspect it.
+    /// Whether a message stays in the network until it is obsolete, even after delivery. Properties
+    /// can then find past proposals in the network.
     pub fn keeps_proposals(&self) -> bool {
         self.environment.network == NetworkKind::Set && self.environment.drops == 0
     }

@@ -36,7 +36,8 @@ properties! {
         title "client retries at each leader";
 }
 
-/// The properties that apply under these parameters. They require a quorum to stay up.
+/// The liveness properties to check. There are none unless faults eventually end and a quorum of
+/// servers stays up.
 pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     if !environment.stabilises || !parameters.has_quorum() {

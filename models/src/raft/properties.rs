@@ -26,7 +26,7 @@ impl<P: Like<Raft<Register>> + 'static> AnyRaft for P {}
 pub(super) type ModelState<P> = SystemState<P, Clients>;
 
 properties! {
-    /// At most one leader is ever elected in a term (§5.2).
+    /// At most one leader is ever elected in a term (§5.2 of the Raft paper).
     pub ELECTION_SAFETY = "Election Safety: at most one server leads a term",
         title "Election Safety: at most one leader per term";
     /// A leader never overwrites or deletes entries of its log (§5.3).
@@ -62,8 +62,8 @@ properties! {
     /// client session.
     pub LINEARIZABLE = "a register on the log is linearizable",
         title "The replicated register is linearizable";
-    /// A follower confirms a leader's leadership only after reaching that leader's term. The leader
-    /// needs these confirmations before it answers a read (thesis §6.4).
+    /// Before a leader answers a read, it asks the followers to confirm that it still leads (thesis
+    /// §6.4). A follower confirms only if its own term has reached the leader's term.
     pub CONFIRMED_IN_TERM = "who confirms a read has come to its leader's term",
         title "Only servers that reached the leader's term confirm reads";
     /// A leader confirms its leadership for reads with rounds of heartbeats, numbered from 1 in
@@ -118,9 +118,9 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             scoped::views(Any, |_: &Model<P>, view| !view.leaders.is_empty()),
         ),
     ];
-    // `ANSWERS_ARE_DURABLE` inspects the responses in the network, so it suits a network that keeps
-    // every message. A disk that buffers writes also needs this property, because a missing fsync
-    // shows only on such a disk.
+    // `ANSWERS_ARE_DURABLE` compares each message in the network with its sender's disk. Check it
+    // in two cases. If the network keeps every message, the property covers past responses too. If
+    // the disk buffers writes, the property can detect a missing fsync.
     let keeps_responses = environment.network == NetworkKind::Set && environment.drops == 0;
     if keeps_responses || environment.disk == Disk::Buffered {
         properties.push(Property::holds(
@@ -297,7 +297,8 @@ fn rounds_were_begun<P: AnyRaft>(
 }
 
 /// True if a read is still waiting at the leader, although a follower has acknowledged the
-/// heartbeat for that read. For example, reads wait until the leader commits an entry of its term.
+/// heartbeat for that read. One possible cause is that the leader has not yet committed an entry in
+/// its current term.
 fn a_read_waits<P: AnyRaft>(process: &Process<P>) -> bool {
     leading(process).is_some_and(|(_, leader)| {
         let answered = leader.progress.iter().map(|progress| progress.round).max();

@@ -1,12 +1,14 @@
 //! Treats Raft states as equivalent if they differ only in their term numbers.
 //!
 //! Servers only compare and increment terms, so shifting all terms equally preserves behaviour.
-//! Once every server has passed a term, its exact value is irrelevant. A message with such a term
-//! is permanently stale. In log entries, only the order of such terms matters, because an entry's
-//! term is compared but never incremented.
 //!
-//! Gaps between terms are preserved, because a gap determines how often a lagging server can
-//! campaign unsuccessfully before it overtakes another.
+//! A term is *stale* if it is below every server's current term. The exact value of a stale term is
+//! irrelevant. A message that was sent in a stale term is outdated for every receiver, forever. For
+//! stale terms in log entries, only their order matters, because an entry's term is compared but
+//! never incremented.
+//!
+//! Gaps between the other terms are preserved, because a gap determines how often a lagging server
+//! can campaign unsuccessfully before it overtakes another.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,9 +24,11 @@ use crate::system::{
     Application, Envelope, Interned, InternedProcess, Number, Process, System, SystemState,
 };
 
-/// Renumbers the terms of `state` canonically. A term is stale if every server has passed it. Stale
-/// terms in log entries keep their order and get the lowest numbers. Stale terms in messages all
-/// map to the next number. Terms that are not stale get higher numbers.
+/// Renumbers the terms of `state` canonically.
+///
+/// A term is stale if it is below every server's current term. If log entries have `n` distinct
+/// stale terms, those become 1 to `n`, in order. A message that was sent in a stale term gets the
+/// term `n + 1`. The terms that are not stale are shifted so that they start at `n + 2`.
 pub fn canonical<P: AnyRaft>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -55,8 +59,8 @@ pub fn canonical_with_gaps<P: AnyRaft>(
     })
 }
 
-/// The terms in a state are collected as `(term, tag)` pairs. This tag marks the current term of a
-/// server that is up or may recover. A term is stale if it is below every term with this tag.
+/// The terms in a state are collected as `(term, tag)` pairs, where the tag says where the term
+/// occurs. This tag marks the current term of a server that is up or may recover.
 const OF_SERVER: u16 = u16::MAX;
 
 /// Finds and renames the terms in Raft servers and messages.
@@ -157,10 +161,11 @@ impl Terms {
         }
     }
 
-    /// The canonical renaming. It leaves at most `gap_max` unused numbers between successive terms.
+    /// Computes the canonical value of each term. If more than `gap_max` numbers are unused between
+    /// two successive terms, the gap shrinks to `gap_max`.
     pub fn names(self, gap_max: Term) -> Names {
-        // If every server is permanently down, there is no current term. Only the relative values
-        // of the terms matter then, so start from the lowest one.
+        // If every server is permanently down, `self.current` is empty. Use the lowest term in the
+        // state instead, which preserves the order of all terms.
         let lowest = self.current.first().or(self.all.first());
         let lowest = lowest.copied().unwrap_or(0);
         let past: Vec<Term> = self.of_entries.range(..lowest).copied().collect();
@@ -190,12 +195,11 @@ pub(super) struct Names {
     /// The stale terms that occur in log entries, in ascending order. A term is stale if it is
     /// below every server's current term.
     past: Vec<Term>,
-    /// The canonical values of the lowest current term and all higher terms.
+    /// Maps each term that is not stale to its canonical value.
     names: BTreeMap<Term, Term>,
 }
 
 impl Names {
-    /// The canonical value of a term.
     pub fn name(&self, kind: Kind, term: Term) -> Term {
         match (self.names.get(&term), kind) {
             (Some(name), _) => *name,

@@ -65,8 +65,9 @@ impl Clients {
 
     /// True if `node` can learn nothing from a `Decision` message.
     ///
-    /// A peer may answer even an outdated request with a `Decision`. The search may therefore
-    /// discard the outdated requests of `node` only if that answer would be useless.
+    /// The search needs this to discard old messages. A Paxos request from an abandoned ballot
+    /// looks useless, but its receiver may still reply with a `Decision`. The request may be
+    /// discarded only if that reply would tell its sender, `node`, nothing new.
     fn is_answered_in_vain<P: AnyRegisters>(&self, node: Knowledge<'_, P>) -> bool {
         !self.decisions || has_written(node, KEY)
     }
@@ -84,7 +85,7 @@ pub(crate) fn next_round(node: ProcessId, decree: &Decree<Value>) -> Option<u64>
     let Progress::Waiting { heard } = proposer.progress else {
         return None;
     };
-    // A proposer has the same id as its node.
+    // The last argument is the proposer's id, which equals the id of its node.
     let next = Published.ballot(proposer.ballot(), Some(heard), node);
     Some(next.round)
 }
@@ -221,11 +222,11 @@ impl<P: AnyRegisters> Application<P> for Clients {
 
     const SPENDS_BY_VIEW: bool = true;
 
-    /// A read's `Poll` and `Vote` messages are obsolete once the read is over. But a node's state
-    /// looks the same before and after a read. This method rules out "before": it checks in
-    /// `history` that the client has invoked the read.
+    /// The search may discard a read's `Poll` and `Vote` messages once the read has finished. A
+    /// node's state does not show whether a read has finished or has not yet begun. This method
+    /// therefore also requires that `history` contains the read's invocation.
     ///
-    /// A read that is over never starts again, because a client does not retry a read, even after a
+    /// A finished read never starts again, because a client does not retry a read, even after a
     /// crash.
     fn is_past_for_view(
         &self,
@@ -272,7 +273,7 @@ properties! {
     /// Nodes agree on the chosen value.
     pub AGREEMENT = "no two nodes know, or have written down, that different values were chosen",
         title "Agreement: no two nodes learn different values";
-    /// The records on disk match the durable state.
+    /// A node writes to disk everything that it needs to restore its durable state after a crash.
     pub READS_BACK = "whoever comes up again finds what it believes durable",
         title "Recovery restores exactly the durable state";
     /// All nodes hold the same value at every moment. This is sometimes called strong consistency.
@@ -285,7 +286,7 @@ properties! {
         title "Every client receives a response";
 }
 
-/// The clients for these parameters. Each has its own node, and writers come first.
+/// Builds the clients. Client `i` contacts node `i`, and the writers have the lowest indexes.
 pub fn clients(parameters: &Parameters) -> Clients {
     let writes = (1..=parameters.writers).map(Operation::Write);
     let reads = (0..parameters.readers).map(|_| Operation::Read);

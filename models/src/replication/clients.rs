@@ -90,7 +90,7 @@ impl<O: Object> View<O> {
         }
     }
 
-    /// Whether the history satisfies `model`. That consistency model must support the data type.
+    /// Whether the history satisfies `model`, which must be defined for objects of type `O`.
     pub fn satisfies(&self, model: Consistency) -> bool {
         let satisfied = self.satisfied.0.get_or_init(|| {
             let object = O::specification();
@@ -120,7 +120,6 @@ impl<O: Object> View<O> {
         its.map(|(request, _)| *request)
     }
 
-    /// How many operations a client has invoked.
     fn invoked(&self, session: Session) -> usize {
         let operations = self.history.operations().iter();
         operations
@@ -319,8 +318,9 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
         P::campaign(me, knows, timer).is_some_and(|term| term > self.terms)
     }
 
-    /// Reserves the terms above [`Clients::terms`] for elections after the last partition has
-    /// healed. Otherwise a partitioned minority could use up every term that the model allows.
+    /// Blocks a timer that would start an election in a term above [`Clients::terms`], until the
+    /// last partition has healed. Otherwise a partitioned minority could use up every term that the
+    /// model allows.
     fn withholds(
         &self,
         environment: &Environment,
@@ -336,8 +336,12 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
 
     const SPENDS_BY_VIEW: bool = true;
 
-    /// False if the message belongs to a request that no client has submitted yet. Such a message
-    /// must not be discarded as obsolete.
+    /// Whether a client has already submitted the request that this message belongs to. True if the
+    /// message belongs to no request.
+    ///
+    /// The search discards a message as obsolete only if this is true. A request that is not
+    /// pending at its process may have finished or may still lie ahead, and only the clients know
+    /// which.
     fn is_past_for_view(&self, _: usize, envelope: &Envelope<P::Message>, view: &View<O>) -> bool {
         P::request_of(envelope).is_none_or(|(process, ticket)| {
             let last = view.tickets.get(&process);

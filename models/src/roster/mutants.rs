@@ -11,7 +11,8 @@ use super::properties::{
 };
 use crate::mutant::wrong_rule;
 
-/// The name of the rule that a mutant overrides, and the mutant's implementation of the rules.
+/// A mutant plants its bug by overriding a method of a `Rules` trait. Each variant holds the name
+/// of that method and the faulty implementation of the trait.
 #[derive(Clone, Copy)]
 pub(super) enum Bug {
     Rule(&'static str, &'static dyn Rules),
@@ -74,7 +75,8 @@ impl Rules for KeepsOldConnections {
         made.peer_address == now.peer_address
     }
 
-    /// Disabled, because waiting to confirm an address change would mask this mutant's bug.
+    /// A correct leader commits one more update before it reports a member's new address. This
+    /// mutant skips that update, which would mask the bug in `keeps`.
     fn confirms_move(&self) -> bool {
         false
     }
@@ -87,7 +89,8 @@ impl Rules for CountsOutbound {
         has_outbound
     }
 
-    /// Disabled, because waiting to confirm an address change would mask this mutant's bug.
+    /// A correct leader commits one more update before it reports a member's new address. This
+    /// mutant skips that update, which would mask the bug in `is_up`.
     fn confirms_move(&self) -> bool {
         false
     }

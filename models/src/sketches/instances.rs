@@ -26,7 +26,7 @@ const NO_PROMISE: &str =
     "Acceptors of the sketch record no promise, and a proposer may ignore an accepted value.";
 const REJECTS: &str = "An acceptor of the sketch rejects the ballot that it has promised.";
 
-/// Why the sketches violate the properties of the real protocols.
+/// Pairs of a property and the reason why a simplified textbook protocol (a "sketch") violates it.
 #[rustfmt::skip]
 pub(super) const REASONS: &[(&str, &str)] = &[
     (A_COMMIT, EMPTY),
@@ -54,7 +54,7 @@ pub(super) const REASONS: &[(&str, &str)] = &[
      "The sketch writes nothing to disk, so a crash erases its votes, terms and decisions."),
 ];
 
-/// The named instances, default ones first.
+/// The named instances of this model.
 pub fn instances() -> Vec<Instance<Parameters>> {
     let instance = Instance::new;
     let two = Parameters::of(Which::TwoPhaseCommit(Participants::Voting), 2);
@@ -83,8 +83,8 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ..Parameters::of(sketch, members)
     };
     // This version of Raft elects a node that has more than `peers.len() / 2` votes. With only one
-    // peer, the node's own vote is enough. `CAN_ELECT` then holds, so remove it from the expected
-    // violations (`breaks`).
+    // peer, the node's own vote is enough, so elections cannot get stuck. The property `CAN_ELECT`
+    // then holds, and must be removed from `breaks`, the list of expected violations.
     let elects_itself = |mut parameters: Parameters| {
         parameters.breaks.retain(|claim| *claim != CAN_ELECT);
         parameters

@@ -38,9 +38,9 @@ pub trait Sketch: Sized {
     type Message: Data;
     /// A timer of a process.
     type Timer: Data;
-    /// A request of the application to a process.
+    /// A client's request to a process.
     type Request: Data;
-    /// An output of a process to the application.
+    /// An output from a process to its clients.
     type Output: Data;
 
     /// The number of processes.
@@ -63,7 +63,7 @@ pub trait Sketch: Sized {
         effects: &mut dyn Effects<Volatile<Self>>,
     );
 
-    /// Handles a request from the application.
+    /// Handles a client's request.
     fn submit(
         &self,
         me: ProcessId,
@@ -96,7 +96,7 @@ pub struct Volatile<S>(pub S);
 pub struct Up<T> {
     /// The number of times that the process has booted.
     pub starts: u8,
-    /// The state that the sketch defines.
+    /// The protocol's own state (`Sketch::State`), which a crash erases.
     pub knows: T,
 }
 
@@ -106,7 +106,7 @@ impl<T: Debug> Debug for Up<T> {
     }
 }
 
-/// Identifies a call among all calls of its process. The response echoes this id.
+/// Identifies an RPC among all RPCs that one process makes. The response echoes this id.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct CallId {
     /// The caller's boot count at the time of the call, starting at 1.
@@ -115,7 +115,7 @@ pub struct CallId {
     pub number: u8,
 }
 
-/// The only disk record, which says that the process has started.
+/// The record that a process writes to disk each time that it boots. It writes nothing else.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Started;
 

@@ -12,17 +12,18 @@ use crate::refinable::{evaluator, number};
 use crate::system::refinement::{AbstractState, Abstraction};
 use crate::system::{Envelope, Event, Process};
 
-/// The refinement mapping for two-phase commit, alone or embedded in an application.
+/// The refinement mapping from the two-phase commit code to its specification. The model of the
+/// sharded ledger uses this mapping too, because the ledger runs two-phase commit.
 pub(crate) struct Mapping {
     evaluator: Evaluator,
     participants: u16,
-    /// The maximum number of transactions in an epoch.
+    /// The maximum number of transactions that the coordinator begins between two restarts.
     transactions: u8,
 }
 
-/// The abstract event that a concrete event maps to.
+/// What an event in the implementation, such as a disk write, means in the specification.
 pub(crate) enum Meaning {
-    /// The application begins a transaction in which every participant takes part.
+    /// A client begins a transaction in which every participant takes part.
     EnlistsAll(TransactionId),
     Enlists(ProcessId, TransactionId),
     RequestsCommit(TransactionId),
@@ -31,7 +32,7 @@ pub(crate) enum Meaning {
     Decides(ProcessId, TransactionId, Decision),
     VotesYes(ProcessId, TransactionId),
     SendsAbort(Envelope<TransactionId>),
-    /// The coordinator begins this epoch.
+    /// The coordinator boots. The field is its epoch: the number of times that it has booted.
     Starts(u64),
 }
 
@@ -179,8 +180,8 @@ impl Mapping {
         }
     }
 
-    /// Checks that `disk` has the votes and commits that the abstract state requires. If one is
-    /// missing, returns a description of the violated rule.
+    /// `state` is the specification's state, which implies that `process` has stored certain votes
+    /// and commits. If `disk` lacks one of them, returns a sentence that states the requirement.
     pub fn missing_on_disk(
         state: &AbstractState<'_>,
         process: ProcessId,

@@ -52,7 +52,6 @@ pub(crate) struct Added {
 }
 
 impl Default for Parameters {
-    /// The default has 3 participants and one transaction, in the default environment.
     fn default() -> Self {
         Self {
             framework: Framework::System,
@@ -96,8 +95,8 @@ impl Parameters {
             .validate(1 + usize::from(self.participants))
     }
 
-    /// The sets of interchangeable participants. With more than seven participants there are too
-    /// many permutations, so the participants are split into sets of at most four.
+    /// The sets of participants that symmetry reduction may permute. More than seven participants
+    /// have too many permutations to try, so they are split into sets of at most four.
     pub fn interchangeable(&self) -> Vec<ProcessSet> {
         let all: Vec<ProcessId> = (1..=self.participants).map(ProcessId).collect();
         let groups = all.chunks(if all.len() > 7 { 4 } else { 7 });
@@ -110,8 +109,8 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// Returns the named instances of this model. An instance is omitted if it needs a reduced search,
-/// such as subsumption, or if `Parameters` cannot express all its settings.
+/// Returns the named instances of this model. Omits those that need a special search algorithm,
+/// such as the subsumption search, and those with a setting for which `Parameters` has no field.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

@@ -30,9 +30,11 @@ pub struct Mutant<P: Protocol, R: ?Sized + 'static> {
     pub summary: &'static str,
     /// The property that the bug violates.
     pub breaks: &'static str,
-    /// Whether the bug needs production options such as Pre-Vote. If so, `--deployed` is implied.
+    /// Whether the bug shows only with production options such as Pre-Vote. If so, selecting this
+    /// mutant also turns on `--deployed`.
     pub is_deployed: bool,
-    /// The model-size flags that expose the bug. `--mutant` uses them as defaults.
+    /// The flags that make the model large enough to show the bug, such as `--servers=5`. They
+    /// become the defaults when the user selects this mutant.
     pub size: &'static str,
     /// The code with the bug.
     pub code: Code<P, R>,

@@ -179,8 +179,8 @@ fn without_flags(line: &CommandLine, command: Command, search_flags: &[Arg]) -> 
 
 /// Whether `command` rejects `flag`, a search option such as `--threads`.
 ///
-/// Do not call this for `check`, `mutants` or `simulate`. Those commands accept the search options,
-/// but this function would return true.
+/// `command` must not be `check`, `mutants` or `simulate`. Those commands accept the search
+/// options, and this function has no case for them.
 pub fn is_refused(line: &CommandLine, flag: &Arg, command: &str) -> bool {
     match (command, flag.get_id().as_str()) {
         ("list", "verbose") => false,

@@ -204,7 +204,7 @@ pub struct Kept {
     pub strength: Strength,
     /// Whether the run satisfies the assumption.
     pub kept: bool,
-    /// The reason, in words.
+    /// A phrase that explains why the run does or does not satisfy the assumption.
     pub words: &'static str,
 }
 

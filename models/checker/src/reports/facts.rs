@@ -22,8 +22,11 @@ fn without_network(state: &[String]) -> impl Iterator<Item = &[String]> {
     parts(state).filter(|part| !part[0].starts_with(NETWORK))
 }
 
-/// Returns the report lines that explain a counterexample. The list is empty for an invariant,
-/// because the checker cannot tell which parts of the state an invariant reads.
+/// Returns report lines that point out what went wrong in a counterexample, such as what the
+/// violating step changed, or what stays the same throughout a cycle.
+///
+/// Returns no lines for an invariant, because the checker cannot tell which parts of the state an
+/// invariant reads.
 pub(super) fn of<M: Model>(
     model: &M,
     property: &Property<M>,
@@ -55,8 +58,8 @@ pub(super) fn of<M: Model>(
             }
         }
     };
-    // Avoid printing the final state twice. The report already shows that state if the property was
-    // expected to hold. If the cycle has no steps, `of_cycle` would print the same state again.
+    // If the cycle has no steps, `of_cycle` just prints the final state. Skip that for a property
+    // that was expected to hold, because the report of such a property already shows the state.
     match property.expected && begins >= report.steps.len() {
         true => vec![format!("{sentence}.")],
         false => of_cycle(&sentence, report, begins),

@@ -1,4 +1,5 @@
-//! A type-erased history that was read from a file.
+//! A history that was read from a file. The `FileHistory` trait hides the type of the objects, such
+//! as registers or queues.
 
 mod clock;
 mod guess;
@@ -52,11 +53,12 @@ pub trait FileHistory {
     /// The number of operations, excluding those that failed.
     fn operations(&self) -> usize;
 
-    /// The number of sessions.
+    /// The number of client sessions. Each process in the file is one session.
     fn sessions(&self) -> usize;
 
-    /// Checks the history against a consistency model. A local (compositional) model, such as
-    /// linearizability, yields one judgement per object. Other models yield one in total.
+    /// Checks the history against a consistency model. If the model can be checked for each object
+    /// separately, as linearizability can, the result has one judgement per object. Otherwise it
+    /// has a single judgement for the whole history.
     ///
     /// # Errors
     ///
@@ -128,7 +130,8 @@ pub struct Reason {
     /// Orderings of the operations that explain the observed results. Depending on the consistency
     /// model, there is one ordering for the whole history or one per session.
     pub orders: Vec<Vec<u64>>,
-    /// Each read, with the write that it observed.
+    /// Pairs of a read and the write that it observed, both given as line numbers. The write is
+    /// `None` if the read observed the initial value.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reads_from: Vec<(u64, Option<u64>)>,
 }
@@ -136,11 +139,11 @@ pub struct Reason {
 /// An operation, formatted for a report.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct ToldOperation {
-    /// The process.
+    /// The client process that invoked the operation.
     pub process: String,
     /// The invocation's position among all invocations and responses in the report, counted from 1.
     pub invoked: u64,
-    /// The response's position in the order of events, or `None` if the outcome is unknown.
+    /// The response's position, counted like `invoked`, or `None` if the outcome is unknown.
     pub returned: Option<u64>,
     /// The request, and what is known of the response.
     #[serde(rename = "operation")]
@@ -185,14 +188,15 @@ pub(crate) struct Assumptions {
     pub initial: Option<String>,
     /// Whether sorting by time changed the order of the events.
     pub reordered: bool,
-    /// Further facts that affect the meaning of the verdict.
+    /// Further remarks for the report, for example that a key of `--initial` matches no register.
     pub notes: Vec<String>,
     /// Whether the file has any event. A fault injected by Jepsen's nemesis counts as an event.
     #[serde(skip)]
     pub has_events: bool,
     #[serde(skip)]
     pub has_unordered_drains: bool,
-    /// Whether events with equal times were treated as concurrent instead of ordered by line.
+    /// Whether events with equal timestamps were treated as concurrent. Otherwise they keep their
+    /// order in the file.
     #[serde(skip)]
     pub overlaps_ties: bool,
 }

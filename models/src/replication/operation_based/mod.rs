@@ -18,16 +18,16 @@ pub mod mutants;
 pub mod parameters;
 mod shown;
 
-/// The type that selects this protocol on the command line.
+/// Holds the marker type that represents this protocol in the command line's list of models.
 pub mod entry {
-    /// Objects whose operations reach all copies in causal order.
+    /// Operation-based CRDTs: each operation reaches all replicas, in causal order.
     #[derive(Clone, Copy, Debug)]
     pub struct OperationBased;
 }
 
 /// Operation-based CRDTs, whose `Rules` a mutant can override.
 pub type Objects<T> = OperationBased<Key, T, &'static dyn Rules>;
-/// The common type of the correct protocol and its mutants.
+/// Either the correct protocol or one of its mutants.
 pub type AnyOperationBased<T> = Mutated<Objects<T>>;
 
 impl<O, T> Replicated<O> for AnyOperationBased<T>

@@ -17,16 +17,16 @@ pub mod mutants;
 pub mod parameters;
 mod shown;
 
-/// The type that selects this protocol on the command line.
+/// Holds the marker type that represents this protocol in the command line's list of models.
 pub mod entry {
     /// The primary–backup replication protocol.
     #[derive(Clone, Copy, Debug)]
     pub struct PrimaryBackup;
 }
 
-/// Primary–backup registers with replaceable rules.
+/// Primary–backup registers. A mutant plants its bug by overriding a method of `Rules`.
 pub type Registers = PrimaryBackup<Key, Value, &'static dyn Rules>;
-/// The common type of the correct protocol and its mutants.
+/// Either the correct protocol or one of its mutants.
 pub type AnyPrimaryBackup = Mutated<Registers>;
 
 impl Replicated<object::Registers> for AnyPrimaryBackup {
@@ -130,7 +130,8 @@ fn knows(primary: Knowledge<'_, AnyPrimaryBackup>, backup: ProcessId, number: u6
     }
 }
 
-/// True if the primary has already applied the write `ticket`, or would ignore it as too old.
+/// True if the primary has already applied a write, or would ignore it as too old. The write comes
+/// from the process `origin`, and `ticket` is its request id.
 fn has_applied(primary: &Durable<Key, Value>, origin: ProcessId, ticket: Ticket) -> bool {
     let applied = primary.applied.get(&origin);
     applied.is_some_and(|applied| applied.oldest > ticket || applied.outcomes.contains_key(&ticket))

@@ -17,14 +17,14 @@ use super::{Id, IdSystem, Message, RuleOperand, Scratch};
 #[derive(Clone, Copy)]
 pub(super) enum Touched {
     All,
-    /// The messages from and to a process whose state changed.
+    /// The step changed this process's state, so test the messages from and to the process.
     Process(ProcessId),
-    /// The outgoing messages of a process. Used when the step sent messages but left the process
-    /// unchanged.
+    /// The step made this process send messages but left its state unchanged, so test only the
+    /// messages from the process.
     Outbox(ProcessId),
 }
 
-/// The ids of the processes' states, and the id of the application's state.
+/// The id of each process's state, and the id of the clients' state (`Application::View`).
 type Nodes<'a> = (&'a [Id], Id);
 
 impl IdSystem<'_> {
@@ -91,8 +91,7 @@ impl IdSystem<'_> {
             && self.past(message.id, RuleOperand::Receiver, receiver, scratch) != 0
     }
 
-    /// Whether `message` is obsolete under one of the model's rules. A rule has conditions on the
-    /// sender, the receiver and the application, and all three must hold.
+    /// Whether `message` is obsolete, which means that it can no longer have any effect.
     pub fn is_spent(&self, state: &[Id], message: Message, scratch: &mut Scratch) -> bool {
         self.is_obsolete_among((parts(state).0, state[VIEW]), message, scratch)
     }
@@ -151,7 +150,8 @@ impl RuleCache {
     /// not fit is not cached.
     const RULE_BITS: u32 = u64::BITS - 2 * ID_BITS - 2;
 
-    /// Returns `(key, hash)`. The key is never zero, because zero marks an empty slot.
+    /// Packs the arguments into a cache key, and returns the key and its hash. The key is never
+    /// zero, because zero marks an empty slot.
     #[inline]
     fn key(message: Id, operand: RuleOperand, part: Id) -> (u64, usize) {
         let row = u64::from(part) << 2 | (operand as u64 + 1);

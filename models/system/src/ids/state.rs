@@ -18,7 +18,7 @@ const PARTS: usize = 3;
 /// An owned state.
 pub type State = SmallVec<[Id; 16]>;
 
-/// The length of a state's slice in a system with this many processes.
+/// The number of `u32`s that encode one state of a system with this many processes.
 pub fn width(processes: usize) -> usize {
     PARTS + 2 * processes
 }
@@ -50,7 +50,8 @@ pub struct Counters {
     pub drops: u8,
     pub partitions: u8,
     pub stable: bool,
-    /// One side of the partition, as a bit mask. A system with partitions has at most 16 processes.
+    /// The processes on one side of the partition, one bit each. The width of this mask limits a
+    /// system with partitions to 16 processes.
     pub cut: u16,
     pub campaigned: Option<ProcessId>,
 }
@@ -82,7 +83,6 @@ impl Counters {
         state[2] = campaigned << 16 | u32::from(self.cut);
     }
 
-    /// Changes the counters of a state.
     #[inline]
     pub fn update(state: &mut [Id], change: impl FnOnce(&mut Self)) {
         let mut counters = Self::read(state);
@@ -122,8 +122,8 @@ pub fn part_hashes(tables: &Tables, state: &[Id]) -> impl Iterator<Item = u128> 
     (processes.chain(outboxes)).chain([tables.view(state[VIEW]).hash])
 }
 
-/// Feeds a hasher exactly as the derived `Hash` of [`crate::SystemState`] does. A `SystemState` and
-/// its slice of ids therefore have the same fingerprint.
+/// Feeds `hasher` exactly as the derived `Hash` of [`crate::SystemState`] does. A state must get
+/// the same fingerprint whether it is stored as a `SystemState` or encoded as a `[Id]`.
 #[inline]
 pub fn hash_parts<H: Hasher>(
     hasher: &mut H,

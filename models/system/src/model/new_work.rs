@@ -11,10 +11,10 @@ type Recognises<P> = fn(ProcessId, &<P as Protocol>::Output) -> bool;
 const REQUESTS_MAX: usize = 100;
 
 /// A client that makes one request after another once the network has [stabilised](super::settle).
+/// Use it to detect a system that looks healthy but can no longer serve requests.
 ///
-/// It detects a system that looks healthy but can no longer serve requests. The client acts only
-/// while no message is in flight. Its first request may come after an arbitrary finite delay. After
-/// a response, it sends its next request before any timer fires.
+/// The client acts only while no message is in flight. It may wait for any finite time before its
+/// first request. After a response, it sends its next request before any timer fires.
 #[derive_where(Clone, Debug)]
 #[must_use]
 pub struct NewWork<P: Protocol> {
@@ -59,7 +59,8 @@ impl<P: Protocol> NewWork<P> {
         self
     }
 
-    /// The final stage, in which every request has a response.
+    /// The client's progress once every request has a response. `Stage` counts each request and
+    /// each response, hence the factor of 2.
     pub(crate) fn last(&self) -> Stage {
         Stage(2 * self.calls.len() as u8)
     }
@@ -81,7 +82,6 @@ impl<P: Protocol> NewWork<P> {
         }
     }
 
-    /// Describes the client's progress. Returns `None` before its first request.
     pub(super) fn words(&self, stage: Stage) -> Option<String> {
         let (responses, all) = (stage.responses(), self.calls.len());
         let waits = if stage.waits() { ", and waits" } else { "" };

@@ -24,7 +24,8 @@ pub use crate::model::numbering::{Faults, Numbering, Numbers};
 use crate::model::{Application, CanonicalForm, System, SystemState};
 use crate::processes::{Envelope, InternedProcess, Process};
 
-/// Wraps `system` so that states count as equal if `numbering` gives them the same canonical form.
+/// Wraps `system` in a model that merges equivalent states. Two states are equivalent if they are
+/// equal after `numbering` has renumbered their ballots or terms canonically.
 pub fn quotient<P: Protocol + 'static, A: Application<P> + 'static>(
     mut system: System<P, A>,
     numbering: &'static dyn Numbering<P, A>,
@@ -75,7 +76,8 @@ pub fn same_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     property
 }
 
-/// Adapts a typed `Numbering` to `NumberCallbacks`, which work on ids.
+/// Implements `NumberCallbacks` for a `Numbering`. The callbacks receive the id of an interned
+/// process state or message, so this adapter looks up the value and passes it to the `Numbering`.
 pub(crate) struct Numbered<'a, P: Protocol + 'static, A: Application<P> + 'static>(
     pub &'a System<P, A>,
     pub &'a dyn Numbering<P, A>,
@@ -177,8 +179,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.message_id(Envelope { from, to, message })
     }
 
-    /// Returns `list(process)`: the ballots or terms in `process`. The result is cached per process
-    /// state, so all calls on one system must pass the same function as `list`.
+    /// Returns the ballots or terms that occur in `process`. The callback `list` finds them, and
+    /// its result is cached per process state. All calls on one `System` must therefore pass the
+    /// same callback.
     pub fn numbers_in_process(
         &self,
         process: InternedProcess<P>,
@@ -201,9 +204,12 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// Renumbers the ballots or terms in `state`. `at(id)` gives the renumbering for process `id`
-    /// and its outgoing messages. The callbacks `process` and `message` renumber one process and
-    /// one message. Their results are cached.
+    /// Renumbers the ballots or terms in `state`.
+    ///
+    /// Each process may use a different mapping from old numbers to new ones. `at(id)` returns the
+    /// mapping for process `id` and for the messages that it has sent. The callback `process`
+    /// applies a mapping to one process, and `message` applies it to one message. The results of
+    /// these two callbacks are cached.
     pub fn renumbered<'a, N: 'a>(
         &self,
         state: &SystemState<P, A>,

@@ -106,8 +106,8 @@ struct PropertyMetadata {
     has_bound: bool,
     /// Whether the search stops at this property's first example or counterexample.
     ends_search: bool,
-    /// `Some(is_expected_to_hold)` if the search tries to refute the property with a
-    /// counterexample. `None` if the search looks for an example instead.
+    /// `None` if the search looks for an example of this property. `Some` if it looks for a
+    /// counterexample, and the `bool` then says whether the user expects the property to hold.
     refutes: Option<bool>,
 }
 
@@ -173,7 +173,8 @@ struct CaughtPanic {
 enum PanicSite {
     /// In `init_states` (`None`), or while checking initial state `i` (`Some(i)`).
     Initial(Option<usize>),
-    /// While expanding a state. The fields are its id and the number of actions started so far.
+    /// While expanding a state. The first field is the state's id. The second counts the actions
+    /// that the search had tried in that state, including the one that panicked, if any.
     Expanding(Number, usize),
 }
 
@@ -238,7 +239,6 @@ struct Part {
     marks: Vec<(u32, Number)>,
 }
 
-/// The state space explored so far.
 #[derive(Default)]
 struct Explored {
     /// How many initial states were generated.
@@ -380,8 +380,9 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Assigns permanent ids to the states that the current breadth-first level discovered. In a
-    /// liveness check, also adds the workers' edges (`parts`) to the graph.
+    /// Ends a breadth-first level. The newly discovered states have provisional ids, which depend
+    /// on thread timing, so this function gives them deterministic ids. In a liveness check, it
+    /// also adds the edges that the workers collected (`parts`) to the graph.
     fn settle(&self, explored: &mut Explored, parts: Vec<Part>) -> Level {
         let first = explored.parents.len();
         explored.levels.push(first);
@@ -409,8 +410,8 @@ impl<'a> Search<'a> {
         level
     }
 
-    /// Marks the properties that now have an example or a counterexample. Returns true if that ends
-    /// the search.
+    /// Sets `self.found` for each property that has an example or a counterexample. Returns true if
+    /// the search should stop because of one of those properties.
     fn settle_witnesses(&self) -> bool {
         let mut is_over = false;
         for (index, property) in self.properties.iter().enumerate() {
@@ -446,7 +447,8 @@ impl<'a> Search<'a> {
     }
 
     /// Records a panic in the model's code. If several workers panic, the search keeps the panic
-    /// with the lowest state id and action index, regardless of which panic happened first.
+    /// with the lowest state id and action index, so that thread timing does not decide which one
+    /// is reported.
     fn caught_in(&self, place: PanicSite, message: String) {
         let rank = |place| match place {
             PanicSite::Initial(_) => (0, 0),

@@ -38,9 +38,11 @@ pub struct Split {
     inherited: Option<(ProcessId, usize)>,
 }
 
-/// A callback that receives a successor state and the actions that lead to it. The `bool` says
-/// whether to store the state. It is false if `Steps::restart` expands the state directly. The
-/// callback must check the state in either case.
+/// A callback that receives a successor state and the actions that lead to it.
+///
+/// If the `bool` is true, the state should be stored, to be checked and expanded later. If it is
+/// false, `Steps::restart` generates the state's successors itself. The state is then never stored,
+/// so the callback must check the properties on it right away.
 type Visit<'v, 'a> = dyn FnMut(&mut Steps<'a>, &IdSystem<'_>, &mut Split, &[Action], bool) + 'v;
 
 pub struct Expander<'a> {
@@ -102,8 +104,9 @@ impl<'a> Expander<'a> {
         expansion
     }
 
-    /// Evaluates the properties on the stored states whose indexes are `numbers`. Collects their
-    /// successors, except those that a state in `kept` subsumes.
+    /// Evaluates the properties on the stored states whose indexes are `numbers`, and returns their
+    /// successors. `kept` holds the states stored so far. A successor is omitted if one of those
+    /// states subsumes it.
     pub(super) fn expand(&mut self, numbers: &[Number], kept: &Antichains) -> Expansion {
         let (steps, mut expansion) = (&mut self.steps, Expansion::default());
         let system = &IdSystem {
@@ -163,10 +166,11 @@ impl<'a> Steps<'a> {
 
     /// Evaluates the properties on a stored state.
     ///
-    /// Symmetry reduction assumes that the properties treat all processes alike. To test this, some
-    /// states are also evaluated with their process ids permuted. An example or counterexample in a
-    /// permuted copy is attributed to the original state. The checker later replays the run to the
-    /// original state. If the replay does not confirm the result, the property is asymmetric.
+    /// Symmetry reduction assumes that the properties treat all processes alike. To test this, the
+    /// function also evaluates a sample of the states with their process ids permuted. Suppose that
+    /// only the permuted state is an example or a counterexample. The function records the finding
+    /// for the original state anyway. When the checker later replays the run to that state, it
+    /// cannot reproduce the finding, which shows that the property is asymmetric.
     fn evaluate(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], number: Number) {
         self.evaluate_unpermuted(system, (tuple, messages), None);
         let is_sampled =
@@ -237,8 +241,10 @@ impl<'a> Steps<'a> {
         self.buffers.push((next, actions));
     }
 
-    /// True if a crash enables no new timeout and does not affect the application. Later steps of
-    /// other processes can then be reordered before the crash.
+    /// `before` and `after` are the states around a crash, and `timeouts` lists the timeouts that
+    /// were already enabled. Returns true if the crash enables no other timeout and leaves the
+    /// clients' state unchanged. The next steps of the other processes could then equally have
+    /// happened before the crash.
     fn is_unnoticed(
         &mut self,
         system: &IdSystem<'_>,
@@ -253,10 +259,12 @@ impl<'a> Steps<'a> {
         before[VIEW] == after[VIEW] && enabled.iter().all(|action| timeouts.contains(action))
     }
 
-    /// Explores only recoveries and further crashes from `down`, the state after `crashes`.
+    /// Expands `down`, the state after the actions in `crashes`, but tries only recoveries and
+    /// further crashes.
     ///
-    /// The running processes cannot notice `crashes`. Any step that they could take now was also
-    /// possible before the crashes, and the search explores it there.
+    /// Skipping the other steps is sound because the running processes cannot notice these crashes.
+    /// Any step that they could take in `down` was also possible before the crashes, and the search
+    /// explores it from that earlier state.
     fn restart(
         &mut self,
         system: &IdSystem<'_>,
@@ -412,7 +420,8 @@ impl<'a> Steps<'a> {
         self.buffers.push((next, actions));
     }
 
-    /// Canonicalises under symmetry. Also returns every permutation that gives the canonical form.
+    /// Returns the state that represents `tuple` under symmetry reduction, and every permutation of
+    /// process ids that turns `tuple` into that state.
     #[inline]
     fn canonical(&self, system: &IdSystem<'_>, tuple: &[Id]) -> (State, Smallest) {
         let mut canonical = State::from_slice(tuple);

@@ -19,8 +19,8 @@ use crate::search::actors::plan::Plan;
 use crate::search::subsumption::Number;
 use crate::search::synchronous::{Mask, each};
 
-/// Where an example or a counterexample ends: a state and, for a step property, the violating step
-/// from that state.
+/// The end of an example or a counterexample. The first field is the id of a state. If a step from
+/// that state violates the property, the second field is that step.
 #[derive(Clone, Copy)]
 pub struct Witness(pub Number, pub Option<StepId>);
 
@@ -37,8 +37,9 @@ pub struct Prefix<'a> {
     /// States that differ only in their messages share a `TupleId`. This maps each `TupleId` to the
     /// first such state found, or to `None` if `within_boundary` rejects that state.
     pub first_states: Vec<Option<Number>>,
-    /// Marks the steps that the search has taken. `is_noted[step][1]` is true once `step` has
-    /// changed the model's history, and `is_noted[step][0]` once it has left the history unchanged.
+    /// Marks the steps that the search has taken. The same step may change Stateright's `history`
+    /// variable in one state but not in another, so each step has two marks:
+    /// `[taken without changing the history, taken and changed the history]`.
     is_noted: Vec<[bool; 2]>,
     /// The first witness found for each property.
     pub witnesses: [Option<Witness>; Mask::BITS as usize],
@@ -151,12 +152,13 @@ impl<'a> Prefix<'a> {
         }
     }
 
-    /// The search evaluates `within_boundary` with an empty network. This function checks that the
-    /// result is the same with the messages in `network`.
+    /// To save work, the search evaluates `within_boundary` as if no message were in flight. This
+    /// function checks that the real messages, `network`, would not change the answer.
     ///
-    /// With `ignore_network`, the user declares that neither `within_boundary` nor the
-    /// `ActorModel`'s own properties read the network. This function then tests those properties
-    /// too. It also checks that no result depends on which actors are down.
+    /// The user may declare, with `ignore_network`, that neither `within_boundary` nor the
+    /// `ActorModel`'s own properties read the network. In that case, this function checks both the
+    /// boundary and those properties. Their values must not depend on the messages, nor on which
+    /// actors are down.
     fn check_network(&mut self, tuple: &[Id], network: &[u32]) -> Result<(), Declined> {
         if !self.plan.has_ignore_network && bits::count(network) <= self.messages_max {
             return Ok(());

@@ -12,7 +12,8 @@ pub struct Lists {
     arena: Vec<Id>,
     /// The position of each list in `arena`.
     starts: Vec<u32>,
-    /// The hash and the position of each list. Storing the hash avoids reading lists on a resize.
+    /// Each list's hash and its position in `arena`. The hash is stored so that the table can grow
+    /// without hashing every list again.
     table: HashTable<(u32, u32)>,
 }
 

@@ -1,5 +1,6 @@
-//! A `Pool` holds the local states and messages found so far in all rounds (terms or ballots). It
-//! also holds their copies under every permutation of symmetric actors.
+//! A `Pool` holds the actor states and the messages that the search has found so far, in all rounds
+//! (terms or ballots). Adding a state or a message also adds every variant of it that results from
+//! permuting the ids of interchangeable actors.
 
 use std::collections::BTreeSet;
 
@@ -33,9 +34,9 @@ impl Sent {
 
 #[derive(Default)]
 pub struct Pool {
-    /// Two maps, indexed by [`Part`]. One maps each actor state to the lowest round that reached
-    /// it. The other does the same for each value of Stateright's `history`. `None` means that the
-    /// actor state or history is part of the initial state.
+    /// The lowest round in which the search has found each value, or `None` if the value occurs in
+    /// the initial state. There are two maps, indexed by [`Part`]: one for actor states, and one
+    /// for values of Stateright's `history` variable.
     reached: [HashMap<Id, Option<Round>>; 2],
     /// One actor state from each symmetry class. The flag is true once `close` has computed the
     /// steps from that state.
@@ -94,17 +95,17 @@ impl Pool {
         inboxes
     }
 
-    /// Returns, for each receiver, the messages that were sent in rounds other than `round`.
+    /// Returns the messages that `round` can receive from other rounds, grouped by receiver.
     pub fn messages_for(&self, cache: &Cache, round: Round) -> Vec<Vec<Id>> {
         self.by_receiver(cache, |[_, now]| now.is_outside(round))
     }
 
-    /// Returns the rounds in which a new step has become possible. Omits `searched`, the round that
-    /// the caller has just searched. Returns `None` if a resource limit was reached.
+    /// The states and messages that one round adds to the pool may enable steps in other rounds.
+    /// Returns the rounds that have gained a step since the last call, except `searched`, which the
+    /// caller has just searched. Returns `None` if a resource limit was reached.
     ///
-    /// The work is incremental. An actor state that was added since the last call is tried with
-    /// every input. An older state is tried only with the messages whose entry in `self.messages`
-    /// has changed since that call.
+    /// The work is incremental. A newly added actor state is tried with every input. An older state
+    /// is tried only with the messages that are new, or that a second round has now sent.
     pub fn close(
         &mut self,
         workers: &mut [Worker],
