@@ -1,15 +1,17 @@
-//! Chooses the instance in which Stateright's `ActorModel` exposes each mutant.
+//! Chooses the parameters with which Stateright's `ActorModel` checks each mutant (a protocol with
+//! a deliberate bug).
 
 use quorate_checker::entry::{ActorMutant, MutantSummary};
 
 /// Each mutant names a model instance that exposes its bug. By default, `ActorModel` checks that
 /// instance with `--disk atomic`. An `Exception` describes a mutant for which this does not work.
 pub(crate) enum Exception {
-    /// The mutant with this name needs a buffered disk.
+    /// The mutant with this name is skipped. Its bug appears only with `--disk buffered`, where a
+    /// crash can lose unflushed writes.
     Buffered(&'static str),
     /// Checks `mutant` in `instance`, because its usual instance is unsuitable. The usual instance
-    /// may be unbounded or too large. It may also expose the bug only through
-    /// `System::check_forgetting`, which `ActorModel` does not run.
+    /// may be unbounded or too large. Or it may expose the bug only through a check that
+    /// `ActorModel` lacks: the check that messages discarded as obsolete would have had no effect.
     Moved {
         mutant: &'static str,
         instance: &'static str,

@@ -35,7 +35,7 @@ pub(crate) struct Origin {
     pub precedes_failed_read: bool,
 }
 
-/// Alternative assumptions under which a violation disappears.
+/// Possible harmless explanations of a violation, such as a wrong guess at the initial value.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Hints {
     /// An initial value that removes the violation, guessed from the first reads. Always `None` if
@@ -53,7 +53,7 @@ pub(crate) struct Hints {
 #[serde(rename_all = "lowercase")]
 pub(crate) enum WithoutNilReads {
     Holds,
-    /// The history has another violation.
+    /// The history is inconsistent even without the reads that returned nil.
     Violated,
     Undecided,
 }

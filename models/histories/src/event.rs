@@ -40,7 +40,8 @@ impl Event {
                 self.key = pair.next().unwrap_or_default();
                 self.value = pair.next().unwrap_or_default();
             }
-            // A completion needs no `[key value]` pair. It may have just a result or an error.
+            // Only an invocation must have a `[key value]` pair. The event that completes the
+            // operation may have just a result or an error.
             other if self.kind != EventKind::Invoke => self.value = other,
             other => return Err(format!("--keyed requires [key value], not {other}")),
         }

@@ -23,7 +23,7 @@ struct Layout<'a> {
     /// Processes in the order of their first operations.
     processes: Vec<&'a str>,
     rows: Vec<Bar<'a>>,
-    /// The width of the processes' names.
+    /// The width of the left margin, which shows the process names.
     margin: usize,
     width: usize,
 }

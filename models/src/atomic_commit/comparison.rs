@@ -27,7 +27,8 @@ pub struct Survival {
 pub struct Compared {
     /// The protocol's name.
     pub protocol: &'static str,
-    /// The result for each of [`environments`], or `None` if that search was stopped.
+    /// The result for each of [`environments`]. A result is `None` if its search ended early, for
+    /// example at the time limit.
     pub survivals: Vec<Option<Survival>>,
 }
 
@@ -43,7 +44,7 @@ pub struct Comparison {
 }
 
 /// The environments of the comparison, from the mildest faults to the worst. Unless an environment
-/// says otherwise, messages are delivered once, and timers are accurate.
+/// says otherwise, messages are delivered once, and no timeout falsely suspects a process.
 pub fn environments() -> Vec<(&'static str, Environment)> {
     let synchronous = Environment {
         network: NetworkKind::Bag,

@@ -15,7 +15,8 @@ properties! {
     pub(crate) SERVES = "a settled cluster responds to a new command and a new read";
 }
 
-/// Constants for the client that starts after faults end. No other client uses these values.
+/// To test liveness, an extra client starts after faults end. These constants are its id, the tag
+/// on its requests, and the value that it writes. No other client uses these values.
 const CLIENT: ClientId = ClientId([0x80; 16]);
 const TICKET: Ticket = 1000;
 const COMMAND: u8 = 200;
@@ -25,7 +26,8 @@ type OfView<V> = Box<dyn Fn(&V) -> bool + Send + Sync>;
 /// The liveness properties to check. Each `Option` field enables one property, and gives the name
 /// to show in reports.
 pub(crate) struct Goals<V> {
-    /// The number of servers, and the lowest id of a server that may stay down.
+    /// `(count, first)`: the cluster has `count` servers. Only the servers with ids in
+    /// `first..count` may stay down forever.
     pub servers: (u16, u16),
     pub transfers_end: Option<&'static str>,
     pub reads_end: Option<&'static str>,

@@ -1,7 +1,7 @@
-//! Reachability properties for the situations that each instance is meant to cover.
+//! Reachability properties for situations that a check should cover, such as installing a snapshot.
 //!
-//! Without these properties, an instance could pass vacuously because its bounds are too small to
-//! reach the situation.
+//! Without these properties, a check could pass vacuously because the model's bounds are too small
+//! to reach the situation.
 
 use itertools::Itertools;
 use quorate::replicated_log::{Register, Sending, StateMachine};

@@ -5,8 +5,9 @@ use itertools::Itertools;
 use crate::properties::{Checkable, Condition, Property, SYMMETRIC};
 use crate::search::model_stepper::Representative;
 
-/// `Symmetry::agrees` compares a state with its representative, then compares their successors, and
-/// so on. If this many comparisons show no difference, it assumes that the two states behave alike.
+/// Symmetry reduction replaces a state by a representative, which should behave the same way.
+/// `Symmetry::agrees` compares the two states, then their successors, and so on. If this many
+/// comparisons show no difference, it assumes that the two states behave alike.
 const FOLLOWED_MAX: usize = 64;
 
 struct Symmetry<M: Checkable> {
@@ -14,8 +15,9 @@ struct Symmetry<M: Checkable> {
     representative: Representative<M::State>,
 }
 
-/// Returns a property that checks the declared symmetry. It is a step property, because a state
-/// property would never see the successors that symmetry reduction discards.
+/// Returns a property that checks the symmetry that the user declared. The property is evaluated on
+/// every transition. If it were evaluated only on stored states, it would never see the successors
+/// that symmetry reduction discards.
 pub fn is_symmetric<M: Checkable>(
     properties: Vec<Property<M>>,
     representative: Representative<M::State>,

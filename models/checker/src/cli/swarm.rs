@@ -1,5 +1,5 @@
-//! Runs a short swarm test after the default checks. A *swarm* is a set of random walks, each with
-//! a random subset of the model's features.
+//! Runs a short swarm test after the default checks. A *swarm* is a set of random walks. Each walk
+//! enables a random subset of the model's optional features, such as leases or batching.
 
 use std::ops::ControlFlow;
 use std::time::Instant;
@@ -28,7 +28,7 @@ const WALKS: Walks = Walks {
 /// With `--deep`, each model runs this many batches of `WALKS.count` random walks.
 const DEEP_BATCHES: usize = 100;
 
-/// The result of one model's swarm test: random walks, each with a random subset of the features.
+/// The result of the random walks through one model.
 pub struct ShortSwarm<'a> {
     entry: &'a dyn Entry,
     report: Report,
@@ -58,8 +58,8 @@ impl<'a> ShortSwarm<'a> {
 
     /// Runs one batch of random walks in this process, with seeds from `first_seed` upwards.
     ///
-    /// The seed range in the result starts at 0, not at `first_seed`. So the caller must already
-    /// have run the walks with lower seeds, and found no violation.
+    /// The result reports that all seeds from 0 were tested, including those below `first_seed`.
+    /// For that to be true, the caller must already have run the lower seeds without a violation.
     fn batch(
         entry: &'a dyn Entry,
         first_seed: u64,
@@ -83,7 +83,7 @@ impl<'a> ShortSwarm<'a> {
         })
     }
 
-    /// Runs every batch except the first, each in a child process.
+    /// Runs `batches` more batches of random walks, each in a child process.
     fn add_batches(
         &mut self,
         batches: usize,

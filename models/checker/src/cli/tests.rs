@@ -297,8 +297,8 @@ fn fail_fast_goes_on_after_a_missing_witness_and_stops_at_the_next_violation() {
 fn a_search_that_keeps_growing_ends_if_it_has_found_a_bug_and_otherwise_begins_again() {
     let endless = format!("test check lanes --limit {}", u32::MAX);
     assert_eq!(checked(LANES, &endless).last(), Some(&u32::MAX.into()));
-    // The first search stops before the violation, because the state space looks unbounded. The
-    // search then restarts, so the model is built twice.
+    // The state space looks unbounded, so the checker stops the first search early. That search has
+    // found no bug yet, so the checker starts again, and builds the model a second time.
     let deep = checked(LANES, "test check lanes --limit 300 --safe 299");
     assert!(deep.ends_with(&[300.into(), 300.into()]), "{deep:?}");
 }

@@ -1,7 +1,7 @@
 //! The Explorer shows a model in the browser, one state at a time.
 //!
 //! Its page draws the cluster, and shows each process's state, each property and the enabled
-//! actions. It needs no network. Stateright's own Explorer is at `/stateright/`.
+//! actions. The page works offline. Stateright's own Explorer is at `/stateright/`.
 //!
 //! A [`Site`] is a listening socket that serves [`Opened`] models. [`address_of_run`] gives the URL
 //! of a run.

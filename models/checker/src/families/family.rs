@@ -1,4 +1,4 @@
-//! A family of models with typed parameters, and its implementation of [`Entry`].
+//! Defines `Family`, a set of models that differ only in parameters such as the number of servers.
 
 use clap::{ArgMatches, Args, Command};
 use itertools::Itertools;
@@ -63,8 +63,8 @@ pub trait Family: Sync {
     /// Builds the model. The parameters have passed [`validate`](Self::validate).
     fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel>;
 
-    /// A model may have liveness properties only under certain assumptions, such as
-    /// `--timers accurate`. This function lists alternative assumptions, each as a string of flags.
+    /// Some models check liveness only if flags such as `--timers accurate` add an assumption. This
+    /// function lists alternative assumptions, each as a string of flags.
     ///
     /// If `_parameters` enable no liveness property, `check --liveness` adds the first alternative
     /// that enables one. The user's flags override the added flags.
@@ -161,7 +161,7 @@ pub trait Family: Sync {
     /// * `deep instances: NAME NAME`: The `instances()` that `--deep` adds. Quorate's own
     ///   models mark them in `instances.txt` instead.
     /// * `subsumption instances: NAME`, `merging instances: NAME`: The `instances()` that use
-    ///   these searches.
+    ///   `Search::Subsumption` and `Search::Merging`, respectively.
     /// * `search: subsumption`: The algorithm for generated instances (default: the full search).
     /// * `states per instance: COUNT`: The state limit of a generated default instance. The limit
     ///   triples for *required* combinations, which must be tested even if they are expensive.
@@ -273,9 +273,9 @@ fn search_of<F: Family>(
 /// Turns on symmetry reduction if the user has changed the instance's parameters and the model
 /// supports `Search::Subsumption`. An explicit symmetry flag takes precedence.
 ///
-/// This never disables a liveness property. Symmetry reduction keeps liveness properties under
-/// partial synchrony. Without partial synchrony, a model that has liveness properties does not
-/// support `Search::Subsumption`, so this function leaves the model unchanged.
+/// In general, turning on symmetry reduction can disable liveness properties, but here it cannot. A
+/// model with liveness properties supports `Search::Subsumption` only under partial synchrony. And
+/// under partial synchrony, symmetry reduction keeps the liveness properties.
 fn add_symmetry<F: Family>(
     family: &F,
     chosen: &mut ChosenInstance<F::Parameters>,

@@ -307,7 +307,7 @@ impl Outside {
         self.depth == 0 && !self.is_quoted && self.skipped == 0
     }
 
-    /// Consumes `character`, which is the first character of `rest`.
+    /// `rest` is the unread text, and starts with `character`.
     fn pass(&mut self, rest: &str, character: char) {
         if self.skipped > 0 {
             self.skipped -= 1;

@@ -18,7 +18,7 @@ use crate::properties::{
     Condition, End, Exploration, Memory, Panic, Progress, Property, Run, Verdict,
 };
 
-/// How often the limits are checked.
+/// How often to check for an interrupt, and for an exceeded time or memory limit.
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 
 /// One of Stateright's search algorithms.

@@ -59,7 +59,8 @@ impl StoredFingerprint for u128 {
     }
 }
 
-/// The sequential number of a state. It is provisional until its breadth-first level is complete.
+/// The sequential number of a state. A new state first gets a temporary number. It gets its final
+/// number once the breadth-first search has found all states at the same depth.
 pub type Number = u32;
 
 /// The maximum number of states in a search.
@@ -83,7 +84,8 @@ const CAPACITY_MIN: usize = 8;
 struct Entry<F: StoredFingerprint> {
     fingerprint: F::Words,
     number: AtomicU32,
-    /// The state's lowest-numbered parent. Used only while the state's level is being generated.
+    /// The state's lowest-numbered parent. Used only until the breadth-first search has found all
+    /// states at this state's depth.
     parent: AtomicU32,
 }
 
@@ -121,7 +123,7 @@ struct Shard<F: StoredFingerprint> {
 
 struct Filling<F> {
     len: usize,
-    /// The new states of the current level, in insertion order.
+    /// The states first found at the search's current depth, in insertion order.
     fresh: Vec<F>,
 }
 
@@ -290,7 +292,8 @@ impl<F: StoredFingerprint> Shard<F> {
 /// The result of inserting a state with `Visitor::visit`.
 #[derive(Clone, Copy, Debug)]
 pub struct Visit {
-    /// The state's number. It is provisional until the state's breadth-first level is complete.
+    /// The state's number. The number is temporary until the breadth-first search has found all
+    /// states at the same depth.
     pub number: Number,
     /// Whether the state was never visited before.
     pub is_new: bool,
@@ -299,7 +302,8 @@ pub struct Visit {
 /// The result of `Visited::settle`, which renumbers the new states of one breadth-first level.
 pub struct Level {
     numbers: Vec<Vec<Number>>,
-    /// The parent of each new state, ordered by state number.
+    /// The parent of each new state, in one list per shard of the table. Concatenating the lists
+    /// gives the parents in the order of the new states' numbers.
     pub parents: Vec<Vec<Number>>,
 }
 
@@ -367,7 +371,8 @@ impl Visited {
         })
     }
 
-    /// Returns the number of a visited state. `settle` must have been called for the state's level.
+    /// Returns the number of a visited state. `settle` assigns the final numbers, so it must have
+    /// been called since the state was inserted.
     pub fn number(&self, fingerprint: Fingerprint) -> Option<Number> {
         of_either!(&self.0, stored: fingerprint, |table| table.number(stored))
     }
@@ -410,7 +415,7 @@ impl Visitor<'_> {
 
 /// A concurrent hash table of visited states, keyed by fingerprints of type `F`.
 struct Table<F: StoredFingerprint> {
-    /// Locked for writing only while a shard grows or is packed.
+    /// Locked for writing only to grow a shard, or to free the vacant slots after the search.
     shards: RwLock<Vec<Shard<F>>>,
     bytes: AtomicUsize,
     bytes_peak: AtomicUsize,
@@ -512,7 +517,7 @@ impl<F: StoredFingerprint> TableVisitor<'_, F> {
         if let Some(shards) = &self.shards {
             let shard = &shards[shard_of(fingerprint)];
             let place = shard.place(fingerprint);
-            // Near `LOAD_MAX`, a probe sequence often spans three cache lines.
+            // In a nearly full shard, a probe sequence often spans three cache lines.
             for line in 0..3 {
                 prefetch_index(&shard.entries, place + line * 64 / size_of::<Entry<F>>());
             }

@@ -33,8 +33,9 @@ impl Workloads for Set<DatumId> {
         data: &Data,
     ) -> Result<Summary, String> {
         let finals = match workload {
-            // A `set-full` test reads continuously, so even its last read may be stale. Only reads
-            // marked `:final? true` count as final.
+            // A final read is one that should see the converged set. The clients of `set-full` read
+            // continuously, so even their last reads may be stale. Only reads that the file marks
+            // with `:final? true` count as final.
             Workload::SetFull => marked_reads(operations, origins, &SetRequest::Read),
             _ => final_reads(operations, origins, &SetRequest::Read),
         };
@@ -45,9 +46,9 @@ impl Workloads for Set<DatumId> {
         let mut elements: HashMap<DatumId, Element> = HashMap::new();
         // The invocation time of each successful read.
         let mut reads: Vec<Moment> = Vec::new();
-        // Whether an element counts as lost when the last successful read omits it. In the workload
-        // `set-full`, it always does. In other workloads, it does not if the same client later
-        // tried a read that failed, because that read might have returned the element.
+        // Whether an element counts as lost when the last successful read omits it. This is false
+        // if the same client later tried a read that failed, because the failed read might have
+        // returned the element. The workload `set-full` makes no such exception.
         let mut is_last_read_conclusive = false;
         for (at, call) in operations.iter().enumerate() {
             match (&call.request, &call.response) {

@@ -1,4 +1,4 @@
-//! Detects the steps that exercise a feature or a fault.
+//! Detects the steps that use a protocol feature, such as pre-vote, or inject a fault.
 
 use std::cell::LazyCell;
 use std::collections::HashMap;
@@ -15,7 +15,8 @@ const FALSE_TIMEOUTS: &str = "false-timeouts";
 /// The fault in which a message is delivered while a different one is in flight on the same link.
 const REORDERING: &str = "reordering";
 
-/// Whether a single run exercises all the features and faults in `signs`. Returns `None` if the
+/// Whether a single run exercises several features and faults, such as pre-vote and a crash. Each
+/// element of `signs` is a test that detects one feature or fault in a step. Returns `None` if the
 /// search is inconclusive.
 pub fn are_exercised_together(
     subject: &dyn Subject,
@@ -53,8 +54,9 @@ pub fn are_exercised_together(
             .or_insert_with(|| of_process(subject, signs, (from, *action), changed));
         Some(of_process | of_network(subject, signs, from, *action))
     });
-    // If the model can stabilise, the closure above excluded the runs that stabilise early. One of
-    // those runs might exercise all of `signs`, so a negative result is inconclusive.
+    // The search above skipped the runs in which the network stabilises before all permitted faults
+    // have occurred. One of those runs might exercise all the features. So if the network can
+    // stabilise, finding no run is inconclusive.
     found.filter(|is_found| *is_found || !environment.stabilises)
 }
 

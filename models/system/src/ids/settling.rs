@@ -21,11 +21,14 @@ use super::tables::{PartialSynchrony, Tables};
 use super::{Action, Id, IdEvent, IdSystem, Input, Scratch, ViewUpdate, link};
 
 impl Tables {
-    /// True if a partially synchronous system has stabilised or exceeded its crash limits.
+    /// Whether a state is one that only liveness checks need.
     ///
-    /// A liveness check may crash more processes than the limits allow, and then stabilises the
-    /// system. Most safety properties are not checked in the resulting states. However, running
-    /// processes must still satisfy their invariants after stabilisation.
+    /// Under partial synchrony, a liveness check may crash more processes than the crash limits
+    /// allow. The check then stabilises the network, which ends all faults. This function returns
+    /// true after either of these steps.
+    ///
+    /// Most safety properties are not checked in such states. However, running processes must still
+    /// satisfy their invariants after stabilisation.
     pub fn has_left_bounds(&self, counters: Counters, down: usize) -> bool {
         let environment = &self.environment;
         self.settles.is_some()
@@ -49,9 +52,8 @@ impl Tables {
 }
 
 impl IdSystem<'_> {
-    /// There are two ways to make a network eventually stabilise: calling `settle`, or setting
-    /// `Environment::stabilises`. Returns true if this system uses `settle` and has stabilised in
-    /// `state`.
+    /// Whether the network has become synchronous in `state`. Always false unless the model was
+    /// built with `settle`, even if the model sets `Environment::stabilises`.
     #[inline]
     pub fn has_settled(&self, state: &[Id]) -> bool {
         self.tables.settles.is_some() && Counters::read(state).stable
@@ -104,9 +106,10 @@ impl IdSystem<'_> {
             }
             let mut new = Vec::new();
             self.callbacks.new_requests(state, &mut new);
-            // `new` holds the requests that the scripted client (`NewWork`) can send now. While the
-            // client has sent nothing (stage 0), a timeout or a retry may happen first. After that,
-            // the client's requests take priority over timeouts and retries.
+            // A model may add a client (`NewWork`) that sends a fixed sequence of requests once
+            // faults have ended. `new` holds the requests that this client can send now. Timeouts
+            // and retries may delay the client's first request (stage 0). Its later requests take
+            // priority over timeouts and retries.
             if new.is_empty() || self.stage(state) == 0 {
                 self.timeouts(state, scratch, actions);
                 let mut requests = Vec::new();
@@ -144,7 +147,7 @@ impl IdSystem<'_> {
         Action::Crash(id, self.tables.intern_list(&[]))
     }
 
-    /// Drops all messages in flight, at stabilisation.
+    /// Drops all messages in flight.
     pub(super) fn lose_all(&self, state: &mut [Id], scratch: &mut Scratch) {
         for outbox in parts_mut(state).1 {
             for message in &self.outbox(*outbox).in_flight {
@@ -154,7 +157,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Applies an action after stabilisation.
+    /// Applies `action` to a state in which the network has become synchronous.
     #[inline]
     pub(super) fn apply_settled(&self, state: &mut [Id], action: Action, scratch: &mut Scratch) {
         if let Action::Deliver(message) = action {

@@ -109,7 +109,8 @@ impl<M: Data> Network<M> {
     }
 }
 
-/// One process's in-flight messages, in canonical order: see `Network::in_flight`.
+/// The in-flight messages that one process has sent, sorted by receiver. The messages of a FIFO
+/// link are in the order in which they were sent. On other links, they are sorted by value.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 #[derive_where(Default)]
 pub struct Outbox<M: 'static> {
@@ -129,7 +130,8 @@ impl<M: Data> Handle for Interned<Envelope<M>> {
 }
 
 impl<M: Data> Outbox<M> {
-    /// `in_flight` must be in canonical order.
+    /// `in_flight` must be sorted by receiver. Unless links are FIFO, the messages to each receiver
+    /// must also be sorted by value.
     pub(crate) fn of(in_flight: Vec<Interned<Envelope<M>>>) -> Self {
         Self { in_flight }
     }

@@ -30,7 +30,8 @@ const ROW_TOGETHER_STATES_MAX: usize = 30_000;
 /// instance that covers one may exceed the usual state limit by this factor.
 const REQUIRED_FACTOR: usize = 3;
 
-/// The search for a smallest instance gives up if more than this many candidates are too large.
+/// `smallest` tries several candidate instances to cover a feature combination. It gives up if more
+/// than this many candidates have too many states.
 const TOO_LARGE_MAX: usize = 1;
 
 /// Returns `matrix.array`, extended with instances for feature combinations that it does not cover
@@ -116,7 +117,7 @@ fn with_fault(
 
 /// The result of model-checking a candidate instance.
 enum Trial {
-    /// The candidate is within the limit, and has this many states.
+    /// The candidate has this many states, which is no more than the allowed maximum.
     Fits(usize),
     TooLarge,
     /// The instance is invalid, or leaves a property undecided, or no run was found that uses all
@@ -138,8 +139,9 @@ impl Column<'_> {
         }
     }
 
-    /// Finds and records the smallest model size at which one run uses all the features in `cell`.
-    /// Returns `false` if no such size is found, or if no valid instance has those features.
+    /// A model declares a list of *sizes*: sets of flags that raise its bounds. Finds and records
+    /// the first size at which one run uses all the features in `cell`. Returns `false` if no such
+    /// size is found, or if no valid instance has those features.
     fn find_size(&mut self, cell: Combination) -> bool {
         let Ok((least, ..)) = self.matrix().deep_instance(cell) else {
             return false;
@@ -244,8 +246,9 @@ impl Column<'_> {
         Ok(None)
     }
 
-    /// Greedily adds features to the instance `row`, within the state limit. The aim is to cover
-    /// the feature combinations in `open`, which no instance covers yet.
+    /// `row` lists the features of a model instance, which has `states` states. Greedily adds more
+    /// features, as long as the number of states stays within its limit. The aim is to cover the
+    /// feature combinations in `open`, which no instance covers yet.
     fn grow(
         &self,
         (mut row, mut states): (Combination, usize),

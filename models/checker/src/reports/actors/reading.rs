@@ -62,7 +62,7 @@ impl Display for Text {
     }
 }
 
-/// A message in flight. Its sender and its receiver need not be actors of the model.
+/// A message in flight. `from` and `to` may be ids that belong to no actor.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Envelope {
     pub from: usize,
@@ -83,10 +83,10 @@ pub enum Network {
 pub struct Actor {
     pub state: Text,
     pub timers: Vec<Text>,
-    /// The earliest and latest expiry time of each timer. This list is filled only if the timers
-    /// have durations and the system has stabilised.
+    /// The earliest and latest expiry time of each timer. This list is filled only after faults
+    /// have ended, and only if the model gives its timers durations.
     pub expiries: Vec<(Text, [Duration; 2])>,
-    /// The pending random choices, each with its key and its options.
+    /// The random choices that the actor has yet to make, each with its name and possible values.
     pub choices: Vec<Text>,
     pub storage: Option<Text>,
     pub is_crashed: bool,
@@ -100,7 +100,7 @@ pub struct State {
     /// The messages in flight, sorted by link, with one entry per copy. On an ordered link, the
     /// oldest message comes first.
     pub in_flight: Vec<Envelope>,
-    /// `None` if the history is `()`.
+    /// The model's history variable, or `None` if it is `()`.
     pub history: Option<Text>,
 }
 
@@ -112,14 +112,15 @@ pub enum Action {
     Timeout(usize, Text),
     Crash(usize),
     Recover(usize),
-    /// An actor makes a random choice. The fields are the actor, the choice's key and the chosen
-    /// option.
+    /// An actor makes a random choice. The fields are the actor, the name that it gave the choice
+    /// in Stateright's `choose_random`, and the chosen value.
     Choose(usize, Text, Text),
-    /// The system stabilises, so faults end. The fields are:
+    /// The system stabilises, so faults end. A liveness property may declare a client that starts
+    /// at this moment. The fields are:
     ///
     /// - the actors that stay down;
     /// - whether the messages in flight are lost;
-    /// - if a client starts now, the name of the liveness property that declared the client.
+    /// - the name of the property whose client starts, if any.
     Stabilise(Vec<usize>, bool, Option<&'static str>),
     /// Time passes.
     Wait,
@@ -159,8 +160,8 @@ impl Action {
 impl State {
     pub fn read(state: &dyn Debug) -> Self {
         let fields = parts(&pretty(state));
-        // Custom `Debug` output can make `parts` split the history into several pieces, so the
-        // pattern accepts any number of them.
+        // If the model's history variable has a custom `Debug` implementation, `parts` may split
+        // that one field into several pieces. `history @ ..` collects all the pieces.
         let [
             states,
             history @ ..,
@@ -218,8 +219,9 @@ impl State {
 /// Returns the `{:#?}` output of `value`, without the line breaks that custom `Debug`
 /// implementations write.
 ///
-/// Every line break in the compact `{:?}` output is a custom one, so comparing the two outputs
-/// locates them. If the outputs differ in more than layout, no line break is removed.
+/// A derived `Debug` writes no line breaks with `{:?}`. So the line breaks in the `{:?}` output are
+/// the ones to remove, and this function finds them by aligning the two outputs. If the outputs
+/// differ in more than layout, no line break is removed.
 fn pretty(value: &dyn Debug) -> String {
     let (pretty, compact) = (format!("{value:#?}"), format!("{value:?}"));
     let is_content = |c: char| !c.is_whitespace() && c != ',';
@@ -349,8 +351,8 @@ fn link(entry: &str) -> Vec<Envelope> {
 pub(super) struct Reader<M: Model> {
     pub state: fn(&M, &M::State) -> State,
     pub action: fn(&M::Action) -> Action,
-    /// Returns the time at which an action occurs, measured from stabilisation. Returns `None` for
-    /// an untimed action.
+    /// Returns the time at which an action occurs, measured from the moment when faults end.
+    /// Returns `None` for an untimed action.
     pub time: fn(&M, &M::State, &M::Action) -> Option<Duration>,
     pub is_overdue: fn(&M, &M::State, &str) -> bool,
 }

@@ -25,7 +25,7 @@ pub fn on_read() -> ! {
         "a property reads the network, but is declared `without_network`"
     );
     WAS_READ.set(Some(true));
-    // Unlike a panic, this prints nothing.
+    // Unlike `panic!`, `resume_unwind` prints nothing.
     resume_unwind(Box::new(()))
 }
 

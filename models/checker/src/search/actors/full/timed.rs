@@ -63,7 +63,7 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
         stable
     }
 
-    /// Returns the steps from `origin` back to an initial state.
+    /// Returns the steps of the run that ends with the step `origin`, last step first.
     fn path_to(&self, origin: Origin) -> Vec<Origin> {
         std::iter::successors(Some(origin), |it| self.origins[it.0 as usize]).collect()
     }
@@ -129,11 +129,12 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
                 state.actors.crashed.iter().positions(|it| *it),
                 0..model.liveness.len(),
             );
-            // A liveness property may add its own client to a run. Safety must also hold in runs
-            // without such a client, so those runs get a separate check, `plain`.
+            // A liveness property may declare a client that starts when faults end (`with_client`).
+            // Safety must also hold in runs without such a client, so those runs get a separate
+            // check.
             //
-            // `covering` selects the checks to run from this state. It has one bit per liveness
-            // property, followed by one bit for `plain`.
+            // The mask `covering` selects the checks to run from this state. It has one bit per
+            // liveness property. The next bit, whose index is `plain`, selects the safety check.
             let plain = (plan.throughout != 0 && !state.has_client()).then_some(own.end);
             let covering = mask(
                 own.clone()
@@ -214,7 +215,8 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + '
         parts,
         facts: Facts::default(),
     };
-    // Some safety properties must also be checked after stabilisation.
+    // The safety properties in `model.throughout` must also hold after faults end. Add those that
+    // have no counterexample yet to the search below, which covers that phase.
     let unfinished =
         (found.verdicts).extract_if(.., |it| is_throughout(&it.property) && it.witness.is_none());
     own.extend(unfinished.map(|it| it.property));

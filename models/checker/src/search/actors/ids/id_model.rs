@@ -56,7 +56,7 @@ pub struct Outcome {
     /// Whether the actor's own state changes, and not only its timers or its storage.
     pub changes_state: bool,
     pub is_within_bound: bool,
-    /// The step properties that the step violates.
+    /// The properties that this step violates, among those that are checked on every transition.
     pub violated: Mask,
 }
 
@@ -84,12 +84,13 @@ impl Record {
     }
 }
 
-/// The status of the liveness properties in one state, with one bit per property.
+/// The status of the liveness properties in one state, with one bit per property. Each property has
+/// a goal that must eventually hold. In "P leads to Q", Q is the goal and P is the trigger.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub struct Goals {
     /// The properties that await their goal: the goal is false, and the trigger (if any) is true.
     pub pending: Mask,
-    /// The *leads to* properties whose trigger and goal are both false.
+    /// The properties "P leads to Q" for which both P and Q are false.
     pub idle: Mask,
 }
 
@@ -107,11 +108,12 @@ impl Goals {
 ///
 /// A `running` argument lists each actor's local state, with `NONE` for an actor that is down.
 pub trait IdModel: Send {
-    /// The same model with the same ids, for another thread.
+    /// Copies the model for another thread. An id stands for the same value in both copies.
     fn fork(&self) -> Box<dyn IdModel>;
     /// Makes the values that other threads have interned visible to this thread.
     fn update(&mut self);
-    /// The initial state: `(ids of the history and local states, ids of the envelopes in flight)`.
+    /// The initial state, as two lists of ids. The first list has the history variable and each
+    /// actor's local state. The second list has the envelopes in flight.
     fn initial(&self) -> (&[Id], &[Id]);
     /// The timeouts and random choices that are enabled in the local state `local`.
     fn inputs(&mut self, local: Id) -> Vec<Input>;
@@ -119,9 +121,9 @@ pub trait IdModel: Send {
     /// skips the step as a no-op. The caller fills in [`Outcome::violated`].
     fn step(&mut self, local: Id, input: Input) -> Option<Outcome>;
     fn recorded(&mut self, history: Id, record: Record) -> Id;
-    /// Whether `record` would change any of the histories interned so far.
+    /// Whether the update `record` would change any value of the history variable seen so far.
     fn changes_some_history(&self, record: Record) -> bool;
-    /// The number of histories interned so far.
+    /// The number of distinct values of the history variable seen so far.
     fn histories(&self) -> usize;
     /// Applies each list of updates to each interned history whose id is below `count`.
     ///
@@ -152,7 +154,8 @@ pub trait IdModel: Send {
 
     fn is_postponed(&self, timeout: Id) -> bool;
     fn is_obsolete(&self, local: Id, envelope: Id) -> bool;
-    /// Whether the timer may fire. Returns `None` if the model has no `due` predicate.
+    /// Whether the user's guards on timeouts (set with `due`) allow `timeout` to fire. Returns
+    /// `None` if the model has no such guard.
     fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool>;
     fn goals(&self, running: &[Id]) -> Goals;
     /// Evaluates each property whose bit is set in `open`. The actors in `down` count as crashed.

@@ -19,7 +19,7 @@ use crate::search::actors::Declined;
 pub struct ObsoleteMessages {
     /// Caches the model's `is_obsolete` for each `(local state, envelope)`.
     is_declared: HashMap<(Id, Id), bool>,
-    /// The pairs for which the message is declared obsolete, in order of discovery.
+    /// Each `(local state, envelope)` for which `is_obsolete` returned true, in order of discovery.
     pairs: Vec<(Id, Id)>,
     /// `successors[s]` lists the local states that an actor reaches from local state `s` in one
     /// step. Each comes with an event that causes the step, for use in error messages.

@@ -1,4 +1,5 @@
-//! Implements [`IdModel`] with the model's own handlers and properties.
+//! Implements [`IdModel`] for the user's actor model. Looks up the states and messages that ids
+//! stand for, and passes them to the user's handlers and properties.
 
 use std::any::Any;
 use std::borrow::Cow;
@@ -110,7 +111,8 @@ impl<A: CheckableActor, C, H: History> TypedModel<A, C, H> {
 
     /// Interns the parts of `state`, and returns two lists of ids:
     ///
-    /// 1. `[history, last delivered message, actor 0, actor 1, ...]`, with `NONE` as the message.
+    /// 1. `[history variable, NONE, state of actor 0, state of actor 1, ...]`. The second position
+    ///    is reserved for the last delivered message, which this function ignores.
     /// 2. The messages in flight. Messages on the same link keep their order.
     pub fn ids_of(&mut self, state: &State<A, H>) -> (Vec<Id>, Vec<Id>) {
         let actors = 0..self.model.model.actors.len();

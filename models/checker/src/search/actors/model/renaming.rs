@@ -74,9 +74,9 @@ impl<A: Actor, H> Renaming<A, H> {
         timer: A::Timer,
         /// Replaces the ids in an actor's storage.
         storage: A::Storage,
-        /// Replaces the ids in an option of a random choice.
+        /// Replaces the ids in a value that an actor passes to Stateright's `choose_random`.
         random: A::Random,
-        /// Replaces the ids in the history.
+        /// Replaces the ids in the model's history variable.
         history: H,
     }
 

@@ -64,8 +64,11 @@ const UNREPEATED: &str =
 const UNFAIR: &str = "After stabilisation, some deliveries can repeat while another message is delayed. \
     A search from tuples needs deliveries that end in every order.";
 
-/// The result for one liveness property. An `Option<IdRun>` is `None` if the counterexample could
-/// not be replayed, for example because the search over-approximated the reachable states.
+/// The result for one liveness property.
+///
+/// The checker builds each counterexample (`IdRun`) by replaying the search's steps on the model.
+/// The counterexample is `None` if it could not be replayed, for example because the search
+/// over-approximated the reachable states.
 #[derive(Clone)]
 pub enum Finding {
     /// The property holds. `wait` is the worst-case number of timeouts until the liveness goal is
@@ -78,7 +81,8 @@ pub enum Finding {
     /// A fair run in which messages trigger further messages forever after stabilisation, so the
     /// network never becomes empty.
     Endless(IdRun),
-    /// A precondition of the search does not hold. The string gives the reason.
+    /// The property is undecided, because a precondition of the search does not hold. The string
+    /// gives the reason. The run, if there is one, illustrates the problem.
     Refused(String, Option<IdRun>),
 }
 
@@ -98,19 +102,21 @@ pub struct Liveness<'a> {
     /// of `search`, because turning off symmetry reduction resets `search`.
     waits: Vec<Option<Wait>>,
     seen: Seen,
-    /// The finding for each entry of [`Goals::properties`].
+    /// The result for each liveness property in `goals.properties`, or `None` if it has none yet.
     findings: Vec<Option<Finding>>,
-    /// The invariants violated after stabilisation, by property index. Each value is the
-    /// counterexample, or `None` if the counterexample could not be replayed.
+    /// The invariants that are violated after faults end. Maps each invariant's property index to a
+    /// counterexample, or to `None` if the counterexample could not be replayed on the model.
     pub violations: BTreeMap<usize, Option<IdRun>>,
-    /// The indexes of the invariants that were checked after stabilisation. Empty unless the search
-    /// ran to completion.
+    /// The property indexes of the invariants that this liveness search has also checked. Empty
+    /// unless the search ran to completion.
     pub evaluated: Vec<usize>,
 }
 
-/// Whether the liveness search can use symmetry reduction. Processes must take turns to start
-/// elections. Also, if a set of processes may stay down (`tolerated`), then every symmetric set
-/// must be allowed to stay down too.
+/// Whether the liveness search can use the model's symmetry reduction. There are two conditions:
+///
+/// 1. The processes take turns to start elections.
+/// 2. The sets of processes that may stay down (`tolerated`) are symmetric. For example, if A and B
+///    are interchangeable and A may stay down, then B may stay down instead.
 fn is_symmetric(subject: &dyn Subject) -> bool {
     let tables = subject.system().tables;
     let both = tables.symmetry.as_ref().zip(tables.settles.as_ref());
@@ -123,7 +129,7 @@ fn is_symmetric(subject: &dyn Subject) -> bool {
 }
 
 impl<'a> Liveness<'a> {
-    /// Prepares to check the first `count` properties, if they include a liveness property.
+    /// Returns `None` if there is no liveness property among the model's first `count` properties.
     pub fn new(
         subject: &'a dyn Subject,
         count: usize,
@@ -156,8 +162,8 @@ impl<'a> Liveness<'a> {
         all.filter_map(|((index, _), finding)| Some((*index, finding.as_ref()?)))
     }
 
-    /// Lists the indexes of the properties that have a result so far, liveness properties first.
-    /// The flag is true if a replayed run confirms a violation.
+    /// Returns `(property index, is_bug)` for each property that has a result so far, liveness
+    /// properties first. `is_bug` is true if a counterexample has been replayed on the model.
     pub fn found(&self) -> impl Iterator<Item = (usize, bool)> {
         let is_bug = |it: &Finding| matches!(it, Finding::Violated(Some(_)) | Finding::Endless(_));
         let findings = self.findings().map(move |(index, it)| (index, is_bug(it)));
@@ -172,7 +178,8 @@ impl<'a> Liveness<'a> {
             .map(|it| it.0)
     }
 
-    /// The number of quiescent states.
+    /// The number of states in the search graph, which stores only states with no message in
+    /// flight.
     pub fn states(&self) -> usize {
         self.graph.states()
     }
@@ -185,8 +192,10 @@ impl<'a> Liveness<'a> {
     }
 
     /// Checks liveness from each state that the safety search has added to `kept` since the last
-    /// call. Stops early and returns `Some` if a resource limit is reached, or if `is_enough`
-    /// returns true for an item of `self.found()`.
+    /// call.
+    ///
+    /// Stops early and returns `Some` if a resource limit is reached, or if `is_enough` returns
+    /// true. `is_enough` receives each result so far, as `(property index, is a confirmed bug)`.
     ///
     /// Also records violations of invariants, except for invariants that already have a
     /// counterexample in `witnesses`.
