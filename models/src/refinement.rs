@@ -39,9 +39,9 @@ const PROVED: &[&str] = &[
 
 /// Overrides how some mutants are checked. Each row is (mutant, instance, extra flags, property).
 ///
-/// A mutant declares one property that it violates. The command `refinement` skips the mutant
-/// unless that property is in `PROVED`. To include such a mutant, a row replaces the declared
-/// property with a proved property that the mutant also violates.
+/// A mutant declares one property that it violates. If that property is not in `PROVED`, the
+/// command `refinement` normally skips the mutant. A row prevents this by naming a property in
+/// `PROVED` that the mutant also violates.
 const ALSO: &[(&str, &str, &str, &str)] = &[
     (
         "counts-earlier-promises",

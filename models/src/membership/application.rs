@@ -25,12 +25,11 @@ use crate::system::{
     Action, Application, Envelope, Environment, Event, Knowledge, Process, Timers,
 };
 
-/// The search discards two kinds of obsolete message: late responses (kind 0), and requests that
-/// the receiver will always reject (this kind). The `is_past_for_*` methods get the kind as `rule`.
+/// The search has two rules for discarding obsolete messages. Rule 0 discards late responses. Rule
+/// 1, `REJECTED`, discards requests that the receiver will always reject.
 ///
-/// A rejected request can still have an effect, because the rejection may raise the sender's term.
-/// Such a request is therefore discarded only if the sender's term cannot rise, because it has
-/// reached the model's bound on terms.
+/// A rejection can still raise the term of the request's sender. Rule 1 therefore applies only once
+/// the sender has reached the model's bound on terms.
 const REJECTED: usize = 1;
 
 const CLIENT: ClientId = ClientId([0; 16]);
@@ -174,8 +173,7 @@ impl Operator {
             || matches!(server.role, Role::Candidate { .. }) && state.live().any(sends_heartbeats)
     }
 
-    /// `--goals` lists the voter sets that the operator wants. Returns a request to change from the
-    /// initial voters to the first of those sets.
+    /// Returns a request to replace the initial voters with the first voter set in `--goals`.
     pub(super) fn first_change(&self) -> Request<Machine> {
         Request::Propose(vec![proposal_of(change(self.first(), self.goals.0[0].0))])
     }

@@ -162,9 +162,9 @@ impl Parameters {
             heartbeats: self.heartbeats || self.settles.settles,
             check_quorum: self.check_quorum,
             transfers: self.transfers,
-            // The Raft model's clients stop requesting leadership transfers once the leader's term
-            // reaches this limit. Disable the limit, because Multi-Paxos applies its own limit on
-            // ballots in `Clients::requests`.
+            // Multi-Paxos reuses the Raft model's clients, which stop requesting leadership
+            // transfers once the leader's term reaches `terms`. Disable that limit, because
+            // Multi-Paxos applies its own limit on ballots in `Clients::requests`.
             terms: u64::MAX,
             entries_max: self.entries_max,
             in_flight_max: self.in_flight_max,

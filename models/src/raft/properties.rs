@@ -118,9 +118,10 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             scoped::views(Any, |_: &Model<P>, view| !view.leaders.is_empty()),
         ),
     ];
-    // `ANSWERS_ARE_DURABLE` compares each message in the network with its sender's disk. Check it
-    // in two cases. If the network keeps every message, the property covers past responses too. If
-    // the disk buffers writes, the property can detect a missing fsync.
+    // `ANSWERS_ARE_DURABLE` compares each message in the network with its sender's disk. That is
+    // useful in two cases:
+    // * The network keeps every message, so the property covers past responses too.
+    // * The disk buffers writes, so the property can detect a missing fsync.
     let keeps_responses = environment.network == NetworkKind::Set && environment.drops == 0;
     if keeps_responses || environment.disk == Disk::Buffered {
         properties.push(Property::holds(

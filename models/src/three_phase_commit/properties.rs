@@ -131,8 +131,8 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
     properties.into_iter().map(without_network).collect()
 }
 
-/// Returns all liveness properties, each marked as expected to hold. The function `properties`
-/// selects those that apply under the parameters, and sets their actual expected verdicts.
+/// Returns all liveness properties. Each is marked as expected to hold, even if `parameters` allow
+/// a violation. The function `properties` corrects those expectations.
 pub fn claims<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let processes = usize::from(parameters.participants) + 1;
     let transactions = epochs(&parameters.environment) * usize::from(parameters.transactions);

@@ -142,9 +142,9 @@ impl Exhibit {
                     }
                     _ => true,
                 };
-                // A numeric parameter, such as `--commands`, is a bound on client requests. A
-                // non-numeric option may also enable requests, but it selects a different workload.
-                // Do not report those requests as disabled by a bound.
+                // Report a disabled client request only if a numeric parameter, such as
+                // `--commands`, disables it. A non-numeric parameter is not a bound on requests: it
+                // selects a different workload.
                 let is_bound = is_number || it.action.kind != ActionKind::Request;
                 applies && is_bound && known.insert(it.key())
             });

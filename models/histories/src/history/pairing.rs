@@ -102,8 +102,8 @@ impl Sessions {
         Ok(())
     }
 
-    /// Registers an invocation or a completion. Returns the id of its client process, its index
-    /// among all events, and the operation that it belongs to.
+    /// Registers an event, which invokes or completes an operation. Returns `(client process id,
+    /// index of the event in the history, operation)`.
     fn add(&mut self, record: &Record) -> Result<(Session, u64, Pending), String> {
         let event = &record.event;
         let process = &event.process;

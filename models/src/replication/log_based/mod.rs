@@ -86,9 +86,9 @@ impl Replicated<object::Registers> for AnyLogBased {
 
     /// Whether the message can no longer affect its receiver, so that the search may discard it.
     ///
-    /// Replicas forward client requests to the leader. A forwarded write may be discarded once the
-    /// receiver has committed the write. Before that, a new leader could overwrite its log entry. A
-    /// forwarded read is never discarded, because a new leader would process it again.
+    /// Replicas forward client requests to the leader. The search keeps a forwarded write until the
+    /// receiver has committed it, because a new leader could overwrite an uncommitted entry. The
+    /// search always keeps a forwarded read, because a new leader would process the read again.
     fn is_past_for_receiver(
         _: usize,
         envelope: &Envelope<Message<Key, Value>>,

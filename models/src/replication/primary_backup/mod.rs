@@ -130,8 +130,8 @@ fn knows(primary: Knowledge<'_, AnyPrimaryBackup>, backup: ProcessId, number: u6
     }
 }
 
-/// True if the primary has already applied a write, or would ignore it as too old. The write comes
-/// from the process `origin`, and `ticket` is its request id.
+/// True if the primary has already applied write request `ticket` from process `origin`, or would
+/// ignore that request as too old.
 fn has_applied(primary: &Durable<Key, Value>, origin: ProcessId, ticket: Ticket) -> bool {
     let applied = primary.applied.get(&origin);
     applied.is_some_and(|applied| applied.oldest > ticket || applied.outcomes.contains_key(&ticket))

@@ -20,8 +20,8 @@ pub enum Derived {
     PushedOut,
     /// Every set of messages that the outbox may lose if its sender crashes.
     CrashLosses,
-    /// An outbox holds only message ids. The store's `outboxes` table has a copy that holds the
-    /// messages themselves. The cached result is the index of that copy.
+    /// A copy of the outbox that holds the messages themselves instead of their ids. The cache
+    /// stores the copy's index in `NetworkStores::outboxes`.
     Typed,
     /// The clients' state after they submit a request.
     Submitted,

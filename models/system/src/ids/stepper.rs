@@ -19,9 +19,8 @@ use super::{Action, Id, IdSystem, Scratch};
 
 /// Visits every state of `model`.
 ///
-/// `properties` must be a prefix of the model's own list of properties. The search identifies a
-/// property by its index, and evaluates the property at that index in the model's list. Likewise,
-/// `fairness` must be a prefix of the model's list of fairness assumptions.
+/// `properties` and `fairness` must be prefixes of the model's own lists, because the search looks
+/// up each property and fairness assumption in the model by its index.
 pub fn search<'a>(
     model: &IdModel<'a>,
     properties: &[Property<IdModel<'a>>],

@@ -162,11 +162,11 @@ pub trait Application<P: Protocol> {
         true
     }
 
-    /// Some models keep their state space finite by renumbering ballots or terms. Such a model must
-    /// return every message that renumbering can produce from the messages in `sent`.
+    /// Returns every message that can result from renumbering the ballots or terms in `sent`. A
+    /// model must implement this method if it uses renumbering to keep its state space finite.
     ///
-    /// The search discards obsolete messages. `System::check_forgetting` uses the result to verify
-    /// that those messages would have had no effect, even after renumbering.
+    /// `System::check_forgetting` uses the result to verify that a message discarded as obsolete
+    /// would have had no effect, even after renumbering.
     fn with_other_numbers(
         &self,
         _sent: &[Interned<Envelope<P::Message>>],
@@ -177,9 +177,9 @@ pub trait Application<P: Protocol> {
     /// Whether this message is visible to the properties that inspect sent messages (see
     /// [`scoped::recorded`](crate::scoped::recorded)).
     ///
-    /// The search normally skips a state A if a state B equals A except for having more messages.
-    /// But such a property may test that a message is absent, and so fail in A alone. The search
-    /// therefore keeps A if any of B's additional messages is visible.
+    /// The search normally skips a state if it has found the same state with extra messages. That
+    /// is unsound if a property tests for the absence of one of those messages. The search
+    /// therefore keeps both states if this method returns true for any of the extra messages.
     fn is_recorded(&self, _envelope: &Envelope<P::Message>) -> bool {
         false
     }

@@ -251,7 +251,6 @@ impl Narrator<'_> {
         }
     }
 
-    /// Formats `state` as a table for display.
     pub fn beliefs(&self, state: &StateText) -> String {
         let widths = self.names.iter().map(String::len);
         let width = widths.fold("application".len(), usize::max);

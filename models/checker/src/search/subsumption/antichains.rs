@@ -70,9 +70,10 @@ pub struct Candidate {
     pub progress: u32,
     /// The state's messages under symmetry reduction.
     ///
-    /// `tuple` was made canonical by permuting the process ids, and the messages must be permuted
-    /// in the same way. If some processes are in equal states, several permutations give the same
-    /// `tuple` but may give different sets of messages. This list holds each of those sets.
+    /// The rest of the state (`tuple`) was made canonical by permuting the process ids, and the
+    /// messages must be permuted in the same way. If some processes are in equal states, several
+    /// permutations give the same `tuple` but may give different sets of messages. This list holds
+    /// each of those sets.
     pub images: SmallVec<[(Summary, Vec<Id>); 1]>,
 }
 
@@ -108,7 +109,7 @@ struct Antichain {
 pub struct Antichains {
     table: HashTable<Antichain>,
     nodes: Vec<Node>,
-    /// A state is stored as one slice. Its messages start at this offset, after its other parts.
+    /// The offset at which the messages start in the slice that encodes a state.
     width: usize,
     states: usize,
 }

@@ -236,8 +236,8 @@ impl<S: Synchronous> Judge<'_, S> {
                 }
             }
         }
-        // If a timeout lies on a cycle, a run can fire it any number of times before reaching the
-        // goal. `is_endless` ignores timeouts that are subject to fairness. `Wait` explains why.
+        // `is_endless` means that a cycle contains a timeout that is not subject to fairness. A run
+        // can fire that timeout any number of times before reaching the goal.
         if let Some(wait) = wait.as_mut().filter(|_| is_endless) {
             wait.timeouts = u16::MAX;
         }

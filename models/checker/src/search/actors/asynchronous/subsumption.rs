@@ -91,12 +91,9 @@ pub struct Subsumption {
     /// The parent of each state, and the step from that parent.
     pub causes: Vec<(Number, StepId)>,
     message_sets: Vec<u32>,
-    /// The depth of each local state, which estimates how late in a run that state occurs. An
-    /// actor's initial state has depth 0, and a newly found local state is one deeper than its
-    /// predecessor. Values of the history variable get depths in the same way. Symmetric values
-    /// share a depth.
-    ///
-    /// The sum of the depths in a global state is the initial value of `Antichain::cost`.
+    /// For each actor state and each value of the history variable, an estimate of how late in a
+    /// run it occurs. An initial value has depth 0, and a newly found value is one deeper than its
+    /// predecessor. `Antichain::cost` is based on these depths.
     depths: HashMap<u32, u32>,
     /// The states to expand, lowest cost first. Ties go to the state with the most messages.
     queue: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
@@ -135,8 +132,8 @@ impl Subsumption {
 
     /// Computes a successor of `parent`, without storing it.
     ///
-    /// Returns `(id, is_new)`. The id identifies the successor apart from its messages. `is_new` is
-    /// true if the search has not seen that id before.
+    /// Returns the successor's id, and whether that id is new to the search. States that differ
+    /// only in their messages share an id.
     #[inline]
     pub fn propose(&mut self, cache: &mut Cache, parent: &Parent, step: Move) -> (TupleId, bool) {
         self.cause = (parent.number, step.step);

@@ -284,8 +284,9 @@ impl Cache {
         // Symmetry reduction requires that permuting the actors does not change the result. The
         // loop below checks this.
         //
-        // If no property is left (`open == 0`), only `within_boundary` could differ. That is
-        // harmless if it accepts this state (`own.0`): at worst, the search covers extra states.
+        // Skip the check if no property is left (`open == 0`) and the state is within the model's
+        // boundary (`own.0`). A permuted state might lie outside the boundary, but then the search
+        // merely covers extra states.
         if open == 0 && own.0 {
             return own;
         }

@@ -21,9 +21,9 @@ use crate::ids::subsumption::parallel::map_chunks;
 /// If a run has this many timeouts without repeating a state, the graph is presumed infinite. The
 /// search raises this threshold if the user allows more memory.
 pub const TIMEOUTS_MAX: usize = 1000;
-/// The search expands the newest nodes first, in batches. From this depth on, it uses very small
-/// batches, which makes it nearly depth-first. In an infinite graph, the search then quickly
-/// reaches the depth limit `TIMEOUTS_MAX`.
+/// The depth at which the search becomes nearly depth-first, by expanding only a few of the newest
+/// nodes at a time. If the graph is infinite, the search then soon hits the depth limit
+/// `TIMEOUTS_MAX`.
 const USUAL_DEPTH: u16 = 24;
 const CHUNK: usize = 16;
 
@@ -59,7 +59,6 @@ pub struct Graph {
 }
 
 impl Graph {
-    /// The number of vertices that hold a state. Dummy vertices do not count.
     pub fn states(&self) -> usize {
         self.quiescent_states.len()
     }
@@ -112,9 +111,9 @@ impl Graph {
     /// Expands nodes until the graph is complete.
     ///
     /// The search regularly calls `limit(stored, visited)`, and stops early if the result is
-    /// `Some`. `stored` is the number of states in the graph. An edge stands for several steps, and
-    /// the graph does not store the states between those steps. `visited` is the number of such
-    /// states that the search has newly visited.
+    /// `Some`. `stored` counts the states in the graph. `visited` counts intermediate states, which
+    /// the search passes through while it computes an edge, but does not add to the graph.
+    /// `visited` restarts from 0 after each call.
     pub fn complete(
         &mut self,
         goals: &Goals<'_>,

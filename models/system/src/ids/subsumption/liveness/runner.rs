@@ -28,8 +28,8 @@ pub struct QuiescentState {
 /// timeout or client request, followed by all the deliveries and disk flushes that it causes.
 pub struct Exchange {
     pub to: QuiescentState,
-    /// The liveness goals that stay unmet in every state along this edge. The goal of an
-    /// *eventually always* property is included even if it is unmet in only one of those states.
+    /// The liveness goals that this edge fails to meet. An *eventually always* goal fails if it is
+    /// unmet in any state along the edge. Other goals fail only if they are unmet in every state.
     pub due: Mask,
     pub class: Class,
     pub is_campaign: bool,

@@ -8,9 +8,9 @@
 //! the latest time at which any run takes one. That time can still be unbounded: a run may loop for
 //! arbitrarily long while the goal holds, and take a due edge afterwards.
 //!
-//! For "P leads to Q", only the time from P to Q counts. The search therefore extends a path only
-//! while the run keeps waiting for Q. After any other edge, a new depth-first search starts from
-//! the edge's target, at time 0.
+//! For "P leads to Q", only the time from P to Q counts. The search therefore follows an edge only
+//! if the run waits for Q along the whole edge. Otherwise, the edge's target becomes the root of a
+//! new depth-first search, which counts time from 0.
 
 use std::collections::VecDeque;
 use std::collections::hash_map::Entry;
@@ -46,9 +46,9 @@ struct Labels {
     /// Records which combinations of actor states the search has visited, regardless of the clocks.
     /// The index is the id of the combination (a `Configuration`).
     is_entered: Vec<bool>,
-    /// For each node, the worst-case number of ticks that remain until the liveness goal is
-    /// reached. Runs can enter a node at different times, and the count starts at the latest such
-    /// time.
+    /// For each node, the worst-case number of ticks until the liveness goal is reached. If runs
+    /// can enter the node at different times, say from tick 3 to tick 5, the count starts at the
+    /// latest one, tick 5.
     ///
     /// The value is [`UNBOUNDED`] until the search has finished the node's strongly connected
     /// component.
