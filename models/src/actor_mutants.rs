@@ -9,9 +9,9 @@ pub(crate) enum Exception {
     /// The mutant with this name is skipped. Its bug appears only with `--disk buffered`, where a
     /// crash can lose unflushed writes.
     Buffered(&'static str),
-    /// Checks `mutant` in `instance`, because its usual instance is unsuitable. The usual instance
-    /// may be unbounded or too large. Or it may expose the bug only through a check that
-    /// `ActorModel` lacks: the check that messages discarded as obsolete would have had no effect.
+    /// Checks `mutant` in `instance` instead of its usual instance. The usual instance may be
+    /// unbounded or too large. Or the bug's only symptom there may be that a supposedly obsolete
+    /// message has an effect, which `ActorModel` does not check.
     Moved {
         mutant: &'static str,
         instance: &'static str,

@@ -136,9 +136,9 @@ impl Model {
         ]
     }
 
-    /// The models that `cargo models` checks, each with its command-line flags. Multi-Paxos and
-    /// Raft get flags that make their checks cheaper than the default. This is enough, because
-    /// `cargo models` also checks separate models of both protocols.
+    /// The actor models that `cargo models` checks, each with its command-line flags. The flags for
+    /// Multi-Paxos and Raft select cheaper checks than the default, because `cargo models` also
+    /// checks both protocols with the models in `models/src`.
     pub fn instances() -> [(Self, &'static str); 4] {
         Self::all().map(|mut model| match &mut model {
             Self::MultiPaxos(flags) => {

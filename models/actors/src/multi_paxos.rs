@@ -184,8 +184,8 @@ pub(crate) fn leads(server: &Server) -> bool {
 
 /// Returns the ballot of `server` that is compared with the `--ballots` bound.
 ///
-/// The checker disables any step that would exceed the bound. It may disable a timeout, but if it
-/// disables a delivery, liveness cannot be checked.
+/// The checker disables any step that would exceed the bound. Disabling a timeout is harmless, but
+/// disabling a delivery makes it impossible to check liveness.
 ///
 /// With Pre-Vote, a timeout only makes the server a pre-candidate. The server enters its next
 /// ballot later, when a pre-vote is delivered. To make the bound disable the timeout instead of

@@ -137,9 +137,8 @@ impl Runs<'_> {
         script
     }
 
-    /// Returns the index of the first candidate that might take effect after some sequence of the
-    /// actions in `live`. A candidate takes effect if it changes the state. A read-only candidate
-    /// takes effect if it is enabled.
+    /// Returns the index of the first action in `candidates` that might change the state after some
+    /// sequence of the actions in `live`. For a read-only action, being enabled is enough.
     fn first_possible(
         &self,
         candidates: &[&Action],

@@ -147,8 +147,8 @@ impl<'a> Script<'a> {
         });
     }
 
-    /// Asserts that `action` changes the state, so that the state `NEW` differs from the state
-    /// `from`. Call [`Self::last_step`] first, because it defines `NEW`.
+    /// Asserts that taking `action` in the state `from` changes the state. Call [`Self::last_step`]
+    /// first, to define the resulting state, `NEW`.
     pub fn assert_change(&mut self, action: &Action, from: &str) {
         let relations = action.updates.iter().map(|it| it.relation).unique();
         let changes = relations.map(|relation| {

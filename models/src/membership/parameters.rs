@@ -124,7 +124,7 @@ pub struct Parameters {
     /// Number of clients that read once each
     #[arg(long, value_name = "COUNT")]
     pub reads: u8,
-    /// Persist the commit index whenever it advances by COUNT entries; 0 disables this rule
+    /// Persist the commit index at least once every COUNT entries; 0 for no limit
     #[arg(long, value_name = "COUNT")]
     pub unmarked_max: u64,
     /// Maximum number of snapshots, over all servers

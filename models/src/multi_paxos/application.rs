@@ -230,9 +230,9 @@ impl Application<Paxos> for Clients {
         }
     }
 
-    /// The over-approximating search merges states that differ only in their messages, but only if
-    /// this function yields the same set of hashes for both states. Hashing promises and proposals
-    /// therefore keeps states apart if they differ in those messages.
+    /// The over-approximating search merges states that differ only in their messages. It calls
+    /// this function on each message, and merges two states only if they have the same set of keys.
+    /// Promises and proposals get keys, so that differences in those messages keep states apart.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {

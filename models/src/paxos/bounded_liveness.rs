@@ -95,8 +95,8 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Model<P>>>
 /// Adds the liveness property for partial synchrony, and keeps the proposers from using up all
 /// their ballots before the network stabilises.
 ///
-/// `unstable` holds the parameters that apply until then. The caller must build `checked` with more
-/// than `unstable.ballots` ballots, so that some are left afterwards.
+/// Before stabilisation, the proposers may use only `unstable.ballots` ballots. The caller must
+/// build the model in `checked` with more ballots than that.
 pub(super) fn reserve_ballots<P: AnyPaxos>(checked: &mut Claimed<Model<P>>, unstable: &Parameters) {
     let clients = Clients(unstable.clone());
     (checked.model).bound_unstable_campaigns(move |id, it| !clients.is_out_of_ballots(id, it));

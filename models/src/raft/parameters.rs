@@ -25,7 +25,7 @@ pub struct Parameters {
     /// Use a star network with the first server at its centre
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub hub: bool,
-    /// Start the first server without a log entry that all others have
+    /// Start with the first server's log one entry behind the others
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub first_lags: bool,
     /// Maximum term; with 0, terms grow without bound until a leader is elected
@@ -60,7 +60,7 @@ pub struct Parameters {
     /// Send reads only to the first COUNT servers; 0 for all
     #[arg(long, value_name = "COUNT")]
     pub reads_at: u16,
-    /// Persist the commit index whenever it advances by COUNT entries; 0 disables this rule
+    /// Persist the commit index at least once every COUNT entries; 0 for no limit
     #[arg(long, value_name = "COUNT")]
     pub unmarked_max: u64,
     /// Maximum number of snapshots, over all servers
@@ -425,9 +425,8 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// Returns the named parameter sets that the library API offers for this model. The command line
-/// offers more: those that need a special search algorithm, such as subsumption, and those with a
-/// setting that `Parameters` has no field for.
+/// Returns this model's named instances. Some instances are available only on the command line,
+/// because they need a special search algorithm or a setting that `Parameters` lacks.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

@@ -66,7 +66,7 @@ impl Settles {
 }
 
 /// `--liveness` tries several sets of extra flags in order, until one set enables a liveness
-/// property. Returns the first two sets to try for a model that supports `--symmetry`.
+/// property. A model that supports `--symmetry` puts the sets below at the front of its list.
 pub(crate) fn symmetric_choices() -> Vec<String> {
     vec![format!("{SETTLES} --symmetry true"), SETTLES.to_owned()]
 }

@@ -326,11 +326,10 @@ pub fn property(report: &CheckReport, promise: Promise) -> Option<&PropertyRepor
 
 /// True if the search showed that the guarantee `promise` holds.
 ///
-/// `Available` also counts as shown if the stronger guarantee `AtOnce` holds, which says that every
-/// request is answered immediately.
+/// `AtOnce` (every request is answered immediately) implies `Available`.
 ///
-/// A consistency model counts only if it was checked itself. It is not enough that a stronger model
-/// holds, because the weaker model may be undefined for the object's data type.
+/// This function does not infer a weaker consistency model from a stronger one, because the weaker
+/// model may be undefined for the object's data type.
 pub fn is_kept(report: &CheckReport, promise: Promise) -> bool {
     let holds = |promise| property(report, promise).is_some_and(|claim| claim.holds == Some(true));
     holds(promise) || promise == Promise::Available && holds(Promise::AtOnce)

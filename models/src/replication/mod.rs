@@ -45,10 +45,10 @@ pub type Key = char;
 /// A written value. Each write has a distinct value.
 pub type Value = u8;
 
-/// The search discards obsolete messages according to numbered rules. The rule with this number
-/// discards a message once the client request that caused the message has finished.
+/// Identifies a rule for discarding obsolete messages. Under this rule, a message is obsolete once
+/// the client request that caused it has finished.
 pub const BY_REQUEST: usize = 0;
-/// The number of the rule that discards a message once its data has been replicated. Only models
+/// Identifies the rule that discards a message once its data has been replicated. Only models
 /// without crashes use this rule, because a crash can make the message useful again.
 pub const BY_COPIES: usize = 1;
 

@@ -113,13 +113,12 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
             Condition::some_step(recovery_finds_decision),
         ));
     }
-    // Check the next two reachability properties only if timers can fire at any time. With accurate
-    // timers, a run satisfies them only by losing a message, and the instance might not allow
-    // message loss.
+    // The next two reachability properties need a timeout. Check them only if timers can fire at
+    // any time. Otherwise the timeout requires a lost message, which the instance might not allow.
     let timeouts = environment.timers == Timers::Asynchronous;
-    // `presumed_abort` detects the coordinator's answer to an inquiry only if the same abort
-    // message is not already in flight. Without message loss or a recovery, the answer only
-    // duplicates a decision that was already sent, so `presumed_abort` would detect nothing.
+    // `presumed_abort` looks for a step in which the coordinator answers an inquiry with an abort
+    // message that is not already in flight. Such a step needs message loss or a recovery.
+    // Otherwise, the answer only duplicates the coordinator's original abort message.
     if timeouts && (environment.drops > 0 || (crashes && environment.recovery)) {
         properties.push(Property::holds(
             PRESUMES_ABORT,
@@ -148,9 +147,8 @@ fn committed_never_prepared<P: AnyTwoPhaseCommit>(_: &Model<P>, state: &ModelSta
     })
 }
 
-/// Checks that a running coordinator never reverses a decision. It may remove a committed
-/// transaction from its memory, but must not otherwise change that outcome. A removed transaction
-/// must not reappear.
+/// Checks that a running coordinator never reverses a decision. A committed transaction must stay
+/// committed until the coordinator forgets it, and a forgotten transaction must not reappear.
 fn decision_never_undone<P: AnyTwoPhaseCommit>(before: &Process<P>, after: &Process<P>) -> bool {
     let (Some(State::Coordinator(before)), Some(State::Coordinator(after))) =
         (before.state(), after.state())

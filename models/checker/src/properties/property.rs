@@ -15,8 +15,8 @@ pub const SAME_STEPS: &str =
 pub const SYMMETRIC: &str =
     "a state and its representative agree on properties and enabled actions";
 
-/// The name of the property that the same action in the same state always has the same result. The
-/// checker cannot replay the runs of a model that violates this property.
+/// The name of the determinism property: the same action in the same state always has the same
+/// result. The checker cannot replay the runs of a model that violates this property.
 pub const DETERMINISTIC: &str = "each step has one result";
 
 /// A predicate over states.

@@ -34,17 +34,20 @@ pub struct Presentation {
     /// Each entry is a key on a line of its own, followed by the sentence on one or more indented
     /// lines. A lookup tries the key `MODEL: PROPERTY` first, then `PROPERTY`, then `MODEL`.
     pub reasons: &'static str,
-    /// The properties that the summary highlights. If there are fewer than two, the summary has
-    /// only one line for the whole model.
+    /// The properties to highlight in the summary that `check` prints. With fewer than two
+    /// headlines, the whole model gets only one line.
     pub headlines: Vec<Headline>,
     /// A property that several models check, and that the summary reports in one combined line.
     /// That line follows the results of the last such model. It is omitted if that model has fewer
     /// than two `headlines`.
     ///
-    /// The text may contain `{program}` and `{models}`. `{program}` becomes the program's name. If
-    /// the property holds in every model that checks it, `{models}` lists them all. Otherwise,
-    /// `{models}` lists only those in which the property was not shown to hold. The line ends with
-    /// the bounds of the last model in that list.
+    /// The headline's text may contain two placeholders:
+    ///
+    /// - `{program}` is the program's name.
+    /// - `{models}` lists the models in which the property was not shown to hold. If there are
+    ///   none, it lists all the models that check the property.
+    ///
+    /// The line ends with the bounds of the last listed model.
     pub shared: Option<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,
@@ -64,8 +67,8 @@ pub struct Presentation {
     /// returns the flags that relax the bounds. With `None`, the Explorer offers only bounded
     /// instances.
     pub free_play: Option<fn(&About, &Value) -> FreePlay>,
-    /// The instance that the Explorer's front page opens with relaxed bounds (see `free_play`).
-    /// `None` means the default instance.
+    /// The instance to open when the user starts free play from the Explorer's front page (see
+    /// `free_play`). `None` means the default instance.
     pub free_play_instance: Option<&'static str>,
 }
 

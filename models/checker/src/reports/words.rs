@@ -307,7 +307,7 @@ impl Outside {
         self.depth == 0 && !self.is_quoted && self.skipped == 0
     }
 
-    /// `rest` is the unread text, and starts with `character`.
+    /// Advances the scan past `character`, which is the first character of the unread text `rest`.
     fn pass(&mut self, rest: &str, character: char) {
         if self.skipped > 0 {
             self.skipped -= 1;

@@ -192,8 +192,8 @@ pub trait Callbacks {
     /// if their messages have the same set of keys.
     fn merge_key(&self, message: Id) -> Option<u64>;
 
-    /// Estimates how late in a run `part` occurs, so that the search can expand early states first.
-    /// The default estimate grows with the size of the value.
+    /// Estimates how late in a run a process state, message or client state occurs, so that the
+    /// search can expand early states first. By default, larger values count as later.
     fn progress(&self, part: Part) -> u32;
 
     /// A model has a list of rules that declare a message obsolete. Each rule has three conditions:

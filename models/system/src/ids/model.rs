@@ -390,9 +390,9 @@ fn holds(model: &IdModel<'_>, state: &Representative<IdState>, predicate: Predic
 pub fn can_see_stuttering(system: &IdSystem<'_>, reads: &Reads) -> bool {
     match reads {
         Reads::ProcessStep => false,
-        // The property is an assertion on protocol steps, and even a stuttering step can violate
-        // it. Assertions run when a step is first computed, and a failure sets
-        // `has_broken_promise`. Until that happens, stuttering steps can safely be skipped.
+        // The property is an assertion on protocol steps, which even a stuttering step can violate.
+        // Every step runs the assertions when it is first computed, and sets `has_broken_promise`
+        // if one fails. While that flag is clear, there is no violation to find.
         Reads::Promise => system.tables.has_broken_promise.load(Ordering::Relaxed),
         _ => true,
     }

@@ -115,12 +115,11 @@ pub enum Action {
     /// An actor makes a random choice. The fields are the actor, the name that it gave the choice
     /// in Stateright's `choose_random`, and the chosen value.
     Choose(usize, Text, Text),
-    /// The system stabilises, so faults end. A liveness property may declare a client that starts
-    /// at this moment. The fields are:
+    /// The system stabilises, so faults end. The fields are:
     ///
     /// - the actors that stay down;
     /// - whether the messages in flight are lost;
-    /// - the name of the property whose client starts, if any.
+    /// - the name of a liveness property, if that property starts its own client at this moment.
     Stabilise(Vec<usize>, bool, Option<&'static str>),
     /// Time passes.
     Wait,
@@ -219,9 +218,9 @@ impl State {
 /// Returns the `{:#?}` output of `value`, without the line breaks that custom `Debug`
 /// implementations write.
 ///
-/// A derived `Debug` writes no line breaks with `{:?}`. So the line breaks in the `{:?}` output are
-/// the ones to remove, and this function finds them by aligning the two outputs. If the outputs
-/// differ in more than layout, no line break is removed.
+/// With `{:?}`, only custom implementations write line breaks. This function therefore removes each
+/// line break that also appears at the same place in the `{:?}` output. It removes none if the two
+/// outputs differ in more than layout.
 fn pretty(value: &dyn Debug) -> String {
     let (pretty, compact) = (format!("{value:#?}"), format!("{value:?}"));
     let is_content = |c: char| !c.is_whitespace() && c != ',';

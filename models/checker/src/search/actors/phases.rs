@@ -23,9 +23,11 @@ use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
 /// One search explores the states before the network stabilises. It passes them in batches to a
-/// second search, which continues from them with a stable network. At first, a batch ends whenever
-/// the number of expanded states has doubled. From `DOUBLING_MAX` states on, the growth factor is
-/// [`LATER_FACTOR`] instead of 2, because large batches get more cache hits.
+/// second search, which continues from them with a stable network.
+///
+/// The first search passes a batch each time its count of expanded states doubles. Once the count
+/// reaches `DOUBLING_MAX`, it must grow `LATER_FACTOR` times between batches, because large batches
+/// get more cache hits.
 const DOUBLING_MAX: usize = 1 << 14;
 const LATER_FACTOR: usize = 256;
 /// The number of states to process before checking again whether the search is over.
@@ -51,7 +53,7 @@ struct Phases<'a, 'b> {
     publish: Publish<'a>,
     prefix: Prefix<'b>,
     stable: Searches,
-    /// How many of the states found by the `prefix` search have been passed to the `stable` search.
+    /// How many pre-stabilisation states have been passed to the post-stabilisation search.
     visited: usize,
     witnessed: Mask,
     /// The properties whose search is complete.
@@ -185,8 +187,9 @@ impl Phases<'_, '_> {
             return Ok(None);
         }
         if batch.len() > CHUNK {
-            // Runs soon reach the same states if their actors begin with the same durable storage.
-            // Sort the batch by storage, so that such runs are adjacent and get more cache hits.
+            // A search starts from each state in the batch. Searches that start with the same
+            // durable storage soon reach the same states, so running them consecutively gives more
+            // cache hits.
             let (model, mut hashes) = (&steps.cache.model, Vec::new());
             batch.sort_by_cached_key(|id| {
                 let tuple = search.tuples.get(*id as TupleId);

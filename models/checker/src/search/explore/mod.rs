@@ -106,8 +106,8 @@ struct PropertyMetadata {
     has_bound: bool,
     /// Whether the search stops at this property's first example or counterexample.
     ends_search: bool,
-    /// `None` if the search looks for an example of this property. `Some` if it looks for a
-    /// counterexample, and the `bool` then says whether the user expects the property to hold.
+    /// Whether the user expects the property to hold. This is `None` for a reachability property,
+    /// where the search looks for an example instead of a counterexample.
     refutes: Option<bool>,
 }
 
@@ -173,8 +173,8 @@ struct CaughtPanic {
 enum PanicSite {
     /// In `init_states` (`None`), or while checking initial state `i` (`Some(i)`).
     Initial(Option<usize>),
-    /// While expanding a state. The first field is the state's id. The second counts the actions
-    /// that the search had tried in that state, including the one that panicked, if any.
+    /// While expanding a state. The fields are the state's id, and how many of the state's actions
+    /// the search had started before the panic.
     Expanding(Number, usize),
 }
 

@@ -7,8 +7,8 @@ use super::probe::guarded;
 
 /// Like [`subsumption::map_chunks`], but returns `Declined` if `work` panics.
 ///
-/// The search also requires some predicates to ignore the messages in flight, and calls them on
-/// states without a network. If such a predicate reads the network, the result is `Declined` too.
+/// Also returns `Declined` if `work` tries to read the messages of a state from which the search
+/// has removed the network.
 pub fn map_chunks<W: Send, T: Sync, R: Send>(
     workers: &mut [W],
     (items, size): (&[T], usize),

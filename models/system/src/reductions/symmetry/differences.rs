@@ -1,5 +1,6 @@
 //! Checks that a model is symmetric. This module repeats each step of the search under every
-//! permutation. The permuted state and input must yield the permuted result of the original step.
+//! permutation of the interchangeable processes. Permuting before the step must give the same
+//! result as permuting after it.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

@@ -35,7 +35,8 @@ pub trait Space {
     fn steps(&mut self, local: Id, envelope: Option<Id>) -> Range<StepId>;
     fn step(&self, id: StepId) -> &Step;
     /// The values that the history variable can have after step `id`, if its value was `history`
-    /// before. There can be several, because an abstraction may use one id for many real values.
+    /// before. There can be several, because `history` may be an abstract value that stands for
+    /// many concrete ones.
     fn histories(&mut self, history: Id, id: StepId) -> SmallVec<[Id; 2]>;
     /// Whether an actor in state `local` ignores `envelope` forever, so the search may discard it.
     fn forgets(&mut self, local: Id, envelope: Id) -> bool;

@@ -17,9 +17,9 @@
 //!   whether any of those runs sends A a message that breaks the condition.
 //!
 //! The reduction skips intermediate states, so it never applies to leads-to properties or
-//! invariants. For an eventually-always property, the search must learn whether the goal is false
-//! in any state of the exchange. After one such state, the remaining intermediate states cannot
-//! affect the verdict, so the reduction applies from there on.
+//! invariants. For "eventually always P", it matters only whether P is false somewhere in the
+//! exchange. Once a run has reached a state where P is false, the reduction therefore applies to
+//! the rest of that run.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
@@ -98,8 +98,8 @@ struct Summary {
     /// The links on which at least one run sends a message. Only the partial-order reduction needs
     /// them. A safety check does not use that reduction, and leaves this set empty.
     links: Links,
-    /// The set of states in which the summarised runs end, as an index into `Exchanges::ends`.
-    /// `NONE` until the search has reached the end of a run.
+    /// The final states of the runs. This is an index into `Exchanges::ends`, which stores sets of
+    /// states. It is `NONE` until the search finds the first final state.
     ends: u32,
 }
 
@@ -191,10 +191,10 @@ fn list_events(all: &Configurations, encoded: &[Id], events: &mut Vec<Event>) {
             sent = sent.wrapping_add(1 << shift(sender(event)));
             received = received.wrapping_add(1 << shift(event.0));
         }
-        // The partial-order reduction needs an actor to which no other actor is about to send. An
-        // actor that is about to receive a broadcast usually qualifies, so try such actors first.
-        // As a heuristic, look for an actor with exactly one enabled delivery, from a sender that
-        // has many messages in flight.
+        // The partial-order reduction needs an actor to which no other actor is about to send. The
+        // receivers of a broadcast usually qualify, so try them first. An actor is probably such a
+        // receiver if it has exactly one enabled delivery, and the sender has many messages in
+        // flight.
         let is_exact = events.len() < first + 16;
         events[first..].sort_by_key(|it| match received >> shift(it.0) & 15 {
             1 if is_exact => (!sent >> shift(sender(it)) & 15, it.0),
