@@ -312,7 +312,7 @@ pub struct Size {
     /// Number of servers
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
     pub servers: u8,
-    /// Maximum number of terms before stabilisation
+    /// Maximum number of terms before faults stop
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..))]
     pub terms: u8,
     /// Number of distinct client commands

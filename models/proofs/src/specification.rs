@@ -115,7 +115,7 @@ pub(crate) struct Update {
     pub arguments: Vec<Term>,
     /// The variables that the update ranges over. Each occurs exactly once in `arguments`.
     pub variables: Vec<usize>,
-    /// Selects the values of `variables` to which the update applies. It has no quantifiers.
+    /// The update applies to the values of `variables` that satisfy this quantifier-free formula.
     pub condition: Formula,
 }
 

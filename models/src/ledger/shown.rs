@@ -8,7 +8,6 @@ use quorate_checker::shown::Fact;
 
 use crate::atomic_commit::Shown;
 
-/// Summarises the state of a running process for display in the Explorer.
 pub fn facts<S: Shown>(protocol: &impl Protocol, state: &State<S>) -> Vec<Fact> {
     let mut facts = state.commitment.facts();
     match &state.role {

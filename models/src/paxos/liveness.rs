@@ -130,9 +130,9 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Unbounded<
     Model::<P>::fairness_of_classes(environment, environment.crashes > 0 && environment.recovery)
 }
 
-/// A liveness property has one case for each proposer, followed by one for each learner. Returns
-/// the process that `case` is about. The acceptors' ids lie between those two groups, and are
-/// skipped.
+/// A liveness property is checked separately for each proposer, and then for each learner. `case`
+/// numbers those checks from 0. Returns the process that check number `case` is about. Process ids
+/// are assigned to proposers first, then acceptors, then learners.
 pub(super) fn waiting_process<P: AnyPaxos>(model: &Model<P>, case: usize) -> ProcessId {
     let proposers = usize::from(model.application().proposers);
     let acceptors = model.protocol().quorums().acceptors();

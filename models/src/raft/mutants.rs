@@ -546,9 +546,8 @@ fn unsent(mut effects: Effects, is_unsent: fn(&Message<Register>) -> bool) -> Ef
     effects
 }
 
-/// A leader omits the commit index from its heartbeats. A follower may miss the message that says
-/// that the last log entry is committed, or may forget it in a restart. That follower then never
-/// applies the entry.
+/// A leader omits the commit index from its heartbeats. If a follower misses the last update of the
+/// commit index, or forgets it in a restart, that follower never applies the last log entry.
 fn heartbeats_without_commit(
     _: &State<Register>,
     _: &State<Register>,

@@ -90,7 +90,7 @@ impl<O: Object> View<O> {
         }
     }
 
-    /// Whether the history satisfies `model`, which must be defined for objects of type `O`.
+    /// Whether the history satisfies a consistency model. `model` must support the data type `O`.
     pub fn satisfies(&self, model: Consistency) -> bool {
         let satisfied = self.satisfied.0.get_or_init(|| {
             let object = O::specification();
@@ -339,9 +339,9 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
     /// Whether a client has already submitted the request that this message belongs to. True if the
     /// message belongs to no request.
     ///
-    /// The search discards a message as obsolete only if this is true. A request that is not
-    /// pending at its process may have finished or may still lie ahead, and only the clients know
-    /// which.
+    /// The search discards a message as obsolete only if this is true. A process's state is not
+    /// enough to decide that, because a finished request and a future request look the same there:
+    /// neither is pending.
     fn is_past_for_view(&self, _: usize, envelope: &Envelope<P::Message>, view: &View<O>) -> bool {
         P::request_of(envelope).is_none_or(|(process, ticket)| {
             let last = view.tickets.get(&process);

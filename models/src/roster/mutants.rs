@@ -76,7 +76,7 @@ impl Rules for KeepsOldConnections {
     }
 
     /// A correct leader commits one more update before it reports a member's new address. This
-    /// mutant skips that update, which would mask the bug in `keeps`.
+    /// extra update would mask the bug in `keeps`, so the mutant skips it.
     fn confirms_move(&self) -> bool {
         false
     }
@@ -90,7 +90,7 @@ impl Rules for CountsOutbound {
     }
 
     /// A correct leader commits one more update before it reports a member's new address. This
-    /// mutant skips that update, which would mask the bug in `is_up`.
+    /// extra update would mask the bug in `is_up`, so the mutant skips it.
     fn confirms_move(&self) -> bool {
         false
     }

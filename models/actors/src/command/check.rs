@@ -423,7 +423,6 @@ fn print_verdict(
             //
             // * The violation is expected, so the run is printed without states.
             // * The run misses a deadline, which is not visible in a state.
-            //
             let is_late = kind(property.kind) == "liveness" && run.cycle.is_none();
             let facts = property.reason.iter().take(if is_expected || is_late {
                 usize::MAX

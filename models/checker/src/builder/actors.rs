@@ -409,8 +409,9 @@ where
     /// Keeps checking invariants and [`every_change`](ModelCheck::every_change) properties once the
     /// system has stabilised. A property that may read the network is skipped with a warning.
     ///
-    /// The system can reach new states after stabilisation, because `bound` and `postpone` no
-    /// longer apply. A [`Liveness`] property may also send client requests or keep actors down.
+    /// The system can reach new states after stabilisation, for two reasons. First, `bound` and
+    /// `postpone` no longer apply. Second, the check of a [`Liveness`] property may send client
+    /// requests or keep actors down.
     ///
     /// This check can cost several times as much as the liveness check, because it tracks the
     /// history variable and the crashed actors, and explores every delivery order.

@@ -17,7 +17,7 @@ use crate::reports::report::{CheckReport, Engine, Outcome, PropertyReport};
 use crate::search::memory_limit::MemoryLimit;
 use crate::search::{Settings, Walks};
 
-/// The instance name in the report that sums up all the random walks.
+/// One report sums up all the random walks. This is the value of its `instance` field.
 pub const NAME: &str = "swarm";
 
 /// Randomly chooses the model's command-line flags for one walk. `declaration` lists the flags to

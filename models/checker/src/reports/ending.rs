@@ -84,8 +84,8 @@ impl Subsumption {
         "merged states only prove invariants",
     ];
 
-    /// A report has no field for this struct, so it stores the struct as a dummy property. Returns
-    /// that property's name and explanatory text, which encode `is_merged` and `tuples`.
+    /// Encodes `self` as the name and explanatory text of a dummy property. Reports use this form
+    /// because they have no field for a `Subsumption`.
     pub fn verdict(self) -> (&'static str, String) {
         let name = Self::NAMES[usize::from(self.is_merged)];
         (name, format!("{} tuples", self.tuples))

@@ -380,8 +380,8 @@ impl Exhibit {
         })
     }
 
-    /// Encodes a run as indices, which is the form used in the Explorer's URLs. `initial` is an
-    /// index into the model's initial states, and `actions` holds the text of each action.
+    /// Converts a run to the numeric form used in the Explorer's URLs, such as `0/3/1`. `initial`
+    /// is an index into the model's initial states, and `actions` holds the text of each action.
     ///
     /// # Errors
     ///

@@ -181,7 +181,8 @@ impl Space<'_> {
             property.kind,
             Kind::InfinitelyOften | Kind::EventuallyAlways
         ) {
-            // For these kinds, `is_root` equals `is_allowed`, so `region` is already complete.
+            // For these kinds, a violation can begin in any state that it can pass through. All
+            // those states are already in `region`, so there is no need to follow their steps.
             return region;
         }
         let all_roots = region.clone();

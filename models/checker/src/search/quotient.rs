@@ -155,8 +155,8 @@ impl<M: Comparable> Quotient<M> {
             });
             steps.collect()
         };
-        // The model may panic in a step. Catch the panic here, because the search will take the
-        // same step and report the panic then.
+        // The model may panic in a step. There is no need to report the panic here, because the
+        // search will take the same step and report it then.
         let steps = |state| catch_unwind(AssertUnwindSafe(|| steps(state))).ok();
         steps(state) == steps(&(self.canonical)(&self.model, state))
     }

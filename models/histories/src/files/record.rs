@@ -208,8 +208,8 @@ fn transactional(function: &str, value: &Datum) -> Option<&'static str> {
         match (name.trim_start_matches(':'), arguments.len(), function) {
             ("append", 2, _) => Some("list-append"),
             ("send" | "poll", _, "txn" | "") => Some("kafka"),
-            // An operation named `txn` may consist of reads and writes. The checker supports this
-            // case, and treats it as one operation on several registers.
+            // A list of reads and writes is unsupported, unless the operation is named `txn`. The
+            // checker treats such a `txn` as one operation on several registers.
             ("r" | "w", 2, function) if function != "txn" => Some("read-write transaction"),
             _ => None,
         }

@@ -38,8 +38,7 @@ pub(super) struct Order {
     /// True if `moments` holds times in nanoseconds, and false if it holds sequence numbers.
     pub has_times: bool,
     pub is_reordered: bool,
-    /// True if the events were sorted by time instead of kept in file order. Among events with the
-    /// same time, the sort puts invocations first where possible, so that their operations overlap.
+    /// True if the events were sorted by time instead of kept in file order.
     pub is_sorted: bool,
     /// The first and last `Moment` of each tie. A tie is a group of events from several clients
     /// that share a timestamp and were ordered arbitrarily.

@@ -173,11 +173,11 @@ fn matches_snapshot(state: &State<Register>, span: &Span) -> bool {
     (state.snapshot.iter()).any(|it| it.last.term == span.ballot && it.last.index <= span.through)
 }
 
-/// `span` states that a range of slots holds votes of one ballot. Callers compare that statement
-/// with the server's log, starting just after the slot that this function returns.
+/// Callers check that the server's log has a vote of `span.ballot` in each slot of `span`. This
+/// function returns the slot after which that check starts, which is normally `span.after`.
 ///
-/// Normally they compare the whole range. They skip the compacted slots if the last slot of the
-/// server's snapshot has the same ballot, and does not lie beyond the end of the range.
+/// The server's snapshot can stand in for the compacted slots, if its last slot has the ballot
+/// `span.ballot` and is at most `span.through`. The check then skips the compacted slots.
 fn backed_from(state: &State<Register>, span: &Span) -> Slot {
     match matches_snapshot(state, span) {
         true => span.after.max(state.log.before()),

@@ -106,9 +106,9 @@ fn is_pending(process: Knowledge<'_, AnyTConnected>, ticket: Ticket) -> bool {
 /// Whether the central process can ignore a message in which `process` acknowledges a version of
 /// `key`. The parameter `includes` is the vector clock of that version.
 ///
-/// The acknowledgement is redundant if `centre` has a newer version. If `rule` is `BY_COPIES`,
-/// which assumes no crashes, it is also redundant if `centre` already knows that `process` has the
-/// acknowledged version.
+/// The acknowledgement is redundant if the central process has a newer version of `key`. The rule
+/// `BY_COPIES`, which assumes no crashes, adds a second case: the central process already knows
+/// that `process` has the acknowledged version.
 fn has_acknowledged(
     rule: usize,
     centre: Knowledge<'_, AnyTConnected>,

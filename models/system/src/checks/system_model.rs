@@ -142,9 +142,9 @@ fn run_on_ids<'a>(
                 symmetry.states.store(0, Ordering::Relaxed);
             }
             // `inspect` checks that the state-space reductions are sound on every cached
-            // transition. The reductions apply only until the network stabilises, so `inspect` must
-            // not see later transitions. The liveness search below would cache such transitions. So
-            // first run a search without properties, and call `inspect` on that cache.
+            // transition. It must run before the liveness search, which caches transitions after
+            // stabilisation, where the reductions do not apply. To fill the cache for `inspect`,
+            // run a search without properties. Such a search does not go past stabilisation.
             if let Some(inspect) = inspect
                 .as_mut()
                 .filter(|_| leaves_bounds && !is_inspected.get())
@@ -314,9 +314,8 @@ impl SystemModel {
             let shows = mode != Some(Mode::Merging) || !admits(subject);
             obsolete = self.check_obsolete(subject, is_exhausted, shows.then_some(options));
         };
-        // `inspect` runs before the liveness search, and so delays it. Avoid that delay in
-        // `Mode::Confirming`, where an earlier search has already checked the reductions (see
-        // `run_merging`).
+        // In `Mode::Confirming`, an earlier search has already checked the reductions (see
+        // `run_merging`). Skip `inspect` in that mode if it would delay a liveness search.
         let is_urgent =
             mode == Some(Mode::Confirming) && outlines(subject).any(|it| it.kind.is_liveness());
         let inspect = (!is_urgent).then_some(&mut inspect as &mut dyn FnMut(bool));

@@ -167,8 +167,8 @@ impl<'a> IdSystem<'a> {
     /// Applies every permutation of process ids to one part of a state, such as a message. The
     /// closure `permuted` applies a single permutation. `derived` caches the list of results.
     ///
-    /// The cached list ends with an extra copy of the result that has the smallest hash, so later
-    /// calls need not search for the minimum.
+    /// `Forms::signature` is the smallest hash of any result. To avoid searching for it on every
+    /// call, the cached list ends with an extra copy of the result that has this hash.
     #[inline]
     fn forms<const INLINE: usize>(
         &self,

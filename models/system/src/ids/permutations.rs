@@ -16,9 +16,9 @@ pub struct Symmetry {
     /// Every permutation that maps each set in `interchangeable` to itself, paired with its
     /// inverse. The identity comes first.
     pub permutations: Vec<(Permutation, Permutation)>,
-    /// Symmetry reduction sorts a state's interchangeable processes by hash. This cache maps the
-    /// processes' ranks in that order to the permutations that sort them. There are several such
-    /// permutations if hashes are equal.
+    /// Symmetry reduction sorts a state's interchangeable processes by hash. This cache holds the
+    /// permutations that sort them; there are several if hashes are equal. The key is the rank of
+    /// each process's hash. For example, the hashes `[70, 20, 20]` have the key `[2, 0, 0]`.
     ///
     /// Each value is the id of an interned list of indexes into `permutations`.
     pub sorting: Memo<Ranks, Id>,

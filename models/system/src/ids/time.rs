@@ -221,8 +221,8 @@ impl IdSystem<'_> {
 
     /// Whether the timer can fire without falsely suspecting a peer of having failed.
     ///
-    /// For a `Suspects` timer, the suspected peer must be down or unreachable. Any other timer may
-    /// fire unless a reachable peer's heartbeats restart it.
+    /// For a `Suspects` timer, the suspected peer must be down or unreachable. For any other timer,
+    /// there must be no reachable peer whose heartbeats would reset the timer.
     fn is_justified(&self, state: &[Id], set: SetTimer) -> bool {
         let counters = Counters::read(state);
         let is_cut = |from| counters.is_cut(self.tables.environment.one_way, from, set.owner);

@@ -54,17 +54,16 @@ impl<P: Protocol> Settling<P> {
         self
     }
 
-    /// Lets the model's clients retry requests after stabilisation. `is_retried` selects those
-    /// requests. Retries occur only while no message is in flight, and no retry is postponed
-    /// forever.
+    /// After stabilisation, lets clients retry each request for which `is_retried` returns true.
+    /// Retries occur only while no message is in flight, and no retry is postponed forever.
     pub fn retrying(mut self, is_retried: fn(&P::Request) -> bool) -> Self {
         self.is_retried = Some(is_retried);
         self
     }
 
-    /// Adds a client that starts after stabilisation. Also adds a liveness property: every request
-    /// of this client gets a response. Its requests must differ from those of the model's other
-    /// clients.
+    /// Adds a client that starts after stabilisation, and a liveness property: every request of
+    /// this client gets a response. The new client's requests must differ from those of the model's
+    /// other clients.
     pub fn serving(mut self, work: NewWork<P>) -> Self {
         self.new_work = Some(work);
         self
@@ -171,8 +170,8 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
     is_retried: Option<fn(&P::Request) -> bool>,
 ) -> Vec<Fairness<System<P, A>>> {
     // Timers and the `Stabilise` action need strong fairness, because they are not continuously
-    // enabled. Timers are disabled while messages are in flight. `Stabilise` is enabled only while
-    // the crashed processes form a set that is allowed to stay down forever.
+    // enabled. Timers are disabled while messages are in flight. `Stabilise` is disabled unless the
+    // model allows all the currently crashed processes to stay down forever.
     let strong = |fairness| Fairness {
         strength: Strength::Strong,
         ..fairness
@@ -226,10 +225,8 @@ fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
         // A predicate can declare which parts of a state it reads. This closure returns true if
-        // `holds` declares that it reads only process states.
-        //
-        // The function `ask` has to call a predicate to get its declaration. A predicate that has
-        // no declaration runs normally, so pass it a valid state: the first initial state.
+        // `holds` declares that it reads only process states. `ask` needs a valid state on which to
+        // call `holds`, and any state will do.
         let is_of_processes = move |holds: &OnState<System<P, A>>, system: &System<P, A>| {
             *known.get_or_init(|| {
                 let call = || {

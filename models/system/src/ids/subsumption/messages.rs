@@ -37,9 +37,8 @@ pub struct Attributes<'a> {
 pub enum Delivery {
     /// The delivery has no effect.
     Ignored,
-    /// The receiver sends replies, but keeps its state and outputs nothing. If a property may test
-    /// whether one of the replies was sent (`Attributes::is_recorded`), the delivery counts as
-    /// `Other` instead.
+    /// The receiver sends replies, but keeps its state and outputs nothing. In addition, no
+    /// property depends on the absence of those replies (see `Attributes::is_recorded`).
     Answered,
     /// Any other effect, such as a state change or an output.
     Other,
@@ -58,9 +57,9 @@ struct Cell {
 pub struct MessageCache<'a> {
     subject: &'a dyn Subject,
     attributes: Vec<Attributes<'a>>,
-    /// `cells[receiver's state id][message's inbox_slot]` caches the message's effect on the
-    /// receiver. A step looks up many messages for one receiver, so this layout touches few CPU
-    /// cache lines.
+    /// Caches each message's effect on its receiver. There is one row per receiver state, and one
+    /// column per message to that receiver. A step looks up many messages for one receiver, so this
+    /// layout touches few CPU cache lines.
     cells: Vec<Vec<Cell>>,
     /// The number of cached messages for each `(sender, receiver)` pair.
     links: HashMap<(ProcessId, ProcessId), u32>,

@@ -22,7 +22,7 @@ pub struct Typed<A: Actor, H> {
 }
 
 impl<A: Actor, H: History> Typed<A, H> {
-    /// Decodes the state `ids`, except for its messages: the network starts empty.
+    /// Decodes a state from the ids of its interned parts, but leaves the network empty.
     pub fn new(parts: &Mirrors<A, H>, ids: &[Id], network: Kind) -> Self {
         let mut ids = ids[..parts.in_flight].to_vec();
         ids[LAST_DELIVERED] = NONE;

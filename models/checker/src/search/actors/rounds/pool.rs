@@ -34,9 +34,9 @@ impl Sent {
 
 #[derive(Default)]
 pub struct Pool {
-    /// The lowest round in which the search has found each value, or `None` if the value occurs in
-    /// the initial state. There are two maps, indexed by [`Part`]: one for actor states, and one
-    /// for values of Stateright's `history` variable.
+    /// Two maps, indexed by [`Part`]: one for actor states, and one for values of Stateright's
+    /// `history` variable. Each gives the lowest round in which the search has found that state or
+    /// history. `None` means that it occurs in the initial state.
     reached: [HashMap<Id, Option<Round>>; 2],
     /// One actor state from each symmetry class. The flag is true once `close` has computed the
     /// steps from that state.
@@ -105,7 +105,7 @@ impl Pool {
     /// caller has just searched. Returns `None` if a resource limit was reached.
     ///
     /// The work is incremental. A newly added actor state is tried with every input. An older state
-    /// is tried only with the messages that are new, or that a second round has now sent.
+    /// is tried only with the messages whose entry in `self.messages` has changed.
     pub fn close(
         &mut self,
         workers: &mut [Worker],

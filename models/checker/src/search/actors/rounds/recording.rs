@@ -12,11 +12,13 @@
 //! `A B e`, where `B` holds the steps from later rounds than `e`, and `A` holds the other steps.
 //! Sorting gives `A e B`. This preserves the history if `e` commutes with each step `f` of `B`.
 //!
-//! Write `e(h)` for the result of applying step `e` to the history `h`. Take the steps `f` of `B`
-//! in order, and let `h` be the history just before `f`. Then `f(h)` occurs in the run `A B`. If
-//! `e` commutes with the steps of `B` before `f`, then `e(h)` and `f(e(h))` occur in `A e B`. Both
-//! runs are sorted, so the search reaches all three histories. It therefore suffices to check
-//! `e(f(h)) == f(e(h))` for each history `h` such that `f(h)`, `e(h)` and `f(e(h))` were reached.
+//! Write `e(h)` for the result of applying step `e` to the history `h`. The check requires `e(f(h))
+//! == f(e(h))`, but only if the search has reached `f(h)`, `e(h)` and `f(e(h))`.
+//!
+//! That is enough, by induction over the steps `f` of `B`. Let `h` be the history just before `f`
+//! in the run `A B`, so `f(h)` occurs in that run. By the induction hypothesis, `e` commutes with
+//! the earlier steps of `B`, so `e(h)` and `f(e(h))` occur in the run `A e B`. Both runs are
+//! sorted, so the search reaches all three histories.
 
 use foldhash::HashMap;
 use itertools::{Itertools, iproduct};
@@ -33,8 +35,8 @@ use crate::search::actors::model::scopes::Round;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 
-/// `check_commutation` applies every `Effect` to every history. If the search ended early, that
-/// check is skipped when there are more pairs than this. This many pairs take a few seconds.
+/// The number of (effect, history) pairs that `check_commutation` can process in a few seconds. If
+/// the search ended early and there are more pairs than this, the check is skipped.
 const QUICK_PAIRS_MAX: usize = 1 << 24;
 
 /// The updates that one step makes to Stateright's `history`, in order: one for each message that
@@ -182,7 +184,7 @@ impl Recorder {
         };
         let all = effects.iter().zip(tables.iter().flatten());
         for ((early, after_early), (late, after_late)) in iproduct!(all.clone(), all) {
-            // `early == late` only limits the polling of `may_continue` to once per `early`.
+            // Poll `may_continue` once for each value of `early`, rather than for every pair.
             if early == late && !may_continue() {
                 return Ok(false);
             }

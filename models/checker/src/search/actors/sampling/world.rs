@@ -59,8 +59,8 @@ struct Actors<'a, A: CheckableActor, C, H: History> {
     of: &'a Sampled<'a, A, C, H>,
     trial: &'a Trial<'a>,
     random: Rng,
-    /// The current state. Its `is_stable` flag stays false, because by default a safety property is
-    /// checked only before stabilisation.
+    /// The current state. Its `is_stable` flag is never set, because by default that would turn off
+    /// the safety properties.
     ///
     /// The messages in flight are kept in `queue`. The network in this state is stale until
     /// `fill_network` copies them over.

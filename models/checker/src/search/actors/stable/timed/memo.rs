@@ -1,8 +1,9 @@
 //! Caches the results of delivering all messages in flight.
 //!
 //! After each timeout, the search delivers messages until the network is empty. Different delivery
-//! orders often pass through the same state. For each state on the way, the cache remembers where
-//! the remaining deliveries can end. The cache is bounded, and an evicted state is searched again.
+//! orders often pass through the same intermediate state. The cache maps each intermediate state to
+//! the final states that it can reach. The cache is bounded, and an evicted state is searched
+//! again.
 
 use crate::search::fingerprint::Fingerprint;
 
