@@ -115,9 +115,9 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
             steps(Any, overwrites),
         ),
         (
-            // With `--snapshot-spans`, this case needs three servers instead of two. Under that
-            // flag, a server gets a snapshot only if it has not accepted all of the snapshot's
-            // values. In a cluster of two, both servers accept every chosen value.
+            // `FETCHES` requires a candidate to install a snapshot. With `--snapshot-spans`, a
+            // server gets a snapshot only if it has missed a chosen value. That takes three
+            // servers, because in a cluster of two, both servers accept every chosen value.
             has_rivals
                 && servers > 1 + u16::from(parameters.snapshot_spans)
                 && parameters.snapshots > 0,

@@ -145,9 +145,8 @@ impl Server<'_, '_> {
         }
     }
 
-    /// Performs an abstract action that needs a candidate's last log index and last log term. Takes
-    /// both from the candidate's vote request, which `request` identifies as `[candidate, term]`.
-    /// `first` holds the action's arguments that precede those two.
+    /// Performs the abstract `action`. Its arguments are `first`, followed by the last log index
+    /// and term from a vote request. `request` identifies that vote request as `[candidate, term]`.
     fn with_request(&mut self, action: &'static str, first: &[Element], request: [Element; 2]) {
         let request = self.state.tuples("request", &request).first();
         let arguments = [first, request.map_or(&[], |request| &request[2..])].concat();

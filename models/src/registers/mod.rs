@@ -222,9 +222,9 @@ impl<P: AnyRegisters> Application<P> for Clients {
 
     const SPENDS_BY_VIEW: bool = true;
 
-    /// The search may discard a read's `Poll` and `Vote` messages once the read has finished. A
-    /// node's state does not show whether a read has finished or has not yet begun. This method
-    /// therefore also requires that `history` contains the read's invocation.
+    /// The search may discard a read's `Poll` and `Vote` messages once the read has finished. But a
+    /// node's state cannot distinguish a finished read from one that has not begun. This method
+    /// tells the two apart by checking that the read was invoked in `history`.
     ///
     /// A finished read never starts again, because a client does not retry a read, even after a
     /// crash.

@@ -80,11 +80,10 @@ pub fn has_written<P: AnyRegisters>(node: Knowledge<'_, P>, key: Key) -> bool {
     matches!(node.durable.0.get(&key), Some(Kept::Chosen(_)))
 }
 
-/// Whether `node` has promised a ballot that satisfies `is_wanted`.
+/// Whether `node` has promised a ballot that satisfies `is_wanted`, or has stored the chosen value.
 ///
-/// The caller uses this to learn whether `node` is past acting on an old `Prepare` or `Accept`. A
-/// node that has stored the chosen value never promises or votes again, so the result is true for
-/// such a node too.
+/// Storing the chosen value is like promising an infinitely high ballot, because the node never
+/// promises or votes again.
 fn has_promised<P: AnyRegisters>(
     node: Knowledge<'_, P>,
     key: Key,

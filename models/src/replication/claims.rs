@@ -45,9 +45,10 @@ pub fn model<O: Object, P: Replicated<O>>(
         // An immediate response (`AtOnce`) implies an eventual one (`Available`), so there is no
         // need to check both.
         let is_needless = *promise == Promise::Available && scenario.expects(Promise::AtOnce);
-        // Skip the liveness properties of a consensus protocol (`terms > 0`) unless timers are
-        // accurate. With inaccurate timers, votes could split forever. The check would miss such
-        // runs, because the model bounds the number of terms.
+        // If election timers can fire at any time, a consensus protocol (`terms > 0`) can split its
+        // votes forever. The check would miss such runs, because the model bounds the number of
+        // terms. So check liveness only with `Timers::Accurate`, which starts one election at a
+        // time.
         let is_of_fair_runs = matches!(promise, Promise::Available | Promise::Convergent);
         let is_accurate = scenario.environment.timers == Timers::Accurate;
         let is_undecided = is_of_fair_runs && scenario.terms > 0 && !is_accurate;

@@ -773,8 +773,8 @@ fn the_lattice_has_no_arrow_that_a_small_history_refutes() {
         "json",
     ];
     let output = models(&[&["lattice"], &sizes[..]].concat());
-    // Expect exit code 3 (undecided). To show that two consistency models differ, the command needs
-    // a history that satisfies only one of them. For some pairs, these histories are too small.
+    // Expect exit code 3 (undecided), because `sizes` allows too few operations per history to tell
+    // some consistency models apart.
     assert_eq!(code(&output), 3, "{output:?}");
     let relations = json_lines(&output);
     assert!(

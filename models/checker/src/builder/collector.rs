@@ -159,12 +159,9 @@ impl<'a> Collector<'a> {
             }
             all.push((own, trial));
         }
-        // `all` has one distribution of waiting times for each starting scenario, such as a
-        // failover. A distribution is empty if no run had to wait, and the report normally omits
-        // it.
-        //
-        // When a liveness property is measured, the empty distributions stay in two cases: the user
-        // chose the scenarios with `--from`, or all distributions are empty.
+        // Omit a starting scenario, such as a failover, from the report if none of its runs had to
+        // wait. For a liveness property, do so only if another scenario remains and the user did
+        // not choose the scenarios with `--from`.
         if target.is_none() || settings.from.is_empty() && all.iter().any(|it| it.0.runs > 0) {
             all.retain(|it| it.0.runs > 0);
         }

@@ -49,7 +49,7 @@ pub fn late(run: &Measured, deadline: Duration) -> String {
     )
 }
 
-/// For example, the role of "acceptor 2" is "acceptor".
+/// Strips a trailing number: "acceptor 2" becomes "acceptor".
 fn role(name: &str) -> &str {
     let numbered = name.rsplit_once(' ');
     numbered

@@ -88,9 +88,9 @@ impl Scheduler<'_> {
         let weighted = weighted.collect_vec();
         let class = match weighted.iter().map(|(_, weight)| weight).sum() {
             0 if self.is_free && self.exhibit.typed.limit(state).is_some() => return None,
-            // Every enabled action has weight 0, because fault injection is off. Try a `Disruption`
-            // anyway, because progress may depend on one, such as the abort of a stalled
-            // transaction.
+            // Fault injection is off, but every enabled action counts as a fault. Allow a
+            // `Disruption` (a premature timeout or a request such as an abort), because a stalled
+            // run may need one to make progress.
             0 => Class::Disruption,
             total => {
                 let (drawn, mut sum) = (self.random.u32(..total), 0);

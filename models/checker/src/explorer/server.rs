@@ -310,8 +310,7 @@ fn parsed<T: FromStr>(query: &str, key: &str, expected: &str) -> Result<Option<T
     value.transpose()
 }
 
-/// Handles `/api/window`, which returns the last states of a run. The query parameter `from` gives
-/// the step at which the response starts.
+/// Handles `/api/window?from=N`, which returns the states of a run from step N onwards.
 fn window(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<Response, Refused> {
     // A liveness property depends on the whole run, but this response omits the steps before
     // `from`. So require `play=free`, because a model has no liveness properties in that mode.

@@ -272,9 +272,9 @@ fn default_fairness<P: Protocol>(environment: &Environment) -> Vec<Fairness<Mode
     match environment.timers {
         Timers::Never => {}
         Timers::Asynchronous if !environment.stabilises => fairness.push(System::timers()),
-        // In the remaining cases, a timer may have to wait until no message is left to handle. Each
-        // retransmission then disables the timer briefly. Weak fairness would never force such a
-        // timer to fire, so fairness must be strong.
+        // In the remaining cases, a timer may be disabled while any message is in flight. If
+        // processes keep retransmitting, the timer is enabled again and again, but never
+        // continuously. Only strong fairness forces such a timer to fire.
         _ => fairness.push(Fairness {
             strength: Strength::Strong,
             ..System::timers()

@@ -60,10 +60,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
                 let Reported { outputs, observed } = &*stores.outputs.get(id);
                 history = refined.map(|(it, history)| it.after(history, None, observed));
                 after = None;
-                // `self.application` models the regular clients. A liveness check may add one more
-                // client, `new_work`, which submits requests after faults have stopped. `stage`
-                // tracks the progress of `new_work`. Once `new_work` has begun, the regular clients
-                // need to see outputs only if they retry their requests.
+                // A liveness check may start an extra client after faults have stopped. From then
+                // on (`stage.has_begun()`), the regular clients need to see outputs only if they
+                // retry their requests.
                 let is_needed = !stage.has_begun() || self.is_retried.is_some();
                 let by = stores.outputs.owner(id);
                 for output in outputs.iter().filter(|_| is_needed) {

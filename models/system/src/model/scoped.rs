@@ -54,9 +54,9 @@ macro_rules! predicate {
 /// Builds a condition that applies the user's predicate to parts of a state, for example to each
 /// process in turn.
 ///
-/// The search looks for a *witness*: a part for which the user's predicate returns `wanted`.
-/// `wanted` is `false` for an invariant, and `true` for a reachability property.
-/// `has_witness(system, state, wanted)` must say whether `state` contains a witness.
+/// `has_witness(system, state, wanted)` must say whether the predicate returns `wanted` for some
+/// part of `state`. An invariant passes `false` as `wanted`, to find a counterexample. A
+/// reachability property passes `true`, to find an example.
 pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     reads: Reads,

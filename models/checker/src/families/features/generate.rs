@@ -30,8 +30,8 @@ const ROW_TOGETHER_STATES_MAX: usize = 30_000;
 /// instance that covers one may exceed the usual state limit by this factor.
 const REQUIRED_FACTOR: usize = 3;
 
-/// `smallest` tries several candidate instances to cover a feature combination. It gives up if more
-/// than this many candidates have too many states.
+/// The number of oversized candidate instances that the function `smallest` may skip before it
+/// gives up.
 const TOO_LARGE_MAX: usize = 1;
 
 /// Returns `matrix.array`, extended with instances for feature combinations that it does not cover
@@ -139,9 +139,11 @@ impl Column<'_> {
         }
     }
 
-    /// A model declares a list of *sizes*: sets of flags that raise its bounds. Finds and records
-    /// the first size at which one run uses all the features in `cell`. Returns `false` if no such
-    /// size is found, or if no valid instance has those features.
+    /// A run may need higher bounds to use all the features in `cell`. The model lists the bounds
+    /// to try in `declaration.sizes`. This function records the first of those sizes that permits
+    /// such a run.
+    ///
+    /// Returns `false` if it finds none, or if no valid instance has those features.
     fn find_size(&mut self, cell: Combination) -> bool {
         let Ok((least, ..)) = self.matrix().deep_instance(cell) else {
             return false;
@@ -246,9 +248,9 @@ impl Column<'_> {
         Ok(None)
     }
 
-    /// `row` lists the features of a model instance, which has `states` states. Greedily adds more
-    /// features, as long as the number of states stays within its limit. The aim is to cover the
-    /// feature combinations in `open`, which no instance covers yet.
+    /// Greedily adds features to the model instance `row`, so that it covers more of the feature
+    /// combinations in `open`. Skips a feature that would make the state space too large. `states`
+    /// is the current size of the state space.
     fn grow(
         &self,
         (mut row, mut states): (Combination, usize),

@@ -23,8 +23,8 @@ const COLOURS: [(&str, &str, &str); 14] = [
 /// The CSS of a diagram. Class names start with `quorate-`, to avoid clashes with the web page that
 /// embeds the diagram.
 ///
-/// `.main-flex-right` is a panel in Stateright's Explorer. Its rule makes a wide diagram scroll
-/// instead of moving below the other content.
+/// `.main-flex-right` is a panel in Stateright's Explorer. `min-width: 0` makes a wide diagram
+/// scroll there, instead of moving below the other content.
 const STYLE: &str = "
 .main-flex-right { min-width: 0; }
 .quorate-diagram { font: 11px 'DejaVu Sans Mono', 'Liberation Mono', Menlo, Consolas, monospace; background: $paper; }

@@ -44,8 +44,8 @@ pub(super) struct Decision {
 type Case = (usize, usize);
 
 impl Decision {
-    /// Combines the results for the cases of one property. For example, a property may have one
-    /// case per process. An item of `findings` is `None` if its case was not checked.
+    /// A property may be checked in several parts, such as one per process. This function combines
+    /// the parts' results. A `None` in `findings` is a part that was not checked.
     fn of(findings: impl Iterator<Item = Option<Finding>>) -> Self {
         let mut decision = Self {
             lasso: None,

@@ -14,8 +14,7 @@ pub struct Trace {
     pub states: Vec<Node>,
     /// The number of steps before the cycle.
     pub cycle: Option<usize>,
-    /// For each step of the cycle, the fair action that the step takes. `None` if no fairness
-    /// assumption covers the step.
+    /// For each step of the cycle, the fairness assumption that covers the step, if any.
     pub classes: Vec<Option<Class>>,
 }
 
@@ -86,8 +85,8 @@ impl Part {
         None
     }
 
-    /// Returns a run to `member`, followed by a cycle back to `member`. The cycle must be fair, so
-    /// it takes each fair action (`Edge::class`) in this subgraph at least once.
+    /// Returns a run to `member`, followed by a fair cycle back to `member`. If an action in this
+    /// subgraph has a fairness assumption (`Edge::class`), the cycle takes it at least once.
     ///
     /// This subgraph must be strongly connected.
     pub fn lasso(&self, component: &Component<'_>, member: usize) -> Trace {

@@ -17,13 +17,13 @@ pub struct Declined(pub String);
 /// How a property is evaluated.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Method {
-    /// The search can prove or refute the property. It skips a state only if it has found the same
-    /// state with more messages in flight, and extra messages never invalidate an example or a
-    /// counterexample of this property.
+    /// The search can prove or refute the property. An example or counterexample of this property
+    /// stays valid if more messages are in flight, so it is safe to skip a state in favour of the
+    /// same state with more messages.
     Decided(Scope),
-    /// The property is expected to have an example or a counterexample, and the search looks for
-    /// it. If the search finds none, the property stays undecided. The property may read the
-    /// network, so the search could have skipped the very state that decides it.
+    /// The search looks for an example or counterexample that is expected to exist. Finding none
+    /// proves nothing, because the property may read the network, and subsumption skips states that
+    /// have fewer messages in flight.
     Witnessed,
     /// The property is evaluated on a sample of the states. This is used for `SAME_STEPS`, which
     /// checks that symmetry reduction is sound.

@@ -166,11 +166,10 @@ impl<'a> Steps<'a> {
 
     /// Evaluates the properties on a stored state.
     ///
-    /// Symmetry reduction assumes that the properties treat all processes alike. To test this, the
-    /// function also evaluates a sample of the states with their process ids permuted. Suppose that
-    /// only the permuted state is an example or a counterexample. The function records the finding
-    /// for the original state anyway. When the checker later replays the run to that state, it
-    /// cannot reproduce the finding, which shows that the property is asymmetric.
+    /// Symmetry reduction assumes that the properties treat all processes alike. To test this, a
+    /// sample of the states is also evaluated with the process ids permuted. Any violation or
+    /// example found that way is attributed to the original state. If replaying the run to the
+    /// original state does not reproduce the finding, the property is asymmetric.
     fn evaluate(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], number: Number) {
         self.evaluate_unpermuted(system, (tuple, messages), None);
         let is_sampled =
@@ -241,10 +240,11 @@ impl<'a> Steps<'a> {
         self.buffers.push((next, actions));
     }
 
-    /// `before` and `after` are the states around a crash, and `timeouts` lists the timeouts that
-    /// were already enabled. Returns true if the crash enables no other timeout and leaves the
-    /// clients' state unchanged. The next steps of the other processes could then equally have
-    /// happened before the crash.
+    /// Whether a crash, which led from `before` to `after`, is invisible to the other processes. If
+    /// so, their next steps could equally have happened before the crash.
+    ///
+    /// The crash must leave the clients' state unchanged, and must enable no new timeout.
+    /// `timeouts` lists those that were already enabled.
     fn is_unnoticed(
         &mut self,
         system: &IdSystem<'_>,
@@ -420,8 +420,8 @@ impl<'a> Steps<'a> {
         self.buffers.push((next, actions));
     }
 
-    /// Returns the state that represents `tuple` under symmetry reduction, and every permutation of
-    /// process ids that turns `tuple` into that state.
+    /// `tuple` is a state without its messages. Returns its canonical form under symmetry
+    /// reduction, and every permutation of process ids that produces that form.
     #[inline]
     fn canonical(&self, system: &IdSystem<'_>, tuple: &[Id]) -> (State, Smallest) {
         let mut canonical = State::from_slice(tuple);

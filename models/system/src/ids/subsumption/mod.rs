@@ -99,9 +99,8 @@ pub type Inspect<'i> = Option<&'i mut dyn FnMut(&Subsumed<'_>)>;
 
 /// Runs the subsumption search on the first `count` properties of `subject`.
 ///
-/// Normally the safety search and the liveness search are interleaved, which finds violations
-/// sooner. If the callback `inspect` is given, the safety search runs first, then the callback, and
-/// then the liveness search.
+/// Safety and liveness checking are normally interleaved, which finds violations sooner. If the
+/// callback `inspect` is given, the order is: check safety, call `inspect`, check liveness.
 ///
 /// # Errors
 ///

@@ -155,10 +155,9 @@ impl<'a> Prefix<'a> {
     /// To save work, the search evaluates `within_boundary` as if no message were in flight. This
     /// function checks that the real messages, `network`, would not change the answer.
     ///
-    /// The user may declare, with `ignore_network`, that neither `within_boundary` nor the
-    /// `ActorModel`'s own properties read the network. In that case, this function checks both the
-    /// boundary and those properties. Their values must not depend on the messages, nor on which
-    /// actors are down.
+    /// If the user has called `ignore_network`, the search takes the same shortcut for the
+    /// `ActorModel`'s properties, so this function checks them too. In that case, it also checks
+    /// that crashing actors would not change any answer.
     fn check_network(&mut self, tuple: &[Id], network: &[u32]) -> Result<(), Declined> {
         if !self.plan.has_ignore_network && bits::count(network) <= self.messages_max {
             return Ok(());

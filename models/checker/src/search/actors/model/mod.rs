@@ -74,8 +74,8 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// updating that variable after stabilisation.
     extends_history: bool,
     pub(crate) stabilises: bool,
-    /// Whether the system is synchronous from the start. If so, each initial timer runs for its
-    /// full duration.
+    /// Whether the system is synchronous from the start. If so, no timer has partly elapsed when
+    /// the clock starts.
     pub(crate) is_timed_from_start: bool,
     pub(crate) host: Option<NewHost<A>>,
     /// Whether to omit `Drop` actions. Dropping a message usually has the same effect as never
@@ -281,9 +281,12 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let down = crashed(&state.actors);
         let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
         let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
-        // Each item of `clients` is one way to stabilise. `Some(name)` starts the client of that
-        // liveness property, and `None` starts no client. The wrapped `ActorModel`'s own properties
-        // have no client, so add `None` if they are checked after stabilisation too.
+        // A liveness property can add a client that starts sending requests at stabilisation.
+        // `clients` lists the choices: `Some(name)` starts the client of the property `name`, and
+        // `None` starts no client.
+        //
+        // The wrapped `ActorModel`'s own properties add no client, so offer `None` if they may be
+        // checked after stabilisation.
         let own = (self.keeps_history() && down.is_empty()).then_some(None);
         let clients = own.into_iter().chain(clients);
         let may_lose =

@@ -146,10 +146,11 @@ impl Trial<'_> {
     /// Measures the failover time for the liveness property `all[own]`. Warms the system up until
     /// the property's goal holds, crashes actors, and waits until the goal holds again.
     ///
-    /// Some goals need a client, such as "a new command is applied". The client starts only at the
-    /// crash, so that the system cannot serve its requests beforehand. The warm-up then waits for
-    /// other goals, such as "a leader is elected": those that need no client and are expected to
-    /// hold. If the model has no such goal, the client starts before the warm-up.
+    /// A goal such as "a new command is applied" needs a client. The client starts only at the
+    /// crash, so that the system cannot serve its requests beforehand. The warm-up therefore cannot
+    /// wait for this goal. It waits instead for the goals that need no client and are expected to
+    /// hold, such as "a leader is elected". If there are none, the client starts before the
+    /// warm-up.
     fn fail_over(
         &self,
         world: &mut dyn World,

@@ -23,7 +23,7 @@ pub struct Turns {
     /// * `[2..]` are the messages in flight, sorted.
     states: Lists,
     pub search: SynchronousSearch,
-    /// For each violated property, the state in which its counterexample's network stabilises.
+    /// For each violated property, the state at which the network stabilised in the violating run.
     origins: Vec<Option<Origin>>,
     cascade_origin: Option<Origin>,
     pub stopped: Option<(Stop, Trace, Origin)>,

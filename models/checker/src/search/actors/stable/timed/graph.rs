@@ -327,9 +327,10 @@ impl<'b> Walker<'_, 'b> {
         ends.is_ok_and(|ends| ends.iter().all(is_same))
     }
 
-    /// A zone tracks when each timer can expire, and tracking fewer timers gives fewer zones.
-    /// Returns the timers that need no tracking after an edge, as a bit mask over `timer_list`. A
-    /// timer needs no tracking if both conditions hold:
+    /// Returns the timers whose expiry times the search can ignore after following an edge of the
+    /// graph. Ignoring them gives fewer clock zones. The result is a bit mask over `timer_list`.
+    ///
+    /// A timer can be ignored if both conditions hold:
     ///
     /// 1. Its remaining time is still arbitrary: the edge did not set the timer, and the previous
     ///    zone (`zone`) does not track it.
@@ -407,9 +408,8 @@ impl<'b> Walker<'_, 'b> {
             set,
             free,
             // Whether to reset the clock that measures how long the liveness property has been
-            // waiting. A search of kind `DeliveriesEnd` has no liveness condition, and ignores this
-            // clock. It resets the clock on every edge, so that nodes do not differ in the clock
-            // alone.
+            // waiting. `DeliveriesEnd` checks only for safety violations and livelock, so it does
+            // not need this clock. Always resetting the clock then gives fewer distinct nodes.
             restarts: !continues || self.graph.goal.kind == Kind::DeliveriesEnd,
         };
         let zone = self.shared.zones.after(firing, timers);

@@ -2,8 +2,8 @@
 //! [`PartialSynchrony`](crate::PartialSynchrony) model after the network has stabilised. Its states
 //! omit Stateright's `history` variable. `docs/evidence/reductions.md` describes its limits.
 //!
-//! A liveness property has a *goal*, such as "a leader exists". A state is *bad* if the goal is
-//! false there, and the property requires it to become true. There are three cases:
+//! A liveness property has a *goal*, such as "a leader exists". Call a state *bad* if the property
+//! is waiting for its goal in that state. There are three cases:
 //!
 //! * A bad state lies on a cycle. The property is violated.
 //! * No bad state lies on a cycle, but a run can repeat a cycle and then reach a bad state. The
@@ -206,10 +206,10 @@ impl Timed {
                 it.visit(&mut self.shared, context, start);
             }
             self.is_over = it.is_violated() && it.graph.goal.ends_search;
-            // A property's search also detects livelock, in which actors exchange messages forever
-            // without time passing. The search ends at a violation, but an expected violation does
-            // not fail the check, so a livelock could go unnoticed. Start another search that
-            // ignores the liveness condition (`never_due`).
+            // This property's search was also looking for livelock, in which actors exchange
+            // messages forever without time passing. If the search stopped at an expected
+            // violation, the check could pass with a livelock undiscovered. So search again without
+            // the liveness condition (`never_due`).
             if it.is_violated() && !it.graph.goal.expected {
                 let goal = it.graph.goal.never_due();
                 self.properties.push(Property::new(goal, true));
@@ -246,8 +246,8 @@ impl Timed {
             })
     }
 
-    /// Discards each violation or other failure whose start state satisfies `is_it`. The search
-    /// must not be resumed afterwards.
+    /// Discards the violations and errors that were found from a start state that satisfies
+    /// `is_it`. The search must not be resumed afterwards.
     pub fn forget(&mut self, is_it: impl Fn(Origin) -> bool) {
         self.violations.retain(|it| !is_it(it.3.origin));
         (self.properties.iter_mut()).for_each(|it| _ = it.ending.take_if(|it| is_it(it.1.origin)));
@@ -256,8 +256,7 @@ impl Timed {
     /// The longest time, in ticks, that any run took to reach the condition that the liveness
     /// property requires. Returns `None` if no run ever had to wait for that condition.
     ///
-    /// Messages take no time, so a wait can last zero ticks. Such a wait may be returned as `NEVER`
-    /// (`i64::MIN`), so use the result only for comparisons.
+    /// Use the result only for comparisons, because it may be `NEVER` (`i64::MIN`) in place of 0.
     pub fn worst(&self, property: usize) -> Option<i64> {
         let own = self
             .properties

@@ -10,7 +10,7 @@ pub enum Status {
     Inside,
     /// For "eventually always P": P has been false in some state since the last timeout.
     Left,
-    /// The leads-to property has not been triggered, or has reached its goal since it was.
+    /// For "P leads to Q": P has not occurred, or Q has already followed it.
     Idle,
     /// The leads-to property has been waiting for its goal since before the last timeout.
     Waiting,
@@ -41,9 +41,8 @@ impl Watch {
 
     /// Packs `self` into one integer, which becomes part of a cached state.
     ///
-    /// `Status::Left` means that the goal was false in some state since the last timeout.
-    /// `Self::after` never changes that status, whichever property is watched. So `property` is
-    /// then stored as 0, which lets different properties share cached states.
+    /// Once the status is `Left`, `Self::after` never changes it, so `property` no longer matters.
+    /// Storing 0 for `property` then lets different properties share cached states.
     pub fn pack(self) -> Id {
         let property = self.property as u8 * u8::from(self.status != Status::Left);
         Id::from_le_bytes([property, self.status as u8, self.is_ordered.into(), 0])
