@@ -49,9 +49,9 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
         read_placements(self.text)
     }
 
-    /// The instances that the library API offers. The API describes an instance only by the
-    /// parameter struct `P`. It therefore omits an instance that sets a parameter outside `P`, or
-    /// that asks for a particular search algorithm.
+    /// The instances that the library API offers. The API can express only the public parameters,
+    /// `P`. It therefore omits an instance that sets one of the added parameters, `A`, or that asks
+    /// for a particular search algorithm.
     pub fn released(&self) -> List<P> {
         let select = || {
             let (placements, mut all) = (self.placements(), self.all());

@@ -206,7 +206,6 @@ fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     })
 }
 
-/// The coordinator has forgotten all transactions. It remembers a commit until all acknowledge it.
 fn coordinator_is_idle(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Coordinator(it) => it.transactions.is_empty(),

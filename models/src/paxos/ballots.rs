@@ -2,7 +2,7 @@
 //!
 //! Processes do only two things with ballots: they compare them, and proposers pick their next one.
 //! A state's behaviour therefore depends mostly on the order and the owners of its ballots. For
-//! example, a rejected proposer picks its lowest ballot above the rival's, whatever the numbers.
+//! example, a rejected proposer always picks its lowest ballot above the rival proposer's ballot.
 //!
 //! The exception is a proposer that starts or restarts. It knows only its own last ballot, so it
 //! advances by one round. Whether the new ballot exceeds the rival's depends on the gap between the
@@ -56,11 +56,10 @@ pub fn canonical_with_gaps<P: AnyPaxos>(
     })
 }
 
-/// Renumbering needs some facts about the proposers, as well as their ballots. `in_process` returns
-/// ballots as `(round, proposer)` pairs, so it encodes each fact as an extra pair.
+/// Marks a proposer that has no ballot on disk, and may still pick its first ballot.
 ///
-/// The pair `(id, MAY_TAKE_THE_FIRST)` means that proposer `id` has no ballot on disk, and may
-/// still pick its first ballot.
+/// `in_process` can return only ballots, as `(round, proposer)` pairs. To mark proposer `id`, it
+/// adds the fake ballot `(id, MAY_TAKE_THE_FIRST)`.
 const MAY_TAKE_THE_FIRST: u16 = u16::MAX;
 /// The pair `(id, BLIND)` in a set of ballots is not a real ballot. It records that proposer `id`
 /// will pick its next ballot without knowing any other proposer's ballot.
@@ -128,10 +127,10 @@ pub(super) fn ballots(numbers: &[Number]) -> impl Iterator<Item = Ballot> {
 
 /// Renumbers rounds canonically, shrinking large gaps between them.
 ///
-/// A proposer that knows its rival's ballot jumps past it, however large the gap is. Otherwise the
-/// proposer advances by only one round. That can happen once for each future crash, and once for
-/// each proposer that knows no rival's ballot now (`BLIND`). Gaps larger than this total cannot be
-/// closed that way, so they shrink to the total.
+/// The size of a gap matters only when a proposer picks a ballot without knowing the other
+/// proposer's ballot, because it then advances by just one round. Each future crash allows one such
+/// pick, and so does each proposer marked `BLIND`. If n such picks remain, all gaps of n or more
+/// rounds behave alike, so they shrink to n.
 fn canonical_rounds(numbers: &[Number], faults: Faults) -> Renaming {
     rounds(numbers, u64::from(faults.crashes) + count(numbers, BLIND))
 }

@@ -555,8 +555,8 @@ where
     fn spent_rules(&self) -> usize {
         match (self.forgets_spent, self.terms) {
             (false, _) => 0,
-            // Two rules recognise obsolete messages. The second rule (`REJECTED`, index 1) needs a
-            // bound on terms. `--terms 0` sets no bound, so use only the first rule.
+            // The result is the number of rules for discarding obsolete messages. The last rule, at
+            // index `REJECTED`, needs a bound on terms. `--terms 0` sets none, so omit that rule.
             (true, 0) => REJECTED,
             (true, _) => REJECTED + 1,
         }
@@ -595,9 +595,9 @@ where
     }
 
     /// `--search merging` merges states that differ only in their messages, which can cause
-    /// spurious violations. To limit the merging, this function returns a hash for vote requests,
-    /// granted votes and replicated commands. Two states merge only if their messages yield the
-    /// same set of hashes.
+    /// spurious violations. To limit the merging, this function gives a key to each important
+    /// message: a vote request, a granted vote or a replicated command. Two states merge only if
+    /// their messages have the same set of keys.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {
@@ -652,10 +652,9 @@ where
         };
         match self.terms {
             0 if somebody_has_led(state) => true,
-            // The last two arms block the election timer to limit the growth of terms. Do not apply
-            // that limit if faults have ended or timers are accurate. With accurate timers, servers
-            // campaign one at a time, so a leader is elected before any server's term gets far
-            // ahead of the others.
+            // The last two arms block elections to keep terms small. Skip those arms once faults
+            // have ended. Skip them with accurate timers too: servers then campaign one at a time,
+            // so a leader is elected before any server's term gets far ahead of the others.
             _ if state.stable || environment.timers == Timers::Accurate => false,
             0 => self.is_far_ahead(environment, state, knows.term),
             terms => knows.term >= terms,

@@ -52,8 +52,8 @@ pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
     let is_accurate = environment.timers == Timers::Accurate && environment.crashes == 0;
-    // The property is guaranteed only for up to three servers. A majority of three is the leader
-    // and one follower. Both refuse pre-votes, so the third server cannot start an election.
+    // The property is guaranteed only for up to three servers. With three, the leader and its
+    // follower both refuse pre-votes, so the remaining server cannot start an election.
     let is_claimed = parameters.pre_vote
         && parameters.heartbeats
         && parameters.transfers == 0

@@ -180,8 +180,8 @@ impl Mapping {
         }
     }
 
-    /// `state` is the specification's state, which implies that `process` has stored certain votes
-    /// and commits. If `disk` lacks one of them, returns a sentence that states the requirement.
+    /// Checks that `process` has its votes and commits on `disk`, as the specification's `state`
+    /// requires. If one is missing, returns a sentence that describes the requirement.
     pub fn missing_on_disk(
         state: &AbstractState<'_>,
         process: ProcessId,

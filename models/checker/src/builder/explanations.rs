@@ -260,10 +260,9 @@ impl<M: Checkable> Check<M> {
         report.note_subsumption(tuples, false);
         report.rounds.clone_from(&facts.rounds);
         report.symmetry.clone_from(&facts.symmetry);
-        // The last property is built in, and says that subsumption was sound. `Stop::Decided` means
-        // that the search stopped once each of the user's properties had an example or a
-        // counterexample. Those runs were replayed on the model, so no verdict relies on
-        // subsumption, and the built-in property can pass.
+        // The last property is built in, and says that subsumption was sound. It can pass if no
+        // verdict relies on subsumption. That is the case after `Stop::Decided`: each of the user's
+        // properties has an example or a counterexample that was replayed on the model.
         if report.stop == Some(Stop::Decided)
             && let Some(subsumed) = report.check.properties.last_mut()
         {

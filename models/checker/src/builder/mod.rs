@@ -242,8 +242,8 @@ impl<M: Checkable> ModelCheck<M> {
         self
     }
 
-    /// Upgrades the checker's default fairness assumptions from weak to strong. An actor then
-    /// receives its messages and timeouts even if it crashes infinitely often.
+    /// Upgrades the checker's default fairness assumptions from weak to strong. Even an actor that
+    /// keeps crashing and recovering must then eventually receive its messages and timeouts.
     pub fn with_strong_fairness(mut self) -> Self {
         self.check.default_strength = Some(Strength::Strong);
         self

@@ -273,9 +273,8 @@ fn search_of<F: Family>(
 /// Turns on symmetry reduction if the user has changed the instance's parameters and the model
 /// supports `Search::Subsumption`. An explicit symmetry flag takes precedence.
 ///
-/// In general, turning on symmetry reduction can disable liveness properties, but here it cannot. A
-/// model with liveness properties supports `Search::Subsumption` only under partial synchrony. And
-/// under partial synchrony, symmetry reduction keeps the liveness properties.
+/// No liveness property is lost. If a model has liveness properties and supports subsumption, it
+/// assumes partial synchrony, under which liveness can be checked with symmetry reduction.
 fn add_symmetry<F: Family>(
     family: &F,
     chosen: &mut ChosenInstance<F::Parameters>,

@@ -126,7 +126,7 @@ impl RunReport {
     }
 }
 
-/// Returns `heading`, followed by all the lines in `parts`, indented.
+/// Indents the lines in `parts`, and puts `heading` above them.
 pub fn listed<'a>(heading: &str, parts: impl IntoIterator<Item = &'a [String]>) -> Vec<String> {
     let lines = parts.into_iter().flatten();
     let lines = lines.map(|line| format!("     {line}"));

@@ -32,11 +32,11 @@ impl MemoryLimit {
         }
     }
 
-    /// Whether the search has exceeded the limit. `allocated` is the number of bytes that the
-    /// search itself has counted.
+    /// Whether the search has exceeded the limit by either of two measures: the growth of resident
+    /// memory, or `allocated`, the search's own count of its bytes.
     ///
-    /// Resident memory alone could miss some of those bytes. The allocator may give the search
-    /// pages that were already resident before the search began.
+    /// The first measure alone could be too low, because the allocator may reuse pages that were
+    /// resident before the search began.
     pub fn is_exceeded(&self, allocated: usize) -> bool {
         if allocated > self.bytes_max {
             return true;

@@ -266,8 +266,8 @@ pub(super) fn object(
             }
             Function::Add if event.kind == EventKind::Invoke => match &event.value {
                 Datum::Integer(_) | Datum::Nil => has_adds = true,
-                // Take an operation such as `add 1.5` as a sign of a counter, not a set. The user
-                // then gets a clear error, because counters accept only integers.
+                // `add 1.5` suggests a counter, not a set. Counters accept only integers, so the
+                // user will get a clear error.
                 Datum::Other(value) if value.parse::<f64>().is_ok() => has_adds = true,
                 _ => return Ok(ObjectKind::Set),
             },

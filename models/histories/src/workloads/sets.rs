@@ -34,8 +34,8 @@ impl Workloads for Set<DatumId> {
     ) -> Result<Summary, String> {
         let finals = match workload {
             // A final read is one that should see the converged set. The clients of `set-full` read
-            // continuously, so even their last reads may be stale. Only reads that the file marks
-            // with `:final? true` count as final.
+            // continuously, so even their last reads may be stale. For this workload, a read is
+            // therefore final only if the file marks it with `:final? true`.
             Workload::SetFull => marked_reads(operations, origins, &SetRequest::Read),
             _ => final_reads(operations, origins, &SetRequest::Read),
         };
@@ -46,9 +46,9 @@ impl Workloads for Set<DatumId> {
         let mut elements: HashMap<DatumId, Element> = HashMap::new();
         // The invocation time of each successful read.
         let mut reads: Vec<Moment> = Vec::new();
-        // Whether an element counts as lost when the last successful read omits it. This is false
-        // if the same client later tried a read that failed, because the failed read might have
-        // returned the element. The workload `set-full` makes no such exception.
+        // An element normally counts as lost if the last successful read omits it. But that read is
+        // inconclusive if the same client later tried a read that failed, because the failed read
+        // might have returned the element. The workload `set-full` ignores failed reads.
         let mut is_last_read_conclusive = false;
         for (at, call) in operations.iter().enumerate() {
             match (&call.request, &call.response) {

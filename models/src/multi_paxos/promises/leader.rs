@@ -81,8 +81,8 @@ pub(super) fn tracks_reports(step: &Step<'_>) -> bool {
         && own.heard.iter().all(was_heard)
 }
 
-/// True if the leader's send window for a follower is consistent. `last` is the last slot of the
-/// leader's log.
+/// True if the batches in flight to a follower end at increasing slots between `matched` and
+/// `next`. Also, `next` must be at most one past `last`, the last slot of the leader's log.
 fn has_ordered_window(progress: &Progress<Register>, last: Slot) -> bool {
     let in_flight = match &progress.sending {
         Sending::Pipeline { in_flight } => Some(in_flight),

@@ -43,9 +43,8 @@ pub struct Probed {
 }
 
 impl IdSystem<'_> {
-    /// Checks that the messages that the search discards as obsolete would have had no effect. Call
-    /// this after an exhaustive search, because it tests only the states that the search has
-    /// recorded.
+    /// The search discards obsolete messages. This function checks that they would have had no
+    /// effect. It tests only the states recorded so far, so call it after an exhaustive search.
     pub fn check_forgetting(&self) -> ObsoleteCheckResult {
         if self.tables.symmetry.is_some() {
             // Symmetry reduction skips messages that differ from a known message only by a
@@ -161,8 +160,7 @@ struct ObsoleteCheck<'a> {
     parts: Vec<LocalStates>,
     views: Vec<Id>,
     view_sets: Sets,
-    /// `views` lists the states of the model's clients. These are the transitions between those
-    /// states, as pairs of indexes into `views`.
+    /// The transitions between the clients' states, as pairs of indexes into `views`.
     view_steps: Vec<(u32, u32)>,
     messages: Vec<Checked>,
     numbers: HashMap<Id, usize>,
@@ -385,9 +383,10 @@ impl<'a> ObsoleteCheck<'a> {
         }
     }
 
-    /// `group` lists states of process `at`, which is the receiver of `self.messages[number]`.
-    /// Yields each pair `(rule index, state)` such that the rule may declare the message obsolete
-    /// in that state.
+    /// Finds the states in `group` in which one of the model's rules may declare
+    /// `self.messages[number]` obsolete. Yields `(rule index, state)` pairs.
+    ///
+    /// `group` must hold states of the message's receiver, process `at`.
     fn obsolete_at(
         &self,
         at: usize,

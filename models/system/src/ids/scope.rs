@@ -88,7 +88,7 @@ pub enum Purpose {
     EventuallyAlways,
 }
 
-/// A predicate's answer when [`ask`] queries which parts of a state the predicate reads.
+/// What [`ask`] found out about the parts of a state that a predicate reads.
 #[derive(Clone, Default)]
 pub enum Reply {
     #[default]

@@ -386,8 +386,8 @@ impl<'a> Story<'a> {
                 }
                 EventText::Lost(id, record) => self.line(id, LineKind::Lost, record.to_string()),
                 // `sent` is false if the network discarded the message as a duplicate. Such a
-                // message normally gets no arrow. But a `Set` network stores only one copy of each
-                // message, so its duplicates are drawn to keep retransmissions visible.
+                // message normally gets no arrow. But a `Set` network discards every duplicate, so
+                // draw the arrow anyway, or retransmissions would have no arrows.
                 EventText::Sent(envelope, sent)
                     if sent || self.environment.network == NetworkKind::Set =>
                 {

@@ -33,9 +33,9 @@ use crate::processes::{
 /// Each value is stored with an *owner*, the process that it belongs to. Equal values with
 /// different owners get different ids, such as the same request sent to two processes.
 ///
-/// Each value also has metadata of type `M`, and a hash that the caller supplies. Equal values with
-/// different hashes get different ids too. A caller can therefore distinguish values by their
-/// metadata, by including the metadata in the hash.
+/// Each value also has metadata of type `M`. Lookups ignore the metadata, but compare a hash that
+/// the caller supplies. To keep equal values with different metadata apart, include the metadata in
+/// that hash.
 #[derive_where(Default)]
 pub(crate) struct Store<T: 'static, M: 'static = ()> {
     index: Index,

@@ -76,8 +76,8 @@ impl Matrix<'_> {
         self.instance(cell)
     }
 
-    /// Searches the instances that are checked without `--deep`. Returns the name of the first one
-    /// that has the features and the fault of `cell`.
+    /// Returns the name of the first instance that has the features and the fault of the
+    /// combination `cell`. Instances that need `--deep` are not considered.
     ///
     /// Some models make extra assumptions when they check liveness. An instance with those
     /// assumptions may miss safety violations, so it does not cover a safety-only `cell`.
@@ -100,10 +100,9 @@ impl Matrix<'_> {
     /// Returns the names of the instances that `--deep` checks.
     pub fn deep_instances(&self) -> Vec<String> {
         let (mut names, mut known) = (Vec::new(), HashSet::new());
-        // Each combination of features translates to command-line flags for the model. If several
-        // combinations give the same flags, the loop keeps only the first. It therefore begins with
-        // those that check more: liveness before safety, and pairs of features before single
-        // features (`column` lists the pairs last).
+        // If several combinations of features yield the same command-line flags, only the first is
+        // kept. So visit the more thorough combinations first: liveness before safety, and pairs of
+        // features before single features (`column` lists the pairs last).
         for (fault, is_live) in self.faults().cartesian_product([true, false]) {
             for cell in self.column(fault, is_live).into_iter().rev() {
                 if let Ok((sized, ..)) = self.deep_instance(cell)

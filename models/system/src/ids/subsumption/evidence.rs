@@ -30,8 +30,7 @@ pub struct Evidence<'a> {
     subject: &'a dyn Subject,
     evaluator: PropertyEvaluator<'a>,
     opaque: Vec<Opaque>,
-    /// One of `subject`'s properties may check on sampled states that symmetry reduction is sound.
-    /// This field is the index of that property.
+    /// The index in `subject` of the property that spot-checks symmetry reduction, if there is one.
     sampled: Option<usize>,
     messages: Vec<(Message, u32)>,
     /// The properties with a new example or counterexample. The caller empties this list.
@@ -108,12 +107,10 @@ impl<'a> Evidence<'a> {
 
     /// Whether step properties must also be evaluated on steps that leave the state unchanged.
     ///
-    /// The search normally skips such steps, but they can still violate an assertion about the
-    /// protocol. `has_broken_promise` says that an assertion has failed, but not where. The search
-    /// must then look at every step to find the failure.
+    /// The search normally skips such steps. But once an assertion about the protocol has failed
+    /// (`has_broken_promise`), the search must look at every step to locate the failure.
     ///
-    /// Only assertions are handled in this way. If an ordinary step property needs these steps, a
-    /// search without subsumption checks that property.
+    /// Any other property that needs these steps is checked by a search without subsumption.
     #[inline]
     pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
         system.tables.has_broken_promise.load(Ordering::Relaxed)
@@ -150,8 +147,9 @@ impl<'a> Evidence<'a> {
 
     /// Evaluates the step properties on `action`.
     ///
-    /// `tuple` and `messages` together form the state before the action. `next` is the state after
-    /// the action, but it omits every message for which `Application::is_recorded` is false.
+    /// The state before the action comes in two parts: its `messages`, and everything else
+    /// (`tuple`). `next` is the state after the action, with only the messages for which
+    /// `Application::is_recorded` is true.
     #[inline]
     pub fn step(
         &mut self,

@@ -49,10 +49,10 @@ pub struct Orbits {
     /// All orbits, concatenated. Each element is the id of a value and the hash of that value.
     images: Vec<(Id, u64)>,
     renamed: Arc<Mutex<Renamed>>,
-    /// Counts the calls of `Cache::compared`, which uses the count to pick a sample of states.
+    /// Counts states, so that a large search can test only every `SAMPLE_EVERY`th one for symmetry.
     tuples: usize,
-    /// The report says how the search treated each timeout, such as taken or postponed. This set
-    /// keeps `Cache::note` from recording the same fact twice.
+    /// The timeouts that `Cache::note` has already recorded, each with what happened to it, such as
+    /// taken or postponed.
     pub noted: HashSet<(Mark, Input)>,
 }
 

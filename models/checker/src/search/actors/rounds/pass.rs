@@ -32,8 +32,9 @@ const BATCH: usize = 256;
 /// A search checks its resource limits each time it has expanded this many states.
 const CHECK_EVERY: usize = 1024;
 
-/// A round (a term or ballot) is searched again if a later round sends it a new message. That could
-/// go on forever, so the search gives up after this many repeats of one round.
+/// A step in one round (a term or ballot) may send a new message that belongs to an earlier round.
+/// The earlier round must then be searched again. That could go on forever, so the search gives up
+/// after this many repeats of one round.
 const RETURNS_MAX: usize = 64;
 
 pub struct Results {

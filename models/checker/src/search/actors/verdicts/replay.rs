@@ -133,8 +133,8 @@ fn follow<A: CheckableActor, C, H: History>(
     Some(())
 }
 
-/// Appends `steps` to `run`, which ends at the moment when the network stabilises. Returns `None`
-/// if a step is not enabled.
+/// `run` holds the steps up to the moment when the network stabilises. This function appends the
+/// later `steps`, or returns `None` if one of them is not enabled.
 pub fn continued<A: CheckableActor, C, H: History>(
     typed @ TypedModel { model, .. }: &TypedModel<A, C, H>,
     mut run: Run<PartialSynchrony<A, C, H>>,

@@ -108,8 +108,8 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let mut note = |from: &[Id], to: &[Id]| {
         let [before, after] = [from, to].map(&mut evaluator);
         seen.step(before.0, after.0);
-        // `.1` is true if permuting the process ids in that state changes the value of a liveness
-        // property. In that case, record the step under every other permutation too.
+        // If permuting the process ids in either state changes the value of a liveness predicate,
+        // record the step under every other permutation too.
         if before.1 || after.1 {
             for at in 1..system.symmetry().permutations.len() {
                 let [before, after] = [from, to].map(|state| {

@@ -20,8 +20,7 @@ const PERMUTATIONS_MAX: usize = 6;
 #[derive(Clone, Copy, Default)]
 pub struct Marks {
     pub reached: Mask,
-    /// The triggers that hold. A property such as "eventually Q" has no trigger, so its bit is
-    /// always set.
+    /// For "P leads to Q", the bit is set if P holds. For other properties, it is always set.
     pub triggered: Mask,
 }
 
@@ -32,8 +31,8 @@ impl Marks {
     }
 }
 
-/// What the search has observed about the properties "P (the trigger) leads to Q (the goal)". `due`
-/// holds the goals that were false in some state in which their trigger was true.
+/// What the search has observed about properties of the form "P leads to Q", where P is the
+/// *trigger* and Q is the *goal*. A bit of `due` is set if some state satisfied P but not Q.
 #[derive(Clone, Copy, Default)]
 pub struct Seen {
     pub due: Mask,
@@ -71,12 +70,10 @@ pub struct Goals<'a> {
     /// goal is false in any of the cycle's states. A cycle violates other kinds of property only if
     /// the goal is false in all of the cycle's states.
     pub eventually_always: Mask,
-    /// Fixed values that replace the parts of a state that no liveness goal reads. After `forget`
-    /// has substituted them, states that differed only in those parts are equal.
+    /// Dummy values with which `forget` overwrites data that no liveness property reads.
     ///
-    /// The first list replaces the clients' state. One part of that state must be preserved: a
-    /// model may have a client that runs a script of requests once faults stop. The list therefore
-    /// has one value for each position in that script (`IdSystem::stage`).
+    /// The first list replaces the clients' state. A client may run a script of requests once
+    /// faults stop, so the list has one value for each position in the script (`IdSystem::stage`).
     ///
     /// The second list replaces the states of crashed processes, and is indexed by process id.
     ///
@@ -207,8 +204,6 @@ impl<'a> Goals<'a> {
 
     /// A model may have a client (`NewWork`) that starts once the network is stable. Returns
     /// whether that client has started and could react to `outputs`.
-    ///
-    /// Always false if the search keeps the clients' full state (`placeholders` is `None`).
     #[inline]
     pub fn concern_client(&self, system: &IdSystem<'_>, state: &[Id], outputs: Option<Id>) -> bool {
         let (Some(outputs), Some((views, _))) = (outputs, &self.placeholders) else {
