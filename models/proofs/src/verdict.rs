@@ -10,9 +10,9 @@ use crate::{Counterexample, SolverError};
 pub struct Proof {
     /// The number of actions. Each is enabled in some state that satisfies the invariant.
     pub actions: usize,
-    /// The number of actions that were shown to change some reachable state. An action that
-    /// declares no updates cannot change a state, so it counts if it is enabled in a reachable
-    /// state. Each action that is not counted here gets a [`Warning`].
+    /// The number of actions that were shown to run in some reachable state. If an action declares
+    /// updates, it must also change that state to be counted. Each action that is not counted gets
+    /// a [`Warning`].
     pub reached: usize,
     /// The number of conjuncts of the invariant.
     pub conjuncts: usize,

@@ -78,7 +78,7 @@ pub fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Unbounded<P
     Model::<P>::fairness_of_classes(&parameters.environment, parameters.needs_recovery())
 }
 
-/// True if some server may not campaign because its term is too far ahead of another server's.
+/// True if the model stops a server from campaigning because its term is too far ahead of a peer's.
 fn is_withheld<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> bool {
     let (clients, environment) = (model.application(), model.environment());
     let mut live = state

@@ -164,8 +164,9 @@ impl Terms {
     /// Computes the canonical value of each term. If more than `gap_max` numbers are unused between
     /// two successive terms, the gap shrinks to `gap_max`.
     pub fn names(self, gap_max: Term) -> Names {
-        // If every server is permanently down, `self.current` is empty. Use the lowest term in the
-        // state instead, which preserves the order of all terms.
+        // `lowest` is normally the lowest current term of any server. If every server is
+        // permanently down, use the lowest term anywhere in the state. That choice preserves the
+        // order of all terms.
         let lowest = self.current.first().or(self.all.first());
         let lowest = lowest.copied().unwrap_or(0);
         let past: Vec<Term> = self.of_entries.range(..lowest).copied().collect();

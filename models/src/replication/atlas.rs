@@ -119,9 +119,8 @@ pub fn table<'a>(
     atlas_table::table(heading, &checked.collect_vec())
 }
 
-/// Besides an object's guarantees, a report has properties that validate the check itself, such as
-/// the soundness of a reduction. Returns the names of the validating properties that failed. If any
-/// failed, the report's other verdicts cannot be trusted.
+/// Some properties test the check itself, such as the soundness of a reduction. Returns the names
+/// of those that failed. If any failed, the report's other verdicts cannot be trusted.
 pub fn failed_premises(report: &CheckReport) -> Vec<&'static str> {
     let claims = report.properties.iter();
     let premises = claims.filter(|claim| claim.name.parse::<Promise>().is_err());

@@ -1,5 +1,5 @@
-//! Tests the CAP trade-off on replicated objects. The [adversary](crate::adversary) partitions a
-//! writer from a reader, and looks for a loss of availability or linearizability.
+//! Tests the CAP trade-off on replicated objects. The [adversary](crate::adversary) partitions the
+//! network between a writer and a reader, and looks for a loss of availability or linearizability.
 
 use quorate::protocol::ProcessId;
 use quorate::replication::{Operation, Output, Request, Response};

@@ -33,9 +33,9 @@ pub enum Action {
     Read,
     /// Writes a value to a register.
     Write(Value),
-    /// Adds to a counter. The workload numbers its writes and counter updates from 1, and the field
-    /// is that number. `Increase(n)` adds 2^(n - 1), so that a read reveals which updates it
-    /// includes. The amounts repeat after 62 updates.
+    /// `Increase(n)` adds 2^(n - 1) to a counter, where `n` counts the workload's writes and
+    /// counter updates from 1. The amounts are distinct powers of two so that a read reveals which
+    /// updates it includes. They repeat after 62 updates.
     Increase(Value),
     /// Subtracts from a counter. The field determines the amount, as in `Increase`.
     Decrease(Value),

@@ -31,8 +31,9 @@ fn coordinator<'a, P: AnyTwoPhaseCommit>(running: &[&'a Process<P>]) -> Option<&
     })
 }
 
-/// An earlier transaction that is still collecting votes could commit, and the client would mistake
-/// that commit for its own. The client therefore requests `Begin` only once all voting has ended.
+/// Requests a new transaction, but only once no earlier transaction is collecting votes. Otherwise
+/// an earlier transaction could commit, and the requesting client would take that commit for its
+/// own.
 fn begin<P: AnyTwoPhaseCommit>(running: &[&Process<P>]) -> Requests {
     let is_idle =
         |it: &Coordinator| (it.transactions.values()).all(|it| it.phase() != Phase::Voting);

@@ -1,5 +1,4 @@
-//! Builder methods that sample random runs with message delays, or that configure a model whose
-//! actors depend on clocks.
+//! Builder methods for sampling random runs, and for checking protocols that depend on clocks.
 
 use std::fmt::Debug;
 use std::hash::Hash;

@@ -19,7 +19,7 @@ use crate::reports::report::{Engine, PropertyReport, is_liveness};
 use crate::search::Settings;
 use crate::search::memory_limit::MemoryLimit;
 
-/// The maximum number of suggested commands that make the model smaller.
+/// The advice suggests at most this many ways to make the model smaller.
 const BOUNDS_MAX: usize = 2;
 
 /// The factor by which a suggested command raises a limit.
@@ -168,8 +168,10 @@ impl Undecided<'_> {
         symmetric.flatten().into_iter().chain(search).collect()
     }
 
-    /// Whether `--search merging` applies to the instance being checked. The flag has no effect on
-    /// the model's `fixed_instance`, because that instance is built on Stateright's `ActorModel`.
+    /// Whether `--search merging` applies to the instance being checked.
+    ///
+    /// A model may have one extra instance that is built separately, on Stateright's `ActorModel`
+    /// (`fixed_instance`). The flag has no effect on that instance.
     fn allows_merging(&self) -> bool {
         let fixed = self.planned.entry.fixed_instance();
         let settings = Settings {

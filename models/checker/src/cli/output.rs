@@ -73,9 +73,8 @@ impl<'a> Printer<'a> {
     /// Prints the bounds, verdicts, fairness assumptions and counterexamples of one instance.
     pub fn instance(&self, report: &Report) {
         self.bounds(report);
-        // Each predefined instance has a summary of its purpose. The summary may not apply if the
-        // user has overridden a parameter. An override changes the instance's name, so `find` then
-        // has no match and no summary is printed.
+        // An instance's summary may not apply once the user overrides a parameter. An override also
+        // changes the instance's name, so no summary is found.
         let mut listed = self.entry.instances().into_iter();
         if let Some(listed) = listed.find(|listed| listed.instance == report.instance) {
             paragraph(&format!("Purpose: {}.", listed.summary));

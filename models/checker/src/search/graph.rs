@@ -180,10 +180,10 @@ impl Classes {
         })
     }
 
-    /// Class ids are assigned in order of discovery, so they depend on thread timing. This function
-    /// sorts the fairness classes into a deterministic order.
+    /// Sorts the fairness classes into a deterministic order. Their ids cannot provide such an
+    /// order, because ids depend on thread timing.
     ///
-    /// The result is indexed by class id. It holds each class's strength and sorted position.
+    /// For each class id, returns the class's strength (weak or strong) and its sorted position.
     pub fn settled(&self, strengths: &[Strength]) -> Vec<(Strength, usize)> {
         let all = self.0.lock().expect("nobody panics holding it");
         let mut named: Vec<_> = all.iter().map(|(&name, &number)| (name, number)).collect();

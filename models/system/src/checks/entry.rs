@@ -41,8 +41,8 @@ where
     Box::new(SystemModel(Box::new(move || Box::new(build()))))
 }
 
-/// Like `in_system`, with optional symmetry reduction. If `interchangeable` is given, the search
-/// may permute the processes within each of its sets.
+/// Like `in_system`, with optional symmetry reduction. The search may swap two processes if they
+/// belong to the same set in `interchangeable`.
 pub fn in_system_or_orbits<P, A>(
     interchangeable: Option<Vec<ProcessSet>>,
     build: impl Fn() -> Claimed<System<P, A>> + 'static,

@@ -216,8 +216,8 @@ fn without_liveness<'p, 'a>(
     &properties[..first.unwrap_or(properties.len())]
 }
 
-/// Searches without subsumption. For some models, that search cannot check liveness. Their liveness
-/// properties are reported as undecided.
+/// Searches without subsumption. `search_in_full` may skip the liveness properties, so this
+/// function reports each skipped property as undecided.
 pub(super) fn search_instead<'a>(
     parts @ (_, properties, _): Parts<'_, 'a>,
     settings: &Settings<'_>,

@@ -20,15 +20,16 @@ use super::{Action, Id, IdSystem, Message};
 /// Up to 64 predicates that read the same parts of a state, and are evaluated together.
 struct Group<T> {
     scope: Scope,
-    /// `indexes[i]` is the number that the evaluator reports to its caller for `predicates[i]`,
-    /// such as the index of a property.
+    /// The caller's id for each predicate, such as the index of the predicate's property.
     indexes: Vec<usize>,
     predicates: Vec<T>,
     /// The predicate inputs that are known to yield no example or counterexample.
     cache: Cache<()>,
-    /// Maps the predicates' input to a bit mask. In a group of liveness predicates, bit `i` is the
-    /// value of `predicates[i]`. In a group of predicates on single messages, each bit stands for a
-    /// message, and is set once that message is known to yield no example or counterexample.
+    /// Caches results as bit masks. The meaning of a bit depends on the group's predicates:
+    ///
+    /// * For liveness predicates, bit `i` is the value of `predicates[i]`.
+    /// * For predicates that read one message, each bit stands for a message. A set bit means that
+    ///   the message is neither an example nor a counterexample.
     bits: Cache<u64>,
 }
 
@@ -202,8 +203,8 @@ impl<'a> PropertyEvaluator<'a> {
     /// Evaluates the properties that read one message at a time. If a message is an example or a
     /// counterexample for a property, appends the property's index to `witnessed`.
     ///
-    /// `messages` pairs each message with a number that is unique on the message's link. The cache
-    /// keeps a bit set of the messages that it has checked, and that number indexes the bit set.
+    /// Each message comes with a number that identifies it in the cache. Different messages with
+    /// the same sender and receiver must have different numbers.
     pub fn messages(
         &mut self,
         system: &IdSystem<'_>,
@@ -400,9 +401,10 @@ fn for_each_set(mut bits: u64, count: usize, mut visit: impl FnMut(usize)) {
     }
 }
 
-/// Calls `visit` with a cache key for each part of `state` that a predicate reads, such as each
-/// pair of processes. `new` marks the parts that differ from the predecessor state. The function
-/// may skip the other parts.
+/// Calls `visit` with a cache key for each input that a predicate takes from `state`. For example,
+/// if `reads` is `EachPair`, every pair of processes is one input.
+///
+/// `new` says what has changed since the previous state. Unchanged inputs may be skipped.
 #[inline]
 fn new_arguments(
     system: &IdSystem<'_>,

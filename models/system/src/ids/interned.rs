@@ -235,8 +235,8 @@ impl<K, V> Table<K, V> {
         loop {
             match self.descend(hash, |known| *known == entry.pair.0) {
                 Ok(pair) => return pair,
-                // `set` fails if another thread has filled the slot first. In either case, look the
-                // key up again.
+                // Ignore a failure of `set`, which means that another thread filled the slot first.
+                // The next iteration looks the key up again.
                 Err(place) => drop(place.set(entry)),
             }
         }

@@ -21,11 +21,8 @@ use super::tables::{PartialSynchrony, Tables};
 use super::{Action, Id, IdEvent, IdSystem, Input, Scratch, ViewUpdate, link};
 
 impl Tables {
-    /// Whether a state is one that only liveness checks need.
-    ///
-    /// Under partial synchrony, a liveness check may crash more processes than the crash limits
-    /// allow. The check then stabilises the network, which ends all faults. This function returns
-    /// true after either of these steps.
+    /// Whether a partially synchronous model has stabilised its network or exceeded a crash limit.
+    /// The search generates such states for the sake of liveness checks.
     ///
     /// Most safety properties are not checked in such states. However, running processes must still
     /// satisfy their invariants after stabilisation.
@@ -52,8 +49,8 @@ impl Tables {
 }
 
 impl IdSystem<'_> {
-    /// Whether the network has become synchronous in `state`. Always false unless the model was
-    /// built with `settle`, even if the model sets `Environment::stabilises`.
+    /// Whether the network has become synchronous in `state`. This can happen only in a model that
+    /// was built with `settle`. Setting `Environment::stabilises` is not enough.
     #[inline]
     pub fn has_settled(&self, state: &[Id]) -> bool {
         self.tables.settles.is_some() && Counters::read(state).stable
@@ -107,9 +104,10 @@ impl IdSystem<'_> {
             let mut new = Vec::new();
             self.callbacks.new_requests(state, &mut new);
             // A model may add a client (`NewWork`) that sends a fixed sequence of requests once
-            // faults have ended. `new` holds the requests that this client can send now. Timeouts
-            // and retries may delay the client's first request (stage 0). Its later requests take
-            // priority over timeouts and retries.
+            // faults have ended. `new` holds the requests that this client can send now.
+            //
+            // Once the client has started (stage > 0), its requests take priority: timeouts and
+            // retries are enabled only while it has nothing to send.
             if new.is_empty() || self.stage(state) == 0 {
                 self.timeouts(state, scratch, actions);
                 let mut requests = Vec::new();

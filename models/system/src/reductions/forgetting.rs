@@ -23,12 +23,13 @@
 //! obsolete messages. A local state or a view *matches* if the rule's test on it passes.
 //!
 //! 1. *Stability.* A matching sender, receiver or view still matches after every step, including a
-//!    crash or a recovery. A request counts as a step only if some matching view allows it.
+//!    crash or a recovery. The check skips a client request if no matching view lets a client
+//!    submit that request.
 //! 2. *No effect.* When a matching receiver handles the message, its state does not change. It
-//!    writes nothing, emits nothing and requests no durability report.
-//! 3. *Obsolete replies.* Each reply is lost or obsolete, given the local state that replies. This
-//!    must hold for every matching view and every local state of the destination. If the
-//!    destination is the original sender, only its matching local states count.
+//!    writes nothing, emits no output and does not call `report_durable`.
+//! 3. *Obsolete replies.* If a matching receiver replies, the reply is itself lost or obsolete.
+//!    This must hold for every matching view and every local state of the reply's destination. If
+//!    the destination is the original sender, only its matching local states count.
 //! 4. *Termination.* No chain of replies leads from a message back to the same message.
 //!
 //! # Proof sketch

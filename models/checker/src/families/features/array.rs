@@ -22,8 +22,7 @@ const NOT_FOUND: &str = "the search gave up";
 const APART_OR_NOT_FOUND: &str = "never together";
 const TOO_LARGE: &str = "left to --deep";
 
-/// An instance of the model that enables one combination of features and faults. It is checked by
-/// default.
+/// A model instance that is checked by default, and enables one combination of features and faults.
 #[derive(Clone)]
 pub struct Row {
     pub name: &'static str,

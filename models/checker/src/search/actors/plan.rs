@@ -93,9 +93,9 @@ pub struct Plan {
     /// After the network stabilises, safety is checked with each of these sets of actors crashed.
     /// The sets are collected from all liveness properties, even those that are not being checked.
     ///
-    /// A liveness property may also declare a client that keeps sending requests. In this list,
-    /// `Down::properties` selects the clients to check safety with. Bit `i` means "check with
-    /// `goals[i].client` running", or "check without a client" if that field is `None`.
+    /// A liveness property may declare a client that keeps sending requests, and safety must hold
+    /// with that client too. For each bit `i` in `Down::properties`, the search checks safety with
+    /// `goals[i].client`. If that client is `None`, the check runs without a client.
     pub safety_downs: Vec<Down>,
     /// The model's liveness properties, followed by one built-in check that the actors do not
     /// answer each other's messages forever. Empty if the model's timers have no durations.

@@ -55,9 +55,8 @@ impl Steps {
         let outcome = self.cache.step(from, input);
         match &outcome {
             Some(it) if !it.is_within_bound => return self.note_removed(Mark::Disabled, event),
-            // The marks record which steps the search took, and which steps a bound removed. Do not
-            // mark this step yet. It changes the actor's state, so `within_boundary` may still
-            // reject the resulting system state.
+            // This step changes the actor's state, so `within_boundary` may still reject the
+            // result. It is therefore too early to record the step as `Mark::Taken`.
             Some(it) if it.local != from => self.obsolete.note_step(from, event, it.local),
             _ if matches!(input, Input::Timeout(_)) => self.cache.note(Mark::Taken, event),
             _ => {}

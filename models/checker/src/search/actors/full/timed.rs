@@ -133,8 +133,8 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
             // Safety must also hold in runs without such a client, so those runs get a separate
             // check.
             //
-            // The mask `covering` selects the checks to run from this state. It has one bit per
-            // liveness property. The next bit, whose index is `plain`, selects the safety check.
+            // The mask `covering` selects the checks to run from this state. With `n` liveness
+            // properties, bits `0..n` select those properties. Bit `n` selects the safety check.
             let plain = (plan.throughout != 0 && !state.has_client()).then_some(own.end);
             let covering = mask(
                 own.clone()
@@ -215,8 +215,9 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + '
         parts,
         facts: Facts::default(),
     };
-    // The safety properties in `model.throughout` must also hold after faults end. Add those that
-    // have no counterexample yet to the search below, which covers that phase.
+    // The search below covers the phase after faults end. The safety properties in
+    // `model.throughout` must hold in that phase too. Pass each of them to the search, unless it
+    // already has a counterexample.
     let unfinished =
         (found.verdicts).extract_if(.., |it| is_throughout(&it.property) && it.witness.is_none());
     own.extend(unfinished.map(|it| it.property));

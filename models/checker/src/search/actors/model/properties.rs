@@ -133,9 +133,8 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
     /// A safety property is checked only before stabilisation, unless it is listed in
     /// [`Self::throughout`].
     ///
-    /// A liveness property is checked only on runs that stabilise with all actors up. Another
-    /// property may add a client of its own to some runs (`Liveness::with_client`). The converted
-    /// liveness property ignores those runs.
+    /// A liveness property is checked only on runs that stabilise with all actors up, and that have
+    /// no client added by `Liveness::with_client`.
     pub(crate) fn lift(&mut self, property: &Property<ActorModel<A, C, H>>) -> Property<Self> {
         let on_state = |holds: OnState<ActorModel<A, C, H>>| -> OnState<Self> {
             Arc::new(move |model, state| holds(&model.model, &state.actors))

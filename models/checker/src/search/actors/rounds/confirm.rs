@@ -31,7 +31,8 @@ const CHUNKS_MAX: usize = 1 << 10;
 const CHUNK: usize = 16;
 
 pub enum Target<'a> {
-    /// A state from which the search of the next round (term or ballot) started.
+    /// The target is to end the current round (term or ballot) so that the next round can start
+    /// from this state.
     Start(&'a [Id]),
     Property(usize),
 }
@@ -40,8 +41,8 @@ pub enum Target<'a> {
 /// towards the target, and whether that step delivers a message from another round.
 type NextHop = (u16, Option<(Step, bool)>);
 
-/// Steers the exact search towards a target: an example or counterexample that the round-by-round
-/// search has found. That search over-approximates, so the target may be spurious.
+/// The round-by-round search over-approximates, so an example or counterexample that it finds may
+/// be spurious. A `Guide` steers an exact search towards that finding, the *target*, to confirm it.
 ///
 /// `rounds` has one table per round, last round first. A table gives each state's distance from the
 /// target.
@@ -53,9 +54,8 @@ pub struct Guide {
 
 /// Returns the hash-map key for the state `tuple` in `Guide`'s table for `round`.
 ///
-/// `Guide::add` fills the table with states of an over-approximation, but `Guide::follow` looks up
-/// states of the real model. A real state must get the same key as its approximation, even if the
-/// actors are permuted.
+/// The table is filled with approximate states, but is queried with exact ones. An exact state must
+/// therefore get the same key as its approximation, even if the actors are permuted.
 ///
 /// The key contains the full state of each actor that has reached `round`. For the other actors and
 /// for the model's history variable, the key contains only the data that can affect later rounds.
@@ -155,9 +155,9 @@ impl Guide {
         Ok(())
     }
 
-    /// Searches the real model for an example or counterexample of `property`. The search prefers
-    /// the states that `add` estimated to be closest to one. If the search fails, the inner `Err`
-    /// describes where it got stuck.
+    /// Runs an exact search for an example or counterexample of `property`. The search prefers
+    /// the states that `add` found closest to that target. If the search finds nothing, the inner
+    /// `Err` describes where it got stuck.
     pub fn follow(
         &self,
         worker: &mut Worker,

@@ -1,6 +1,6 @@
-//! Only part of an actor's state, or of the history variable, can affect later rounds (terms or
-//! ballots). That part is called the *key*, and the user defines it in `RoundHints`. This module
-//! groups states and histories by their keys.
+//! Groups actor states by their *key*: the part of a state that can affect later rounds (terms or
+//! ballots). Values of the history variable are grouped in the same way. The user defines the keys
+//! in `RoundHints`.
 
 use std::sync::Arc;
 

@@ -21,8 +21,9 @@ pub struct RoundSearch {
     /// The most recently expanded state. `edges` holds its outgoing transitions.
     pub parent: Parent,
     pub edges: Vec<(StepId, TupleId)>,
-    /// `is_taken[step]` is true once `step` has led to a new state. The first time that this
-    /// happens, `expand` checks that the new state is within the model's state-space boundary.
+    /// `is_taken[step]` is true once `step` has led to a new state. `expand` tests only a sample of
+    /// states against the model's state-space boundary. It uses this field to include each step's
+    /// first new state in the sample.
     is_taken: Vec<bool>,
 }
 

@@ -189,8 +189,8 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
 
     /// Records that the model's liveness property at `index` holds.
     ///
-    /// `within` says how long a run can take to reach the property's goal. If `within` includes a
-    /// run that takes this long, the function returns that run.
+    /// `within` is the worst-case wait for the property's goal. Returns a run that shows the worst
+    /// case, if the search built such a run.
     fn settle(
         &mut self,
         index: usize,

@@ -58,8 +58,8 @@ enum Mode {
     /// The search explores the steps of all processes. `Marks` records which predicates of the
     /// liveness properties were true in the previous state.
     Whole(Marks),
-    /// The search explores the steps of only some processes. It assumes that the processes in the
-    /// `ProcessSet` reply to messages without changing their state.
+    /// The search explores the steps of only some processes. It assumes that a subset of those
+    /// processes reply to messages without changing their state. The field is that subset.
     Part(ProcessSet),
 }
 
@@ -262,9 +262,9 @@ impl<'a> Deliveries<'a> {
                             unchanging.insert(to);
                         }
                     }
-                    // If this loop has already changed the receiver, and a duplicate message
-                    // changes it again, then `whole` is an intermediate state. No other code visits
-                    // that state, so check the invariants here.
+                    // Two copies of a message may each change the receiver. In that case, `whole`
+                    // is now the state between the two deliveries. No other code visits that state,
+                    // so check the invariants here.
                     if changes && receiver != parts(state).0[to.index()] {
                         self.check(&whole, None);
                     }
