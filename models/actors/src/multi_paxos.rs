@@ -119,7 +119,7 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
             .tolerating(minority(size), 0..servers),
         );
     if servers >= 5 {
-        // Assume FIFO links. Otherwise the liveness search has too many delivery orders to explore.
+        // Assume FIFO links after stabilisation. Otherwise there are too many delivery orders.
         check = check.ordered_links();
     } else if !size.early_safety {
         check = check.safety_after_stabilisation();

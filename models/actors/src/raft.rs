@@ -130,8 +130,8 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
             .tolerating(minority(size), 0..servers),
         );
     if servers >= 5 {
-        // With this many servers, the search cannot try every order of message delivery, so use
-        // FIFO links.
+        // With this many servers, the search cannot try every order of message delivery, so assume
+        // FIFO links after stabilisation.
         check = check.ordered_links();
     } else if !size.early_safety {
         check = check.safety_after_stabilisation();
@@ -272,12 +272,13 @@ fn applied(server: &Server) -> Register {
 
 // Liveness
 
-/// How long the servers may take to elect a leader after the network stabilises.
+/// How long the servers may take to elect a leader and commit its log after stabilisation.
 ///
 /// The server with the most up-to-date log may need three election timeouts to win. Its first
 /// election may fail because another server has a higher term. It may then vote for a rival, which
 /// restarts its timer. With `--deployed`, an old leader first takes four timeouts to step down, and
-/// each failed election doubles the timeouts.
+/// each failed election doubles the timeouts. The limit allows one election timeout per server, and
+/// at least three.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let back_off = 1 << timeouts.raft_doublings(size.terms.into());

@@ -204,8 +204,8 @@ pub trait Callbacks {
     /// bit `r` of `rules[i]` if `parts[i]` satisfies rule `r`'s condition on the sender.
     fn past(&self, message: Id, operand: RuleOperand, parts: &[Id], rules: &mut [u64]);
 
-    /// If the model renumbers ballots or terms, returns every possible renumbering of the messages
-    /// in `sent`. The check that obsolete messages have no effect must cover these versions too.
+    /// If the model renumbers ballots or terms, returns the renumbered copies of `sent` that the
+    /// application supplies. The check that obsolete messages have no effect covers these too.
     fn with_other_numbers(&self, sent: &[Id]) -> Vec<Id>;
 
     /// Hashes the in-memory state of a running process, without its disk or its unflushed writes.

@@ -29,7 +29,8 @@
 //!    writes nothing, emits no output and does not call `report_durable`.
 //! 3. *Obsolete replies.* If a matching receiver replies, the reply is itself lost or obsolete.
 //!    This must hold for every matching view and every local state of the reply's destination. If
-//!    the destination is the original sender, only its matching local states count.
+//!    the destination is the original sender, only its matching local states count. The sender test
+//!    on the reply uses the local state that replies.
 //! 4. *Termination.* No chain of replies leads from a message back to the same message.
 //!
 //! # Proof sketch

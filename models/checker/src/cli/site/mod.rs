@@ -123,8 +123,8 @@ impl Writer<'_> {
         for (number, property) in (1..).zip(&report.properties) {
             let name = format!("{name}.{number}");
             // A property of kind "reduction" checks that a state-space reduction is sound. Its
-            // counterexample is a run of the unreduced model. This code replays only the reduced
-            // model, so it writes no trace for such a property.
+            // counterexample may be a run of the unreduced model. This code replays only the
+            // reduced model, so it writes no trace for such a property.
             let address = (property.address.as_deref()).filter(|_| property.kind != "reduction");
             traces.push(self.trace(&selection, address, &name, &file)?);
         }

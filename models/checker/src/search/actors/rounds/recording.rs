@@ -144,7 +144,9 @@ impl Recorder {
     }
 
     /// Checks that two history updates from different rounds give the same result in either order.
-    /// Tries them on each history whose id is in `0..histories`. Returns `Ok(false)` if the check
+    /// Skips two updates by the same actor, because they are never reordered.
+    ///
+    /// Tries pairs on each history whose id is in `0..histories`. Returns `Ok(false)` if the check
     /// stopped early because `may_continue` returned false.
     pub fn check_commutation(
         &self,
