@@ -10,8 +10,8 @@ use crate::presentation::Bounds;
 /// The value of the `framework` parameter that identifies an actor model in a report.
 const FRAMEWORK: &str = "actors";
 
-/// Wraps the actor model of the protocol `family` as a named instance. Returns `None` if `cargo
-/// actors` has no model of that protocol.
+/// Returns a protocol's actor model in the form that `cargo models` lists and checks. `family` is
+/// the protocol's name. Returns `None` if `cargo actors` has no model of that protocol.
 pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
     let (model, flags) = Model::instances()
         .into_iter()

@@ -199,11 +199,11 @@ pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The term that is compared with the `--terms` bound.
+/// The term that `--terms` limits. The model disables any step that would exceed the limit.
 ///
-/// Liveness cannot be checked if the bound disables the delivery of a message. A pre-candidate
-/// increments its term when the deciding pre-vote is delivered. So a pre-candidate counts as being
-/// in its next term already, and the bound disables its election timeout instead.
+/// A pre-candidate counts as being in its next term already. The limit thus disables the timeout
+/// that starts a pre-vote. Otherwise it would disable the delivery of the deciding pre-vote, and
+/// liveness cannot be checked if a message is undeliverable.
 fn target_term(server: &Server) -> Term {
     match server.role {
         Role::PreCandidate { .. } => server.term + 1,

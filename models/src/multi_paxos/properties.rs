@@ -147,8 +147,8 @@ pub(super) fn goals(parameters: &Parameters) -> (Vec<Property<Model>>, Settling<
     let commands = parameters.commands;
     let are_answered = Box::new(move |view: &View| view.clients.has_answers(commands));
     let goals = Goals {
-        // The second number is the lowest id of a server that may stay down. In a star topology it
-        // is 1, because server 0 is the centre and must stay up.
+        // The number of servers, and how many of the first servers must stay up. That is one (the
+        // centre) in a star topology, and otherwise none.
         servers: (parameters.servers, parameters.star.into()),
         transfers_end: (parameters.transfers > 0).then_some(ENDS),
         reads_end: (parameters.reads > 0).then_some(ANSWERS_READS),

@@ -43,7 +43,7 @@ impl<'a> Sizes<'a> {
         self.note(text.map(phrase))
     }
 
-    /// Adds a phrase such as "2 more terms after faults end" to the full description only.
+    /// Adds a phrase such as "2 more terms after faults end". The one-line summary omits it.
     pub fn left(self, parameter: &str, noun: &str) -> Self {
         self.phrase(parameter, &format!("more {noun}"), |it| {
             it + " after faults end"

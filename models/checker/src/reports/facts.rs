@@ -58,8 +58,8 @@ pub(super) fn of<M: Model>(
             }
         }
     };
-    // If the cycle has no steps, `of_cycle` just prints the final state. Skip that for a property
-    // that was expected to hold, because the report of such a property already shows the state.
+    // Avoid printing the final state twice. The report of an unexpected violation already shows
+    // that state, and a cycle without steps has nothing else to show.
     match property.expected && begins >= report.steps.len() {
         true => vec![format!("{sentence}.")],
         false => of_cycle(&sentence, report, begins),

@@ -33,8 +33,8 @@ pub type Registers = registers::Registers<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyWriteOnce = Mutated<Registers>;
 
-// The rules for discarding obsolete messages are numbered. The code below passes the rule numbers
-// of `replication` straight to `registers::spent`, so both modules must use the same numbers.
+// This model finds its obsolete messages with the module `registers::spent`. That module must
+// number the reasons for discarding a message in the same way as the replication models do.
 const _: () = assert!(BY_REQUEST == spent::SETTLED && BY_COPIES == spent::PAST);
 
 impl Replicated<WriteOnceRegisters> for AnyWriteOnce {

@@ -273,8 +273,8 @@ impl<'a> PropertyEvaluator<'a> {
         }
     }
 
-    /// Each element of `planes` is a set of states that the liveness check needs, such as the
-    /// states that meet a goal. Appends `i` to `containing` if `planes[i]` contains `class.state`.
+    /// Evaluates the liveness predicates (`planes`), such as goals and triggers, on one state.
+    /// Appends the index of each true predicate to `containing`.
     pub fn mark(
         &mut self,
         system: &IdSystem<'_>,

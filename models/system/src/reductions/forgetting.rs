@@ -216,7 +216,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// Returns true if both conditions hold:
     ///
     /// * Every message that is obsolete in `state` is still obsolete in `next`.
-    /// * If `action` delivers an obsolete message, its only effects are obsolete or lost replies.
+    /// * If `action` delivers an obsolete message, the receiver does nothing but reply. Each reply
+    ///   is itself obsolete, or is always lost.
     pub fn keeps_spent_messages_spent(
         &self,
         state: &SystemState<P, A>,

@@ -28,11 +28,10 @@ pub(crate) use matrix::{Coverage, Matrix};
 
 pub use crate::search::together::{Sign, occur_together};
 
-/// A model declares its optional features, and instances of the model are generated to test those
-/// features in combination. This function lists the required combinations that no instance tests.
+/// Lists the required combinations of a model's features that no generated instance tests.
 ///
-/// The list omits the combinations that have too many states to check by default, and their
-/// supersets.
+/// Some combinations have too many states for the default run. The list omits those, and every
+/// combination that contains one of them.
 pub fn uncovered(entry: &dyn Entry) -> Vec<String> {
     let (declaration, array) = &declared(entry);
     let matrix = Matrix {

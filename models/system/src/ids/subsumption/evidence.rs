@@ -107,10 +107,11 @@ impl<'a> Evidence<'a> {
 
     /// Whether step properties must also be evaluated on steps that leave the state unchanged.
     ///
-    /// The search normally skips such steps. But once an assertion about the protocol has failed
-    /// (`has_broken_promise`), the search must look at every step to locate the failure.
+    /// This search normally skips such steps. However, an assertion about the protocol can fail in
+    /// one of them. The failure sets a flag, and the search then needs the step for its
+    /// counterexample.
     ///
-    /// Any other property that needs these steps is checked by a search without subsumption.
+    /// If a user's step property needs such steps, the checker falls back to the full search.
     #[inline]
     pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
         system.tables.has_broken_promise.load(Ordering::Relaxed)

@@ -76,8 +76,10 @@ pub struct Measured {
 #[derive(Clone, Debug)]
 pub struct Settled {
     pub measured: Measured,
-    /// The maximum number of timeouts while a run waits for the goal. `Some(None)` means unbounded.
-    /// `None` means that timers have durations, so `measured.time` gives the wait instead.
+    /// The longest wait for the goal, counted in timeouts. The inner `None` means unbounded.
+    ///
+    /// This field is set only if the model ignores the durations of timers. Otherwise the wait is a
+    /// time, which `measured` holds.
     pub timeouts: Option<Option<u16>>,
     pub deadline: Option<Duration>,
     /// A liveness property may declare a client that keeps resending requests. This is the time
