@@ -110,6 +110,21 @@ async fn write_until_snapshot(run: &Run) -> Option<()> {
     Some(())
 }
 
+/// Writes short values until no member's log extends beyond the committed entries.
+///
+/// A deposed Multi-Paxos leader keeps its uncommitted votes until new entries replace them. Its
+/// peers may lack those values, so the next election could rightly transfer them.
+async fn overwrite_stale_votes(run: &Run) -> Option<()> {
+    let last = |node: Machine| Some(run.monitor().views.get(&ProcessId(node))?.last);
+    let end = run.members().into_iter().filter_map(last).max();
+    while Some(run.monitor().committed.index) < end {
+        run.workload
+            .recovers(Unavailable, "a short write", async || write(run).await)
+            .await?;
+    }
+    Some(())
+}
+
 pub(super) async fn restart_sends_no_values(run: &Run, follower: Machine) -> Option<()> {
     count(Event::SlowRestart);
     tracing::warn!("all nodes get long values, and restart on slow links");
@@ -123,6 +138,7 @@ pub(super) async fn restart_sends_no_values(run: &Run, follower: Machine) -> Opt
         sleep(run.workload.bounds().installation()).await;
         write_until_snapshot(run).await?;
     }
+    overwrite_stale_votes(run).await?;
     let (members, index) = (run.members(), run.monitor().committed.index);
     let have_all = async || has_caught_up(run, index);
     run.workload
