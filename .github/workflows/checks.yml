@@ -33,8 +33,11 @@ jobs:
     runs-on: ubuntu-latest
     # tools/install needs Debian's packages.
     container:
-      image: rust:1
-      options: --init --shm-size 1g
+      image: rust:1.95.0-bookworm
+      # The parts `nodes` and `faults` mount file systems and make network namespaces.
+      options: >-
+        --init --shm-size 1g
+        ${{ (endsWith(matrix.command, ' nodes') || endsWith(matrix.command, ' faults')) && '--privileged' || '' }}
     strategy:
       fail-fast: false
       matrix:
