@@ -223,7 +223,7 @@ fn set(criterion: &mut Criterion) {
 fn public() -> Option<PathBuf> {
     let directory = match std::env::var_os("QUORATE_HISTORIES") {
         Some(directory) => PathBuf::from(directory),
-        None => Path::new(env!("CARGO_MANIFEST_DIR")).join("../shared/histories"),
+        None => Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/histories"),
     };
     Some(directory.join("etcd")).filter(|directory| directory.is_dir())
 }

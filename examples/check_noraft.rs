@@ -251,7 +251,8 @@ fn check(
         voters_commit_a_leaders_log,
     );
     let names = (0..servers).map(|server| format!("server {server}"));
-    quorate_checker::actors(model)
+    ModelCheck::erased(model)
+        .stop_early(true)
         .name("noraft")
         .actor_names(names.chain(["client".to_owned()]))
         .invariant("Election Safety", all_pairs(election_safety))

@@ -119,7 +119,7 @@ fn main() -> ExitCode {
         counts_from_arrival: from == "arrival",
     };
     let holds = |state: &State| *state == State::Holding;
-    ModelCheck::new(ActorModel::new((), ()).actors([Process::Server, client(), client()]))
+    ModelCheck::erased(ActorModel::new((), ()).actors([Process::Server, client(), client()]))
         .name("lease")
         .actor_names(["the server", "client 1", "client 2"])
         .invariant("one holder", |it| {

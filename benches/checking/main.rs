@@ -163,7 +163,7 @@ fn searches<M>(
 
 /// Times TLC on the instance `two-crashes`, start-up included, if TLC is installed.
 fn tlc(group: &mut BenchmarkGroup<'_, WallTime>) {
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/specs/tlc");
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../specs/tlc");
     let run = |configuration: &str| {
         let output = Command::new(script).arg(configuration).output().ok()?;
         let text = String::from_utf8_lossy(&output.stdout).into_owned();

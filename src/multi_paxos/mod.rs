@@ -60,11 +60,11 @@ use crate::replicated_log::{
     self, ConfigurationError, Limits, Refusal, Request, StateMachine, Timer, number, server_ids,
 };
 
-mod acceptor;
-mod candidate;
+pub mod acceptor;
+pub mod candidate;
 mod display;
-mod leader;
-mod learner;
+pub mod leader;
+pub mod learner;
 mod log;
 mod messages;
 mod reads;

@@ -52,10 +52,10 @@ use crate::protocol::{
     TimerKind, with_timers,
 };
 
-mod acceptor;
+pub mod acceptor;
 mod display;
-mod learner;
-mod proposer;
+pub mod learner;
+pub mod proposer;
 mod quorums;
 mod records;
 mod rules;

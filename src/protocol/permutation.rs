@@ -106,7 +106,10 @@ macro_rules! of_elements {
     ($($of:ident: $($bound:ident)?),*) => {
         $(impl<T: Permute $(+ $bound)?> Permute for $of<T> {
             fn permuted(&self, permutation: &Permutation) -> Self {
-                self.iter().map(|element| element.permuted(permutation)).collect()
+                // Unlike `collect`, `extend` compiles no sort for each type of set.
+                let mut image = Self::new();
+                image.extend(self.iter().map(|element| element.permuted(permutation)));
+                image
             }
         })*
     };
@@ -115,10 +118,11 @@ of_elements!(Vec:, VecDeque:, BTreeSet: Ord);
 
 impl<K: Permute + Ord, V: Permute> Permute for BTreeMap<K, V> {
     fn permuted(&self, permutation: &Permutation) -> Self {
-        let entries = self.iter();
-        entries
-            .map(|(key, value)| (key.permuted(permutation), value.permuted(permutation)))
-            .collect()
+        let mut image = Self::new();
+        for (key, value) in self {
+            image.insert(key.permuted(permutation), value.permuted(permutation));
+        }
+        image
     }
 }
 

@@ -64,10 +64,10 @@ use crate::protocol::{
 use crate::replicated_log::server_ids;
 use roles::{LeaderStep, ServerStep};
 
-mod commitment;
+pub mod commitment;
 mod configuration;
 mod display;
-mod election;
+pub mod election;
 mod extensions;
 mod log;
 mod membership;
@@ -76,7 +76,7 @@ mod or_membership;
 mod reads;
 mod reconfiguration;
 mod records;
-mod replication;
+pub mod replication;
 mod roles;
 mod rules;
 mod snapshot;

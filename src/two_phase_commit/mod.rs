@@ -53,9 +53,9 @@ use serde::{Deserialize, Serialize};
 use crate::atomic_commit;
 use crate::protocol::{Effects, Input, Permute, ProcessId, Protocol, Step, TimerKind, with_timers};
 
-mod coordinator;
+pub mod coordinator;
 mod display;
-mod participant;
+pub mod participant;
 mod records;
 mod rules;
 

@@ -4,6 +4,7 @@ mod features;
 mod flags;
 mod main_protocols;
 mod released;
+mod tiers;
 mod titles;
 
 use quorate_checker::Options;

@@ -490,7 +490,7 @@ const PUBLIC: &str = "QUORATE_HISTORIES";
 fn public_histories() -> Vec<Trial> {
     let directory = match std::env::var_os(PUBLIC) {
         Some(directory) => PathBuf::from(directory),
-        None => Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/histories"),
+        None => Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/histories"),
     };
     let Ok(verdicts) = fs::read_to_string(directory.join("verdicts.tsv")) else {
         eprintln!("Skipping public histories: set {PUBLIC} to a directory with verdicts.tsv.");

@@ -19,6 +19,7 @@ mod migration;
 mod overload;
 mod packed;
 mod pending;
+mod real_cluster;
 mod space;
 mod storage;
 mod storage_format;

@@ -7,15 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-const CHECKER: [&str; 7] = [
-    "properties",
-    "search",
-    "reports",
-    "families",
-    "explorer",
-    "cli",
-    "builder",
-];
+const CHECKER: [&str; 5] = ["reports", "families", "explorer", "cli", "builder"];
+const ENGINE: [&str; 3] = ["properties", "search", "check"];
 const SYSTEM: [&str; 7] = [
     "environment",
     "ids",
@@ -78,7 +71,13 @@ fn upward_imports(package: &str, layers: &[&str]) -> Vec<String> {
         let folder = source.join(layer);
         let file = folder.with_extension("rs");
         let module = if folder.is_dir() { folder } else { file };
-        forbidden_paths(&module, &layers[..=place])
+        // The checker's root imports the engine's layers.
+        let below = if package == "models/checker" {
+            &ENGINE[..2]
+        } else {
+            &[]
+        };
+        forbidden_paths(&module, &[below, &layers[..=place]].concat())
     };
     layers.iter().enumerate().flat_map(of_layer).collect()
 }
@@ -86,15 +85,16 @@ fn upward_imports(package: &str, layers: &[&str]) -> Vec<String> {
 #[test]
 fn each_layer_imports_only_from_the_layers_below_it() {
     assert_eq!(upward_imports("models/checker", &CHECKER), [""; 0]);
+    assert_eq!(upward_imports("models/engine", &ENGINE), [""; 0]);
     assert_eq!(upward_imports("models/system", &SYSTEM), [""; 0]);
     assert_eq!(upward_imports("node", &NODE), [""; 0]);
 }
 
 #[test]
 fn with_two_layers_swapped_their_imports_are_reported() {
-    let mut layers = CHECKER;
+    let mut layers = ENGINE;
     layers.swap(0, 1);
-    let imports = upward_imports("models/checker", &layers);
+    let imports = upward_imports("models/engine", &layers);
     assert!(!imports.is_empty());
     assert!(
         imports.iter().all(|it| it.contains("crate::properties")),

@@ -3,4 +3,3 @@
 mod layers;
 mod links;
 mod slower_suites;
-mod tiers;

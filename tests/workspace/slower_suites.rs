@@ -39,3 +39,11 @@ fn the_protocols_and_history_checks_withstand_random_input() {
 fn real_clusters_withstand_faults() {
     assert_passes("cluster");
 }
+
+#[test]
+#[ignore = "slow: cargo test-programs"]
+fn the_larger_models_and_the_quorate_program_work() {
+    for suite in ["catalogue", "command_line", "commands", "histories"] {
+        assert_passes(suite);
+    }
+}

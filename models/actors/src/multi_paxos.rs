@@ -23,10 +23,10 @@
 //! In this model, the client sends its commands to different servers, so the commands compete for
 //! the first slot. All models in this crate share the same [assumptions](crate#assumptions).
 //!
-//! [`candidate.rs`]: ../../src/quorate/multi_paxos/candidate.rs.html
-//! [`leader.rs`]: ../../src/quorate/multi_paxos/leader.rs.html
-//! [`acceptor.rs`]: ../../src/quorate/multi_paxos/acceptor.rs.html
-//! [`learner.rs`]: ../../src/quorate/multi_paxos/learner.rs.html
+//! [`candidate.rs`]: quorate::multi_paxos::candidate
+//! [`leader.rs`]: quorate::multi_paxos::leader
+//! [`acceptor.rs`]: quorate::multi_paxos::acceptor
+//! [`learner.rs`]: quorate::multi_paxos::learner
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -85,7 +85,7 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
     let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
     let new_requests = envelopes(&model.actors, new_requests);
 
-    let mut check = ModelCheck::new(model)
+    let mut check = ModelCheck::erased(model)
         .stop_early(true)
         .actor_names(names)
         .invariant("one value in each slot", |it| it.history(agreement))

@@ -22,9 +22,9 @@
 //! In this model, the client gives each proposer its own value: A, B, and so on. The
 //! [assumptions](crate#assumptions) are the same for every model in this crate.
 //!
-//! [`proposer.rs`]: ../../src/quorate/paxos/proposer.rs.html
-//! [`acceptor.rs`]: ../../src/quorate/paxos/acceptor.rs.html
-//! [`learner.rs`]: ../../src/quorate/paxos/learner.rs.html
+//! [`proposer.rs`]: quorate::paxos::proposer
+//! [`acceptor.rs`]: quorate::paxos::acceptor
+//! [`learner.rs`]: quorate::paxos::learner
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -72,7 +72,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     let proposers = 0..usize::from(size.proposers);
     let acceptors = proposers.end..proposers.end + usize::from(size.acceptors);
 
-    let mut check = ModelCheck::new(model)
+    let mut check = ModelCheck::erased(model)
         .stop_early(true)
         .actor_names(names)
         .invariant("agreement", |it| it.history(agreement))

@@ -23,9 +23,9 @@
 //! In this model, any server may start an election, and the client sends each command to every
 //! server. The [assumptions](crate#assumptions) are the same for every model in this crate.
 //!
-//! [`election.rs`]: ../../src/quorate/raft/election.rs.html
-//! [`replication.rs`]: ../../src/quorate/raft/replication.rs.html
-//! [`commitment.rs`]: ../../src/quorate/raft/commitment.rs.html
+//! [`election.rs`]: quorate::raft::election
+//! [`replication.rs`]: quorate::raft::replication
+//! [`commitment.rs`]: quorate::raft::commitment
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -87,7 +87,7 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
     let new_requests = envelopes(&model.actors, new_requests);
 
-    let mut check = ModelCheck::new(model)
+    let mut check = ModelCheck::erased(model)
         .stop_early(true)
         .actor_names(names)
         .invariant("Election Safety", |it| it.history(election_safety))

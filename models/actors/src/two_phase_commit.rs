@@ -24,8 +24,8 @@
 //! commit. A participant votes No if its work never arrived, or was lost in a crash. All models in
 //! this crate share the same [assumptions](crate#assumptions).
 //!
-//! [`coordinator.rs`]: ../../src/quorate/two_phase_commit/coordinator.rs.html
-//! [`participant.rs`]: ../../src/quorate/two_phase_commit/participant.rs.html
+//! [`coordinator.rs`]: quorate::two_phase_commit::coordinator
+//! [`participant.rs`]: quorate::two_phase_commit::participant
 
 use std::collections::BTreeSet;
 
@@ -83,7 +83,7 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
     // `timeouts.deadline` for the commit request and another for the votes. If its decision is
     // lost, resending takes another `timeouts.resend`.
     let deadline = 2 * timeouts.deadline + timeouts.resend;
-    let mut check = ModelCheck::new(model)
+    let mut check = ModelCheck::erased(model)
         .stop_early(true)
         .actor_names(names)
         .invariant("agreement", |it| it.history(agreement))

@@ -102,38 +102,45 @@
 //! | [`words`], [`svg`] | human-readable text and diagrams |
 //! | [`stateright`] | the version of Stateright that this crate uses |
 
-// The layers, from the bottom up, are `properties`, `search`, `reports`, `families`, `explorer`, `cli`
+// The layers above `quorate-engine`, from the bottom up, are `reports`, `families`, `explorer`, `cli`
 // and `builder`. Each imports only from those below it. `keyed` is independent of them.
 mod builder;
 pub mod cli;
 pub mod explorer;
 mod families;
 mod keyed;
-mod properties;
 mod reports;
-mod search;
+
+use quorate_engine::{properties, search};
 
 pub use stateright;
 
 pub use builder::{ModelCheck, actors, assert_properties, main};
 pub use families::{check, instances};
 pub use keyed::Keyed;
+#[doc(inline)]
 pub use properties::validate::validate;
+#[doc(inline)]
 pub use properties::{
     Answer, Checkable, Claimed, ClassOf, Condition, End, Exploration, Fairness, Memory, OnCase,
     OnState, OnStep, Panic, Progress, Property, Run, Strength, Verdict,
 };
-pub use reports::samples::{Distribution, Observation, SampleReport};
+pub use reports::samples::{Distribution, Observation, SampleReport, Sampling};
 pub use reports::{presentation, report, shown, svg, tours, words};
+#[doc(inline)]
 pub use search::actors::{
     Beginning, CheckableActor, IdPermutation, Invariant, Liveness, LivenessOf, PartialSynchrony,
-    Phased, PhasedAction, Renaming, Running, Sampling, Witness,
+    Phased, PhasedAction, Renaming, Running, Witness,
 };
+#[doc(inline)]
 pub use search::as_stateright::{AsStateright, PROPERTIES_MAX};
 pub use search::explore::{explore_with, panic_message};
+#[doc(inline)]
 pub use search::model_stepper::explore;
 pub use search::simulate::{simulate, simulate_with};
+#[doc(inline)]
 pub use search::stateright_engine::{StaterightSearch, check_with_stateright};
+#[doc(inline)]
 pub use search::{FingerprintBits, Options, Search, Settings, Walks, quotient};
 #[doc(hidden)]
 pub use {cli::program, families::features, families::request, reports::sequence, search::stepper};
@@ -142,7 +149,7 @@ pub use {
     reports::facts, search::actors::Host, search::memory_limit::MemoryLimit, search::subsumption,
 };
 #[doc(hidden)]
-pub use {reports::settled, search::growth::Growth, search::synchronous};
+pub use {reports::settled, search::growth::Growth, search::short, search::synchronous};
 
 /// Models as the command line sees them: named instances and mutants.
 pub mod entry {

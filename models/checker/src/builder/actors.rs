@@ -8,16 +8,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use itertools::Itertools;
+use quorate_engine::check::Declaration;
 use stateright::Rewrite;
 use stateright::actor::{ActorModel, Id};
 
 use super::ModelCheck;
-use super::runner::{Check, Phases};
-use crate::properties::{Condition, Property};
-use crate::reports::actors::ActorView;
+use crate::properties::{Claimed, Condition, Property};
 use crate::search::actors::{
     CheckableActor, Clause, Durations, Invariant, Liveness, LivenessOf, PartialSynchrony, Renaming,
-    Running, Witness, explore_actor_tuples, explore_timed, explore_tuples,
+    Running, Witness,
 };
 use crate::search::as_stateright::AsStateright;
 
@@ -38,6 +37,13 @@ where
     C: Send + Sync + 'static,
     H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
+    /// Like [`new`](Self::new), but compiles several times as fast, because no search is compiled
+    /// for the model's types. Use it with [`partial_synchrony`](Self::partial_synchrony), which
+    /// needs no such search. Otherwise it makes the full search slower.
+    pub fn erased(model: ActorModel<A, C, H>) -> Self {
+        Self::of(Declaration::erasing(model))
+    }
+
     /// Adds an invariant of the actors' states and the history. A crashed actor has the state that
     /// it had before the crash.
     #[track_caller]
@@ -159,14 +165,14 @@ where
     /// the report lists it as an assumption.
     pub fn ignore_network(mut self) -> Self {
         self.check.scopes.has_ignore_network = true;
-        self.check.reduce = Some(explore_actor_tuples);
+        self.check.allow_subsumption();
         self
     }
 
     #[track_caller]
     fn typed(mut self, name: &'static str, condition: Condition<ActorModel<A, C, H>>) -> Self {
         self.check.scopes.typed.push(name);
-        self.check.reduce = Some(explore_actor_tuples);
+        self.check.allow_subsumption();
         self.property(Property::holds(name, condition))
     }
 
@@ -192,9 +198,7 @@ where
     ///
     /// For symmetry, use [`interchangeable`](ModelCheck::interchangeable), not `symmetry_fn`.
     ///
-    /// To compile faster, create the check with [`ModelCheck::new`] instead of
-    /// [`actors`](crate::actors). `actors` compiles a specialised search, which is not used under
-    /// partial synchrony.
+    /// To compile faster, create the check with [`ModelCheck::erased`].
     ///
     /// ```
     /// # use std::borrow::Cow;
@@ -218,53 +222,12 @@ where
     ///     .liveness(Liveness::eventually_always("it is done", |jobs| *jobs[0].1 == 2))
     ///     .assert_properties();
     /// ```
-    pub fn partial_synchrony(self) -> ModelCheck<PartialSynchrony<A, C, H>> {
-        let old = self.check;
-        let mut model = PartialSynchrony::new(Arc::clone(&old.model));
-        let properties = old.properties.iter().map(|it| model.lift(it)).collect();
-        let mut check = Check::new(model);
-        check.properties = properties;
-        check.fairness = PartialSynchrony::fairness(&old.fairness);
-        check.default_strength = None;
-        check.actor_names = old.actor_names;
-        check.choices = old.choices;
-        check.reduce = Some(explore_tuples);
-        check.phases = Some(Phases {
-            view: ActorView::phased,
-            narrowed: PartialSynchrony::narrowed,
-            deliveries_end: PartialSynchrony::deliveries_end(),
-            postponed: |model| model.postponed.iter().map(|it| it.0).collect(),
-            throughout: |model| &model.throughout,
-            skipped: Vec::new(),
-            had_representative: old.representative.is_some(),
-            restrictions: PartialSynchrony::restrictions,
-            has_symmetry: |model| !model.interchangeable.is_empty(),
-            without_symmetry: |model| {
-                let mut model = model.clone();
-                model.interchangeable.clear();
-                model
-            },
-            asynchronous: |model| {
-                let mut model = model.narrowed(false, false);
-                model.throughout.clear();
-                model
-            },
-            explore_timed,
-            sample: super::sampling::sample,
-            is_timed_from_start: |model| model.is_timed_from_start,
-            orders_links: |model| model.durations.as_ref().is_some_and(|it| it.orders_links),
-            has_durations: |model| model.durations.is_some(),
-            sets_durations: PartialSynchrony::sets_durations,
-            kinds: old
-                .properties
-                .iter()
-                .map(|it| (it.name, it.condition.kind()))
-                .collect(),
-        });
-        check.scopes = old.scopes;
+    pub fn partial_synchrony(mut self) -> ModelCheck<PartialSynchrony<A, C, H>> {
+        self.choices.had_representative = self.check.representative.is_some();
         ModelCheck {
-            name: self.name,
-            check,
+            choices: self.choices,
+            is_phased: true,
+            ..ModelCheck::of(self.check.partial_synchrony())
         }
     }
 }
@@ -362,7 +325,6 @@ where
     pub fn with_durations(mut self) -> Self {
         let durations = || Durations::new(Duration::from_millis(1), false);
         self.model_mut().durations.get_or_insert_with(durations);
-        PartialSynchrony::let_time_pass(&mut self.check.fairness);
         self
     }
 
@@ -419,22 +381,7 @@ where
     /// Unless you also call [`with_durations`](Self::with_durations), this method turns off
     /// subsumption. That reduction skips a state if the same state was found with more messages.
     pub fn safety_after_stabilisation(mut self) -> Self {
-        let scopes = &self.check.scopes;
-        let (mut covered, mut skipped) = (Vec::new(), Vec::new());
-        for it in &self.check.properties {
-            match it.condition {
-                Condition::Always(_) if scopes.ignores_network(it.name) => covered.push(it.name),
-                Condition::EveryStep(_) if scopes.typed.contains(&it.name) => covered.push(it.name),
-                Condition::Always(_) | Condition::EveryStep(_) => skipped.push(it.name),
-                _ if !self.check.model.is_timed_from_start => {}
-                Condition::Sometimes(_) if scopes.ignores_network(it.name) => covered.push(it.name),
-                Condition::Sometimes(_) | Condition::SomeStep(_) => skipped.push(it.name),
-                _ => {}
-            }
-        }
-        (self.check.phases.as_mut().expect("the model has phases")).skipped = skipped;
-        let model = self.model_mut();
-        (model.throughout, model.stabilises) = (covered, true);
+        Arc::make_mut(&mut self.check.model).check_throughout(&self.check.scopes);
         self
     }
 
@@ -483,7 +430,10 @@ where
                 .sorted()
                 .dedup(),
         );
-        let (count, model) = (self.check.model.model.actors.len(), self.model_mut());
+        let (count, model) = (
+            self.check.model.actor_model().actors.len(),
+            self.model_mut(),
+        );
         for id in &set {
             assert!(
                 *id < count,
@@ -523,16 +473,18 @@ where
     /// [`with_durations`](Self::with_durations) was called first.
     #[track_caller]
     pub fn liveness(mut self, liveness: Liveness<A>) -> Self {
-        let property = self.model_mut().add(liveness);
-        self.check.scopes.typed.push(property.name);
-        self.with_property(property)
+        let name = self.model_mut().add(liveness);
+        self.check.scopes.typed.push(name);
+        self
     }
 
     /// Returns a model for Stateright's own checkers. It covers only the phase before
     /// stabilisation, and has only the `always` and `sometimes` properties.
     pub fn for_stateright(&self) -> AsStateright<PartialSynchrony<A, C, H>> {
-        let model = self.check.narrowed(&self.check.properties, false);
-        let model = model.expect("the model has phases");
-        AsStateright::to_search(model, &self.check.properties)
+        let Claimed {
+            model, properties, ..
+        } = PartialSynchrony::clone(&self.check.model).claimed();
+        let hides_network = self.check.scopes.hide_network(&properties, false);
+        AsStateright::to_search(model.narrowed(false, hides_network), &properties)
     }
 }

@@ -49,8 +49,16 @@ impl Flags {
     }
 }
 
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Default)]
 pub struct Choices {
+    pub name: Option<&'static str>,
+    pub actor_names: Vec<String>,
+    /// Whether the full search stores states compactly, as that of `actors` does.
+    pub interns: bool,
+    /// Whether the user gave the `ActorModel` a `representative` function for symmetry reduction.
+    /// Partial synchrony adds state, such as clocks, which that function cannot permute. The check
+    /// therefore ignores the function.
+    pub had_representative: bool,
     pub flags: Flags,
     pub time_max: Option<Duration>,
     /// The memory limit in bytes.
@@ -80,8 +88,6 @@ impl Choices {
         }
         settings.depth_max = self.flags.depth.unwrap_or(usize::MAX);
         settings.stops_when_decided = self.flags.stop_early == Some(true);
-        settings.decides_within_boundary = true;
-        settings.names_nondeterminism = true;
         settings
     }
 }

@@ -7,9 +7,9 @@ use itertools::Itertools;
 
 use crate::cli::{interrupt, named_by};
 use crate::reports::report::RunReport;
-use crate::reports::samples::{Distribution, SampleReport};
+use crate::reports::samples::{Distribution, SampleReport, Sampling};
 use crate::search::Settings;
-use crate::search::actors::{Beginning, DELIVERIES_END, Sampler, Sampling, Target, Trial, Wait};
+use crate::search::actors::{Beginning, DELIVERIES_END, Sampler, Target, Trial, Wait};
 use crate::search::explore::panic_message;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
@@ -106,7 +106,7 @@ struct Collector<'a> {
     report: SampleReport,
 }
 
-impl<'a> Collector<'a> {
+impl Collector<'_> {
     /// Measures how long random runs take to satisfy the liveness property `target`. If `target` is
     /// `None`, only safety is checked. An error says why the sampling stopped early.
     fn measure(&mut self, target: Option<usize>) -> Result<(), String> {
@@ -134,7 +134,9 @@ impl<'a> Collector<'a> {
         );
         for (from, _) in ways {
             let mut trial = Trial {
-                settings,
+                delays: settings.delays.clone().into_inner().into(),
+                horizon: settings.horizon,
+                at_timeout: settings.at_timeout,
                 target,
                 from,
                 seed: 0,
@@ -186,7 +188,7 @@ impl<'a> Collector<'a> {
 
     /// Records the shortest example or counterexample of each property. Each item of `found` is
     /// `(run length, seed, property index)`.
-    fn observe(&mut self, trial: &Trial<'_>, found: Vec<(usize, u64, usize)>) {
+    fn observe(&mut self, trial: &Trial, found: Vec<(usize, u64, usize)>) {
         for (states, seed, index) in found.into_iter().sorted().unique_by(|it| it.2) {
             let it = &mut self.report.observations[index];
             it.seed = Some(seed);
@@ -205,7 +207,7 @@ impl<'a> Collector<'a> {
         }
     }
 
-    fn record(&mut self, trial: &Trial<'_>, title: &'static str, is_violation: bool) -> RunReport {
+    fn record(&mut self, trial: &Trial, title: &'static str, is_violation: bool) -> RunReport {
         let (_, course) = trial.run(
             self.sampler,
             &self.targets,
@@ -221,7 +223,7 @@ impl<'a> Collector<'a> {
     /// To save time, most runs stop once the goal has held for a while, on the assumption that it
     /// will keep holding. A few runs continue to the time limit to test that assumption. If the
     /// goal becomes false again in such a run, all seeds are rerun to the time limit.
-    fn run_all(&mut self, trial: &mut Trial<'a>) -> Result<Vec<(u64, Wait)>, String> {
+    fn run_all(&mut self, trial: &mut Trial) -> Result<Vec<(u64, Wait)>, String> {
         let seeds = Vec::from_iter(
             (0..self.settings.runs).map(|it| self.settings.seed.wrapping_add(it.into())),
         );

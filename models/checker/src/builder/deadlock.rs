@@ -6,6 +6,8 @@ use stateright::actor::{ActorModel, ActorModelAction, ActorModelState, Network};
 use crate::properties::Checkable;
 use crate::search::actors::{CheckableActor, History};
 
+pub type Progresses<M> = fn(&M, &<M as Model>::State) -> bool;
+
 fn has_step<M: Checkable>(
     model: &M,
     state: &M::State,

@@ -1,36 +1,95 @@
 //! Adds reasons and advice to the verdicts on a user's model.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
-
 use itertools::Itertools;
+use quorate_engine::check::{Check, Checked, Coverage, Kind, LATE_SAFETY, Method};
 
-use super::runner::Check;
+use super::choices::Choices;
 use super::settling;
 use crate::families::request::Report;
-use crate::properties::{Checkable, DETERMINISTIC, SYMMETRIC, Strength};
-use crate::reports::actors;
+use crate::properties::{DETERMINISTIC, End, SYMMETRIC, Strength};
+use crate::reports::actors::{self, ActorView};
 use crate::reports::ending::Stop;
-use crate::reports::report::{CheckReport, PropertyReport, RunReport, WorstCase, is_liveness};
-use crate::search::actors::Facts;
+use crate::reports::report::{CheckReport, PropertyReport, WorstCase, is_liveness};
+use crate::search::Settings;
+use crate::search::erased::ErasedModel;
 
+const LEAVES_BOUNDARY: &str = "No fair run within the boundary violates it, but a run can leave \
+                               the boundary before it reaches the goal.";
+const RETRIES: &str = "If retries fill the network, call `ModelCheck::partial_synchrony`. The \
+                       boundary then limits only the runs before stabilisation.";
+const NEEDS_MEMORY: &str = "This search keeps whole states, to compare them with `==`. \
+                            `quorate_checker::actors` needs far less memory. So does --trust-hash, \
+                            but it may merge different states.";
+const NEEDS_DEPTH: &str = "No run within the depth bound decides it: raise or remove the bound.";
 const HAS_DURATIONS: &str = "Tip: this verdict assumes that timers take turns, and ignores their \
                              durations. `ModelCheck::with_durations` checks those.";
 const NEEDS_ORDER: &str = "The code must not depend on the order of a hash set or a hash map, on a \
                            clock or on a random number. Use a `BTreeSet` or a `BTreeMap`, or sort.";
-const NO_STEP: &str = "The restrictions remove every step, so only the initial state was checked.";
-const NOBODY_DOWN: &str = "Its list of actors that may stay down is empty.";
-const NO_CRASH: &str = "It tolerates crashes that no run has, because the boundary excludes them.";
-const NEVER_DUE: &str = "Its goal is never false after stabilisation.";
 const NOT_LATER: &str = "`safety_after_stabilisation` skips it, because it may read the network: see \
                          `ModelCheck::invariant` and `ModelCheck::ignore_network`.";
-const NOT_TIMED: &str = "Timed runs need the default engine, and a property that cannot read the \
-                         network: see `ModelCheck::invariant`. `sample` accepts any invariant.";
 const INSTANT: &str =
     "After stabilisation, messages take no time: they all arrive before the next timeout.";
 const DECLARED: &str = "the properties and the boundary ignore the network (declared, and compared \
                         on an empty and a full one)";
 
-impl<M: Checkable> Check<M> {
+pub struct Explanation<'a> {
+    pub check: &'a Check,
+    pub checked: &'a Checked,
+    pub choices: &'a Choices,
+    pub settings: &'a Settings<'a>,
+    /// Runs the model's code, which may panic, so it is called only if there is a run to describe.
+    pub view: &'a dyn Fn() -> Option<ActorView<ErasedModel>>,
+}
+
+impl Explanation<'_> {
+    pub fn add_to(&self, report: &mut Report) {
+        self.explain_end(report);
+        let why_undecided = self.why_undecided(report);
+        self.explain(&mut report.check, why_undecided);
+        self.explain_liveness(report);
+        self.explain_reductions(report);
+        for it in &mut report.check.properties {
+            if let Some((_, why)) = self.checked.reasons.iter().find(|own| own.0 == it.name) {
+                it.reason = vec![(*why).to_owned()];
+            }
+        }
+        self.explain_phases(report);
+        self.suggest_durations(&mut report.check);
+    }
+
+    fn explain_end(&self, report: &mut Report) {
+        report.note_states_max(self.settings);
+        self.checked.stop.inspect(|it| report.note_stop(*it));
+        report.check.exhausted = self.checked.is_exhausted();
+        let action = self
+            .checked
+            .found
+            .panic
+            .as_ref()
+            .and_then(|it| it.action.as_ref());
+        if let Some((action, panic)) = action.zip(report.check.panic.as_mut())
+            && let Some(view) = (self.view)()
+        {
+            panic.action = Some(view.describe_action(action));
+        }
+    }
+
+    fn why_undecided(&self, report: &Report) -> &'static [&'static str] {
+        let keeps_states = self.check.has_fair_actors
+            && !self.choices.interns
+            && self.choices.flags.trust_hash != Some(true);
+        match (report.stop, self.checked.method) {
+            (Some(Stop::Depth(_)), _) => &[NEEDS_DEPTH],
+            (_, Method::Rounds | Method::Subsumption | Method::Timed) => &[],
+            (Some(Stop::Search(End::Boundary(_))), _) => match self.check.kind {
+                Kind::Actors => &[LEAVES_BOUNDARY, RETRIES],
+                _ => &[LEAVES_BOUNDARY],
+            },
+            (Some(Stop::Search(End::Memory)), Method::Full) if keeps_states => &[NEEDS_MEMORY],
+            _ => &[],
+        }
+    }
+
     /// Writes the note for a liveness counterexample. The note lists the fairness assumptions, and
     /// tells the user how to add stronger ones.
     fn fairness_note(&self, report: &CheckReport) -> Vec<String> {
@@ -49,20 +108,20 @@ impl<M: Checkable> Check<M> {
         let runs = unexpected.filter_map(|it| it.counterexample.as_ref());
         let cycles = runs.filter_map(|run| run.steps.get(run.cycle?..));
         let repeated = cycles.flatten().collect_vec();
-        let remedy = match (&self.actors, self.default_strength) {
-            _ if self.phases.is_some() => return Vec::new(),
+        let remedy = match (self.check.has_fair_actors, self.check.default_strength) {
+            _ if self.check.kind == Kind::Phased => return Vec::new(),
             // The counterexample ends in a state where no fair action is enabled. Every action
             // except a fault is already fair, so do not suggest more fairness.
-            (Some(_), Some(_)) if repeated.is_empty() => return note,
-            (Some(_), Some(Strength::Strong)) => "`ModelCheck::fairness`",
-            (Some(_), _) => "`ModelCheck::with_strong_fairness` or `ModelCheck::fairness`",
-            (None, _) if actors::has_actor_actions::<M>() => {
+            (true, Some(_)) if repeated.is_empty() => return note,
+            (true, Some(Strength::Strong)) => "`ModelCheck::fairness`",
+            (true, _) => "`ModelCheck::with_strong_fairness` or `ModelCheck::fairness`",
+            (false, _) if self.check.kind == Kind::WrappedActors => {
                 "`ModelCheck::actor_state`, which makes the wrapped actors fair"
             }
-            (None, _) => "`ModelCheck::fairness`",
+            (false, _) => "`ModelCheck::fairness`",
         };
         note.push(advice(remedy));
-        if actors::is_actor_model::<M>() && repeated.into_iter().any(actors::is_fault) {
+        if self.check.kind == Kind::Actors && repeated.into_iter().any(actors::is_fault) {
             note.push(
                 "If crashes and losses eventually end, call `ModelCheck::partial_synchrony`."
                     .to_owned(),
@@ -72,20 +131,13 @@ impl<M: Checkable> Check<M> {
     }
 
     /// Fills in each property's `reason`, and appends `why_undecided` if the property is undecided.
-    pub(super) fn explain(&self, report: &mut CheckReport, why_undecided: &[&str]) {
+    fn explain(&self, report: &mut CheckReport, why_undecided: &[&str]) {
         let fairness = self.fairness_note(report);
-        report.unchecked.retain(|name| *name != SYMMETRIC);
         for property in &mut report.properties {
-            let mut kinds = self.phases.iter().flat_map(|phases| &phases.kinds);
-            if let Some((_, kind)) = kinds.find(|(name, _)| *name == property.name) {
-                property.kind = kind;
-            }
-            // As in Stateright, an `eventually` property passes normally if its goal already holds
-            // in the initial state. Report it as vacuous only if the model has no states.
-            property.vacuous &= property.kind != "eventually" || report.states.unique == 0;
-            if property.name == SYMMETRIC {
-                (property.kind, property.vacuous) = ("reduction", false);
-            }
+            property.kind = match property.name {
+                SYMMETRIC => "reduction",
+                name => self.check.declared_kind(name).unwrap_or(property.kind),
+            };
             if property.name == DETERMINISTIC {
                 let last = property
                     .counterexample
@@ -115,13 +167,24 @@ impl<M: Checkable> Check<M> {
     /// Some verdicts mean that the search found nothing: no violation of a safety property, or no
     /// example of a reachability property. For each such verdict, this function notes where the
     /// search looked, such as "before stabilisation".
-    ///
-    /// `throughout` names the properties that were also checked after the network stabilised.
-    pub(super) fn explain_scopes(&self, report: &mut Report, throughout: &[&str]) {
-        let Some(phases) = &self.phases else { return };
-        let stabilises = report.has_liveness() || !throughout.is_empty();
+    fn explain_phases(&self, report: &mut Report) {
+        let Some(phases) = self.check.phases() else {
+            return;
+        };
+        let stabilises = report.has_liveness()
+            || self.checked.method.is_own_search() && !phases.throughout.is_empty();
         report.timing = stabilises.then_some(INSTANT);
-        if phases.had_representative {
+        report.restrictions.clone_from(&self.checked.restrictions);
+        if let Some(parameters) = report.check.parameters.as_object_mut() {
+            let timers = phases.postponed.iter().map(|it| it.0).join(" and ");
+            if !timers.is_empty() {
+                parameters.insert("postponed_timers".to_owned(), timers.into());
+            }
+            if self.orders_links() {
+                parameters.insert("ordered_links".to_owned(), true.into());
+            }
+        }
+        if self.choices.had_representative {
             let why = "not used, because `partial_synchrony` needs `ModelCheck::interchangeable` instead of a representative";
             report.symmetry.get_or_insert_with(|| {
                 eprintln!("note: symmetry is {why}");
@@ -134,20 +197,11 @@ impl<M: Checkable> Check<M> {
                 "sometimes" | "some step" => property.holds == Some(false),
                 _ => false,
             };
-            let scope = match throughout.contains(&property.name) {
-                true if self.is_timed_from_start() => "in timed runs without faults or delays",
-                false
-                    if self.is_timed_from_start()
-                        && (is_absent
-                            || phases.skipped.contains(&property.name)
-                                && property.holds.is_none()) =>
-                {
-                    (property.holds, property.vacuous, property.reason) =
-                        (None, false, vec![NOT_TIMED.to_owned()]);
-                    continue;
-                }
-                true => "before and after stabilisation",
-                false => "before stabilisation",
+            let scope = match self.checked.method.coverage(self.check, property.name) {
+                Coverage::BeforeStabilisation => "before stabilisation",
+                Coverage::BothPhases => "before and after stabilisation",
+                Coverage::TimedRuns => "in timed runs without faults or delays",
+                Coverage::AllRuns | Coverage::NoRun => continue,
             };
             property.reason.extend(is_absent.then(|| scope.to_owned()));
             if is_absent && phases.skipped.contains(&property.name) {
@@ -160,61 +214,23 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Reports what the user excluded from the search, for example with `within_boundary` or
-    /// `postpone`. A passing property is marked as vacuous if those exclusions left it untested.
-    pub(super) fn explain_restrictions(&self, report: &mut Report, model: &M, throughout: &[&str]) {
-        let is_cut = report.stop.is_some() && report.stop != Some(Stop::Decided);
-        let mut removes_all = is_cut && report.states.unique <= model.init_states().len();
-        let mut vacuous = Vec::new();
-        if let Some(phases) = self.phases.as_ref().filter(|_| report.exhausted) {
-            let found = (phases.restrictions)(model);
-            removes_all = found.remove_all;
-            vacuous.push((found.tolerate_nobody, NOBODY_DOWN));
-            if report.tuples().is_none() {
-                vacuous.extend([(found.lack_crashes, NO_CRASH), (found.never_due, NEVER_DUE)]);
-            }
-            report.restrictions = found.lines;
-        }
-        for property in (report.check.properties.iter_mut()).filter(|it| it.holds == Some(true)) {
-            let why = match property.kind {
-                "always" | "every step" if removes_all && !throughout.contains(&property.name) => {
-                    NO_STEP
-                }
-                _ if let Some((_, why)) =
-                    vacuous.iter().find(|it| it.0.contains(&property.name)) =>
-                {
-                    why
-                }
-                _ => continue,
-            };
-            property.vacuous = true;
-            property.reason = vec![why.to_owned()];
-        }
+    fn orders_links(&self) -> bool {
+        let durations = self.check.phases().and_then(|it| it.durations.as_ref());
+        durations.is_some_and(|it| it.orders_links)
     }
 
     /// Suggests `ModelCheck::with_durations` if the actors give their timers durations but the
     /// check ignores those durations.
-    pub(super) fn suggest_durations(&self, report: &mut CheckReport) {
+    fn suggest_durations(&self, report: &mut CheckReport) {
         let is_decided = |it: &PropertyReport| is_liveness(it.kind) && it.holds.is_some();
         let first = report.properties.iter_mut().find(|it| is_decided(it));
-        if let Some((phases, first)) = self.phases.as_ref().zip(first)
-            && !(phases.has_durations)(&self.model)
-            && catch_unwind(AssertUnwindSafe(|| (phases.sets_durations)(&self.model)))
-                .unwrap_or(false)
-        {
+        if let Some(first) = first.filter(|_| self.check.ignores_durations()) {
             first.reason.push(HAS_DURATIONS.to_owned());
         }
     }
 
-    pub(super) fn explain_facts(
-        &self,
-        report: &mut Report,
-        facts: &Facts,
-        worst_runs: Vec<(&str, RunReport)>,
-    ) {
-        let view = self.actor_view();
-        let names = view.as_ref().map_or(&[][..], |it| it.names());
-        let is_ordered = (self.phases.as_ref()).is_some_and(|it| (it.orders_links)(&self.model));
+    fn explain_liveness(&self, report: &mut Report) {
+        let Checked { facts, found, .. } = self.checked;
         for property in &mut report.check.properties {
             if let Some(refusal) = facts.refused.iter().find(|it| it.name == property.name) {
                 // The first line of `reason` is a default explanation, which blames a bound.
@@ -234,14 +250,15 @@ impl<M: Checkable> Check<M> {
             else {
                 continue;
             };
+            let view = (self.view)().expect("only actors stabilise");
             property
                 .reason
-                .push(settling::reason(settled, names, is_ordered));
-            let run = worst_runs
-                .iter()
-                .find(|it| it.0 == property.name)
-                .map(|it| &it.1);
-            if let Some(run) = run.filter(|_| self.choices.flags.worst_run == Some(true)) {
+                .push(settling::reason(settled, view.names(), self.orders_links()));
+            let run = found
+                .verdict(property.name)
+                .and_then(|it| it.witness.as_ref());
+            let run = run.map(|it| view.describe(&self.check.claimed.model, it));
+            if let (Some(run), Some(true)) = (&run, self.choices.flags.worst_run) {
                 property.reason.push("The worst run:".to_owned());
                 property.reason.extend(run.actions());
             }
@@ -251,14 +268,30 @@ impl<M: Checkable> Check<M> {
                     property: property.name,
                     time: settled.measured.time,
                     deadline: settled.deadline,
-                    run: run.cloned(),
+                    run,
                 }));
+        }
+    }
+
+    fn explain_reductions(&self, report: &mut Report) {
+        let facts = &self.checked.facts;
+        if let Some(skipped) = &self.check.outside_rounds {
+            report.rounds = facts
+                .rounds
+                .clone()
+                .or(Some("not used by this kind of search".into()));
+            let is_selected = |it: &&&str| {
+                **it == LATE_SAFETY || self.settings.properties.is_none_or(|all| all.contains(it))
+            };
+            report
+                .check
+                .unchecked
+                .extend(skipped.iter().filter(is_selected));
         }
         let Some(tuples) = facts.tuples else {
             return;
         };
         report.note_subsumption(tuples, false);
-        report.rounds.clone_from(&facts.rounds);
         report.symmetry.clone_from(&facts.symmetry);
         // The last property is built in, and says that subsumption was sound. It can pass if no
         // verdict relies on subsumption. That is the case after `Stop::Decided`: each of the user's
@@ -268,7 +301,7 @@ impl<M: Checkable> Check<M> {
         {
             subsumed.holds = Some(true);
         }
-        if self.scopes.has_ignore_network {
+        if self.check.scopes.has_ignore_network {
             let subsumed = report
                 .properties
                 .last()

@@ -4,24 +4,21 @@ use std::ffi::OsString;
 use std::fmt::{self, Debug};
 use std::hash::Hash;
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::time::Duration;
 
 use derive_where::derive_where;
-use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState, LossyNetwork};
+use quorate_engine::check::{Actors, Declaration};
+use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState};
 use stateright::{Model, Representative};
 
-use crate::cli::AddedCommand;
-use crate::cli::program::Program;
-use crate::cli::sample::SampleCommand;
 use crate::families::check::Runner;
 use crate::families::request::{Report, Request};
 use crate::properties::{Checkable, Condition, Fairness, Property, Strength};
-use crate::reports::actors::Actors;
 use crate::reports::exhibit::Exhibit;
 use crate::reports::listed::MutantSummary;
-use crate::reports::presentation::Presentation;
 use crate::reports::report::CheckReport;
-use crate::search::actors::{CheckableActor, Sampling, explore_actors};
+use crate::search::actors::CheckableActor;
 
 mod actors;
 mod choices;
@@ -32,10 +29,9 @@ mod rounds;
 mod runner;
 mod sampling;
 mod settling;
-mod symmetry;
 
-use choices::Flags;
-use runner::Check;
+use choices::Choices;
+use runner::Erased;
 
 /// Like [`ModelCheck::new`], but specialised for an `ActorModel`. The search is several times as
 /// fast and needs less memory. [`stop_early`](ModelCheck::stop_early) is on by default.
@@ -53,12 +49,9 @@ where
     C: Send + Sync + 'static,
     H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
-    let mut actors = Actors::<ActorModel<A, C, H>>::typed(|state| state);
-    actors.drops = Some(model.lossy_network == LossyNetwork::Yes);
-    let mut typed = ModelCheck::new(model);
-    typed.check.actors = Some(actors);
-    typed.check.explore = Some(explore_actors);
-    typed.check.progresses = deadlock::of_actors;
+    let mut typed = ModelCheck::of(Declaration::interning(model));
+    typed.progresses = Some(deadlock::of_actors);
+    typed.choices.interns = true;
     typed.stop_early(true)
 }
 
@@ -133,22 +126,31 @@ pub fn assert_properties<M: Checkable>(model: M) -> CheckReport {
 #[derive_where(Clone)]
 #[must_use = "a check runs only when `main`, `check` or `assert_properties` is called"]
 pub struct ModelCheck<M: Model> {
-    name: Option<&'static str>,
-    check: Check<M>,
+    check: Declaration<M>,
+    choices: Choices,
+    /// Replaces the deadlock check's test of whether a state can make progress.
+    progresses: Option<deadlock::Progresses<M>>,
+    is_phased: bool,
 }
 
 impl<M: Checkable> ModelCheck<M> {
     /// Prepares a check of `model` with its own properties and the default fairness.
     pub fn new(model: M) -> Self {
+        Self::of(Declaration::new(model))
+    }
+
+    fn of(check: Declaration<M>) -> Self {
         Self {
-            name: None,
-            check: Check::new(model),
+            check,
+            choices: Choices::default(),
+            progresses: None,
+            is_phased: false,
         }
     }
 
     /// Names the model in reports. The default is the program's file name.
     pub fn name(mut self, name: &'static str) -> Self {
-        self.name = Some(name);
+        self.choices.name = Some(name);
         self
     }
 
@@ -158,7 +160,7 @@ impl<M: Checkable> ModelCheck<M> {
     /// Messages may use ids that belong to no actor, such as the id of an external client. To name
     /// those ids too, give more names than there are actors.
     pub fn actor_names(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
-        self.check.actor_names = names.into_iter().map(Into::into).collect();
+        self.choices.actor_names = names.into_iter().map(Into::into).collect();
         self
     }
 
@@ -169,17 +171,12 @@ impl<M: Checkable> ModelCheck<M> {
     /// If another property has the same name, or if [`partial_synchrony`](Self::partial_synchrony)
     /// has already been called.
     #[track_caller]
-    pub fn property(self, property: Property<M>) -> Self {
+    pub fn property(mut self, property: Property<M>) -> Self {
         let name = property.name;
         assert!(
-            self.check.phases.is_none(),
+            !self.is_phased,
             "add {name:?} before the call of `partial_synchrony`"
         );
-        self.with_property(property)
-    }
-
-    #[track_caller]
-    fn with_property(mut self, property: Property<M>) -> Self {
         let is_new = self
             .check
             .properties
@@ -222,7 +219,7 @@ impl<M: Checkable> ModelCheck<M> {
         self,
         is_final: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
     ) -> Self {
-        let progresses = self.check.progresses;
+        let progresses = self.progresses.unwrap_or(deadlock::of_model);
         let condition = Condition::always(move |model, state| {
             is_final(model, state) || progresses(model, state)
         });
@@ -285,21 +282,21 @@ impl<M: Checkable> ModelCheck<M> {
     /// satisfy the same state properties and have the same number of actions, and so must their
     /// successors. This test detects many invalid symmetries, but not all.
     pub fn symmetry_fn(mut self, representative: fn(&M::State) -> M::State) -> Self {
-        self.check.representative = Some(representative);
+        self.check.representative = Some(Arc::new(representative));
         self
     }
 
     /// Limits runs to this many steps (`--depth`). A safety verdict then covers only those runs.
     /// Every other property stays undecided, unless one of those runs proves or refutes it.
     pub fn depth(mut self, steps: usize) -> Self {
-        self.check.choices.flags.depth = Some(steps);
+        self.choices.flags.depth = Some(steps);
         self
     }
 
     /// Sets whether the search stops once every property has an example or a counterexample
     /// (`--stop-early`). A liveness property always needs the whole search.
     pub fn stop_early(mut self, stops: bool) -> Self {
-        self.check.choices.flags.stop_early = Some(stops);
+        self.choices.flags.stop_early = Some(stops);
         self
     }
 
@@ -307,33 +304,33 @@ impl<M: Checkable> ModelCheck<M> {
     /// memory, but merges states whose hashes collide. A builder made by [`actors`] already stores
     /// states compactly, so it does not need this option.
     pub fn trust_hash(mut self) -> Self {
-        self.check.choices.flags.trust_hash = Some(true);
+        self.choices.flags.trust_hash = Some(true);
         self
     }
 
     /// Stops the search after `time`, which may leave properties undecided. The flag `--time`
     /// overrides this limit.
     pub fn time_limit(mut self, time: Duration) -> Self {
-        self.check.choices.time_max = Some(time);
+        self.choices.time_max = Some(time);
         self
     }
 
     /// Replaces the default of `--memory`, which is 8 GiB.
     pub fn memory_limit(mut self, bytes: usize) -> Self {
-        self.check.choices.memory_max = Some(bytes);
+        self.choices.memory_max = Some(bytes);
         self
     }
 
     /// Stops the search once it exceeds this many states. The flag `--stop-at-states` overrides
     /// this limit.
     pub fn state_limit(mut self, states: usize) -> Self {
-        self.check.choices.states_max = Some(states);
+        self.choices.states_max = Some(states);
         self
     }
 
     /// Uses at most this many threads.
     pub fn thread_limit(mut self, threads: usize) -> Self {
-        self.check.choices.threads_max = Some(threads);
+        self.choices.threads_max = Some(threads);
         self
     }
 
@@ -349,19 +346,12 @@ impl<M: Checkable> ModelCheck<M> {
         arguments: impl IntoIterator<Item = impl Into<OsString>>,
     ) -> ExitCode {
         let arguments = arguments.into_iter().map(Into::into).collect();
-        let commands = self.check.phases.iter().map(|phases| -> &dyn AddedCommand {
-            let (sample, check) = (phases.sample, self.check.clone());
-            Box::leak(Box::new(SampleCommand(move |settings: &Sampling| {
-                sample(&check, settings)
-            })))
-        });
-        let commands = Vec::from_iter(commands).leak();
-        self.program().main_with_commands(arguments, commands)
+        self.erase().main(arguments)
     }
 
     /// Checks every property without printing anything.
     pub fn check(self) -> CheckReport {
-        self.program().check()
+        self.erase().report()
     }
 
     /// Checks every property, and returns the report. By default, the search
@@ -372,16 +362,15 @@ impl<M: Checkable> ModelCheck<M> {
     /// If a property is violated or undecided. The message has the counterexample.
     #[track_caller]
     pub fn assert_properties(mut self) -> CheckReport {
-        self.check.choices.flags.stop_early.get_or_insert(true);
-        self.program().assert_properties()
+        self.choices.flags.stop_early.get_or_insert(true);
+        self.erase().assert_properties()
     }
 
-    fn program(self) -> Program<Flags> {
-        Program {
-            name: self.name,
-            parameters: Flags::default(),
-            presentation: Presentation::default(),
-            build: Box::new(move |flags| Ok(Box::new(self.check.with_flags(flags)?))),
+    fn erase(&self) -> Erased {
+        let declaration = self.check.clone();
+        Erased {
+            make: Arc::new(move || declaration.erase()),
+            choices: self.choices.clone(),
         }
     }
 }
@@ -390,11 +379,11 @@ impl<M: Checkable> ModelCheck<M> {
 /// `ModelCheck` as its model.
 impl<M: Checkable> Runner for ModelCheck<M> {
     fn run(&self, request: &Request<'_>) -> Report {
-        self.check.run(request)
+        self.erase().run(request)
     }
 
     fn open(&self, mutant: Option<&MutantSummary>) -> Exhibit {
-        self.check.open(mutant)
+        self.erase().open(mutant)
     }
 }
 

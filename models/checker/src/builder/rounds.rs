@@ -2,11 +2,9 @@
 
 use std::fmt::Debug;
 use std::hash::Hash;
-use std::sync::Arc;
 
 use super::ModelCheck;
-use super::runner::{Check, NEEDS_HINTS};
-use crate::properties::Checkable;
+use super::runner::NEEDS_HINTS;
 use crate::search::actors::{CheckableActor, PartialSynchrony, RoundHints, reader};
 use crate::search::erased::ErasedState;
 
@@ -27,8 +25,8 @@ where
         round: impl Fn(&A::State) -> u64 + Send + Sync + 'static,
         key: impl Fn(&A::State) -> K + Send + Sync + 'static,
     ) -> Self {
-        let history_key = self.check.round_hints.take().map(|it| it.history_key);
-        self.check.round_hints = Some(RoundHints {
+        let history_key = self.check.scopes.rounds.take().map(|it| it.history_key);
+        self.check.scopes.rounds = Some(RoundHints {
             round: reader(round),
             key: reader(move |state| ErasedState::new(key(state))),
             history_key: history_key
@@ -53,7 +51,8 @@ where
         key: impl Fn(&H) -> K + Send + Sync + 'static,
     ) -> Self {
         self.check
-            .round_hints
+            .scopes
+            .rounds
             .as_mut()
             .expect(NEEDS_HINTS)
             .history_key = reader(move |history| ErasedState::new(key(history)));
@@ -74,25 +73,8 @@ where
     /// If [`rounds`](Self::rounds) has not been called.
     #[track_caller]
     pub fn by_rounds(mut self) -> Self {
-        assert!(self.check.round_hints.is_some(), "{NEEDS_HINTS}");
-        self.check.choices.flags.rounds = Some(true);
+        assert!(self.check.scopes.rounds.is_some(), "{NEEDS_HINTS}");
+        self.choices.flags.rounds = Some(true);
         self
-    }
-}
-
-impl<M: Checkable> Check<M> {
-    /// Adapts this check to the round-by-round search, which supports only asynchronous models and
-    /// no liveness properties. Returns `None` if that search was not requested or cannot be used.
-    pub(super) fn in_rounds(&self) -> Option<Self> {
-        let phases = self
-            .phases
-            .as_ref()
-            .filter(|_| self.choices.flags.rounds == Some(true) && !self.is_timed_from_start())?;
-        let mut check = self.clone();
-        check.choices.flags.rounds = None;
-        check.model = Arc::new((phases.asynchronous)(&self.model));
-        check.properties.retain(|it| !it.condition.is_liveness());
-        check.scopes.rounds = check.round_hints.take();
-        Some(check)
     }
 }

@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use super::ModelCheck;
 use super::collector::collect;
-use super::runner::Check;
+use super::runner::Erased;
+use crate::reports::actors::ActorView;
 use crate::reports::listed::UsageError;
-use crate::reports::samples::{Observation, SampleReport};
-use crate::search::actors::{CheckableActor, History, Host, PartialSynchrony, Sampled, Sampling};
+use crate::reports::samples::{Observation, SampleReport, Sampling};
+use crate::search::actors::{CheckableActor, DELIVERIES_END, Host, PartialSynchrony, Sampled};
 
 impl<A, C, H> ModelCheck<PartialSynchrony<A, C, H>>
 where
@@ -28,7 +29,7 @@ where
     ///
     /// If the timers have no usable [durations](Self::with_durations), or a setting is invalid.
     pub fn sample(&self, settings: &Sampling) -> Result<SampleReport, UsageError> {
-        sample(&self.check, settings)
+        self.erase().sample(settings)
     }
 
     /// Makes the system synchronous from the start: timers respect their
@@ -54,47 +55,48 @@ where
     }
 }
 
-pub(super) fn sample<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
-    check: &Check<PartialSynchrony<A, C, H>>,
-    settings: &Sampling,
-) -> Result<SampleReport, UsageError> {
-    let (liveness, properties): (Vec<_>, Vec<_>) = check
-        .properties
-        .iter()
-        .cloned()
-        .partition(|it| it.condition.is_liveness());
-    let observations = properties.iter().map(|it| Observation {
-        property: it.name,
-        is_witness: it.condition.witness_is_example(),
-        expected: it.expected,
-        seed: None,
-        counterexample: None,
-    });
-    let mut report = SampleReport {
-        runs: settings.runs,
-        seed: settings.seed,
-        delay_milliseconds: [settings.delays.start(), settings.delays.end()]
-            .map(|it| it.as_nanos() as f64 / 1e6),
-        observations: observations.collect(),
-        unmeasured: liveness.iter().map(|it| it.name).collect(),
-        ..SampleReport::default()
-    };
-    report.recording.names = check
-        .actor_view()
-        .map(|it| it.names().to_vec())
-        .unwrap_or_default();
-    let reads_network = properties
-        .iter()
-        .any(|it| !check.scopes.typed.contains(&it.name));
-    let model = &check.model.narrowed(false, false);
-    collect(
-        &Sampled {
-            model,
-            properties: &properties,
-            reads_network,
-        },
-        settings,
-        report,
-    )
-    .map_err(UsageError)
+impl Erased {
+    pub fn sample(&self, settings: &Sampling) -> Result<SampleReport, UsageError> {
+        let check = (self.make)();
+        let actors = check.actors.as_ref().expect("the model has phases");
+        let (liveness, properties): (Vec<_>, Vec<_>) = actors
+            .properties
+            .iter()
+            .filter(|it| it.name != DELIVERIES_END)
+            .cloned()
+            .partition(|it| it.condition.is_liveness());
+        let observations = properties.iter().map(|it| Observation {
+            property: it.name,
+            is_witness: it.condition.witness_is_example(),
+            expected: it.expected,
+            seed: None,
+            counterexample: None,
+        });
+        let mut report = SampleReport {
+            runs: settings.runs,
+            seed: settings.seed,
+            delay_milliseconds: [settings.delays.start(), settings.delays.end()]
+                .map(|it| it.as_nanos() as f64 / 1e6),
+            observations: observations.collect(),
+            unmeasured: liveness.iter().map(|it| it.name).collect(),
+            ..SampleReport::default()
+        };
+        report.recording.names = ActorView::of(&check, &self.choices.actor_names)
+            .map(|it| it.names().to_vec())
+            .unwrap_or_default();
+        let reads_network = properties
+            .iter()
+            .any(|it| !check.scopes.typed.contains(&it.name));
+        let model = &actors.model.narrowed(false, false);
+        collect(
+            &Sampled {
+                model,
+                properties: &properties,
+                reads_network,
+            },
+            settings,
+            report,
+        )
+        .map_err(UsageError)
+    }
 }

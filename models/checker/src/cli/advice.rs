@@ -174,10 +174,8 @@ impl Undecided<'_> {
     /// (`fixed_instance`). The flag has no effect on that instance.
     fn allows_merging(&self) -> bool {
         let fixed = self.planned.entry.fixed_instance();
-        let settings = Settings {
-            properties: Some(&[]),
-            ..Settings::default()
-        };
+        let mut settings = Settings::default();
+        settings.properties = Some(&[]);
         fixed.is_none_or(|it| it.listed.instance != self.planned.instance)
             && self.allows_subsumption(&settings)
     }

@@ -54,10 +54,8 @@ impl Cells {
     ) -> Result<Self, UsageError> {
         let states_max = Some(settings.states_max).filter(|given| *given < usize::MAX);
         let states_max = states_max.unwrap_or(STATES_MAX);
-        let settings = Settings {
-            states_max,
-            ..settings.clone()
-        };
+        let mut settings = settings.clone();
+        settings.states_max = states_max;
         let check = |index: usize| {
             let cell = cells[index];
             let (place, all) = (index + 1, cells.len());

@@ -218,11 +218,9 @@ type NameAndTitle = (&'static str, &'static str);
 impl Planned<'_> {
     pub fn check(&self, engine: Engine, settings: Settings<'_>) -> Result<Report, UsageError> {
         let is_exceeded = false.into();
-        let settings = Settings {
-            exceeds_states_max: Some(&is_exceeded),
-            properties: self.properties.as_deref(),
-            ..settings
-        };
+        let mut settings = settings;
+        settings.exceeds_states_max = Some(&is_exceeded);
+        settings.properties = self.properties.as_deref();
         let mut report = (self.entry).report(&self.instance, &self.flags, engine, &settings)?;
         report.note_states_max(&settings);
         Ok(report)

@@ -94,10 +94,8 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
             Err(why) => panic!("{why}"),
         };
         let named = named(self.name(), &self.instance(), &self.parameters);
-        let settings = Settings {
-            search: Search::Automatic,
-            ..Settings::default()
-        };
+        let mut settings = Settings::default();
+        settings.search = Search::Automatic;
         model.report(named, Engine::Quorate, &settings)
     }
 

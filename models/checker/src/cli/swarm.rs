@@ -65,10 +65,8 @@ impl<'a> ShortSwarm<'a> {
         first_seed: u64,
         settings: &Settings<'_>,
     ) -> Result<Self, UsageError> {
-        let settings = Settings {
-            first_seed,
-            ..settings.clone()
-        };
+        let mut settings = settings.clone();
+        settings.first_seed = first_seed;
         let (report, taken) = swarm::run(entry, WALKS, &settings)?;
         let seeds = Seeds {
             first_seed: 0,

@@ -306,10 +306,8 @@ fn a_search_that_keeps_growing_ends_if_it_has_found_a_bug_and_otherwise_begins_a
 #[test]
 fn fail_fast_stops_a_search_only_at_an_unexpected_violation() {
     let states = |expected, fails_fast| {
-        let settings = Settings {
-            fails_fast,
-            ..Settings::default()
-        };
+        let mut settings = Settings::default();
+        settings.fails_fast = fails_fast;
         let named = ("counter", String::new(), Value::Null);
         let report = counter(expected).check_with(named, Engine::Quorate, &settings);
         report.states.unique

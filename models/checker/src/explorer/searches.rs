@@ -93,10 +93,8 @@ impl Searches {
             ..limits.options()
         };
         let note_phase = |phase: &str| phase.clone_into(&mut lock(&search.phase));
-        let mut settings = Settings {
-            has_memory_flag: limits.has_memory_flag,
-            ..options.into()
-        };
+        let mut settings = Settings::from(options);
+        settings.has_memory_flag = limits.has_memory_flag;
         settings.report_phases(&note_phase);
         let note = |found: Found| {
             for (known, found) in lock(&self.verdicts).iter_mut().zip(found.verdicts) {

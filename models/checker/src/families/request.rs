@@ -20,14 +20,13 @@ use crate::reports::report::{
 };
 use crate::reports::settled::Settled;
 use crate::search::Settings;
-use crate::search::erased::check_erased;
+use crate::search::erased::{ErasedModel, check_erased, erased_property, revealed_exploration};
 use crate::search::growth::BOUNDED;
 use crate::search::model_stepper::explore_model;
-use crate::search::simulate::take_walks;
+use crate::search::simulate::{take_walks, variant};
 use crate::search::stateright_engine::StaterightSearch;
 
-/// The reason shown to the user when subsumption does not support this kind of model.
-pub const NO_PROTOCOL: &str = "it needs a protocol in Quorate's own environment, or an `ActorModel` whose properties ignore the network";
+pub use quorate_engine::check::NO_PROTOCOL;
 
 const NEEDS_SEARCH: &str = "Random walks cannot decide this kind of property: use `mutants`.";
 
@@ -325,23 +324,21 @@ pub fn run_model<M: Checkable>(
     let model = Arc::new(claimed.model);
     let parts = (&*model, &claimed.properties[..], &claimed.fairness[..]);
     run(request, parts, describe, |settings| {
-        let searched = search_with(request.engine, &model, parts, settings);
+        let searched = match request.engine {
+            Engine::Quorate => explore_or_walk(parts, settings),
+            engine => search_by_stateright(engine, &model, parts.1, settings),
+        };
         inspect(&model, &searched.0);
         searched
     })
 }
 
-/// Stateright's threads need the model in an `Arc`, but `parts` only borrows the model. The caller
-/// must therefore pass the same model again as `shared`.
-pub(crate) fn search_with<M: Checkable>(
-    engine: Engine,
-    shared: &Arc<M>,
-    parts @ (_, properties, _): Parts<'_, M>,
-    settings: &Settings<'_>,
-) -> Searched<M> {
+/// The search of Stateright that `engine` names.
+pub(crate) fn foreign(engine: Engine) -> Option<StaterightSearch> {
     match engine {
-        Engine::Quorate => explore_or_walk(parts, settings),
-        _ => search_by_stateright(engine, shared, properties, settings),
+        Engine::Quorate => None,
+        Engine::StaterightBfs => Some(StaterightSearch::BreadthFirst),
+        Engine::StaterightDfs => Some(StaterightSearch::DepthFirst),
     }
 }
 
@@ -352,14 +349,15 @@ pub fn search_by_stateright<M: Checkable>(
     properties: &[Property<M>],
     settings: &Settings<'_>,
 ) -> Searched<M> {
-    let search = match engine {
-        Engine::StaterightDfs => StaterightSearch::DepthFirst,
-        _ => StaterightSearch::BreadthFirst,
-    };
-    (
-        check_erased(Arc::clone(shared), properties, search, settings),
-        None,
-    )
+    let search = foreign(engine).unwrap_or(StaterightSearch::BreadthFirst);
+    let erased = Vec::from_iter(properties.iter().map(erased_property));
+    let found = check_erased(
+        &ErasedModel::new(Arc::clone(shared)),
+        &erased,
+        search,
+        settings,
+    );
+    (revealed_exploration(found, properties), None)
 }
 
 /// Runs Quorate's search or random walks, using only the methods of the `Model` trait.
@@ -389,6 +387,6 @@ where
     let Some(walks) = settings.options.walks else {
         return (search(), None);
     };
-    let (exploration, taken) = take_walks(model, properties, walks, settings);
+    let (exploration, taken) = take_walks(model, properties, walks, variant, settings);
     (exploration, Some(taken))
 }

@@ -77,12 +77,10 @@ fn every_way_to_check_a_mutant_reports_only_the_property_that_it_must_violate() 
 #[test]
 fn a_search_for_a_mutant_counts_its_states_and_a_simulation_counts_its_walks() {
     let (states, walks) = (AtomicUsize::new(0), AtomicU64::new(0));
-    let mut settings = Settings {
-        mutant_states: Some(&states),
-        walks_taken: Some(&walks),
-        properties: Some(&["below 10"]),
-        ..Settings::default()
-    };
+    let mut settings = Settings::default();
+    settings.mutant_states = Some(&states);
+    settings.walks_taken = Some(&walks);
+    settings.properties = Some(&["below 10"]);
     let model = any_model(counter);
     model.check_mutant_with(&violating("below 4"), &settings);
     settings.options.walks = Some(Walks {

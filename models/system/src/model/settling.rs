@@ -5,6 +5,7 @@ use std::sync::atomic::AtomicBool;
 
 use derive_where::derive_where;
 use quorate::protocol::{ProcessId, ProcessSet, Protocol};
+use quorate_checker::short::sort_short;
 use quorate_checker::{Claimed, Condition, Fairness, OnState, OnStep, Property, Strength};
 use stateright::Model;
 
@@ -50,7 +51,7 @@ impl<P: Protocol> Settling<P> {
                 }
             }
         }
-        self.tolerated.sort_by_key(|set| set.len());
+        sort_short(&mut self.tolerated, |set| set.len());
         self
     }
 
@@ -162,7 +163,7 @@ pub fn settle<P: Protocol + 'static, A: Application<P> + 'static>(
     let properties = std::mem::take(&mut checked.properties).into_iter();
     checked.properties = properties.map(within_bounds).collect();
     // Safety properties go first, because a safety-only search takes a prefix of the list.
-    (checked.properties).sort_by_key(|it| it.condition.is_liveness());
+    sort_short(&mut checked.properties, |it| it.condition.is_liveness());
 }
 
 fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(

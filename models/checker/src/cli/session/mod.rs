@@ -93,15 +93,14 @@ impl<'a> Session<'a> {
             progress: Some(progress),
         };
         let search = arguments::search(self.matches);
-        Settings {
-            search,
-            explains_search: search != Search::Automatic,
-            caches_properties: self.caches_properties,
-            fails_fast: self.fails_fast,
-            states_max: arguments::states_max(self.matches),
-            has_memory_flag: arguments::limits(self.matches).has_memory_flag,
-            ..options.into()
-        }
+        let mut settings = Settings::from(options);
+        settings.search = search;
+        settings.explains_search = search != Search::Automatic;
+        settings.caches_properties = self.caches_properties;
+        settings.fails_fast = self.fails_fast;
+        settings.states_max = arguments::states_max(self.matches);
+        settings.has_memory_flag = arguments::limits(self.matches).has_memory_flag;
+        settings
     }
 }
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use itertools::Itertools;
+use quorate_engine::check::Check;
 use stateright::{Model, Path};
 
 use super::diagram::sequence;
@@ -14,7 +15,9 @@ use crate::reports::shown::{
     ActionKind, Colours, Fact, InFlight, Intervention, Panel, Scene, ShownAction, Shows, Value,
 };
 use crate::reports::times::milliseconds;
-use crate::search::actors::{CheckableActor, History, PartialSynchrony, PhasedAction};
+use crate::search::actors::PhasedAction;
+use crate::search::actors::erased::{self, Synchrony};
+use crate::search::erased::ErasedModel;
 
 /// Shows the states and runs of an `ActorModel`.
 pub struct ActorView<M: Model> {
@@ -74,14 +77,23 @@ impl<M: Checkable> ActorView<M> {
     }
 }
 
-impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
-    ActorView<PartialSynchrony<A, C, H>>
-{
-    pub fn phased(model: &PartialSynchrony<A, C, H>, given: &[String]) -> Self {
+impl ActorView<ErasedModel> {
+    /// `None` unless the check's model is an `ActorModel`, with or without partial synchrony.
+    pub fn of(check: &Check, given: &[String]) -> Option<Self> {
+        let plain = Self::new(&check.actor_model()?, given);
+        Some(match check.phases() {
+            Some(_) => plain.phased(),
+            None => plain,
+        })
+    }
+
+    fn phased(self) -> Self {
         Self {
-            narrator: ActorView::new(model.actor_model(), given).narrator,
-            reader: Reader {
+            narrator: self.narrator,
+            reader: Reader::<ErasedModel> {
                 state: |model, state| {
+                    let (model, state): (&Synchrony, &erased::State) =
+                        (model.revealed(), state.revealed());
                     let mut read = State::read(&state.actors);
                     read.history.take_if(|_| !state.has_history);
                     for (id, timer, times) in model.expiries(state) {
@@ -90,7 +102,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
                     }
                     read
                 },
-                action: |action| match action {
+                action: |action| match action.revealed::<PhasedAction<erased::Action>>() {
                     PhasedAction::Actors(action) | PhasedAction::Timed { action, .. } => {
                         Action::read(action)
                     }
@@ -98,15 +110,20 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
                         down,
                         loses_messages,
                         client,
+                        ..
                     } => Action::Stabilise(
                         down.iter().copied().map_into().collect(),
                         *loses_messages,
                         *client,
                     ),
-                    PhasedAction::Wait(_) => Action::Wait,
+                    _ => Action::Wait,
                 },
-                time: PartialSynchrony::time_of,
-                is_overdue: PartialSynchrony::is_overdue,
+                time: |model, state, action| {
+                    Synchrony::time_of(model.revealed(), state.revealed(), action.revealed())
+                },
+                is_overdue: |model, state, name| {
+                    Synchrony::is_overdue(model.revealed(), state.revealed(), name)
+                },
             },
         }
     }

@@ -10,6 +10,9 @@ use super::times::{in_milliseconds, milliseconds};
 use crate::search::actors::{Beginning, meets};
 
 mod plot;
+mod settings;
+
+pub use settings::Sampling;
 
 /// The result of [`ModelCheck::sample`](crate::ModelCheck::sample). It is evidence, not proof.
 #[derive(Clone, Debug, Default, Serialize)]

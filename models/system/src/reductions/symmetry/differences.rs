@@ -4,9 +4,9 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use itertools::Itertools;
 use quorate::protocol::{Permutation, Permute, ProcessId};
 use quorate_checker::panic_message;
+use quorate_checker::short::{Short, sort_short};
 
 use super::{Permutable, permuted_process};
 use crate::ids::{Id, Input, Outcome, ViewUpdate};
@@ -45,7 +45,7 @@ where
         let timers = self.tables.process(process).timers.iter();
         let timers = timers.filter(|timer| timer.is_permitted);
         let timers = timers.map(|timer| self.stores.timers.get(timer.id).permuted(to));
-        timers.sorted().collect()
+        timers.sorted_short().collect()
     }
 
     fn compare_process(&self, id: Id) -> Difference {
@@ -133,8 +133,8 @@ where
             .collect();
         // Sort by link before comparing, because the order of sends on different links is not
         // observable.
-        sent.sort_by_key(Envelope::link);
-        expected.sort_by_key(Envelope::link);
+        sort_short(&mut sent, Envelope::link);
+        sort_short(&mut expected, Envelope::link);
         if sent != expected {
             return Err(format!(
                 "{what}: one sends {sent:?}, but the other sends {expected:?}"
@@ -185,7 +185,9 @@ where
                             stores.requests.get(*request).permuted(to),
                         )
                     });
-                requests.sorted().collect::<Vec<(ProcessId, P::Request)>>()
+                requests
+                    .sorted_short()
+                    .collect::<Vec<(ProcessId, P::Request)>>()
             };
             let [expected, found] = [requests(id, to), requests(other_id, self.permutation(0))];
             if expected != found {

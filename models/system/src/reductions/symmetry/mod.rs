@@ -15,6 +15,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use quorate::protocol::{DiskState, Driver, Permutation, Permute, ProcessSet, Protocol, Release};
 use quorate_checker::quotient::{Comparable, Quotient, Representative, SAME_STEPS};
+use quorate_checker::short::sort_short;
 use quorate_checker::{Claimed, Condition, Property};
 
 use crate::ids::permutations::Symmetry;
@@ -221,7 +222,7 @@ fn permuted_process<P: Permutable>(process: &Process<P>, to: &Permutation) -> Pr
             let mut pending = pending.permuted(to);
             let runs = (pending.releases)
                 .chunk_by_mut(|one, next| receiver(one).is_some() && receiver(next).is_some());
-            runs.for_each(|sends| sends.sort_by_key(receiver));
+            runs.for_each(|sends| sort_short(sends, receiver));
             pending
         });
         Driver {

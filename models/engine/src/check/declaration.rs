@@ -1,0 +1,245 @@
+//! Collects a model with its properties and hints, and erases their types.
+
+use std::sync::Arc;
+
+use derive_where::derive_where;
+use stateright::actor::{ActorModel, LossyNetwork};
+use stateright::{Expectation, Model};
+
+use super::fairness::{Actors, has_actor_actions, is_actor_model};
+use super::symmetry::is_symmetric;
+use super::{Check, Kind, selected};
+use crate::properties::{
+    Checkable, Claimed, Condition, Exploration, Fairness, Parts, Property, Strength,
+};
+use crate::search::Settings;
+use crate::search::actors::erased::{self, ActorsState, State, Synchrony};
+use crate::search::actors::{CheckableActor, History, PartialSynchrony, Scopes, explore_actors};
+use crate::search::erased::{ErasedModel, erased_exploration, erased_fairness, erased_property};
+use crate::search::model_stepper::{Representative, explore_model};
+
+/// A typed model, with all that the user has declared about it.
+#[derive_where(Clone)]
+pub struct Declaration<M: Model> {
+    pub model: Arc<M>,
+    pub properties: Vec<Property<M>>,
+    /// The fairness assumptions that the user added.
+    pub fairness: Vec<Fairness<M>>,
+    /// Controls the fairness assumptions that the checker adds by default. `None` disables them,
+    /// `Weak` leaves them as they are, and `Strong` upgrades them all to strong fairness.
+    pub default_strength: Option<Strength>,
+    pub actors: Option<Actors<M>>,
+    pub representative: Option<Representative<M::State>>,
+    pub scopes: Scopes,
+    /// Set if the model is an `ActorModel` that may be searched by subsumption.
+    reducible: Option<fn(&Self) -> Synchrony>,
+    /// Each constructor has its own, so that a program compiles only the searches that it can reach.
+    erase: fn(&Self) -> Check,
+}
+
+type Explore<M> = fn(Parts<'_, M>, &Settings<'_>) -> Exploration<M>;
+
+fn imported<M: Checkable>(property: stateright::Property<M>) -> Property<M> {
+    let condition = match property.expectation {
+        Expectation::Always => Condition::always(property.condition),
+        Expectation::Sometimes => Condition::sometimes(property.condition),
+        Expectation::Eventually => Condition::eventually(property.condition),
+    };
+    Property::holds(property.name, condition)
+}
+
+impl<M: Checkable> Declaration<M> {
+    /// Compiles the full search for the types of `model`.
+    pub fn new(model: M) -> Self {
+        Self {
+            actors: is_actor_model::<M>().then(Actors::untyped),
+            ..Self::erased_by(Arc::new(model), Self::plain)
+        }
+    }
+
+    fn erased_by(model: Arc<M>, erase: fn(&Self) -> Check) -> Self {
+        Self {
+            properties: model.properties().into_iter().map(imported).collect(),
+            model,
+            fairness: Vec::new(),
+            default_strength: Some(Strength::Weak),
+            actors: None,
+            representative: None,
+            scopes: Scopes::default(),
+            reducible: None,
+            erase,
+        }
+    }
+
+    pub fn erase(&self) -> Check {
+        let mut check = (self.erase)(self);
+        check.scopes = self.scopes.clone();
+        if let Some(erased) = self.reducible {
+            check.allow_subsumption(erased(self));
+        }
+        check
+    }
+
+    fn plain(&self) -> Check {
+        self.with_full_search(|parts, settings| explore_model(parts, None, settings))
+    }
+
+    /// `explore` is the full search without symmetry.
+    fn with_full_search(&self, explore: Explore<M>) -> Check {
+        let (own, fairness) = (self.clone(), self.assumptions());
+        Check {
+            claimed: Claimed {
+                model: ErasedModel::new(Arc::clone(&self.model)),
+                properties: self.properties.iter().map(erased_property).collect(),
+                fairness: fairness.iter().map(erased_fairness).collect(),
+            },
+            kind: match () {
+                () if is_actor_model::<M>() => Kind::Actors,
+                () if has_actor_actions::<M>() => Kind::WrappedActors,
+                () => Kind::Plain,
+            },
+            has_fair_actors: self.actors.is_some(),
+            default_strength: self.default_strength,
+            has_representative: self.representative.is_some(),
+            scopes: Scopes::default(),
+            actors: None,
+            outside_rounds: None,
+            full: Box::new(move |task| {
+                let model: &M = task.model.revealed();
+                let (mut properties, fairness) =
+                    selected((model, &own.properties, &fairness), &task.names);
+                let symmetry = own.representative.clone().filter(|_| task.is_symmetric);
+                properties.extend(
+                    symmetry
+                        .clone()
+                        .map(|it| is_symmetric(properties.clone(), it)),
+                );
+                erased_exploration(match symmetry {
+                    Some(_) => {
+                        explore_model((model, &properties, fairness), symmetry, task.settings)
+                    }
+                    None => explore((model, &properties, fairness), task.settings),
+                })
+            }),
+        }
+    }
+
+    /// Returns the fairness assumptions that the properties need.
+    fn assumptions(&self) -> Vec<Fairness<M>> {
+        if !self.properties.iter().any(|p| p.condition.is_liveness()) {
+            return Vec::new();
+        }
+        let mut defaults = match (self.default_strength, &self.actors) {
+            (Some(_), Some(actors)) => actors.fairness(&self.model),
+            // If the user declared no fairness, assume weak fairness of all actions together. This
+            // assumption cannot be combined with the user's own, because an action may belong to
+            // only one fairness class.
+            (Some(_), None) if self.fairness.is_empty() => {
+                vec![Fairness::weak("the next-state relation", |_, _| Some(0))]
+            }
+            _ => Vec::new(),
+        };
+        if self.default_strength == Some(Strength::Strong) {
+            defaults
+                .iter_mut()
+                .for_each(|f| f.strength = Strength::Strong);
+        }
+        self.fairness.iter().cloned().chain(defaults).collect()
+    }
+}
+
+impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
+    Declaration<ActorModel<A, C, H>>
+{
+    /// Compiles a full search that interns the parts of each state.
+    pub fn interning(model: ActorModel<A, C, H>) -> Self {
+        Self {
+            actors: Some(Self::actors_of(&model)),
+            ..Self::erased_by(Arc::new(model), |it| it.with_full_search(explore_actors))
+        }
+    }
+
+    /// Compiles no search for the types of `model`.
+    pub fn erasing(model: ActorModel<A, C, H>) -> Self {
+        Self::erased_by(Arc::new(model), |it| {
+            let representative = it.representative.clone().map(erased::erased_representative);
+            of_actors(
+                it.phased().erased(&it.scopes),
+                it.default_strength,
+                representative,
+            )
+        })
+    }
+
+    fn actors_of(model: &ActorModel<A, C, H>) -> Actors<ActorModel<A, C, H>> {
+        let mut actors = Actors::<ActorModel<A, C, H>>::typed(|state| state);
+        actors.drops = Some(model.lossy_network == LossyNetwork::Yes);
+        actors
+    }
+
+    pub fn allow_subsumption(&mut self) {
+        self.reducible = Some(|it| it.phased().erased(&it.scopes));
+    }
+
+    fn phased(&self) -> PartialSynchrony<A, C, H> {
+        let mut model = PartialSynchrony::new(Arc::clone(&self.model));
+        (model.own, model.own_fairness) = (self.properties.clone(), self.fairness.clone());
+        model
+    }
+
+    /// Moves the properties and the fairness assumptions into a partially synchronous model.
+    pub fn partial_synchrony(self) -> Declaration<PartialSynchrony<A, C, H>> {
+        let mut new = Declaration::erased_by(Arc::new(self.phased()), |it| {
+            let fairness = it
+                .fairness
+                .iter()
+                .map(|own| erased::erased_fairness(&it.model, own));
+            let representative = it.representative.clone().map(erased::phased_representative);
+            of_phases(
+                it.model.erased(&it.scopes),
+                fairness.collect(),
+                representative,
+            )
+        });
+        new.scopes = self.scopes;
+        new
+    }
+}
+
+fn of_actors(
+    declared: Synchrony,
+    default_strength: Option<Strength>,
+    representative: Option<Representative<ActorsState>>,
+) -> Check {
+    let declaration = Declaration {
+        actors: Some(Declaration::actors_of(&declared.model)),
+        properties: declared.own,
+        fairness: declared.own_fairness,
+        default_strength,
+        representative,
+        ..Declaration::erased_by(declared.model, Declaration::plain)
+    };
+    declaration.plain()
+}
+
+fn of_phases(
+    declared: Synchrony,
+    fairness: Vec<Fairness<Synchrony>>,
+    representative: Option<Representative<State>>,
+) -> Check {
+    let mut claimed = declared.claimed();
+    claimed.properties.push(Synchrony::deliveries_end());
+    claimed.fairness.extend(fairness);
+    let declaration = Declaration {
+        properties: claimed.properties.clone(),
+        fairness: claimed.fairness.clone(),
+        default_strength: None,
+        representative,
+        ..Declaration::erased_by(Arc::new(claimed.model.clone()), Declaration::plain)
+    };
+    let mut check = declaration.plain();
+    // The searches know the built-in property, but the user cannot select it.
+    check.claimed.properties.pop();
+    (check.kind, check.actors) = (Kind::Phased, Some(claimed));
+    check
+}

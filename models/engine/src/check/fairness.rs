@@ -1,0 +1,203 @@
+//! The default fairness assumptions of an `ActorModel`.
+
+use std::any::type_name;
+use std::collections::VecDeque;
+use std::fmt::{self, Debug, Write};
+use std::hash::Hash;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+
+use derive_where::derive_where;
+use stateright::Model;
+use stateright::actor::{ActorModelAction, ActorModelState};
+
+use crate::properties::{Checkable, Fairness, Strength};
+use crate::search::FingerprintBits::Bits64;
+use crate::search::distinct::Distinct;
+use crate::search::fingerprint::{Fingerprint, fingerprint};
+
+/// To learn whether the network can drop messages, `is_lossy` needs a state with a message in
+/// flight. It gives up after visiting this many states.
+const PROBED_MAX: usize = 10_000;
+
+type Projection<S> = dyn (Fn(&S) -> &dyn Debug) + Send + Sync;
+
+/// Derives the fairness assumptions of a model whose actions are `ActorModelAction`s.
+#[derive_where(Clone)]
+pub struct Actors<M: Model> {
+    /// Finds the `ActorModelState` in a state.
+    state: Arc<Projection<M::State>>,
+    /// Hashes an action. Equal actions must have equal hashes.
+    hash: fn(&M::Action) -> Fingerprint,
+    /// Whether the network drops messages. If `None`, `is_lossy` explores the model to find out.
+    pub drops: Option<bool>,
+}
+
+impl<M: Checkable> Actors<M> {
+    /// The constructor for callers that do not know the `ActorModel`'s type parameters. States and
+    /// actions are then inspected through their `Debug` output.
+    pub fn untyped() -> Self {
+        Self {
+            state: Arc::new(|state| state),
+            hash: |action| hash_of_characters(action),
+            drops: None,
+        }
+    }
+
+    pub fn typed<S: Debug + 'static>(project: fn(&M::State) -> &S) -> Self
+    where
+        M::Action: Hash,
+    {
+        Self {
+            state: Arc::new(move |state| project(state)),
+            hash: |action| fingerprint(action, Bits64),
+            drops: None,
+        }
+    }
+
+    /// Returns the default fairness assumptions, which are documented at `ModelCheck`.
+    pub fn fairness(&self, model: &M) -> Vec<Fairness<M>> {
+        let mut deliveries = match probed(|| self.is_ordered(model)) {
+            true => Fairness::weak("delivery on each link", |_, action: &M::Action| {
+                link(action)
+            }),
+            false => self.each_action("delivery of each message", "Deliver"),
+        };
+        // A lossy network needs strong fairness. Dropping a message disables its delivery, so weak
+        // fairness would allow a run that drops every retry.
+        if self
+            .drops
+            .unwrap_or_else(|| probed(|| self.is_lossy(model)))
+        {
+            deliveries.strength = Strength::Strong;
+        }
+        vec![
+            deliveries,
+            self.each_action("expiry of each timer", "Timeout"),
+            self.each_action("recovery of each crashed actor", "Recover"),
+            Fairness::weak("each pending random choice", |_, action: &M::Action| {
+                choice(action)
+            }),
+        ]
+    }
+
+    /// Builds a weak fairness assumption that applies separately to each distinct action of the
+    /// enum variant `variant`.
+    fn each_action(&self, name: &'static str, variant: &'static str) -> Fairness<M> {
+        let (actions, hash) = (Distinct::new(Bits64), self.hash);
+        Fairness::weak(name, move |_, action: &M::Action| {
+            is_variant(action, variant)
+                .then(|| class(actions.identify(action, hash(action)).fingerprint))
+        })
+    }
+
+    fn is_ordered(&self, model: &M) -> bool {
+        // The `ActorModelState`'s own fields have the least indentation.
+        let text = |it: &M::State| format!("{:#?}", (self.state)(it));
+        (model.init_states().iter()).any(|it| text(it).contains("\n    network: Ordered("))
+    }
+
+    /// Detects a lossy network. Finds the first state with a message in flight, and checks whether
+    /// that state enables a `Drop` action.
+    fn is_lossy(&self, model: &M) -> bool {
+        let (mut states, seen) = (VecDeque::from(model.init_states()), Distinct::new(Bits64));
+        for _ in 0..PROBED_MAX {
+            let Some(state) = states.pop_front() else {
+                break;
+            };
+            let mut actions = Vec::new();
+            model.actions(&state, &mut actions);
+            let has = |variant| actions.iter().any(|action| is_variant(action, variant));
+            if has("Drop") || has("Deliver") {
+                return has("Drop");
+            }
+            states.extend(model.next_states(&state).into_iter().filter(|next| {
+                model.within_boundary(next) && seen.identify(next, fingerprint(next, Bits64)).is_new
+            }));
+        }
+        false
+    }
+}
+
+fn class(fingerprint: Fingerprint) -> u64 {
+    (fingerprint >> 64) as u64
+}
+
+/// Formats `value` with `Debug`, and calls `take` on each string that the formatter writes, such as
+/// a field name. Stops when `take` returns false.
+fn scan(value: &dyn Debug, take: impl FnMut(&str) -> bool) {
+    struct Scanner<F>(F);
+    impl<F: FnMut(&str) -> bool> Write for Scanner<F> {
+        fn write_str(&mut self, piece: &str) -> fmt::Result {
+            (self.0)(piece).then_some(()).ok_or(fmt::Error)
+        }
+    }
+    // An error only means that `take` has stopped the output.
+    let _ = write!(Scanner(take), "{value:?}");
+}
+
+fn is_variant(action: &dyn Debug, variant: &str) -> bool {
+    let mut is_it = false;
+    scan(action, |first| {
+        is_it = first == variant;
+        false
+    });
+    is_it
+}
+
+/// Hashes the `Debug` output of `value`. The hash ignores the order of the characters, because
+/// equal hash sets can print in different orders.
+fn hash_of_characters(value: &dyn Debug) -> Fingerprint {
+    let mut sum = 0_u64;
+    scan(value, |piece| {
+        let hashes = piece.bytes().map(|byte| class(fingerprint(&byte, Bits64)));
+        sum = hashes.fold(sum, u64::wrapping_add);
+        true
+    });
+    fingerprint(&sum, Bits64)
+}
+
+/// If `action` is a delivery, identifies its link by hashing the sender and the receiver.
+///
+/// A delivery prints as `Deliver { src: .., dst: .., msg: .. }`, so this function hashes the
+/// `Debug` output only up to the word `msg`.
+fn link(action: &dyn Debug) -> Option<u64> {
+    is_variant(action, "Deliver").then(|| {
+        let mut hash = 0;
+        scan(action, |piece| {
+            hash = fingerprint(&(hash, piece), Bits64);
+            piece != "msg"
+        });
+        class(hash)
+    })
+}
+
+/// For a `SelectRandom` action, hashes the actor and the key that names the random choice. The hash
+/// omits the chosen value, so fairness requires only that the actor eventually picks some value.
+fn choice(action: &dyn Debug) -> Option<u64> {
+    let text = is_variant(action, "SelectRandom").then(|| format!("{action:?}"))?;
+    let (actor_and_key, _) = text.split_once("\", random: ")?;
+    Some(class(fingerprint(&actor_and_key, Bits64)))
+}
+
+/// Runs `probe`, and returns false if the model panics. The panic can be ignored here, because the
+/// search will hit it again and report it with a trace.
+pub fn probed(probe: impl FnOnce() -> bool) -> bool {
+    catch_unwind(AssertUnwindSafe(probe)).unwrap_or(false)
+}
+
+/// Whether `M` has the state and action types of an `ActorModel`. This can also be true of a model
+/// that wraps an `ActorModel`.
+pub fn is_actor_model<M: Model>() -> bool {
+    is_like::<M::State, ActorModelState<()>>() && has_actor_actions::<M>()
+}
+
+/// Whether `M` has the action type of an `ActorModel`. Its state type may differ.
+pub fn has_actor_actions<M: Model>() -> bool {
+    is_like::<M::Action, ActorModelAction<(), (), ()>>()
+}
+
+/// Whether two types differ at most in their type parameters.
+fn is_like<T, U>() -> bool {
+    type_name::<T>().split('<').next() == type_name::<U>().split('<').next()
+}

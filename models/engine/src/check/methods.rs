@@ -1,0 +1,227 @@
+//! The searches behind one interface: when each applies, what it covers, and how it runs.
+//!
+//! The calls that lead to the walks and to Stateright's searches are `#[inline]`. The calling package
+//! therefore compiles those, which is far cheaper if that package is not optimised.
+
+use stateright::Model;
+
+use super::{Check, Kind, Task, selected};
+use crate::properties::{Exploration, Parts, Property, Run};
+use crate::search::actors::erased::Synchrony;
+use crate::search::actors::{
+    DELIVERIES_END, Declined, Facts, PhasedAction, Reduced, explore_timed, explore_tuples,
+};
+use crate::search::erased::{ErasedModel, check_erased, erased_exploration, walk_erased};
+use crate::search::stateright_engine::StaterightSearch;
+use crate::search::{Search, Settings, Walks};
+
+/// The reason shown to the user when subsumption does not support this kind of model.
+pub const NO_PROTOCOL: &str = "it needs a protocol in Quorate's own environment, or an `ActorModel` whose properties ignore the network";
+
+/// A kind of search.
+#[derive(Clone, Copy)]
+pub enum Method {
+    /// Checks the safety of actors, one term or ballot at a time.
+    Rounds,
+    /// Skips a state of actors if another differs only by having more messages.
+    Subsumption,
+    /// Visits every state before stabilisation, and continues with the timers' durations.
+    Timed,
+    /// Visits every state.
+    Full,
+    /// Checks only state properties.
+    Stateright(StaterightSearch),
+    /// Finds examples and counterexamples of state and step properties, but proves nothing.
+    Walks(Walks),
+}
+
+/// The runs in which a search evaluates a state or step property.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub enum Coverage {
+    /// The model has only one phase.
+    AllRuns,
+    BeforeStabilisation,
+    BothPhases,
+    /// The model is timed from its start.
+    TimedRuns,
+    /// The model is timed from its start, but the search cannot evaluate the property in timed runs.
+    NoRun,
+}
+
+impl Method {
+    /// The searches to try, in order. The last one never declines.
+    pub(super) fn candidates(
+        check: &Check,
+        foreign: Option<StaterightSearch>,
+        settings: &Settings<'_>,
+    ) -> Vec<Self> {
+        if let Some(only) =
+            (foreign.map(Self::Stateright)).or(settings.options.walks.map(Self::Walks))
+        {
+            return vec![only];
+        }
+        let reduces = settings.search != Search::Full && !check.is_timed_from_start();
+        let all = [
+            (Self::Rounds, reduces && check.outside_rounds.is_some()),
+            (Self::Subsumption, reduces),
+            (
+                Self::Timed,
+                check.phases().is_some_and(|it| it.durations.is_some()),
+            ),
+            (Self::Full, true),
+        ];
+        all.iter().filter(|it| it.1).map(|it| it.0).collect()
+    }
+
+    /// Whether this is one of Quorate's exhaustive searches. Only those follow a run beyond
+    /// stabilisation, and support symmetry and a depth bound.
+    pub fn is_own_search(self) -> bool {
+        !matches!(self, Self::Stateright(_) | Self::Walks(_))
+    }
+
+    pub fn coverage(self, check: &Check, property: &str) -> Coverage {
+        let Some(phases) = check.phases() else {
+            return Coverage::AllRuns;
+        };
+        let continues = self.is_own_search() && phases.throughout.contains(&property);
+        match (phases.is_timed_from_start, continues) {
+            (false, false) => Coverage::BeforeStabilisation,
+            (false, true) => Coverage::BothPhases,
+            (true, true) => Coverage::TimedRuns,
+            (true, false) => Coverage::NoRun,
+        }
+    }
+
+    #[inline]
+    fn search(self, task: &Task<'_>) -> Result<Reduced<ErasedModel>, Declined> {
+        let Task {
+            check,
+            model,
+            settings,
+            ..
+        } = task;
+        let (properties, _) = selected(check.claimed.parts(), &task.names);
+        let mut facts = Facts::default();
+        let exploration = match self {
+            Self::Rounds | Self::Subsumption => {
+                return task.on_actors(&|parts| {
+                    if check.has_representative || settings.depth_max != usize::MAX {
+                        return Err(Declined::new(
+                            "it supports neither symmetry nor a depth bound",
+                        ));
+                    }
+                    let mut scopes = check.scopes.clone();
+                    scopes.rounds.take_if(|_| matches!(self, Self::Subsumption));
+                    let early = |it: Reduced<_>| {
+                        task.early.expect("it is wanted")(task.erased(it.exploration))
+                    };
+                    explore_tuples(parts, &scopes, (settings, task.early.and(Some(&early))))
+                });
+            }
+            Self::Timed => {
+                return task.on_actors(&|parts| {
+                    let is_timed =
+                        |it: &&str| *it == DELIVERIES_END || parts.0.throughout.contains(it);
+                    match task.names.iter().any(is_timed) {
+                        true => Ok(explore_timed(parts, &check.scopes, settings)),
+                        false => Err(Declined::new("no property depends on the durations")),
+                    }
+                });
+            }
+            Self::Full => (check.full)(task),
+            Self::Stateright(search) => check_erased(model, &properties, search, settings),
+            Self::Walks(walks) => {
+                let (found, taken) = walk_erased(model, &properties, walks, settings);
+                facts.walks = Some(taken);
+                found
+            }
+        };
+        Ok(Reduced { exploration, facts })
+    }
+}
+
+/// Runs the first of `methods` that does not decline, and tells the user why a reduction did.
+#[inline]
+pub(super) fn first_applicable(
+    methods: &[Method],
+    task: &Task<'_>,
+) -> (Method, Reduced<ErasedModel>) {
+    let (scopes, mut rounds) = (&task.check.scopes, None);
+    for method in methods {
+        match (method, method.search(task)) {
+            (_, Ok(mut result)) => {
+                result.facts.rounds = result.facts.rounds.or(rounds);
+                return (*method, result);
+            }
+            (Method::Rounds, Err(Declined(why))) => {
+                eprintln!("note: rounds are not used, because {why}");
+                rounds = Some(format!("not used, because {why}"));
+            }
+            (Method::Subsumption, Err(Declined(why))) => {
+                let mut settings = task.settings.clone();
+                settings.explains_search |= scopes.has_ignore_network || !scopes.typed.is_empty();
+                settings.decline(&why);
+            }
+            (_, Err(_)) => {}
+        }
+        task.phases().inspect(|it| it.forget_marks());
+    }
+    unreachable!("the last method never declines")
+}
+
+type ActorSearch<'a> = dyn Fn(Parts<'_, Synchrony>) -> Result<Reduced<Synchrony>, Declined> + 'a;
+
+impl Task<'_> {
+    pub(super) fn phases(&self) -> Option<&Synchrony> {
+        (self.check.kind == Kind::Phased).then(|| self.model.revealed())
+    }
+
+    fn on_actors(&self, search: &ActorSearch<'_>) -> Result<Reduced<ErasedModel>, Declined> {
+        let actors = (self.check.actors.as_ref()).ok_or_else(|| Declined::new(NO_PROTOCOL))?;
+        let (properties, fairness) = selected(actors.parts(), &self.names);
+        let asynchronous = actors.model.narrowed(false, false);
+        let model = self.phases().unwrap_or(&asynchronous);
+        let Reduced { exploration, facts } = search((model, &properties, fairness))?;
+        let exploration = self.erased(exploration);
+        Ok(Reduced { exploration, facts })
+    }
+
+    /// Converts a result of the actors' searches into one of the check's own model.
+    fn erased(&self, found: Exploration<Synchrony>) -> Exploration<ErasedModel> {
+        let Some(actors) = self
+            .check
+            .actors
+            .as_ref()
+            .filter(|_| self.phases().is_none())
+        else {
+            return erased_exploration(found);
+        };
+        // An `ActorModel` state records the last delivered message, but the `PartialSynchrony`
+        // wrapper clears that field. So replay each run. Both models sort their actions alike.
+        let replayed = |run: &Run<Synchrony>| {
+            let mut own = Run::<ErasedModel>::of(self.model.init_states().pop()?);
+            for (state, (taken, _)) in run.states().zip(&run.steps) {
+                let (mut theirs, mut ours) = (Vec::new(), Vec::new());
+                actors.model.model.actions(&state.actors, &mut theirs);
+                self.model.actions(own.last(), &mut ours);
+                let at = theirs
+                    .into_iter()
+                    .position(|it| PhasedAction::Actors(it) == *taken)?;
+                let action = ours.into_iter().nth(at)?;
+                own.steps
+                    .push((action.clone(), self.model.next_state(own.last(), action)?));
+            }
+            Some(own)
+        };
+        let property = |lifted: &Property<Synchrony>| {
+            selected(self.check.claimed.parts(), &[lifted.name])
+                .0
+                .remove(0)
+        };
+        found.map(
+            &property,
+            &|it| replayed(it).expect("the run has been replayed"),
+            &|_| None,
+        )
+    }
+}

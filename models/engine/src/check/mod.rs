@@ -1,0 +1,225 @@
+//! Checks a user's model, in three stages:
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `declaration` | collects the typed model and its properties, and erases them into a [`Check`] |
+//! | `methods` | chooses a search, says what it covers, and runs it |
+//! | `verdicts` | turns the search's result into the final verdicts |
+
+use std::sync::Arc;
+
+use stateright::Model;
+
+use crate::properties::{Checkable, Claimed, Exploration, Fairness, Parts, Property, Strength};
+use crate::search::Settings;
+use crate::search::actors::erased::Synchrony;
+use crate::search::actors::{DELIVERIES_END, Scopes};
+use crate::search::erased::{ErasedModel, revealed_exploration};
+use crate::search::stateright_engine::StaterightSearch;
+
+mod declaration;
+mod fairness;
+mod methods;
+mod stop;
+mod symmetry;
+mod verdicts;
+
+pub use declaration::Declaration;
+pub use fairness::Actors;
+pub use methods::{Coverage, Method, NO_PROTOCOL};
+pub use stop::Stop;
+pub use verdicts::Checked;
+
+/// The name under which a report lists `safety_after_stabilisation` as unchecked.
+pub const LATE_SAFETY: &str = "safety after stabilisation";
+
+/// Decides the properties of a Stateright model, within its boundary.
+///
+/// `eventually` must hold on every fair run, even on one that ends in a cycle. A fair run of a plain
+/// model stops only if no action can change the state. A fair run of an `ActorModel` also takes each
+/// delivery, timeout, recovery and random choice that stays enabled.
+pub fn check<M: Checkable>(model: M, settings: &Settings<'_>) -> Exploration<M> {
+    let declaration = Declaration::new(model);
+    let checked = declaration.erase().run(None, settings, None);
+    revealed_exploration(checked.found, &declaration.properties)
+}
+
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub enum Kind {
+    Plain,
+    /// The model has the actions of an `ActorModel`, but states of its own.
+    WrappedActors,
+    /// The model has the states and the actions of an `ActorModel`.
+    Actors,
+    /// The model is a `PartialSynchrony`.
+    Phased,
+}
+
+/// A [`Declaration`] without its types.
+pub struct Check {
+    pub claimed: Claimed<ErasedModel>,
+    pub kind: Kind,
+    /// Whether the default fairness is that of an `ActorModel`.
+    pub has_fair_actors: bool,
+    pub default_strength: Option<Strength>,
+    pub has_representative: bool,
+    pub scopes: Scopes,
+    /// The model as the searches of actors see it.
+    pub actors: Option<Claimed<Synchrony>>,
+    /// If the search goes by rounds, the demands that it leaves unchecked.
+    pub outside_rounds: Option<Vec<&'static str>>,
+    full: FullSearch,
+}
+
+/// The only search that may be compiled for the model's own types.
+type FullSearch = Box<dyn Fn(&Task<'_>) -> Exploration<ErasedModel> + Send + Sync>;
+
+/// Receives verdicts before the search ends.
+pub type Early<'a> = Option<&'a dyn Fn(Exploration<ErasedModel>)>;
+
+/// The input of every search.
+struct Task<'a> {
+    check: &'a Check,
+    /// The check's model, without the actions that the selected properties do not need.
+    model: ErasedModel,
+    /// The selected properties.
+    names: Vec<&'static str>,
+    /// Whether the full search uses the representative.
+    is_symmetric: bool,
+    settings: &'a Settings<'a>,
+    early: Early<'a>,
+}
+
+/// The named properties, with the fairness assumptions that they need.
+pub fn selected<'a, M: Model>(
+    (_, properties, fairness): Parts<'a, M>,
+    names: &[&str],
+) -> (Vec<Property<M>>, &'a [Fairness<M>]) {
+    let mut properties = properties.to_vec();
+    properties.retain(|it| names.contains(&it.name));
+    let has_liveness = properties.iter().any(|it| it.condition.is_liveness());
+    (properties, if has_liveness { fairness } else { &[] })
+}
+
+impl Check {
+    /// The model, if it is partially synchronous.
+    pub fn phases(&self) -> Option<&Synchrony> {
+        (self.kind == Kind::Phased).then(|| self.claimed.model.revealed())
+    }
+
+    fn change_phases(&mut self, change: impl FnOnce(&mut Synchrony)) {
+        if let Some(mut model) = self.phases().cloned() {
+            change(&mut model);
+            self.claimed.model = ErasedModel::new(Arc::new(model));
+        }
+    }
+
+    fn allow_subsumption(&mut self, declared: Synchrony) {
+        self.actors = Some(declared.claimed());
+    }
+
+    fn is_timed_from_start(&self) -> bool {
+        self.phases().is_some_and(|it| it.is_timed_from_start)
+    }
+
+    /// The `ActorModel` that the model is or makes partially synchronous.
+    pub fn actor_model(&self) -> Option<ErasedModel> {
+        let inner = self
+            .phases()
+            .map(|it| ErasedModel::new(Arc::clone(&it.model)));
+        inner.or_else(|| (self.kind == Kind::Actors).then(|| self.claimed.model.clone()))
+    }
+
+    /// Whether the actors give their timers durations that the check ignores.
+    pub fn ignores_durations(&self) -> bool {
+        (self.phases())
+            .is_some_and(|it| it.durations.is_none() && fairness::probed(|| it.sets_durations()))
+    }
+
+    /// The kind with which the user declared `property`. Partial synchrony converts some kinds.
+    pub fn declared_kind(&self, property: &str) -> Option<&'static str> {
+        let own = self.phases()?.own.iter().find(|it| it.name == property)?;
+        Some(own.condition.kind())
+    }
+
+    pub fn forget_symmetry(&mut self) {
+        self.has_representative = false;
+        self.change_phases(|it| it.interchangeable.clear());
+    }
+
+    /// Prefers the search by rounds, which supports neither stabilisation nor liveness.
+    pub fn go_by_rounds(&mut self) {
+        if self.is_timed_from_start() {
+            return;
+        }
+        let liveness = (self.claimed.properties).extract_if(.., |it| it.condition.is_liveness());
+        let mut unchecked = Vec::from_iter(liveness.map(|it| it.name));
+        self.change_phases(|it| {
+            unchecked.extend((!it.throughout.is_empty()).then_some(LATE_SAFETY));
+            (it.stabilises, it.throughout) = (false, Vec::new());
+        });
+        self.outside_rounds = Some(unchecked);
+    }
+
+    /// The properties that `settings` select.
+    pub fn names(&self, settings: &Settings<'_>) -> Vec<&'static str> {
+        let all = self.claimed.properties.iter().map(|it| it.name);
+        all.filter(|it| settings.properties.is_none_or(|names| names.contains(it)))
+            .collect()
+    }
+
+    /// Decides the selected properties, by one of Stateright's searches if `foreign` names one.
+    #[inline]
+    pub fn run(
+        &self,
+        foreign: Option<StaterightSearch>,
+        settings: &Settings<'_>,
+        early: Early<'_>,
+    ) -> Checked {
+        let mut settings = settings.clone();
+        (
+            settings.decides_within_boundary,
+            settings.names_nondeterminism,
+        ) = (true, true);
+        let methods = Method::candidates(self, foreign, &settings);
+        let task = self.task(methods[0], &settings, early);
+        let (method, result) = methods::first_applicable(&methods, &task);
+        verdicts::conclude(&task, method, result)
+    }
+
+    fn task<'a>(
+        &'a self,
+        method: Method,
+        settings: &'a Settings<'a>,
+        early: Early<'a>,
+    ) -> Task<'a> {
+        let mut names = self.names(settings);
+        let (properties, _) = selected(self.claimed.parts(), &names);
+        let liveness = properties.iter().find(|it| it.condition.is_liveness());
+        let mut is_symmetric =
+            self.has_representative && method.is_own_search() && !names.is_empty();
+        if let Some(Property { name, .. }) = liveness.filter(|_| is_symmetric) {
+            eprintln!(
+                "note: searching without symmetry, which could hide a cycle that violates {name:?}. \
+                 --property selects other properties."
+            );
+            is_symmetric = false;
+        }
+        let mut model = self.claimed.model.clone();
+        if let Some(phases) = self.phases() {
+            let stabilises = method.is_own_search()
+                && (liveness.is_some() || names.iter().any(|it| phases.throughout.contains(it)));
+            let hides_network = !is_symmetric && self.scopes.hide_network(&properties, stabilises);
+            model = ErasedModel::new(Arc::new(phases.narrowed(stabilises, hides_network)));
+            names.extend(liveness.map(|_| DELIVERIES_END));
+        }
+        Task {
+            check: self,
+            model,
+            names,
+            is_symmetric,
+            settings,
+            early,
+        }
+    }
+}

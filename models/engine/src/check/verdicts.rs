@@ -1,0 +1,171 @@
+//! Makes the final verdicts. A search reports what it has found or not found, and these rules
+//! decide what that proves. Reports only add words.
+
+use stateright::Model;
+
+use super::Task;
+use super::methods::{Coverage, Method};
+use super::stop::Stop;
+use crate::properties::{Answer, End, Exploration, Run, SYMMETRIC, Verdict};
+use crate::search::actors::{DELIVERIES_END, Facts, Reduced};
+use crate::search::erased::ErasedModel;
+
+const NO_STEP: &str = "The restrictions remove every step, so only the initial state was checked.";
+const NOBODY_DOWN: &str = "Its list of actors that may stay down is empty.";
+const NO_CRASH: &str = "It tolerates crashes that no run has, because the boundary excludes them.";
+const NEVER_DUE: &str = "Its goal is never false after stabilisation.";
+const NOT_TIMED: &str = "Timed runs need the default engine, and a property that cannot read the \
+                         network: see `ModelCheck::invariant`. `sample` accepts any invariant.";
+
+/// The result of a check.
+pub struct Checked {
+    pub method: Method,
+    pub found: Exploration<ErasedModel>,
+    pub facts: Facts,
+    /// Set if the search stopped where the user asked.
+    pub stop: Option<Stop>,
+    /// Each property that these rules have made vacuous or undecided, with the reason.
+    pub reasons: Vec<(&'static str, &'static str)>,
+    /// Says which steps the user's restrictions removed.
+    pub restrictions: Vec<String>,
+}
+
+pub(super) fn conclude(task: &Task<'_>, method: Method, result: Reduced<ErasedModel>) -> Checked {
+    let mut checked = Checked {
+        method,
+        found: result.exploration,
+        facts: result.facts,
+        stop: None,
+        reasons: Vec::new(),
+        restrictions: Vec::new(),
+    };
+    checked.omit_deliveries_end();
+    checked.apply_coverage(task);
+    checked.excuse_vacuity(task);
+    if method.is_own_search() {
+        checked.apply_stop(task);
+        checked.apply_restrictions(task);
+    }
+    checked
+}
+
+fn leave_undecided(verdict: &mut Verdict<ErasedModel>) {
+    (verdict.answer, verdict.is_vacuous) = (Answer::Undecided, false);
+}
+
+fn is_safety(verdict: &Verdict<ErasedModel>) -> bool {
+    !verdict.property.condition.is_liveness() && !verdict.property.condition.witness_is_example()
+}
+
+impl Checked {
+    /// Whether the search visited every state within the model's boundary.
+    pub fn is_exhausted(&self) -> bool {
+        self.stop.is_none() && matches!(self.found.end, End::Exhausted | End::Boundary(_))
+    }
+
+    /// A copy of the search's result, with the number of random walks.
+    pub fn searched(&self) -> (Exploration<ErasedModel>, Option<u64>) {
+        let run = |it: &Run<ErasedModel>| Run {
+            initial: it.initial.clone(),
+            steps: it.steps.clone(),
+            cycle: it.cycle,
+        };
+        (
+            self.found.map(&Clone::clone, &run, &|it| Some(it.clone())),
+            self.facts.walks,
+        )
+    }
+
+    /// The built-in property has a verdict only if it is violated or cannot be checked.
+    fn omit_deliveries_end(&mut self) {
+        let is_refused = self
+            .facts
+            .refused
+            .iter()
+            .any(|it| it.name == DELIVERIES_END);
+        (self.found.verdicts).retain(|it| {
+            it.property.name != DELIVERIES_END || it.answer == Answer::Fails || is_refused
+        });
+    }
+
+    /// Finding nothing proves nothing if the search covers no run.
+    fn apply_coverage(&mut self, task: &Task<'_>) {
+        for it in &mut self.found.verdicts {
+            let name = it.property.name;
+            if it.witness.is_none()
+                && task.names.contains(&name)
+                && !it.property.condition.is_liveness()
+                && self.method.coverage(task.check, name) == Coverage::NoRun
+            {
+                leave_undecided(it);
+                self.reasons.push((name, NOT_TIMED));
+            }
+        }
+    }
+
+    /// As in Stateright, an `eventually` property passes if its goal holds initially, unless the
+    /// model has no states. The test of symmetry also passes if it has nothing to test.
+    fn excuse_vacuity(&mut self, task: &Task<'_>) {
+        for Verdict {
+            property,
+            is_vacuous,
+            ..
+        } in &mut self.found.verdicts
+        {
+            let kind =
+                (task.check.declared_kind(property.name)).unwrap_or(property.condition.kind());
+            *is_vacuous &= property.name != SYMMETRIC
+                && (kind != "eventually" || self.found.progress.unique == 0);
+        }
+    }
+
+    /// Under a depth bound, only a safety property that is expected to hold passes without a run.
+    fn apply_stop(&mut self, task: &Task<'_>) {
+        let found = &mut self.found;
+        let mut open = found.verdicts.iter_mut().filter(|it| it.witness.is_none());
+        match found.end {
+            End::Found if open.all(|it| it.property.name == SYMMETRIC) => {
+                found.verdicts.retain(|it| it.witness.is_some());
+                self.stop = Some(Stop::Decided);
+            }
+            End::Boundary(_) if found.progress.frontier > 0 => {
+                open.filter(|it| !is_safety(it) || !it.as_expected())
+                    .for_each(leave_undecided);
+                self.stop = Some(Stop::Depth(task.settings.depth_max));
+            }
+            _ => {}
+        }
+    }
+
+    /// A pass is vacuous if the user's restrictions, such as `within_boundary` or `postpone`, have
+    /// left the property untested.
+    fn apply_restrictions(&mut self, task: &Task<'_>) {
+        let mut removes_all = matches!(self.found.end, End::Boundary(_))
+            && self.found.progress.unique <= task.model.init_states().len();
+        let mut vacuous = Vec::new();
+        if let Some(phases) = task.phases().filter(|_| self.is_exhausted()) {
+            let found = phases.restrictions();
+            (removes_all, self.restrictions) = (found.remove_all, found.lines);
+            vacuous.push((found.tolerate_nobody, NOBODY_DOWN));
+            if self.facts.tuples.is_none() {
+                vacuous.extend([(found.lack_crashes, NO_CRASH), (found.never_due, NEVER_DUE)]);
+            }
+        }
+        for it in self.found.verdicts.iter_mut().filter(|it| it.holds()) {
+            let name = it.property.name;
+            let why = match self.method.coverage(task.check, name) {
+                Coverage::AllRuns | Coverage::BeforeStabilisation
+                    if removes_all && is_safety(it) && name != SYMMETRIC =>
+                {
+                    Some(NO_STEP)
+                }
+                _ => vacuous
+                    .iter()
+                    .find(|it| it.0.contains(&name))
+                    .map(|it| it.1),
+            };
+            it.is_vacuous |= why.is_some();
+            self.reasons.extend(why.map(|it| (name, it)));
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! Erases the types of an actor model.
+//!
+//! The result is an `ActorModel` again, whose values are behind trait objects. They compare, hash
+//! and print as the typed values do, so both models have the same runs and the same reports. Only
+//! the conversions in this folder are compiled for each model.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use stateright::actor::{Actor, ActorModel, ActorModelState, Envelope, Id, Out};
+
+use super::model::types::{self, CheckableActor, History};
+use super::model::{self, PartialSynchrony};
+use crate::search::erased::{ErasedState, Key};
+
+mod declarations;
+mod values;
+
+pub use declarations::{erased_fairness, erased_representative, phased_representative};
+use values::{erased_commands, map_network, stepped, with_revealed};
+
+pub type ErasedActors = ActorModel<ErasedActor, ErasedActor, ErasedState>;
+pub type ActorsState = ActorModelState<ErasedActor, ErasedState>;
+pub type Synchrony = PartialSynchrony<ErasedActor, ErasedActor, ErasedState>;
+pub type State = model::State<ErasedActor, ErasedState>;
+pub type Action = types::Action<ErasedActor>;
+
+/// The user's code in an `ActorModel`.
+trait Handlers: Send + Sync {
+    fn name(&self, index: usize) -> String;
+    fn start(
+        &self,
+        id: Id,
+        storage: Option<&ErasedState>,
+        out: &mut Out<ErasedActor>,
+    ) -> ErasedState;
+    fn handle(
+        &self,
+        id: Id,
+        state: &mut Cow<ErasedState>,
+        input: Input<'_>,
+        out: &mut Out<ErasedActor>,
+    );
+    fn record(
+        &self,
+        is_received: bool,
+        history: &ErasedState,
+        envelope: Envelope<&Key>,
+    ) -> Option<ErasedState>;
+    fn is_within(&self, state: &ActorsState) -> bool;
+}
+
+enum Input<'a> {
+    Message(Id, &'a Key),
+    Timeout(&'a Key),
+    Random(&'a Key),
+}
+
+impl<A: CheckableActor, C: Send + Sync, H: History + 'static> Handlers for ActorModel<A, C, H> {
+    fn name(&self, index: usize) -> String {
+        self.actors[index].name()
+    }
+
+    fn start(
+        &self,
+        id: Id,
+        storage: Option<&ErasedState>,
+        out: &mut Out<ErasedActor>,
+    ) -> ErasedState {
+        let (storage, mut own) = (storage.map(ErasedState::revealed).cloned(), Out::new());
+        let state = self.actors[usize::from(id)].on_start(id, &storage, &mut own);
+        erased_commands(own, out);
+        ErasedState::new(state)
+    }
+
+    fn handle(
+        &self,
+        id: Id,
+        state: &mut Cow<ErasedState>,
+        input: Input<'_>,
+        out: &mut Out<ErasedActor>,
+    ) {
+        let actor = &self.actors[usize::from(id)];
+        stepped(state, out, |state, out| match input {
+            Input::Message(src, it) => actor.on_msg(id, state, src, it.cloned(), out),
+            Input::Timeout(it) => actor.on_timeout(id, state, it.revealed(), out),
+            Input::Random(it) => actor.on_random(id, state, it.revealed(), out),
+        });
+    }
+
+    fn record(
+        &self,
+        is_received: bool,
+        history: &ErasedState,
+        Envelope { src, dst, msg }: Envelope<&Key>,
+    ) -> Option<ErasedState> {
+        let record = match is_received {
+            true => self.record_msg_in,
+            false => self.record_msg_out,
+        };
+        let msg = msg.revealed();
+        record(&self.cfg, history.revealed(), Envelope { src, dst, msg }).map(ErasedState::new)
+    }
+
+    fn is_within(&self, state: &ActorsState) -> bool {
+        with_revealed(state, &|it| (self.within_boundary)(&self.cfg, it))
+    }
+}
+
+/// The actor with this index in a typed model. It also serves as the erased model's `cfg`.
+pub struct ErasedActor(Arc<dyn Handlers>, usize);
+
+impl Actor for ErasedActor {
+    type Msg = Key;
+    type Timer = Key;
+    type Random = Key;
+    type State = ErasedState;
+    type Storage = ErasedState;
+
+    fn on_start(&self, id: Id, storage: &Option<ErasedState>, out: &mut Out<Self>) -> ErasedState {
+        self.0.start(id, storage.as_ref(), out)
+    }
+
+    fn on_msg(&self, id: Id, state: &mut Cow<ErasedState>, src: Id, msg: Key, out: &mut Out<Self>) {
+        self.0.handle(id, state, Input::Message(src, &msg), out);
+    }
+
+    fn on_timeout(&self, id: Id, state: &mut Cow<ErasedState>, timer: &Key, out: &mut Out<Self>) {
+        self.0.handle(id, state, Input::Timeout(timer), out);
+    }
+
+    fn on_random(&self, id: Id, state: &mut Cow<ErasedState>, random: &Key, out: &mut Out<Self>) {
+        self.0.handle(id, state, Input::Random(random), out);
+    }
+
+    fn name(&self) -> String {
+        self.0.name(self.1)
+    }
+}
+
+fn erased_model<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
+    model: &Arc<ActorModel<A, C, H>>,
+) -> ErasedActors {
+    let actor = |index| ErasedActor(Arc::clone(model) as _, index);
+    ActorModel {
+        actors: (0..model.actors.len()).map(actor).collect(),
+        cfg: actor(0),
+        init_history: ErasedState::new(model.init_history.clone()),
+        init_network: map_network(&model.init_network, |it| Key::of(it.clone())),
+        lossy_network: model.lossy_network,
+        max_crashes: model.max_crashes,
+        properties: Vec::new(),
+        record_msg_in: |cfg, history, it| cfg.0.record(true, history, it),
+        record_msg_out: |cfg, history, it| cfg.0.record(false, history, it),
+        within_boundary: |cfg, state| cfg.0.is_within(state),
+    }
+}

@@ -1,0 +1,538 @@
+//! Runs the model on ids. Looks up the states and messages that the ids stand for, and passes them
+//! to the user's handlers and properties.
+
+use std::any::Any;
+use std::borrow::Cow;
+use std::hash::{BuildHasher, Hash, Hasher};
+use std::sync::Arc;
+
+use foldhash::fast::RandomState;
+use hashbrown::HashTable;
+use itertools::Itertools;
+use stateright::Model;
+use stateright::actor::Actor;
+use stateright::actor::{
+    self, ActorModelAction, Command, Envelope, Network, Out, Timers, is_no_op, is_no_op_with_timer,
+};
+
+use super::group::Generator;
+use super::network::{HISTORY, Kind, LOCALS, NONE};
+use super::parts::{Local, Mirrors, Tables};
+use super::table::Id;
+use super::terms::{Event, Goals, Input, Outcome, Part, Record, locals};
+use super::typed::Typed;
+use crate::properties::Property;
+use crate::search::FingerprintBits::Bits128;
+use crate::search::actors::Declined;
+use crate::search::actors::erased::{Action, ErasedActor, State, Synchrony};
+use crate::search::actors::model::Mark;
+use crate::search::actors::model::renaming::{IdPermutation, Renaming};
+use crate::search::actors::model::span::Span;
+use crate::search::erased::{ErasedState, Key};
+use crate::search::fingerprint::fingerprint;
+use crate::search::short::{Short, sort_short};
+use crate::search::synchronous::{Mask, each};
+
+/// A model that works on the ids of interned values. It caches no results.
+///
+/// A `running` argument lists each actor's local state, with `NONE` for an actor that is down.
+pub struct IdModel {
+    pub model: Synchrony,
+    properties: Vec<Property<Synchrony>>,
+    parts: Mirrors<ErasedActor, ErasedState>,
+    /// The search stores a state as ids, but some properties need the whole state as a Rust value.
+    /// The ids are decoded into this buffer, which is reused between evaluations.
+    evaluated: Option<Typed<ErasedActor, ErasedState>>,
+    initial: (Vec<Id>, Vec<Id>),
+}
+
+struct ByteCount(usize);
+
+impl Hasher for ByteCount {
+    fn write(&mut self, bytes: &[u8]) {
+        self.0 += bytes.len();
+    }
+
+    fn finish(&self) -> u64 {
+        self.0 as u64
+    }
+}
+
+fn local_of(state: &State, actor: usize) -> Local<ErasedActor> {
+    let timers = state.clocks.iter().flat_map(|it| &it.timers);
+    let own = timers.filter(|((id, _), _)| usize::from(*id) == actor);
+    Local {
+        spans: (own.map(|((_, timer), clock)| (timer.clone(), clock.span))).collect(),
+        ..Local::of(&state.actors, actor)
+    }
+}
+
+fn renamed(
+    local: &Local<ErasedActor>,
+    renaming: &Renaming<ErasedActor, ErasedState>,
+    to: &IdPermutation,
+) -> Local<ErasedActor> {
+    let (mut timers, mut choices) = (Timers::new(), local.choices.clone());
+    for timer in local.timers.iter() {
+        timers.set((renaming.timer)(timer, to));
+    }
+    for option in choices.map.values_mut().flatten() {
+        *option = (renaming.random)(option, to);
+    }
+    let spans = (local.spans.iter()).map(|(timer, span)| ((renaming.timer)(timer, to), *span));
+    Local {
+        actor: to.0[local.actor],
+        state: Arc::new((renaming.state)(&local.state, to)),
+        timers,
+        is_crashed: local.is_crashed,
+        choices,
+        storage: (local.storage.as_ref()).map(|it| (renaming.storage)(it, to)),
+        spans: spans.sorted_short_by(|it| it.0.clone()).collect(),
+    }
+}
+
+impl IdModel {
+    pub fn new(model: &Synchrony, properties: &[Property<Synchrony>]) -> Result<Self, Declined> {
+        let Some(state) = model.init_states().pop() else {
+            return Err(Declined::new("the initial state is outside the boundary"));
+        };
+        let mut ids = Self {
+            model: model.clone(),
+            properties: properties.to_vec(),
+            parts: Mirrors::new(
+                &Tables::default(),
+                Kind::Duplicating,
+                model.model.actors.len(),
+            ),
+            evaluated: None,
+            initial: Default::default(),
+        };
+        ids.initial = ids.ids_of(&state);
+        sort_short(&mut ids.initial.1, |it| ids.parts.envelopes.hash(*it));
+        Ok(ids)
+    }
+
+    /// Interns the parts of `state`, and returns two lists of ids:
+    ///
+    /// 1. `[history variable, NONE, state of actor 0, state of actor 1, ...]`. The second position
+    ///    is reserved for the last delivered message, which this function ignores.
+    /// 2. The messages in flight. Messages on the same link keep their order.
+    pub fn ids_of(&mut self, state: &State) -> (Vec<Id>, Vec<Id>) {
+        let actors = 0..self.model.model.actors.len();
+        let mut tuple = vec![
+            self.parts.histories.intern(state.actors.history.clone()),
+            NONE,
+        ];
+        tuple.extend(actors.map(|actor| self.parts.locals.intern(local_of(state, actor))));
+        (tuple, self.parts.copies(&state.actors.network))
+    }
+
+    pub fn envelope(&mut self, envelope: Envelope<Key>) -> Id {
+        self.parts.envelopes.intern(envelope)
+    }
+
+    fn timeout(&mut self, actor: usize, timer: Key) -> Id {
+        (self.parts.actions).intern(ActorModelAction::Timeout(actor.into(), timer))
+    }
+
+    pub fn actions(&self, (actor, input): Event) -> Vec<Action> {
+        match input {
+            Input::Deliver(envelope) => {
+                let Envelope { src, dst, msg } = self.parts.envelopes.get(envelope).clone();
+                vec![ActorModelAction::Deliver { src, dst, msg }]
+            }
+            Input::Timeout(id) | Input::Choose(id) => vec![self.parts.actions.get(id).clone()],
+            Input::Restart => vec![
+                ActorModelAction::Crash(actor.into()),
+                ActorModelAction::Recover(actor.into()),
+            ],
+        }
+    }
+
+    /// Runs an actor's handler for `input` in the state `local`, as `ActorModel::next_state` does.
+    /// Returns the actor's new state, or `None` if the step is skipped as a no-op.
+    ///
+    /// The handler writes its commands, such as sends, to `out`. The caller must execute them.
+    fn handle(
+        &self,
+        local: Id,
+        input: Input,
+        out: &mut Out<ErasedActor>,
+    ) -> Option<Cow<'_, Local<ErasedActor>>> {
+        let (model, old) = (&self.model.model, self.parts.locals.get(local));
+        let (id, actor) = (old.actor.into(), &model.actors[old.actor]);
+        let (mut next, mut state) = (Cow::Borrowed(old), Cow::Borrowed(&*old.state));
+        match input {
+            Input::Deliver(envelope) => {
+                let Envelope { src, msg, .. } = self.parts.envelopes.get(envelope);
+                actor.on_msg(id, &mut state, *src, msg.clone(), out);
+                if is_no_op(&state, out) && !matches!(model.init_network, Network::Ordered(_)) {
+                    return None;
+                }
+            }
+            Input::Timeout(action) | Input::Choose(action) => {
+                match self.parts.actions.get(action) {
+                    ActorModelAction::Timeout(_, timer) => {
+                        actor.on_timeout(id, &mut state, timer, out);
+                        if is_no_op_with_timer(&state, out, timer) && self.model.durations.is_none()
+                        {
+                            return None;
+                        }
+                        next.to_mut().timers.cancel(timer);
+                    }
+                    ActorModelAction::SelectRandom { key, random, .. } => {
+                        actor.on_random(id, &mut state, random, out);
+                        next.to_mut().choices.remove(key);
+                    }
+                    _ => unreachable!("only timeouts and choices have ids"),
+                }
+            }
+            Input::Restart => {
+                state = Cow::Owned(actor.on_start(id, &old.storage, out));
+                next.to_mut().timers.cancel_all();
+                next.to_mut().choices.map.clear();
+            }
+        }
+        if let Cow::Owned(state) = state
+            && state != *old.state
+        {
+            next.to_mut().state = Arc::new(state);
+        }
+        Some(next)
+    }
+
+    fn changed(&self, before: &ErasedState, record: Record) -> Option<ErasedState> {
+        let model = &self.model.model;
+        let &Envelope { src, dst, ref msg } = self.parts.envelopes.get(record.envelope);
+        let record = match record.is_received {
+            true => model.record_msg_in,
+            false => model.record_msg_out,
+        };
+        record(&model.cfg, before, Envelope { src, dst, msg }).filter(|it| it != before)
+    }
+
+    fn timer(&self, timeout: Id) -> (actor::Id, &Key) {
+        match self.parts.actions.get(timeout) {
+            ActorModelAction::Timeout(id, timer) => (*id, timer),
+            _ => unreachable!("the id is that of a timeout"),
+        }
+    }
+
+    fn running(&self, locals: &[Id]) -> Vec<(actor::Id, &ErasedState)> {
+        let up = locals.iter().filter(|id| **id != NONE);
+        let up = up.map(|id| self.parts.locals.get(*id));
+        up.map(|local| (local.actor.into(), &*local.state))
+            .collect()
+    }
+
+    /// Copies the model for another thread. An id stands for the same value in both copies.
+    pub fn fork(&self) -> Self {
+        Self {
+            model: self.model.clone(),
+            properties: self.properties.clone(),
+            parts: self.parts.clone(),
+            evaluated: None,
+            initial: self.initial.clone(),
+        }
+    }
+
+    /// Makes the values that other threads have interned visible to this thread.
+    pub fn update(&mut self) {
+        self.parts.update();
+    }
+
+    /// The initial state, as two lists of ids. The first list has the history variable and each
+    /// actor's local state. The second list has the envelopes in flight.
+    pub fn initial(&self) -> (&[Id], &[Id]) {
+        (&self.initial.0, &self.initial.1)
+    }
+
+    /// The timeouts and random choices that are enabled in the local state `local`.
+    pub fn inputs(&mut self, local: Id) -> Vec<Input> {
+        let Mirrors {
+            locals, actions, ..
+        } = &mut self.parts;
+        let own = locals.get(local).actions().into_iter().skip(1);
+        let ids = own.map(|action| actions.intern(action)).collect_vec();
+        let ids = ids
+            .into_iter()
+            .sorted_short_by(|id| actions.hash(*id))
+            .dedup();
+        let input = |id| match actions.get(id) {
+            ActorModelAction::Timeout(..) => Input::Timeout(id),
+            _ => Input::Choose(id),
+        };
+        ids.map(input).collect()
+    }
+
+    /// Runs an actor's handler for `input` in the local state `local`. Returns `None` if the model
+    /// skips the step as a no-op. The caller fills in [`Outcome::violated`].
+    pub fn step(&mut self, local: Id, input: Input) -> Option<Outcome> {
+        let (mut out, mut sent, old) = (Out::new(), Vec::new(), self.parts.locals.get(local));
+        let (mut next, actor) = (self.handle(local, input, &mut out)?, old.actor);
+        let set = (self.model.durations.as_ref()).map(|_| self.model.timers_in(&out));
+        for command in out {
+            match command {
+                Command::Send(dst, msg) => sent.push(Envelope {
+                    src: actor.into(),
+                    dst,
+                    msg,
+                }),
+                Command::SetTimer(timer, _) => _ = next.to_mut().timers.set(timer),
+                Command::CancelTimer(timer) => _ = next.to_mut().timers.cancel(&timer),
+                Command::ChooseRandom(key, options) => match options.is_empty() {
+                    true => _ = next.to_mut().choices.remove(&key),
+                    false => next.to_mut().choices.insert(key, options),
+                },
+                Command::Save(storage) => next.to_mut().storage = Some(storage),
+            }
+        }
+        if let (Some(set), Cow::Owned(Local { timers, spans, .. })) = (&set, &mut next) {
+            spans.retain(|it| !set.contains_key(&it.0) && timers.iter().contains(&it.0));
+            for (timer, span) in set {
+                spans.insert(
+                    spans.partition_point(|it| it.0 < *timer),
+                    (timer.clone(), *span),
+                );
+            }
+        }
+        Some(Outcome {
+            changes_state: !Arc::ptr_eq(&next.state, &old.state),
+            is_within_bound: self.model.is_within_bound(&next.state),
+            local: match next {
+                Cow::Owned(next) if next != *old => self.parts.locals.intern(next),
+                _ => local,
+            },
+            sent: sent.into_iter().map(|it| self.envelope(it)).collect(),
+            set: (set
+                .into_iter()
+                .flatten()
+                .map(|it| self.timeout(actor, it.0)))
+            .sorted_short()
+            .collect(),
+            violated: 0,
+        })
+    }
+
+    pub fn recorded(&mut self, history: Id, record: Record) -> Id {
+        let next = self.changed(self.parts.histories.get(history), record);
+        next.map_or(history, |it| self.parts.histories.intern(it))
+    }
+
+    /// Whether the update `record` would change any value of the history variable seen so far.
+    pub fn changes_some_history(&self, record: Record) -> bool {
+        self.parts
+            .histories
+            .values()
+            .any(|it| self.changed(it, record).is_some())
+    }
+
+    /// The number of distinct values of the history variable seen so far.
+    pub fn histories(&self) -> usize {
+        self.parts.histories.values().count()
+    }
+
+    /// Applies each list of updates to each interned history whose id is below `count`.
+    ///
+    /// `result[l][h]` is the id of the history that list `l` produces from history `h`. It is
+    /// `None` if the produced history has no id below `count`.
+    pub fn known_histories_after(
+        &self,
+        lists: &mut dyn Iterator<Item = &[Record]>,
+        count: usize,
+    ) -> Vec<Vec<Option<Id>>> {
+        let (all, hasher, mut ids) = (
+            &self.parts.histories,
+            RandomState::default(),
+            HashTable::new(),
+        );
+        for (id, history) in (0..).zip(all.values().take(count)) {
+            ids.insert_unique(hasher.hash_one(history), id, |id| {
+                hasher.hash_one(all.get(*id))
+            });
+        }
+        let after = |records: &[Record], (id, first): (Id, &ErasedState)| {
+            let last = records.iter().fold(None, |last, it| {
+                self.changed(last.as_ref().unwrap_or(first), *it).or(last)
+            });
+            last.map_or(Some(id), |last| {
+                ids.find(hasher.hash_one(&last), |id| *all.get(*id) == last)
+                    .copied()
+            })
+        };
+        lists
+            .map(|records| {
+                (0..)
+                    .zip(all.values().take(count))
+                    .map(|it| after(records, it))
+                    .collect()
+            })
+            .collect()
+    }
+
+    pub fn renamed(&mut self, part: Part, id: Id, by: &Generator) -> Id {
+        let (renaming, parts) = (&self.model.interchangeable[by.set].1, &mut self.parts);
+        let to = &by.map;
+        match part {
+            Part::Local => parts
+                .locals
+                .intern(renamed(parts.locals.get(id), renaming, to)),
+            Part::History => {
+                (parts.histories).intern((renaming.history)(parts.histories.get(id), to))
+            }
+            Part::Envelope => {
+                let Envelope { src, dst, msg } = parts.envelopes.get(id);
+                let (src, dst, msg) = (to.of(*src), to.of(*dst), (renaming.message)(msg, to));
+                parts.envelopes.intern(Envelope { src, dst, msg })
+            }
+            Part::Action => parts.actions.intern(match parts.actions.get(id).clone() {
+                ActorModelAction::Timeout(actor, timer) => {
+                    ActorModelAction::Timeout(to.of(actor), (renaming.timer)(&timer, to))
+                }
+                ActorModelAction::SelectRandom { actor, key, random } => {
+                    let (actor, random) = (to.of(actor), (renaming.random)(&random, to));
+                    ActorModelAction::SelectRandom { actor, key, random }
+                }
+                _ => unreachable!("only timeouts and choices have ids"),
+            }),
+        }
+    }
+
+    /// Hashes the value behind `id`. Unlike the id, the hash does not depend on thread timing.
+    pub fn hash(&self, part: Part, id: Id) -> u64 {
+        let hash = match part {
+            Part::Local => self.parts.locals.hash(id),
+            Part::History => self.parts.histories.hash(id),
+            Part::Envelope => self.parts.envelopes.hash(id),
+            Part::Action => self.parts.actions.hash(id),
+        };
+        hash as u64
+    }
+
+    pub fn storage_hash(&self, local: Id) -> u64 {
+        fingerprint(&self.parts.locals.get(local).storage, Bits128) as u64
+    }
+
+    /// Estimates the total size of the values whose ids are in `tuple`. The estimate is the number
+    /// of bytes that the values feed to a hasher.
+    pub fn size(&self, tuple: &[Id]) -> usize {
+        let mut count = ByteCount(0);
+        self.parts.histories.get(tuple[HISTORY]).hash(&mut count);
+        self.running(locals(tuple)).hash(&mut count);
+        count.0
+    }
+
+    pub fn state(&self, local: Id) -> &dyn Any {
+        self.parts.locals.get(local).state.as_any()
+    }
+
+    pub fn history(&self, id: Id) -> &dyn Any {
+        self.parts.histories.get(id).as_any()
+    }
+
+    pub fn actor(&self, local: Id) -> usize {
+        self.parts.locals.get(local).actor
+    }
+
+    /// The actor whose timer causes `timeout`.
+    pub fn owner(&self, timeout: Id) -> usize {
+        self.timer(timeout).0.into()
+    }
+
+    /// The sender and the receiver of `envelope`.
+    pub fn link(&self, envelope: Id) -> (usize, usize) {
+        let Envelope { src, dst, .. } = *self.parts.envelopes.get(envelope);
+        (src.into(), dst.into())
+    }
+
+    /// The timers set in state `local`, with their duration ranges. Empty in an untimed model.
+    pub fn spans(&mut self, local: Id) -> Vec<(Id, Span)> {
+        let Local { actor, spans, .. } = self.parts.locals.get(local);
+        let (actor, spans) = (*actor, spans.clone().into_iter());
+        (spans.map(|(timer, span)| (self.timeout(actor, timer), span))).collect()
+    }
+
+    pub fn is_postponed(&self, timeout: Id) -> bool {
+        self.model.is_postponed(self.timer(timeout).1)
+    }
+
+    pub fn is_obsolete(&self, local: Id, envelope: Id) -> bool {
+        let (local, envelope) = (
+            self.parts.locals.get(local),
+            self.parts.envelopes.get(envelope),
+        );
+        (self.model.obsolete.iter()).any(|is_obsolete| is_obsolete(&local.state, &envelope.msg))
+    }
+
+    /// Whether the user's guards on timeouts (set with `due`) allow `timeout` to fire. Returns
+    /// `None` if the model has no such guard.
+    pub fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool> {
+        let (id, timer) = self.timer(timeout);
+        (!self.model.due.is_empty()).then(|| self.model.is_due(&self.running(running), id, timer))
+    }
+
+    pub fn goals(&self, running: &[Id]) -> Goals {
+        let (running, mut goals) = (self.running(running), Goals::default());
+        for (index, liveness) in self.model.liveness.iter().enumerate() {
+            match &liveness.trigger {
+                _ if (liveness.goal)(&running) => {}
+                Some(trigger) if !trigger(&running) => goals.idle |= 1 << index,
+                _ => goals.pending |= 1 << index,
+            }
+        }
+        goals
+    }
+
+    /// Evaluates each property whose bit is set in `open`. The actors in `down` count as crashed.
+    ///
+    /// Returns the result of Stateright's `within_boundary`, and the mask of the properties for
+    /// which `state` is an example or a counterexample.
+    pub fn evaluate(
+        &mut self,
+        (tuple, envelopes): (&[Id], &[Id]),
+        down: &[usize],
+        open: Mask,
+    ) -> (bool, Mask) {
+        let Self {
+            model,
+            properties,
+            parts,
+            evaluated,
+            ..
+        } = self;
+        let mut ids = tuple.to_vec();
+        ids[HISTORY + 1..LOCALS].fill(NONE);
+        envelopes.iter().for_each(|id| parts.send(&mut ids, *id));
+        let evaluate = |actors| {
+            let state: State = Synchrony::unstable(actors);
+            let witnessed =
+                each(open).filter(|it| properties[*it].condition.is_shown_by(model, &state));
+            let witnessed = witnessed.map(|index| 1 << index).sum();
+            let is_within = Model::within_boundary(&*model.model, &state.actors);
+            (state.actors, (is_within, witnessed))
+        };
+        let evaluated = evaluated.get_or_insert_with(|| Typed::new(parts, &ids, Kind::Duplicating));
+        if down.is_empty() {
+            return evaluated.lend(parts, &ids, evaluate);
+        }
+        let crashed = down
+            .iter()
+            .try_fold(evaluated.of(parts, &ids).clone(), |actors, actor| {
+                (model.model).next_state(&actors, ActorModelAction::Crash((*actor).into()))
+            });
+        evaluate(crashed.expect("a crash is always a step")).1
+    }
+
+    /// Whether a step has set a timer to an unsupported duration, such as zero.
+    pub fn is_refused(&self) -> bool {
+        (self.model.durations.as_ref()).is_some_and(|it| it.refusal().is_some())
+    }
+
+    pub fn note(&self, mark: Mark, event: Event) {
+        self.model.note(mark, &self.actions(event)[0]);
+    }
+
+    pub fn describe(&self, event: Event) -> String {
+        self.model.model.format_action(&self.actions(event)[0])
+    }
+}

@@ -1,0 +1,188 @@
+//! Represents the model's values as ids.
+//!
+//! Millions of states share a few thousand local states, envelopes and histories. Values that are
+//! equal under `==` get the same id.
+//!
+//! The searches call the model only through a [`Cache`], which hides the model's types behind ids.
+//! The search code is therefore not generic, and is compiled once for all models.
+
+use std::sync::{Arc, Mutex};
+
+use foldhash::{HashMap, HashSet};
+
+use super::model::Mark;
+use crate::search::distinct::lock;
+use crate::search::synchronous::Mask;
+
+pub mod group;
+mod id_model;
+pub mod lists;
+pub mod network;
+pub mod obsolete;
+pub mod parts;
+mod properties;
+pub mod sets;
+mod symmetry;
+pub mod table;
+mod terms;
+pub mod typed;
+
+use group::{Group, IDENTITY};
+pub use id_model::IdModel;
+pub use properties::Properties;
+use properties::Views;
+use sets::Sets;
+use symmetry::Orbits;
+pub use symmetry::Permutations;
+use table::Id;
+pub use terms::{Event, Goals, Input, Outcome, Part, Record, Tuple, locals};
+
+#[derive(Default)]
+struct Steps {
+    /// Caches the results of `Cache::step`.
+    known: HashMap<(Id, Input), Option<Arc<Outcome>>>,
+    /// Interns the outcomes, because many steps have equal ones.
+    outcomes: HashSet<Arc<Outcome>>,
+}
+
+#[inline]
+pub fn at<T: Default>(list: &mut Vec<T>, index: u32) -> &mut T {
+    if list.len() <= index as usize {
+        list.resize_with(index as usize + 1, T::default);
+    }
+    &mut list[index as usize]
+}
+
+/// One thread's cache of calls to the model. On a miss, the cache also repeats the call with
+/// permuted actor ids, to check that the model has the symmetry that the user declared.
+pub struct Cache {
+    pub model: IdModel,
+    pub group: Arc<Group>,
+    pub properties: Arc<Properties>,
+    /// The cached results of `Self::step`. All threads share them.
+    steps: Arc<Mutex<Steps>>,
+    records: HashMap<(Id, Record), Id>,
+    orbits: Orbits,
+    views: Views,
+    sets: Sets,
+}
+
+impl Cache {
+    pub fn new(model: IdModel, group: Group, properties: Properties) -> Self {
+        Self {
+            model,
+            group: Arc::new(group),
+            views: Views::new(&properties, Mask::MAX),
+            properties: Arc::new(properties),
+            steps: Arc::default(),
+            records: HashMap::default(),
+            orbits: Orbits::default(),
+            sets: Sets::new(None),
+        }
+    }
+
+    /// Returns a cache for another thread. Both caches share the interned values. When the new
+    /// cache checks a state, it evaluates only the properties in `wanted`.
+    pub fn fork(&self, wanted: Mask) -> Self {
+        Self {
+            model: self.model.fork(),
+            group: Arc::clone(&self.group),
+            properties: Arc::clone(&self.properties),
+            steps: Arc::clone(&self.steps),
+            records: HashMap::default(),
+            orbits: self.orbits.fork(),
+            sets: Sets::new(Some(&self.sets)),
+            views: Views::new(&self.properties, wanted),
+        }
+    }
+
+    /// Applies `input` to the actor state `local`. `None` if the model has no such transition.
+    pub fn step(&mut self, local: Id, input: Input) -> Option<Arc<Outcome>> {
+        let known = lock(&self.steps).known.get(&(local, input)).cloned();
+        if let Some(known) = known {
+            return known.inspect(|_| self.model.update());
+        }
+        let images = self.compared_steps(local, input);
+        let own = images[0].1.clone();
+        let Steps { known, outcomes } = &mut *lock(&self.steps);
+        let mut shared = |it: Arc<Outcome>| {
+            outcomes.get(&it).cloned().unwrap_or_else(|| {
+                outcomes.insert(Arc::clone(&it));
+                it
+            })
+        };
+        known.extend(
+            images
+                .into_iter()
+                .map(|(key, outcome)| (key, outcome.map(&mut shared))),
+        );
+        own
+    }
+
+    pub fn recorded(&mut self, history: Id, record: Record) -> Id {
+        if let Some(known) = self.records.get(&(history, record)) {
+            return *known;
+        }
+        let next = self.model.recorded(history, record);
+        for by in self.group.others() {
+            let [before, after] = [history, next].map(|it| self.image(Part::History, it, by));
+            let envelope = self.image(Part::Envelope, record.envelope, by);
+            if self.model.recorded(before, Record { envelope, ..record }) != after {
+                self.refute_history();
+            }
+        }
+        self.records.insert((history, record), next);
+        next
+    }
+
+    /// Returns the value of the model's history variable after one step. In that step, an actor in
+    /// the state `local` handles `input` and sends the messages `sent`.
+    pub fn history_after(&mut self, history: Id, (local, input): (Id, Input), sent: &[Id]) -> Id {
+        let mut has_changed = false;
+        let next = Record::all(input, sent).fold(history, |before, record| {
+            let after = self.recorded(before, record);
+            has_changed |= after != before;
+            after
+        });
+        // Check symmetry by repeating the step with permuted actor ids. The resulting history must
+        // equal `next` under the same permutation. The two can differ if interchangeable actors
+        // send their messages in different orders.
+        for by in self
+            .group
+            .others()
+            .filter(|_| has_changed && sent.len() > 1)
+        {
+            let [before, after] = [history, next].map(|it| self.image(Part::History, it, by));
+            let (local, input) = (
+                self.image(Part::Local, local, by),
+                self.input_image(input, by),
+            );
+            let theirs = self.step(local, input);
+            let records = theirs.iter().flat_map(|it| Record::all(input, &it.sent));
+            if records.fold(before, |it, record| self.recorded(it, record)) != after {
+                self.refute_history();
+            }
+        }
+        next
+    }
+
+    fn refute_history(&self) {
+        (self.group).refute(|| "the history differs from its image".to_owned());
+    }
+
+    /// Records whether a step was taken, disabled, postponed and so on, so that this can be
+    /// reported to the user.
+    pub fn note(&mut self, mark: Mark, (actor, input): Event) {
+        // A timer may contain an actor id, as in `Resend(1)`. With symmetry reduction, the search
+        // may fire `Resend(1)` but never the symmetric `Resend(2)`. Both can fire in the model, so
+        // record the timeout under every permutation of interchangeable actors.
+        let is_timeout = matches!(input, Input::Timeout(_));
+        if is_timeout && !self.orbits.noted.insert((mark, input)) {
+            return;
+        }
+        for by in self.group.all().filter(|by| is_timeout || *by == IDENTITY) {
+            let image = self.input_image(input, by);
+            self.model.note(mark, (actor, image));
+        }
+    }
+}

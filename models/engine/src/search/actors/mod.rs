@@ -1,0 +1,69 @@
+//! Checks models that are built on Stateright's `ActorModel`. `ARCHITECTURE.md` has an example.
+//!
+//! The checks assume partial synchrony, so a run has two phases. At first, faults can occur and
+//! messages can take arbitrarily long. At some point, called *stabilisation*, faults stop and
+//! messages begin to arrive promptly.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `model` | defines the runs and the properties under partial synchrony |
+//! | `erased` | hides the model's types, so that the modules below are compiled only once |
+//! | `ids` | gives ids to the model's values, caches its steps, and checks its symmetry |
+//! | `asynchronous` | searches the phase before stabilisation, and skips subsumed states |
+//! | `stable` | searches the phase after stabilisation, from the states that `asynchronous` finds |
+//! | `rounds` | checks only safety, one term or ballot at a time |
+//! | `sampling` | simulates random runs with message delays |
+//! | `verdicts` | replays each example or counterexample in the `model` |
+//! | `plan`, `phases`, `reduced` | choose how to check each property, and search both phases |
+//! | `full` | visits every state, as a fallback if the reductions do not apply |
+//!
+//! # Terms
+//!
+//! * A *local state* is one actor's state, timers, storage and pending random choices.
+//! * A *tuple* is a global state without its messages. It consists of every actor's local state and
+//!   the model's history variable.
+//! * A *configuration* is a global state after stabilisation, again without its messages. It also
+//!   records which actors stay down forever.
+//! * An *exchange* is the sequence of message deliveries between two timeouts, after stabilisation.
+//!   These deliveries take no time.
+//! * A *cascade* is an infinite sequence of such deliveries: the actors keep answering each other,
+//!   so the next timeout never occurs.
+//! * A *witness* is a state that violates an invariant or satisfies a reachability property.
+
+mod asynchronous;
+pub mod erased;
+mod full;
+mod ids;
+mod model;
+mod phases;
+mod plan;
+mod reduced;
+mod rounds;
+mod sampling;
+mod stable;
+mod verdicts;
+
+pub use full::{explore_actors, explore_timed};
+pub use model::renaming::{IdPermutation, Renaming};
+pub use model::scopes::{Clause, Invariant, RoundHints, Scopes, Witness, reader};
+pub use model::types::{CheckableActor, History, Host};
+pub use model::{
+    DELIVERIES_END, Durations, Liveness, LivenessOf, PartialSynchrony, Phased, PhasedAction,
+    Restrictions, Running,
+};
+pub use reduced::{Early, explore_tuples};
+pub use sampling::confidence::meets;
+pub use sampling::trial::{Beginning, Moment, Sampler, Target, Trial, Wait};
+pub use sampling::world::Sampled;
+pub use verdicts::conclusions::{Facts, Measured, Reduced, Settled};
+
+/// An error that says why a state-space reduction cannot be used on this model. The model must then
+/// be searched with fewer reductions.
+#[derive(Debug)]
+pub struct Declined(pub String);
+
+impl Declined {
+    pub(crate) fn new(why: &str) -> Self {
+        Self(why.to_owned())
+    }
+}

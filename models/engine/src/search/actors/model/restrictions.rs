@@ -1,0 +1,204 @@
+//! A user can restrict a model with `within_boundary`, with bounds on actor states, or by blocking
+//! timers (`ModelCheck::postpone` and `ModelCheck::due`). This module records which steps these
+//! restrictions remove, and which timers fire.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Mutex, PoisonError, RwLock};
+
+use derive_where::derive_where;
+use itertools::Itertools;
+use stateright::actor::{ActorModelAction, Id};
+
+use super::{Liveness, PartialSynchrony};
+use crate::search::actors::model::types::{Action, CheckableActor, History};
+use crate::search::distinct::lock;
+use crate::search::short::Short;
+
+/// How the search treated a step.
+#[derive(Clone, Copy, Eq, Hash, PartialEq)]
+pub enum Mark {
+    /// Taken before stabilisation, and changed an actor's state or the history variable.
+    Changed,
+    /// Taken before stabilisation, possibly without effect.
+    Taken,
+    /// Removed by a bound on the actor's state.
+    Disabled,
+    /// Removed by `within_boundary`.
+    Outside,
+    /// Removed by `postpone`.
+    Postponed,
+    /// The timer was running at some point after stabilisation, whether or not it fired.
+    Pending,
+    /// The timer fired after stabilisation.
+    TakenLater,
+    /// After stabilisation, the user's guard on timeouts (`ModelCheck::due`) blocked the timer.
+    HeldBack,
+}
+
+impl Mark {
+    fn bit(self) -> u8 {
+        1 << self as u8
+    }
+}
+
+#[derive_where(Default)]
+pub struct Tally<T> {
+    /// What happened to each timer during the search, such as firing or being postponed. The `u8`
+    /// has one bit for each variant of `Mark`.
+    timers: RwLock<BTreeMap<T, u8>>,
+    /// Descriptions of the removed steps, such as "deliveries of Vote". The first set is for steps
+    /// that exceed a bound on an actor's state. The second is for steps that fail
+    /// `within_boundary`.
+    removed: Mutex<[BTreeSet<String>; 2]>,
+    has_changed: AtomicBool,
+    /// The sets of actors that were down at stabilisation. Only the unreduced search records them.
+    pub downs: Mutex<BTreeSet<Vec<Id>>>,
+    /// The eventually-always properties whose goal was false at some point after stabilisation.
+    /// Only the unreduced search records them.
+    pub due: Mutex<BTreeSet<&'static str>>,
+}
+
+/// Describes which steps a search left out because of the model's restrictions, such as
+/// `within_boundary`, and which properties may be vacuous.
+pub struct Restrictions {
+    /// The lines to print in the report, such as "the bound removes no step".
+    pub lines: Vec<String>,
+    /// True if the restrictions removed all progress before stabilisation: they removed some steps,
+    /// and no remaining step changed an actor's state or the history.
+    pub remove_all: bool,
+    /// The liveness properties that are meant to tolerate crashes, but name no actor that may
+    /// crash: every call of `Liveness::tolerating` passed an empty list.
+    pub tolerate_nobody: Vec<&'static str>,
+    /// The liveness properties with an untested crash scenario. Such a property should hold while
+    /// some set of actors stays down, but no run stabilised with exactly that set down. This list
+    /// is valid only after an unreduced search.
+    pub lack_crashes: Vec<&'static str>,
+    /// The eventually-always properties that hold vacuously, because their goal is never false
+    /// after stabilisation. This list is valid only after an unreduced search. It is empty if
+    /// timers have durations.
+    pub never_due: Vec<&'static str>,
+}
+
+fn kind(value: &impl Debug) -> String {
+    let text = format!("{value:?}");
+    let name = text.split(['(', '{']).next().unwrap_or_default().trim_end();
+    if name.is_empty() { &text } else { name }.to_owned()
+}
+
+impl<T: Clone + Ord> Tally<T> {
+    pub fn note_timer(&self, mark: Mark, timer: &T) {
+        let marks = self
+            .timers
+            .read()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(timer)
+            .copied();
+        if marks.unwrap_or(0) & mark.bit() == 0 {
+            let mut timers = self.timers.write().unwrap_or_else(PoisonError::into_inner);
+            *timers.entry(timer.clone()).or_default() |= mark.bit();
+        }
+    }
+}
+
+impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
+    pub(in crate::search::actors) fn note(&self, mark: Mark, action: &Action<A>) {
+        if let ActorModelAction::Timeout(_, timer) = action {
+            self.tally.note_timer(mark, timer);
+        }
+        if mark == Mark::Changed && !self.tally.has_changed.load(Relaxed) {
+            self.tally.has_changed.store(true, Relaxed);
+        }
+        if matches!(mark, Mark::Disabled | Mark::Outside) {
+            let steps = match action {
+                ActorModelAction::Deliver { msg, .. } => format!("deliveries of {}", kind(msg)),
+                ActorModelAction::Drop(_) => "drops".to_owned(),
+                ActorModelAction::Timeout(_, timer) => format!("timeouts of {}", kind(timer)),
+                ActorModelAction::Crash(_) | ActorModelAction::Recover(_) => "restarts".to_owned(),
+                ActorModelAction::SelectRandom { .. } => "random choices".to_owned(),
+            };
+            lock(&self.tally.removed)[usize::from(mark == Mark::Outside)].insert(steps);
+        }
+    }
+
+    pub(crate) fn forget_marks(&self) {
+        (self
+            .tally
+            .timers
+            .write()
+            .unwrap_or_else(PoisonError::into_inner))
+        .clear();
+        *lock(&self.tally.removed) = Default::default();
+        self.tally.has_changed.store(false, Relaxed);
+    }
+
+    /// The effects of the restrictions on all searches of this model so far.
+    pub(crate) fn restrictions(&self) -> Restrictions {
+        let timers = self
+            .tally
+            .timers
+            .read()
+            .unwrap_or_else(PoisonError::into_inner);
+        let kinds = (timers.iter().map(|(timer, marks)| (kind(timer), *marks)))
+            .into_grouping_map()
+            .reduce(|all, _, marks| all | marks);
+        let named = |with: u8, without: u8| {
+            let own = kinds
+                .iter()
+                .filter(|it| it.1 & with != 0 && it.1 & without == 0);
+            Some(own.map(|it| it.0).sorted_short().join(", ")).filter(|it| !it.is_empty())
+        };
+        let ([disabled, outside], mut lines) = (&*lock(&self.tally.removed), Vec::new());
+        match disabled.iter().join(", ") {
+            _ if self.bounds.is_empty() => {}
+            steps if steps.is_empty() => lines.push("the bound removes no step".to_owned()),
+            steps => lines.push(format!("the bound removes {steps}")),
+        }
+        lines.extend(
+            (!outside.is_empty())
+                .then(|| format!("the boundary removes {}", outside.iter().join(", "))),
+        );
+        for (name, is_it) in &self.postponed {
+            let own = timers
+                .iter()
+                .filter(|it| it.1 & Mark::Postponed.bit() != 0 && is_it(it.0));
+            lines.push(match own.map(|it| kind(it.0)).unique().join(", ") {
+                own if own.is_empty() => format!("postponing {name} removes no step"),
+                own => format!("{name} start at stabilisation: {own}"),
+            });
+        }
+        let (earlier, later) = (
+            Mark::Changed.bit() | Mark::Taken.bit(),
+            Mark::TakenLater.bit(),
+        );
+        if self.stabilises && !self.due.is_empty() {
+            let held = |without| named(Mark::HeldBack.bit(), without);
+            lines.push(held(0).map_or("`due` removes no step".to_owned(), |it| {
+                format!("`due` removes timeouts of {it}")
+            }));
+            lines.extend(held(later).map(|it| format!("never fired after stabilisation: {it}")));
+        }
+        lines.extend(named(u8::MAX, earlier | later).map(|it| format!("never fired: {it}")));
+        let removes = !disabled.is_empty()
+            || !outside.is_empty()
+            || named(Mark::Postponed.bit(), 0).is_some();
+        let (downs, due) = (lock(&self.tally.downs), lock(&self.tally.due));
+        let those = |has: &dyn Fn(&Liveness<A>) -> bool| {
+            self.liveness
+                .iter()
+                .filter(|it| has(it))
+                .map(|it| it.name)
+                .collect()
+        };
+        Restrictions {
+            lines,
+            remove_all: removes && !self.tally.has_changed.load(Relaxed),
+            tolerate_nobody: those(&|it| it.tolerates_nobody && it.down.iter().all(Vec::is_empty)),
+            lack_crashes: those(&|it| !it.down[1..].iter().all(|set| downs.contains(set))),
+            never_due: those(&|it| {
+                it.trigger.is_none() && self.durations.is_none() && !due.contains(it.name)
+            }),
+        }
+    }
+}

@@ -1,0 +1,235 @@
+//! Defines properties that declare which parts of a state they read.
+
+use std::any::Any;
+use std::fmt::{self, Debug};
+use std::hash::Hash;
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+use itertools::Itertools;
+use stateright::Model;
+
+use crate::properties::Property;
+use crate::search::erased::ErasedState;
+
+pub type Reader<T> = Arc<dyn Fn(&dyn Any) -> T + Send + Sync>;
+type Relation = Arc<dyn Fn(&dyn Any, &dyn Any) -> bool + Send + Sync>;
+type Joint = Arc<dyn Fn(&[ErasedState], &dyn Any) -> bool + Send + Sync>;
+
+fn typed<T: 'static>(value: &dyn Any) -> &T {
+    value
+        .downcast_ref()
+        .expect("the builder has checked the types")
+}
+
+pub fn reader<S: 'static, T>(read: impl Fn(&S) -> T + Send + Sync + 'static) -> Reader<T> {
+    Arc::new(move |value| read(typed(value)))
+}
+
+fn relation<S: 'static, T: 'static>(
+    holds: impl Fn(&S, &T) -> bool + Send + Sync + 'static,
+) -> Relation {
+    Arc::new(move |one, other| holds(typed(one), typed(other)))
+}
+
+/// A condition to search for: the negation of an invariant, or a reachability goal.
+///
+/// In the variants, `view` is a function that extracts the relevant part of an actor's state.
+#[derive(Clone)]
+pub enum Clause {
+    History(Reader<bool>),
+    /// `Actor(view, test)`: `test(view(actor), history)` holds for some actor.
+    Actor(Reader<ErasedState>, Relation),
+    /// `Pair(view, test)`: `test(view(a), view(b))` holds for some distinct actors `a` and `b`.
+    Pair(Reader<ErasedState>, Relation),
+    /// `Every(test)`: `test(actor)` holds for every actor.
+    Every(Reader<ErasedState>),
+    /// `Joint(view, test)`: `test(views, history)` holds, where `views` lists `view(actor)` for
+    /// every actor.
+    Joint(Reader<ErasedState>, Joint),
+    /// `Step(test)`: `test(before, after)` holds for an actor's states before and after a step.
+    Step(Relation),
+}
+
+impl Clause {
+    pub fn step<S: 'static>(is_witness: impl Fn(&S, &S) -> bool + Send + Sync + 'static) -> Self {
+        Self::Step(relation(is_witness))
+    }
+
+    pub fn view(&self, state: &dyn Any) -> Option<ErasedState> {
+        match self {
+            Self::Actor(view, _)
+            | Self::Pair(view, _)
+            | Self::Every(view)
+            | Self::Joint(view, _) => Some(view(state)),
+            Self::History(_) | Self::Step(_) => None,
+        }
+    }
+
+    pub fn is_shown_by(&self, states: &[&dyn Any], history: &dyn Any) -> bool {
+        let mut views = states.iter().filter_map(|it| self.view(*it));
+        match self {
+            Self::History(is_witness) => is_witness(history),
+            Self::Actor(_, is_witness) => views.any(|it| is_witness(it.as_any(), history)),
+            Self::Pair(_, is_witness) => {
+                (views.permutations(2)).any(|it| is_witness(it[0].as_any(), it[1].as_any()))
+            }
+            Self::Every(_) => views.all(|it| *it.revealed()),
+            Self::Joint(_, is_witness) => is_witness(&views.collect_vec(), history),
+            Self::Step(_) => false,
+        }
+    }
+}
+
+/// The conditions of an invariant, all of which must hold. `S` is
+/// an actor's state, and `H` is the history.
+///
+/// `each_actor` and `each_pair` take a `view` function, which extracts the part of an actor's state
+/// that the condition reads. The search caches the condition's result for each extracted value. A
+/// smaller view gives more cache hits, and so a faster search.
+#[must_use = "return it to `ModelCheck::invariant`"]
+pub struct Invariant<S, H>(
+    #[doc(hidden)] pub Vec<Clause>,
+    #[doc(hidden)] pub PhantomData<fn(&S, &H)>,
+);
+
+impl<S: 'static, H: 'static> Invariant<S, H> {
+    /// Adds a condition on the history.
+    pub fn history(mut self, holds: impl Fn(&H) -> bool + Send + Sync + 'static) -> Self {
+        self.0.push(Clause::History(reader(move |it| !holds(it))));
+        self
+    }
+
+    /// Requires `holds(view(state), history)` for every actor's state.
+    pub fn each_actor<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
+        mut self,
+        view: impl Fn(&S) -> V + Send + Sync + 'static,
+        holds: impl Fn(&V, &H) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let view = reader(move |state| ErasedState::new(view(state)));
+        let fails = relation(move |own, history| !holds(own, history));
+        self.0.push(Clause::Actor(view, fails));
+        self
+    }
+
+    /// Adds a condition on each ordered pair of different actors.
+    pub fn each_pair<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
+        mut self,
+        view: impl Fn(&S) -> V + Send + Sync + 'static,
+        holds: impl Fn(&V, &V) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let view = reader(move |state| ErasedState::new(view(state)));
+        let fails = relation(move |one, other| !holds(one, other));
+        self.0.push(Clause::Pair(view, fails));
+        self
+    }
+
+    /// Requires `holds(views, history)`, where `views` lists `view(state)` for every actor's state.
+    pub fn jointly<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
+        mut self,
+        view: impl Fn(&S) -> V + Send + Sync + 'static,
+        holds: impl Fn(&[&V], &H) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let view = reader(move |state| ErasedState::new(view(state)));
+        let fails: Joint = Arc::new(move |all, history| {
+            !holds(
+                &all.iter().map(ErasedState::revealed).collect_vec(),
+                typed(history),
+            )
+        });
+        self.0.push(Clause::Joint(view, fails));
+        self
+    }
+}
+
+/// The conditions of a reachability property. Some reachable state
+/// must satisfy at least one of them.
+///
+/// As in [`Invariant`], a `view` function extracts the part of an actor's state that a condition
+/// reads.
+#[must_use = "return it to `ModelCheck::witness`"]
+pub struct Witness<S, H>(#[doc(hidden)] pub Invariant<S, H>);
+
+impl<S: 'static, H: 'static> Witness<S, H> {
+    /// Looks for a state whose history satisfies `holds`.
+    pub fn history(self, holds: impl Fn(&H) -> bool + Send + Sync + 'static) -> Self {
+        Self(self.0.history(move |it| !holds(it)))
+    }
+
+    /// Looks for a state in which `holds(view(actor), history)` is true for some actor.
+    pub fn some_actor<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
+        self,
+        view: impl Fn(&S) -> V + Send + Sync + 'static,
+        holds: impl Fn(&V, &H) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        Self(
+            self.0
+                .each_actor(view, move |own, history| !holds(own, history)),
+        )
+    }
+
+    /// Looks for a state in which every actor satisfies `holds`.
+    pub fn all_actors(mut self, holds: impl Fn(&S) -> bool + Send + Sync + 'static) -> Self {
+        let view = reader(move |state| ErasedState::new(holds(state)));
+        self.0.0.push(Clause::Every(view));
+        self
+    }
+}
+
+impl<S, H> Debug for Invariant<S, H> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Invariant").finish_non_exhaustive()
+    }
+}
+
+impl<S, H> Debug for Witness<S, H> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Witness").finish_non_exhaustive()
+    }
+}
+
+pub type Round = u64;
+
+/// The user's hints for searching one round (term or ballot) at a time. See
+/// `ModelCheck::rounds`.
+#[derive(Clone)]
+pub struct RoundHints {
+    pub round: Reader<Round>,
+    pub key: Reader<ErasedState>,
+    pub history_key: Reader<ErasedState>,
+}
+
+/// Records which parts of a state each property of an `ActorModel` reads.
+#[derive(Clone, Default)]
+pub struct Scopes {
+    /// The names of the properties that cannot read the network or see which actors have crashed,
+    /// because their predicates do not receive that information.
+    pub typed: Vec<&'static str>,
+    /// `(property name, condition to search for)`. A property may have several conditions.
+    pub clauses: Vec<(&'static str, Clause)>,
+    /// True if the user has called `ignore_network`. That call promises that neither the properties
+    /// nor the model's `within_boundary` predicate read the network.
+    pub has_ignore_network: bool,
+    /// The properties to which `ignore_network` does not apply. For example, "no deadlock" always
+    /// reads the network.
+    pub reads_network: Vec<&'static str>,
+    /// The hints for a search that explores one round (term or ballot) at a time.
+    pub rounds: Option<RoundHints>,
+}
+
+impl Scopes {
+    /// Whether none of `properties` can read the network. Liveness counts only if it is checked.
+    pub fn hide_network<M: Model>(
+        &self,
+        properties: &[Property<M>],
+        checks_liveness: bool,
+    ) -> bool {
+        properties.iter().all(|it| {
+            self.typed.contains(&it.name) || !checks_liveness && it.condition.is_liveness()
+        })
+    }
+
+    pub fn ignores_network(&self, name: &'static str) -> bool {
+        self.typed.contains(&name) || self.has_ignore_network && !self.reads_network.contains(&name)
+    }
+}

@@ -1,0 +1,217 @@
+//! Runs the searches that use state-space reduction: first safety, then liveness.
+//!
+//! The safety search uses *subsumption*: it skips a state if another state differs only by having
+//! more messages in flight.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+
+use itertools::Itertools;
+use stateright::actor::Network;
+
+use super::Declined;
+use super::ids::group::Group;
+use super::ids::{Cache, IdModel, locals};
+use super::model::scopes::Scopes;
+use super::phases::{self, Publish, Searched};
+use super::plan::Plan;
+use super::verdicts::conclusions::{Conclusions, Reduced, empty_exploration};
+use super::verdicts::replay;
+use crate::properties::{Exploration, Parts};
+use crate::search::Settings;
+use crate::search::actors::erased::Synchrony;
+use crate::search::explore::panic_message;
+use crate::search::short::Short;
+use crate::search::synchronous::each;
+
+/// A callback that receives verdicts before the search ends.
+pub type Early<'a, M> = Option<&'a dyn Fn(Reduced<M>)>;
+
+/// A callback that converts a search result to verdicts and stores them. It fails if an example or
+/// a counterexample cannot be replayed on the model.
+type Conclude<'a> = dyn FnMut(Searched) -> Result<(), Declined> + 'a;
+
+pub fn guarded<T>(search: impl FnOnce() -> Result<T, Declined>) -> Result<T, Declined> {
+    let panicked = |it: Box<_>| {
+        Err(Declined(format!(
+            "the model panicked: {}",
+            panic_message(&*it)
+        )))
+    };
+    catch_unwind(AssertUnwindSafe(search)).unwrap_or_else(panicked)
+}
+
+/// Checks that permuting the interchangeable actors preserves the initial state, the sets of actors
+/// that may stay down, and the clients' requests. Records the first asymmetry in `cache.group`.
+fn check_symmetry(cache: &mut Cache, plan: &Plan) {
+    let [tuple, envelopes] = <[_; 2]>::from(cache.model.initial()).map(<[_]>::to_vec);
+    let (group, names) = (Arc::clone(&cache.group), &plan.properties.liveness);
+    if !cache.is_closed(&envelopes)
+        || group
+            .others()
+            .any(|by| cache.tuple_image(&tuple, by)[..] != tuple)
+    {
+        group.refute(|| "the actors differ in the initial state".to_owned());
+    }
+    for downs in [&plan.downs, &plan.safety_downs] {
+        for (down, by) in downs.iter().cartesian_product(&group.generators) {
+            let image = down
+                .actors
+                .iter()
+                .map(|it| group.actor(*it, by.number))
+                .sorted_short()
+                .collect_vec();
+            let tolerant = downs
+                .iter()
+                .find(|it| it.actors == image)
+                .map_or(0, |it| it.properties);
+            if let Some(index) = each(down.properties & !tolerant).next() {
+                let name = names
+                    .get(index)
+                    .map_or("a property".to_owned(), |it| format!("'{it}'"));
+                group.refute(|| format!("{name} lets only some actors stay down"));
+            }
+        }
+    }
+    for (goal, name) in plan.goals.iter().zip(names) {
+        if goal
+            .client
+            .as_ref()
+            .is_some_and(|it| !cache.is_closed(&it.1))
+        {
+            group.refute(|| format!("the client of '{name}' prefers an actor"));
+        }
+    }
+}
+
+/// Searches with symmetry reduction over `sets` of interchangeable actors. If the search ends in an
+/// error that the reduction may have caused, searches again without the reduction.
+///
+/// Returns a note for the report that says how symmetry was used, or why it was not used.
+fn search(
+    (model, sets, plan): (&IdModel, &[&[usize]], &Plan),
+    settings: &Settings<'_>,
+    (publish, conclude, restart): (Publish<'_>, &mut Conclude<'_>, &dyn Fn()),
+) -> Result<Option<String>, Declined> {
+    let actors = locals(model.initial().0).len();
+    let cache = |sets| {
+        Cache::new(
+            model.fork(),
+            Group::new(actors, sets),
+            plan.properties.clone(),
+        )
+    };
+    let mut attempt = |mut cache: Cache| {
+        check_symmetry(&mut cache, plan);
+        cache.group.check()?;
+        conclude(match &plan.rounds {
+            Some(hints) => super::rounds::search(&cache, (plan, hints), settings, publish)?,
+            None => phases::search(cache, plan, settings, publish)?,
+        })
+    };
+    let symmetric = cache(sets);
+    let group = Arc::clone(&symmetric.group);
+    let why = match guarded(|| attempt(symmetric)) {
+        result if group.order() == 1 => return result.map(|()| None),
+        Ok(()) => {
+            let how = match group.is_sampled.load(Relaxed) {
+                true => {
+                    "checked in every step, but only on a sample of the tuples for goals and for properties without a scope"
+                }
+                false => "checked in every step and property",
+            };
+            return Ok(Some(format!("{} permutations, {how}", group.order())));
+        }
+        Err(why) if plan.rounds.is_some() && group.check().is_ok() => return Err(why),
+        Err(why) => group.check().err().unwrap_or(why).0,
+    };
+    let note = format!("not used, because {why}");
+    if settings.explains_search {
+        eprintln!("note: symmetry is {note}");
+    }
+    restart();
+    attempt(cache(&[])).map(|()| Some(note))
+}
+
+/// Checks safety and liveness without visiting every state.
+///
+/// The safety search skips a state if another state differs only by having more messages in flight.
+/// The liveness search starts from each reachable state, with that state's messages removed.
+///
+/// # Errors
+///
+/// If the model needs a full search instead. For example, if the model panics, this search cannot
+/// report the run that leads to the panic.
+pub fn explore_tuples(
+    parts @ (model, properties, fairness): Parts<'_, Synchrony>,
+    scopes: &Scopes,
+    settings: (&Settings<'_>, Early<'_, Synchrony>),
+) -> Result<Reduced<Synchrony>, Declined> {
+    let why = match reduce(parts, scopes, settings) {
+        Err(Declined(why)) if !model.obsolete.is_empty() => why,
+        result => return result,
+    };
+    model.forget_marks();
+    let reduced = reduce(
+        (&model.keeping_obsolete(), properties, fairness),
+        scopes,
+        settings,
+    )?;
+    eprintln!("note: `spent` is not used, because {why}");
+    Ok(reduced)
+}
+
+fn reduce(
+    parts @ (model, properties, _): Parts<'_, Synchrony>,
+    scopes: &Scopes,
+    (settings, early): (&Settings<'_>, Early<'_, Synchrony>),
+) -> Result<Reduced<Synchrony>, Declined> {
+    guarded(|| {
+        let mut ids = IdModel::new(model, properties)?;
+        let plan = Plan::new(parts, &mut ids, scopes, settings)?;
+        if !matches!(model.model.init_network, Network::UnorderedDuplicating(..)) {
+            return Err(Declined::new("it needs a duplicating network"));
+        }
+        let (forked, ids) = (ids.fork(), std::cell::RefCell::new(ids));
+        let concluded = |Searched {
+                             end,
+                             progress,
+                             facts,
+                             findings,
+                         }| {
+            let (ids, mut conclusions) = (&mut *ids.borrow_mut(), Conclusions { parts, facts });
+            ids.update();
+            let verdicts = properties.iter().zip(findings).map(|(property, finding)| {
+                conclusions.verdict(property, finding.map(|it| replay::run_of(ids, &it)))
+            });
+            let mut verdicts: Vec<_> = verdicts.try_collect()?;
+            conclusions.apply_refusal(&mut verdicts);
+            let exploration = Exploration {
+                progress,
+                end,
+                verdicts,
+                ..empty_exploration()
+            };
+            Ok(Reduced {
+                exploration,
+                facts: conclusions.facts,
+            })
+        };
+        let publish = |searched| _ = early.map(|early| concluded(searched).map(early));
+        let (sets, mut reduced) = (
+            Vec::from_iter(model.interchangeable.iter().map(|it| &it.0[..])),
+            None,
+        );
+        let conclude = &mut |searched| concluded(searched).map(|it| reduced = Some(it));
+        let publish: Publish<'_> = early.and(Some(&publish));
+        let symmetry = search(
+            (&forked, &sets, &plan),
+            settings,
+            (publish, conclude, &|| model.forget_marks()),
+        )?;
+        let mut reduced = reduced.expect("the search has concluded");
+        reduced.facts.symmetry = symmetry;
+        Ok(reduced)
+    })
+}

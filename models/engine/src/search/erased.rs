@@ -1,0 +1,363 @@
+//! Type-erased models. Stateright's checkers and the web UIs are large and generic over the model.
+//! Type erasure lets a program compile them once instead of once per model.
+
+use std::any::Any;
+use std::cmp::Ordering;
+use std::fmt::{self, Debug};
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use stateright::{Model, Path};
+
+use super::Settings;
+use super::Walks;
+use super::simulate::{take_walks, variant};
+use super::stateright_engine::{StaterightSearch, check_with_stateright};
+use crate::properties::{
+    Checkable, Condition, End, Exploration, Fairness, OnCase, OnState, OnStep, Property, Run,
+    Verdict,
+};
+
+const OTHER_MODEL: &str = "a value returns only to its own model";
+
+/// A model with type-erased states and actions.
+#[derive(Clone)]
+pub struct ErasedModel(Arc<dyn Steps>);
+
+pub type ErasedState = Erased<dyn StateValue>;
+
+pub type ErasedAction = Erased<dyn Value>;
+
+/// A message, a timer or a random value. Its order, hash and text are those of the typed value.
+pub type Key = Erased<dyn KeyValue>;
+
+pub struct Erased<V: ?Sized>(Arc<V>);
+
+/// Type-erased downcasting and equality, for both states and actions.
+pub trait Value: Any + Debug + Send + Sync {
+    fn as_any(&self) -> &dyn Any;
+    fn equals(&self, other: &dyn Any) -> bool;
+    fn variant(&self) -> isize;
+}
+
+/// Adds type-erased hashing, which only states need.
+pub trait StateValue: Value {
+    fn hash_into(&self, hasher: &mut dyn Hasher);
+}
+
+impl<T: Any + Debug + PartialEq + Send + Sync> Value for T {
+    fn as_any(&self) -> &dyn Any {
+        self
+    }
+
+    fn equals(&self, other: &dyn Any) -> bool {
+        other.downcast_ref::<T>() == Some(self)
+    }
+
+    fn variant(&self) -> isize {
+        variant(self)
+    }
+}
+
+impl<T: Any + Debug + Hash + PartialEq + Send + Sync> StateValue for T {
+    fn hash_into(&self, mut hasher: &mut dyn Hasher) {
+        self.hash(&mut hasher);
+    }
+}
+
+/// Adds a type-erased order.
+pub trait KeyValue: StateValue {
+    fn compare(&self, other: &Key) -> Ordering;
+}
+
+impl<T: StateValue + Ord> KeyValue for T {
+    fn compare(&self, other: &Key) -> Ordering {
+        self.cmp(other.revealed())
+    }
+}
+
+impl Key {
+    pub fn of(value: impl KeyValue) -> Self {
+        Self(Arc::new(value))
+    }
+}
+
+impl Eq for Key {}
+
+impl Ord for Key {
+    fn cmp(&self, other: &Self) -> Ordering {
+        KeyValue::compare(&*self.0, other)
+    }
+}
+
+impl PartialOrd for Key {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl ErasedState {
+    /// Like [`revealed`](Self::revealed), but shares the value.
+    pub fn shared<T: Any + Send + Sync>(&self) -> Arc<T> {
+        Arc::downcast(Arc::clone(&self.0) as _).expect(OTHER_MODEL)
+    }
+
+    pub fn new(value: impl StateValue) -> Self {
+        Self(Arc::new(value))
+    }
+}
+
+impl<V: Value + ?Sized> Erased<V> {
+    pub fn as_any(&self) -> &dyn Any {
+        V::as_any(&self.0)
+    }
+
+    pub fn cloned<T: Clone + 'static>(&self) -> T {
+        self.revealed::<T>().clone()
+    }
+
+    /// Whether both are clones of one value. This is much cheaper than `==`.
+    pub fn is(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+
+    /// Downcasts the value.
+    ///
+    /// # Panics
+    ///
+    /// If the value is not a `T`, which means that it belongs to another model.
+    pub fn revealed<T: 'static>(&self) -> &T {
+        self.as_any().downcast_ref().expect(OTHER_MODEL)
+    }
+}
+
+impl<V: ?Sized> Clone for Erased<V> {
+    fn clone(&self) -> Self {
+        Self(Arc::clone(&self.0))
+    }
+}
+
+impl<V: Debug + ?Sized> Debug for Erased<V> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl<V: Value + ?Sized> PartialEq for Erased<V> {
+    fn eq(&self, other: &Self) -> bool {
+        V::equals(&self.0, other.as_any())
+    }
+}
+
+impl<V: StateValue + ?Sized> Hash for Erased<V> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        V::hash_into(&self.0, hasher);
+    }
+}
+
+/// A type-erased [`Model`].
+trait Steps: Any + Send + Sync {
+    fn init_states(&self) -> Vec<ErasedState>;
+    fn actions(&self, state: &ErasedState) -> Vec<ErasedAction>;
+    fn next_state(&self, state: &ErasedState, action: &ErasedAction) -> Option<ErasedState>;
+    fn within_boundary(&self, state: &ErasedState) -> bool;
+    fn format_action(&self, action: &ErasedAction) -> String;
+    fn format_step(&self, state: &ErasedState, action: &ErasedAction) -> Option<String>;
+    fn as_svg(&self, initial: &ErasedState, actions: &[ErasedAction]) -> Option<String>;
+}
+
+impl<M: Checkable> Steps for M {
+    fn init_states(&self) -> Vec<ErasedState> {
+        let states = Model::init_states(self).into_iter();
+        states.map(|state| Erased(Arc::new(state) as _)).collect()
+    }
+
+    fn actions(&self, state: &ErasedState) -> Vec<ErasedAction> {
+        let mut actions = Vec::new();
+        Model::actions(self, state.revealed(), &mut actions);
+        let actions = actions.into_iter();
+        actions
+            .map(|action| Erased(Arc::new(action) as _))
+            .collect()
+    }
+
+    fn next_state(&self, state: &ErasedState, action: &ErasedAction) -> Option<ErasedState> {
+        let action = action.cloned();
+        let next = Model::next_state(self, state.revealed(), action);
+        next.map(|state| Erased(Arc::new(state) as _))
+    }
+
+    fn within_boundary(&self, state: &ErasedState) -> bool {
+        Model::within_boundary(self, state.revealed())
+    }
+
+    fn format_action(&self, action: &ErasedAction) -> String {
+        Model::format_action(self, action.revealed())
+    }
+
+    fn format_step(&self, state: &ErasedState, action: &ErasedAction) -> Option<String> {
+        let action = action.cloned();
+        Model::format_step(self, state.revealed(), action)
+    }
+
+    fn as_svg(&self, initial: &ErasedState, actions: &[ErasedAction]) -> Option<String> {
+        let initial = initial.cloned();
+        let actions = actions.iter().map(|action| action.revealed());
+        Model::as_svg(self, Path::from_actions(self, initial, actions)?)
+    }
+}
+
+impl Model for ErasedModel {
+    type State = ErasedState;
+    type Action = ErasedAction;
+
+    fn init_states(&self) -> Vec<ErasedState> {
+        self.0.init_states()
+    }
+
+    fn actions(&self, state: &ErasedState, actions: &mut Vec<ErasedAction>) {
+        actions.extend(self.0.actions(state));
+    }
+
+    fn next_state(&self, state: &ErasedState, action: ErasedAction) -> Option<ErasedState> {
+        self.0.next_state(state, &action)
+    }
+
+    fn within_boundary(&self, state: &ErasedState) -> bool {
+        self.0.within_boundary(state)
+    }
+
+    fn format_action(&self, action: &ErasedAction) -> String {
+        self.0.format_action(action)
+    }
+
+    fn format_step(&self, state: &ErasedState, action: ErasedAction) -> Option<String> {
+        self.0.format_step(state, &action)
+    }
+
+    fn as_svg(&self, path: Path<ErasedState, ErasedAction>) -> Option<String> {
+        let (states, actions): (Vec<_>, Vec<_>) = path.into_vec().into_iter().unzip();
+        let actions: Vec<ErasedAction> = actions.into_iter().flatten().collect();
+        self.0.as_svg(states.first()?, &actions)
+    }
+}
+
+impl ErasedModel {
+    pub fn new<M: Checkable>(model: Arc<M>) -> Self {
+        Self(model)
+    }
+
+    pub fn revealed<M: Checkable>(&self) -> &M {
+        let model: &dyn Any = &*self.0;
+        model.downcast_ref().expect("claims stay with their model")
+    }
+}
+
+pub fn erased_property<M: Checkable>(property: &Property<M>) -> Property<ErasedModel> {
+    property.map(&on_state, &on_step, &on_case)
+}
+
+pub fn erased_fairness<M: Checkable>(fairness: &Fairness<M>) -> Fairness<ErasedModel> {
+    let class = Arc::clone(&fairness.class);
+    Fairness {
+        name: fairness.name,
+        strength: fairness.strength,
+        class: Arc::new(move |model, action| class(model.revealed::<M>(), action.revealed())),
+    }
+}
+
+fn on_state<M: Checkable>(holds: &OnState<M>) -> OnState<ErasedModel> {
+    let holds = Arc::clone(holds);
+    Arc::new(move |model, state| holds(model.revealed::<M>(), state.revealed()))
+}
+
+fn on_step<M: Checkable>(holds: &OnStep<M>) -> OnStep<ErasedModel> {
+    let holds = Arc::clone(holds);
+    Arc::new(move |model, from, action, to| {
+        let model = model.revealed::<M>();
+        holds(model, from.revealed(), action.revealed(), to.revealed())
+    })
+}
+
+fn on_case<M: Checkable>(holds: &OnCase<M>) -> OnCase<ErasedModel> {
+    let holds = Arc::clone(holds);
+    Arc::new(move |model, state, case| holds(model.revealed::<M>(), state.revealed(), case))
+}
+
+/// Runs [`check_with_stateright`] on the erased model. Erasure costs a little speed, but the
+/// checker is compiled only once.
+#[inline]
+pub fn check_erased(
+    model: &ErasedModel,
+    properties: &[Property<ErasedModel>],
+    search: StaterightSearch,
+    settings: &Settings<'_>,
+) -> Exploration<ErasedModel> {
+    let mut found = check_with_stateright(model.clone(), properties, search, &settings.options);
+    if matches!(found.end, End::Boundary(_)) && settings.decides_within_boundary {
+        for it in &mut found.verdicts {
+            *it = Verdict::new(it.property.clone(), it.witness.take(), true);
+            it.is_vacuous =
+                found.progress.unique == 0 && matches!(it.property.condition, Condition::Always(_));
+        }
+    }
+    found
+}
+
+/// Runs [`take_walks`] on the erased model.
+#[inline]
+pub fn walk_erased(
+    model: &ErasedModel,
+    properties: &[Property<ErasedModel>],
+    walks: Walks,
+    settings: &Settings<'_>,
+) -> (Exploration<ErasedModel>, u64) {
+    take_walks(
+        model,
+        properties,
+        walks,
+        |it| Value::variant(&*it.0),
+        settings,
+    )
+}
+
+pub fn erased_exploration<M: Checkable>(found: Exploration<M>) -> Exploration<ErasedModel> {
+    let action = |it: &M::Action| -> ErasedAction { Erased(Arc::new(it.clone())) };
+    let run = |it: &Run<M>| Run {
+        initial: ErasedState::new(it.initial.clone()),
+        steps: Vec::from_iter(
+            it.steps
+                .iter()
+                .map(|it| (action(&it.0), ErasedState::new(it.1.clone()))),
+        ),
+        cycle: it.cycle,
+    };
+    found.map(&erased_property, &run, &|it| Some(action(it)))
+}
+
+/// Downcasts the result of a search for `properties`.
+pub fn revealed_exploration<M: Checkable>(
+    found: Exploration<ErasedModel>,
+    properties: &[Property<M>],
+) -> Exploration<M> {
+    let property = |erased: &Property<ErasedModel>| {
+        let own = properties.iter().find(|it| it.name == erased.name);
+        // A search adds a property of its own only to report a violation, such as nondeterminism.
+        own.cloned()
+            .unwrap_or_else(|| Property::holds(erased.name, Condition::always(|_, _| false)))
+    };
+    found.map(&property, &revealed_run, &|it| Some(it.cloned()))
+}
+
+/// Downcasts the states and actions of a run.
+pub fn revealed_run<M: Checkable>(run: &Run<ErasedModel>) -> Run<M> {
+    let steps = run.steps.iter().map(|(action, state)| {
+        let action = action.cloned();
+        (action, state.cloned())
+    });
+    Run {
+        initial: run.initial.cloned(),
+        steps: steps.collect(),
+        cycle: run.cycle,
+    }
+}

@@ -1,0 +1,45 @@
+//! The searches, which turn a model and its properties into an [`Exploration`](crate::Exploration).
+//!
+//! | job | modules |
+//! | --- | --- |
+//! | safety | `explore`, which uses `stepper`, `visited` and `fingerprint` |
+//! | computing successors in any model | `model_stepper`, which uses `identities` |
+//! | the searches of an `ActorModel` | `actors` |
+//! | liveness | `liveness`, which uses `components` and `graph` |
+//! | liveness under partial synchrony (`ActorModel` and `System`) | `synchronous` |
+//! | reductions | `quotient`, `subsumption` |
+//! | random walks | `simulate`, `together` |
+//! | Stateright's searches | `stateright_engine`, which uses `as_stateright` and `erased` |
+
+pub mod actors;
+pub mod as_stateright;
+mod ceilings;
+mod components;
+pub mod distinct;
+pub mod erased;
+pub mod explore;
+pub mod fingerprint;
+mod graph;
+pub mod growth;
+pub mod identities;
+pub mod limits;
+mod liveness;
+pub mod memory_limit;
+pub mod model_stepper;
+pub mod monitor;
+mod options;
+pub mod quotient;
+mod segmented;
+mod settings;
+pub mod short;
+pub mod simulate;
+pub mod stateright_engine;
+pub mod stepper;
+pub mod subsumption;
+pub mod synchronous;
+pub mod together;
+mod visited;
+
+pub use options::{FingerprintBits, Options, Walks};
+pub use settings::Listener;
+pub use settings::{Search, Settings};

@@ -1,0 +1,203 @@
+//! Searches any model through its `stateright::Model` methods.
+
+use std::hash::Hash;
+use std::sync::Arc;
+
+use stateright::Model;
+
+use super::distinct::Distinct;
+use super::explore::explore_with;
+use super::fingerprint::{Fingerprint, fingerprint};
+use super::identities::{Comparison, Identities};
+use super::stepper::{Plane, Stepper, Successors, class_of, is_witness, is_witness_step};
+use super::{FingerprintBits, Options, Settings};
+use crate::properties::{Exploration, Fairness, Parts, Property};
+
+/// Maps a state to a representative of its symmetry class. A class may have several
+/// representatives, although that makes symmetry reduction less effective.
+pub type Representative<S> = Arc<dyn Fn(&S) -> S + Send + Sync>;
+
+/// Visits every reachable state of `model`, and decides each property. Liveness properties assume
+/// `fairness`.
+///
+/// The result does not depend on the number of threads, unless a limit stops the search or the
+/// model panics. If the model panics, two searches may report different runs that lead to a panic,
+/// but those runs have the same length.
+///
+/// The search detects hash collisions by comparing states with `==`. It compares all states of an
+/// `ActorModel`. For other models, it stops comparing if the first 16,384 states have no collision.
+/// After a collision, thread timing may decide which counterexample is reported.
+///
+/// # Panics
+///
+/// If the model is not deterministic: equal states must have equal actions and successors. Also if
+/// `options.stop_at` names a property that is not in `properties`.
+pub fn explore<M>(
+    model: &M,
+    properties: &[Property<M>],
+    fairness: &[Fairness<M>],
+    options: &Options<'_>,
+) -> Exploration<M>
+where
+    M: Model + Sync,
+    M::State: Clone + Hash + PartialEq + Send + Sync,
+    M::Action: Clone + Send,
+{
+    let mut settings = Settings::from(options.clone());
+    settings.comparison = Comparison::FirstStates;
+    explore_model((model, properties, fairness), None, &settings)
+}
+
+/// Searches a model, with symmetry reduction if `representative` is given. The reduction must not
+/// be combined with liveness properties.
+///
+/// The search uses representatives only to detect duplicates. It always continues from the state
+/// that the model actually produced, so every reported run is a real run of the model.
+pub fn explore_model<M>(
+    (model, properties, fairness): Parts<'_, M>,
+    representative: Option<Representative<M::State>>,
+    settings: &Settings<'_>,
+) -> Exploration<M>
+where
+    M: Model<State: Clone + Hash + PartialEq + Send, Action: Clone + Send> + Sync,
+{
+    let mut settings = settings.clone();
+    if representative.is_some() {
+        // Use one thread. Otherwise timing would decide which state of a symmetry class is reached
+        // first, and the state counts would vary.
+        settings.options.threads = 1;
+        // Turn off the diagnosis of nondeterministic models. It needs all successors of a state,
+        // but symmetry reduction omits a successor that is symmetric to a known state.
+        settings.names_nondeterminism = false;
+    }
+    let identities = &Identities::new(&settings);
+    let stepper = || ModelStepper {
+        model,
+        properties,
+        fairness,
+        identities,
+        symmetry: representative
+            .clone()
+            .map(|it| (it, Distinct::new(FingerprintBits::Bits64))),
+        open: Vec::new(),
+        actions: Vec::new(),
+        candidates: Vec::new(),
+    };
+    explore_with(model, properties, fairness, &settings, &stepper)
+}
+
+type Symmetry<S> = (Representative<S>, Distinct<S>);
+
+struct ModelStepper<'a, M: Model> {
+    model: &'a M,
+    properties: &'a [Property<M>],
+    fairness: &'a [Fairness<M>],
+    identities: &'a Identities<M::State>,
+    symmetry: Option<Symmetry<M::State>>,
+    open: Vec<usize>,
+    actions: Vec<M::Action>,
+    candidates: Vec<Option<M::State>>,
+}
+
+impl<M: Model<State: Clone + Hash + PartialEq>> ModelStepper<'_, M> {
+    /// Records the symmetry class of `state`, and returns whether the class is new. Without
+    /// symmetry reduction, the result is always `true`.
+    fn is_first_of_class(&self, state: &M::State) -> bool {
+        self.symmetry
+            .as_ref()
+            .is_none_or(|(representative, known)| {
+                let class = representative(state);
+                let hash = fingerprint(&class, FingerprintBits::Bits64);
+                known.identify(&class, hash).is_new
+            })
+    }
+
+    fn candidate(&mut self, state: M::State) -> usize {
+        self.candidates.push(Some(state));
+        self.candidates.len() - 1
+    }
+}
+
+impl<M> Stepper<M> for ModelStepper<'_, M>
+where
+    M: Model + Sync,
+    M::State: Clone + Hash + PartialEq + Send,
+    M::Action: Clone + Send,
+{
+    type Word = M::State;
+
+    fn width(&self) -> usize {
+        1
+    }
+
+    fn look_for(&mut self, properties: &[usize]) {
+        self.open = properties.to_vec();
+    }
+
+    fn fingerprint(&mut self, state: &M::State, _: FingerprintBits) -> Fingerprint {
+        self.identities.of(state)
+    }
+
+    fn propose(&mut self, state: M::State) -> usize {
+        self.is_first_of_class(&state);
+        self.candidate(state)
+    }
+
+    fn mark(&mut self, state: &[M::State], planes: &[Plane], containing: &mut Vec<usize>) {
+        for (index, plane) in planes.iter().enumerate() {
+            if plane.contains(self.properties, self.model, &state[0]) {
+                containing.push(index);
+            }
+        }
+    }
+
+    fn expand(&mut self, state: &[M::State], successors: &mut Successors<'_>) {
+        let (model, fairness, state) = (self.model, self.fairness, &state[0]);
+        let mut actions = std::mem::take(&mut self.actions);
+        model.actions(state, &mut actions);
+        for action in actions.drain(..) {
+            successors.begin_action();
+            let Some(next) = model.next_state(state, action.clone()) else {
+                continue;
+            };
+            let class = || class_of(fairness, model, &action);
+            if !model.within_boundary(&next) {
+                successors.outside(class);
+                continue;
+            }
+            for &index in &self.open {
+                if is_witness_step(&self.properties[index], model, (state, &action, &next)) {
+                    successors.witness(index, self.identities.of(&next));
+                }
+            }
+            if next == *state || !self.is_first_of_class(&next) {
+                successors.stutter();
+            } else {
+                let fingerprint = self.identities.of(&next);
+                successors.step(self.candidate(next), fingerprint, class);
+            }
+        }
+        self.actions = actions;
+    }
+
+    fn keep(
+        &mut self,
+        candidate: usize,
+        _: Option<&[M::State]>,
+        frontier: &mut Vec<M::State>,
+        witnessed: &mut Vec<usize>,
+    ) {
+        let state = self.candidates[candidate].take();
+        let state = state.expect("a candidate is kept at most once");
+        for &index in &self.open {
+            if is_witness(&self.properties[index], self.model, &state) {
+                witnessed.push(index);
+            }
+        }
+        frontier.push(state);
+    }
+
+    fn clear(&mut self) {
+        self.candidates.clear();
+    }
+}

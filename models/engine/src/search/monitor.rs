@@ -1,0 +1,97 @@
+//! Checks the limits of one search, and reports the search's progress.
+
+use std::sync::Mutex;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use super::distinct::lock;
+use super::memory_limit::MemoryLimit;
+use super::{Listener, Settings};
+use crate::properties::{End, Progress};
+
+/// How often progress is reported.
+pub(crate) const REPORT_EVERY: Duration = Duration::from_millis(200);
+
+/// Checks a search against the limits in its settings.
+#[derive(Debug)]
+pub struct Monitor<'a> {
+    pub settings: &'a Settings<'a>,
+    memory: MemoryLimit,
+    start: Instant,
+    status: Mutex<Status>,
+}
+
+#[derive(Debug, Default)]
+struct Status {
+    progress: Progress,
+    phase: String,
+    transient: usize,
+    reported: Duration,
+}
+
+impl<'a> Monitor<'a> {
+    /// Starts to measure the time and the memory of a search.
+    pub fn start(settings: &'a Settings<'a>) -> Self {
+        Self {
+            settings,
+            memory: MemoryLimit::starting_now(settings.options.memory_max),
+            start: Instant::now(),
+            status: Mutex::default(),
+        }
+    }
+
+    /// Sets what the next progress report shows. `phase` says what the checker is doing, such as
+    /// "checking the histories". It is empty during the initial search.
+    pub(crate) fn enter(&self, progress: Progress, phase: String) {
+        let mut status = lock(&self.status);
+        (status.progress, status.phase) = (progress, phase);
+        drop(status);
+        self.count(0);
+    }
+
+    /// Adds `states` to the count of states that the search has generated but does not store. Then
+    /// reports progress, if a report is due.
+    pub(crate) fn count(&self, states: usize) {
+        let (status, elapsed) = (&mut *lock(&self.status), self.elapsed());
+        status.transient += states;
+        if let Some(report) = self.settings.options.progress
+            && elapsed >= status.reported + REPORT_EVERY
+        {
+            status.reported = elapsed;
+            let generated = status.progress.generated + status.transient;
+            if let Some(Listener(note)) = self.settings.phases {
+                note(&status.phase);
+            }
+            report(&Progress {
+                generated,
+                elapsed,
+                ..status.progress
+            });
+        }
+    }
+
+    pub fn elapsed(&self) -> Duration {
+        self.start.elapsed()
+    }
+
+    /// Returns the reason to stop, if the search was interrupted or has exceeded a limit. `states`
+    /// and `bytes` give the current size of the search.
+    pub fn limit(&self, states: usize, bytes: usize) -> Option<End> {
+        if let Some(end) = self.settings.options.interrupt_or_timeout(self.start) {
+            Some(end)
+        } else if states > self.settings.states_max {
+            if let Some(flag) = self.settings.exceeds_states_max {
+                flag.store(true, Ordering::Relaxed);
+            }
+            Some(End::Memory)
+        } else {
+            self.memory.is_exceeded(bytes).then_some(End::Memory)
+        }
+    }
+
+    /// Updates `progress.elapsed`, and reports the progress if a report is due.
+    pub fn report(&mut self, progress: &mut Progress) {
+        progress.elapsed = self.elapsed();
+        self.enter(*progress, String::new());
+    }
+}
