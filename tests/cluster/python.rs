@@ -29,6 +29,7 @@ pub async fn is_served() -> Result<(), String> {
         ("d242f2b", true),
         ("eb2cc6d9", true),
         ("ce0721a3", true),
+        ("e88237df", true),
     ] {
         let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
         let archive = format!("{fixtures}/{release}.tar.gz");

@@ -22,13 +22,14 @@ use toml::{Table, Value};
 use crate::upgrade::{convert, old_program};
 
 /// Each released commit, with the version of its records and its latest store format.
-const RELEASES: [(&str, u8, u8); 6] = [
+const RELEASES: [(&str, u8, u8); 7] = [
     ("a58f207", 1, 2),
     ("9b648b5", 3, 2),
     ("20210d0", 3, 3),
     ("d242f2b", 3, 4),
     ("eb2cc6d9", 3, 4),
     ("ce0721a3", 3, 4),
+    ("e88237df", 3, 4),
 ];
 
 /// The first store format that has a roster.
