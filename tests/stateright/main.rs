@@ -7,6 +7,7 @@ use quorate_checker::report::{CheckReport, PropertyReport};
 mod actors;
 mod builder;
 mod command_line;
+mod declarations;
 mod durations;
 mod durations_random;
 mod early_stop;
@@ -35,6 +36,7 @@ mod symmetry;
 mod synchrony;
 mod tabled;
 mod three_models;
+mod timed_runs;
 mod verdicts;
 mod view;
 

@@ -18,25 +18,25 @@ use crate::scripted::On::*;
 use crate::scripted::{ANY, Scripted, Scripts, lossy, script};
 use crate::{assert_contains, property};
 
-type Check = ModelCheck<PartialSynchrony<Scripted, (), std::collections::BTreeSet<u8>>>;
+pub type Check = ModelCheck<PartialSynchrony<Scripted, (), std::collections::BTreeSet<u8>>>;
 
-fn timed(model: Scripts) -> Check {
+pub fn timed(model: Scripts) -> Check {
     ModelCheck::new(model).partial_synchrony().with_durations()
 }
 
-fn settings([least, most]: [u32; 2], from: &[Beginning]) -> Sampling {
+pub fn settings([least, most]: [u32; 2], from: &[Beginning]) -> Sampling {
     let mut settings = Sampling::with_delays(milliseconds(least)..=milliseconds(most));
     (settings.from, settings.horizon) = (from.to_vec(), milliseconds(500));
     settings
 }
 
-fn from_start(check: &Check, delays: [u32; 2]) -> SampleReport {
+pub fn from_start(check: &Check, delays: [u32; 2]) -> SampleReport {
     check
         .sample(&settings(delays, &[Beginning::Start]))
         .unwrap()
 }
 
-fn some_actor_finishes() -> Liveness<Scripted> {
+pub fn some_actor_finishes() -> Liveness<Scripted> {
     Liveness::eventually_always(GOAL, |all| all.iter().any(|it| *it.1 == 1))
 }
 
@@ -318,4 +318,84 @@ fn a_goal_that_is_lost_after_a_long_calm_counts_in_every_run() {
         from_start(&check, [0, 0]).distributions[0].mean,
         Some(milliseconds(310))
     );
+}
+
+/// Reaches the goal after 10 ms. One run in 64 loses it permanently after 300 ms, and then keeps a timer
+/// running or not.
+fn rarely_relapses(keeps_running: bool) -> Scripts {
+    let (toss, beat) = (Choose(0, 1), SetFor(2, 99, 99));
+    lossy([
+        script(&[
+            (0, Start, &[SetFor(0, 10, 10)]),
+            (0, Timer(0), &[Become(1)]),
+            (1, Message(0), &[Become(2)]),
+        ]),
+        script(&[
+            (0, Start, &[Become(2), SetFor(0, 300, 300)]),
+            (2, Timer(0), &[toss]),
+            (ANY, Random(1), &[Increment, toss]),
+            (
+                7,
+                Random(1),
+                &[Send(0, 0), if keeps_running { beat } else { Cancel(2) }],
+            ),
+            (7, Timer(2), &[beat]),
+        ]),
+    ])
+}
+
+#[test]
+fn a_false_quantile_passes_in_at_most_one_sample_of_twenty() {
+    let check = timed(rarely_relapses(true))
+        .liveness(some_actor_finishes().quantile(99.0, milliseconds(100)));
+    let passes = (0..40).filter(|index| {
+        let mut settings = settings([0, 0], &[Beginning::Start]);
+        (settings.seed, settings.runs) = (index * 300, 300);
+        check.sample(&settings).unwrap().outcome() == Outcome::AsExpected
+    });
+    assert!(passes.count() <= 2);
+}
+
+#[test]
+fn a_dead_end_refutes_liveness_whatever_the_quantile_and_its_seed_repeats_it() {
+    let check = timed(rarely_relapses(false))
+        .liveness(some_actor_finishes().quantile(50.0, milliseconds(100)));
+    let it = &from_start(&check, [1, 9]).distributions[0];
+    assert_eq!(
+        (it.is_met, it.outcome()),
+        (Some(true), Outcome::NotAsExpected)
+    );
+    let mut settings = settings([1, 9], &[Beginning::Start]);
+    (settings.seed, settings.runs) = (it.slowest_seed.unwrap(), 1);
+    assert_eq!(
+        check.sample(&settings).unwrap().distributions[0].slowest,
+        it.slowest
+    );
+}
+
+#[test]
+fn a_seed_has_the_same_walk_and_the_same_times_on_every_platform() {
+    let check = timed(relay().max_crashes(1)).liveness(some_actor_finishes());
+    let it = &check
+        .sample(&settings([1, 9], &[Beginning::Faults]))
+        .unwrap()
+        .distributions[0];
+    assert_eq!((it.runs, it.slowest_seed, it.stuck), (0, Some(0), 0));
+}
+
+#[test]
+fn a_violation_before_a_panic_is_reported_and_both_have_their_runs() {
+    let check = ModelCheck::new(relay())
+        .invariant("equal", |it| {
+            it.history(|_| true)
+                .each_pair(|own| *own, |one, other| one <= other)
+        })
+        .always("panics", |all, _| [true][*all[1] as usize]);
+    let report = from_start(&check.partial_synchrony().with_durations(), [1, 1]);
+    let it = &report.observations[0];
+    assert_eq!(
+        it.reason,
+        ["Its condition 2 (`each_pair`) is false for actor 1 and actor 0."]
+    );
+    assert!(it.counterexample.is_some() && it.counterexample == report.panic_run);
 }

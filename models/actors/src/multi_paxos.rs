@@ -106,7 +106,7 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
         .bound(move |server| target_ballot(server, size) <= size.ballots.into())
         .liveness(
             Liveness::eventually_always("all running servers commit one leader's log", is_settled)
-                .within(deadline(size))
+                .within_without_delays(deadline(size))
                 .tolerating(minority(size), 0..servers),
         )
         .liveness(
@@ -115,7 +115,9 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
                 move |running| has_applied(running, new_command),
             )
             .with_client(CLIENT_RETRY, new_requests)
-            .within(deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat)
+            .within_without_delays(
+                deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
+            )
             .tolerating(minority(size), 0..servers),
         );
     if servers >= 5 {

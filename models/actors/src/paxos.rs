@@ -118,10 +118,10 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
                 is_proposed,
                 is_decided,
             )
-            .within(deadline(size))
+            .within_without_delays(deadline(size))
             .tolerating(minority(size), acceptors.clone()),
         )
-        .liveness(survives.within(deadline(size)));
+        .liveness(survives.within_without_delays(deadline(size)));
     if !size.early_safety {
         check = check.safety_after_stabilisation();
     }

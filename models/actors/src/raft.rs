@@ -117,7 +117,7 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         .bound(move |server| target_term(server) <= size.terms.into())
         .liveness(
             Liveness::eventually_always("all running servers commit one leader's log", is_settled)
-                .within(deadline(size))
+                .within_without_delays(deadline(size))
                 .tolerating(minority(size), 0..servers),
         )
         .liveness(
@@ -126,7 +126,9 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
                 move |running| has_applied(running, new_command),
             )
             .with_client(CLIENT_RETRY, new_requests)
-            .within(deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat)
+            .within_without_delays(
+                deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
+            )
             .tolerating(minority(size), 0..servers),
         );
     if servers >= 5 {

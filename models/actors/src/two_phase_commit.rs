@@ -110,11 +110,11 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
         })
         .liveness(
             Liveness::eventually_always("nobody stays in doubt", nobody_is_in_doubt)
-                .within(deadline),
+                .within_without_delays(deadline),
         )
         .liveness(
             Liveness::eventually_always("the coordinator forgets", coordinator_is_idle)
-                .within(deadline),
+                .within_without_delays(deadline),
         )
         // This is the protocol's known limit: a participant in doubt can only wait.
         .liveness(

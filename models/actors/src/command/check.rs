@@ -423,12 +423,15 @@ fn print_verdict(
             //
             // * The violation is expected, so the run is printed without states.
             // * The run misses a deadline, which is not visible in a state.
+            // * It names the false condition of an invariant.
             let is_late = kind(property.kind) == "liveness" && run.cycle.is_none();
-            let facts = property.reason.iter().take(if is_expected || is_late {
-                usize::MAX
-            } else {
-                0
-            });
+            let facts = property.reason.iter().take(
+                if is_expected || is_late || property.kind == "always" {
+                    usize::MAX
+                } else {
+                    0
+                },
+            );
             lines
                 .iter()
                 .chain(facts)

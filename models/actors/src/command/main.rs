@@ -277,7 +277,12 @@ fn main() -> ExitCode {
             model,
             flags,
             sync_ms,
-        }) => sample(&model, flags, sync_ms, arguments.search.format),
+        }) => sample(
+            &model,
+            flags.given_in(matches.subcommand().map_or(&matches, |it| it.1)),
+            sync_ms,
+            arguments.search.format,
+        ),
         Some(Command::Spawn { model, place }) => {
             spawn::run(&model, &place).map(|()| Outcome::AsExpected)
         }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use itertools::Itertools;
 use quorate_engine::check::Declaration;
 use stateright::Rewrite;
-use stateright::actor::{ActorModel, Id};
+use stateright::actor::{ActorModel, ActorModelState, Id};
 
 use super::ModelCheck;
 use crate::properties::{Claimed, Condition, Property};
@@ -128,6 +128,13 @@ where
     #[track_caller]
     fn scoped(mut self, name: &'static str, clauses: Vec<Clause>, is_witness: bool) -> Self {
         assert!(!clauses.is_empty(), "{name:?} has no condition");
+        self.check.scopes.split = Some(|state| {
+            let state: &ActorModelState<A, H> = state.revealed();
+            (
+                state.actor_states.iter().map(|it| &**it as _).collect(),
+                &state.history,
+            )
+        });
         (self.check.scopes.clauses).extend(clauses.iter().map(|it| (name, it.clone())));
         let holds = move |states: &[Arc<A::State>], history: &H| {
             let states = Vec::from_iter(states.iter().map(|it| &**it as &dyn Any));
@@ -369,7 +376,8 @@ where
     }
 
     /// Keeps checking invariants and [`every_change`](ModelCheck::every_change) properties once the
-    /// system has stabilised. A property that may read the network is skipped with a warning.
+    /// system has stabilised. A property that may read the network is skipped with a warning,
+    /// which fails an assertion.
     ///
     /// The system can reach new states after stabilisation, for two reasons. First, `bound` and
     /// `postpone` no longer apply. Second, the check of a [`Liveness`] property may send client

@@ -3,10 +3,12 @@
 use std::time::Duration;
 
 use clap::{ArgAction, Args};
+use quorate_engine::check::{Check, LATE_SAFETY, Method};
 use serde::Serialize;
 
-use crate::search::Settings;
+use crate::properties::Strength;
 use crate::search::identities::Comparison;
+use crate::search::{FingerprintBits, Settings};
 
 #[derive(Args, Clone, Copy, Default, Serialize)]
 pub struct Flags {
@@ -59,6 +61,11 @@ pub struct Choices {
     /// Partial synchrony adds state, such as clocks, which that function cannot permute. The check
     /// therefore ignores the function.
     pub had_representative: bool,
+    /// The properties that the user has deselected on purpose.
+    pub deselected: Vec<&'static str>,
+    /// Whether the search stops at the first unexpected violation.
+    pub fails_fast: bool,
+    pub has_fairness: bool,
     pub flags: Flags,
     pub time_max: Option<Duration>,
     /// The memory limit in bytes.
@@ -68,6 +75,71 @@ pub struct Choices {
 }
 
 impl Choices {
+    /// # Panics
+    ///
+    /// If the model lacks a deselected property.
+    pub fn deselect(&self, check: &mut Check) {
+        let properties = &mut check.claimed.properties;
+        for name in &self.deselected {
+            let is_known = *name == LATE_SAFETY || properties.iter().any(|it| it.name == *name);
+            assert!(is_known, "there is no property {name:?} to skip");
+        }
+        properties.retain(|it| !self.deselected.contains(&it.name));
+    }
+
+    /// The options that are set, but that `method` does not use. `None` stands for a sample.
+    /// `docs/your-own/declarations.md` has the whole table.
+    pub fn unused(
+        &self,
+        check: &Check,
+        method: Option<Method>,
+        settings: &Settings<'_>,
+    ) -> Vec<&'static str> {
+        let (is_own, is_full) = (
+            method.is_some_and(Method::is_own_search),
+            matches!(method, Some(Method::Full)),
+        );
+        let has_depth =
+            is_full || matches!(method, Some(Method::Timed)) && !check.is_timed_from_start();
+        let strength = check.phases().map(|_| check.default_strength);
+        let all = [
+            (
+                "symmetry",
+                check.has_representative && !is_full || self.had_representative && method.is_none(),
+            ),
+            ("the depth bound", self.flags.depth.is_some() && !has_depth),
+            (
+                "the limit on states",
+                settings.states_max != usize::MAX && (!is_own || check.is_timed_from_start()),
+            ),
+            (
+                "rounds",
+                self.flags.rounds == Some(true) && !matches!(method, Some(Method::Rounds)),
+            ),
+            (
+                "--fingerprint",
+                settings.options.fingerprint_bits == FingerprintBits::Bits128 && !is_full,
+            ),
+            ("added fairness", self.has_fairness && method.is_none()),
+            (
+                "`with_strong_fairness`",
+                strength == Some(Some(Strength::Strong)),
+            ),
+            ("`without_default_fairness`", strength == Some(None)),
+            (
+                "bounds or postponed timers",
+                check.phases().is_some_and(|it| {
+                    it.is_timed_from_start && it.bounds.len() + it.postponed.len() > 0
+                }),
+            ),
+            (
+                "a host",
+                method.is_some() && check.phases().is_some_and(|it| it.host.is_some()),
+            ),
+        ];
+        all.iter().filter(|it| it.1).map(|it| it.0).collect()
+    }
+
     /// Returns a copy of `settings` with these choices applied. If `settings` already has a limit
     /// on time, memory or states from the command line, that limit is kept.
     pub fn applied_to<'a>(&self, settings: &Settings<'a>) -> Settings<'a> {
@@ -86,6 +158,7 @@ impl Choices {
         if self.flags.trust_hash == Some(true) {
             settings.comparison = Comparison::Never;
         }
+        settings.fails_fast |= self.fails_fast;
         settings.depth_max = self.flags.depth.unwrap_or(usize::MAX);
         settings.stops_when_decided = self.flags.stop_early == Some(true);
         settings

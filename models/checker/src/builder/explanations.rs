@@ -27,6 +27,7 @@ const NEEDS_ORDER: &str = "The code must not depend on the order of a hash set o
                            clock or on a random number. Use a `BTreeSet` or a `BTreeMap`, or sort.";
 const NOT_LATER: &str = "`safety_after_stabilisation` skips it, because it may read the network: see \
                          `ModelCheck::invariant` and `ModelCheck::ignore_network`.";
+const QUANTILES: &str = "quantiles, which need `sample`";
 const INSTANT: &str =
     "After stabilisation, messages take no time: they all arrive before the next timeout.";
 const DECLARED: &str = "the properties and the boundary ignore the network (declared, and compared \
@@ -54,7 +55,66 @@ impl Explanation<'_> {
             }
         }
         self.explain_phases(report);
+        self.blame(&mut report.check);
+        self.list_unchecked(report);
         self.suggest_durations(&mut report.check);
+    }
+
+    /// Names the false conditions of each violated invariant.
+    fn blame(&self, report: &mut CheckReport) {
+        for it in report
+            .properties
+            .iter_mut()
+            .filter(|it| it.kind == "always")
+        {
+            let run = self
+                .checked
+                .found
+                .verdict(it.name)
+                .and_then(|it| it.counterexample());
+            if let Some(run) = run
+                && let Some(view) = (self.view)()
+            {
+                it.reason
+                    .extend(self.check.blame(it.name, run.last(), view.names()));
+            }
+        }
+    }
+
+    fn list_unchecked(&self, report: &mut Report) {
+        let (names, unchecked) = (self.check.names(self.settings), &mut report.check.unchecked);
+        let is_selected = |it: &&&str| {
+            **it == LATE_SAFETY || self.settings.properties.is_none_or(|all| all.contains(it))
+        };
+        unchecked.extend(
+            self.check
+                .outside_rounds
+                .iter()
+                .flatten()
+                .filter(is_selected),
+        );
+        let late = self
+            .check
+            .phases()
+            .into_iter()
+            .flat_map(|it| it.throughout.iter().chain(&it.skipped));
+        let is_early = |it: &&str| {
+            names.contains(it)
+                && self.checked.method.coverage(self.check, it) == Coverage::BeforeStabilisation
+        };
+        if { late }.any(is_early) && !unchecked.contains(&LATE_SAFETY) {
+            unchecked.push(LATE_SAFETY);
+        }
+        report.excused.clone_from(&self.choices.deselected);
+        if self
+            .check
+            .with_quantiles()
+            .iter()
+            .any(|it| names.contains(it))
+        {
+            report.excused.push(QUANTILES);
+        }
+        unchecked.extend(report.excused.iter().filter(|it| **it != LATE_SAFETY));
     }
 
     fn explain_end(&self, report: &mut Report) {
@@ -200,7 +260,7 @@ impl Explanation<'_> {
             let scope = match self.checked.method.coverage(self.check, property.name) {
                 Coverage::BeforeStabilisation => "before stabilisation",
                 Coverage::BothPhases => "before and after stabilisation",
-                Coverage::TimedRuns => "in timed runs without faults or delays",
+                Coverage::TimedRuns => "in timed runs without losses, restarts or delays",
                 Coverage::AllRuns | Coverage::NoRun => continue,
             };
             property.reason.extend(is_absent.then(|| scope.to_owned()));
@@ -230,7 +290,8 @@ impl Explanation<'_> {
     }
 
     fn explain_liveness(&self, report: &mut Report) {
-        let Checked { facts, found, .. } = self.checked;
+        let (Checked { facts, found, .. }, is_timed) =
+            (self.checked, self.check.is_timed_from_start());
         for property in &mut report.check.properties {
             if let Some(refusal) = facts.refused.iter().find(|it| it.name == property.name) {
                 // The first line of `reason` is a default explanation, which blames a bound.
@@ -244,16 +305,19 @@ impl Explanation<'_> {
                 }
             }
             if let Some((run, deadline)) = facts.late.iter().find(|it| it.0.name == property.name) {
-                property.reason = vec![settling::late(run, *deadline)];
+                property.reason = vec![settling::late(run, *deadline, is_timed)];
             }
             let Some(settled) = (facts.settled.iter()).find(|it| it.measured.name == property.name)
             else {
                 continue;
             };
             let view = (self.view)().expect("only actors stabilise");
-            property
-                .reason
-                .push(settling::reason(settled, view.names(), self.orders_links()));
+            property.reason.push(settling::reason(
+                settled,
+                view.names(),
+                self.orders_links(),
+                is_timed,
+            ));
             let run = found
                 .verdict(property.name)
                 .and_then(|it| it.witness.as_ref());
@@ -275,43 +339,29 @@ impl Explanation<'_> {
 
     fn explain_reductions(&self, report: &mut Report) {
         let facts = &self.checked.facts;
-        if let Some(skipped) = &self.check.outside_rounds {
+        if self.check.outside_rounds.is_some() {
             report.rounds = facts
                 .rounds
                 .clone()
                 .or(Some("not used by this kind of search".into()));
-            let is_selected = |it: &&&str| {
-                **it == LATE_SAFETY || self.settings.properties.is_none_or(|all| all.contains(it))
-            };
-            report
+        }
+        let first = report.properties.len();
+        if let Some(tuples) = facts.tuples {
+            report.note_subsumption(tuples, false);
+            report.symmetry.clone_from(&facts.symmetry);
+        }
+        let checks_later = matches!(self.checked.method, Method::Timed)
+            && self
                 .check
-                .unchecked
-                .extend(skipped.iter().filter(is_selected));
+                .phases()
+                .is_some_and(|it| !it.throughout.is_empty());
+        if self.check.scopes.has_ignore_network && (facts.tuples.is_some() || checks_later) {
+            report.check.note_reduction(DECLARED, Vec::new());
         }
-        let Some(tuples) = facts.tuples else {
-            return;
-        };
-        report.note_subsumption(tuples, false);
-        report.symmetry.clone_from(&facts.symmetry);
-        // The last property is built in, and says that subsumption was sound. It can pass if no
-        // verdict relies on subsumption. That is the case after `Stop::Decided`: each of the user's
-        // properties has an example or a counterexample that was replayed on the model.
-        if report.stop == Some(Stop::Decided)
-            && let Some(subsumed) = report.check.properties.last_mut()
-        {
-            subsumed.holds = Some(true);
-        }
-        if self.check.scopes.has_ignore_network {
-            let subsumed = report
-                .properties
-                .last()
-                .expect("a verdict was added")
-                .clone();
-            report.check.properties.push(PropertyReport {
-                name: DECLARED,
-                reason: Vec::new(),
-                ..subsumed
-            });
+        // These built-in properties say that the reductions were sound. After `Stop::Decided`, no verdict
+        // relies on that: each of the user's properties has a run that was replayed on the model.
+        if report.stop == Some(Stop::Decided) {
+            (report.check.properties[first..].iter_mut()).for_each(|it| it.holds = Some(true));
         }
     }
 }

@@ -27,6 +27,7 @@ mod deadlock;
 mod explanations;
 mod rounds;
 mod runner;
+mod sampler;
 mod sampling;
 mod settling;
 
@@ -229,6 +230,15 @@ impl<M: Checkable> ModelCheck<M> {
         check
     }
 
+    /// Deselects properties on purpose. Reports list them as not checked, but an assertion passes.
+    ///
+    /// The name `"safety after stabilisation"` lets an assertion pass if the search cannot check all of
+    /// [that](Self::safety_after_stabilisation). Any other name must be a property's, or the check panics.
+    pub fn skip(mut self, names: impl IntoIterator<Item = &'static str>) -> Self {
+        self.choices.deselected.extend(names);
+        self
+    }
+
     /// Adds a fairness assumption.
     ///
     /// The checker makes some fairness assumptions by default: see "Default fairness" under
@@ -236,6 +246,7 @@ impl<M: Checkable> ModelCheck<M> {
     /// does not cover. In any other model, this call turns the defaults off.
     pub fn fairness(mut self, fairness: Fairness<M>) -> Self {
         self.check.fairness.push(fairness);
+        self.choices.has_fairness = true;
         self
     }
 
@@ -355,14 +366,16 @@ impl<M: Checkable> ModelCheck<M> {
     }
 
     /// Checks every property, and returns the report. By default, the search
-    /// [stops](Self::stop_early) once every property has an example or a counterexample.
+    /// [stops](Self::stop_early) at the first unexpected violation, or once every property has an
+    /// example or a counterexample.
     ///
     /// # Panics
     ///
-    /// If a property is violated or undecided. The message has the counterexample.
+    /// If a property is violated or undecided. The message has the counterexample. Also if the
+    /// search cannot check a property, unless you [skip](Self::skip) it.
     #[track_caller]
     pub fn assert_properties(mut self) -> CheckReport {
-        self.choices.flags.stop_early.get_or_insert(true);
+        self.choices.fails_fast = *self.choices.flags.stop_early.get_or_insert(true);
         self.erase().assert_properties()
     }
 

@@ -61,7 +61,8 @@ where
 
     /// Searches one round (term, ballot or view) at a time, like `--rounds`. This scales to far
     /// more rounds and actors. It checks only safety and reachability, in a fully asynchronous
-    /// model. Each property must declare [which state it reads](ModelCheck::invariant).
+    /// model. Each property must declare [which state it reads](ModelCheck::invariant). An
+    /// assertion fails unless you [skip](Self::skip) the liveness properties.
     ///
     /// The number of rounds must be [bounded](Self::bound). The search reorders steps of different
     /// rounds, so swapping two such steps must not change the history `H` that the model records.

@@ -8,6 +8,7 @@ use quorate_engine::check::{Check, Early, selected};
 
 use super::choices::{Choices, Flags};
 use super::explanations::Explanation;
+use super::sampler::sample;
 use crate::cli::AddedCommand;
 use crate::cli::program::Program;
 use crate::cli::sample::SampleCommand;
@@ -35,7 +36,8 @@ pub struct Erased {
 impl Erased {
     pub fn main(self, arguments: Vec<OsString>) -> ExitCode {
         let own = self.clone();
-        let sample = SampleCommand(move |settings: &Sampling| own.sample(settings));
+        let sample =
+            SampleCommand(move |settings: &Sampling| sample((own.make)(), &own.choices, settings));
         let sample: &dyn AddedCommand = Box::leak(Box::new(sample));
         let commands = Vec::from_iter((self.make)().phases().and(Some(sample)));
         self.program()
@@ -86,6 +88,7 @@ impl Erased {
 
     fn check(&self) -> Check {
         let mut check = (self.make)();
+        self.choices.deselect(&mut check);
         if self.choices.flags.symmetry == Some(false) {
             check.forget_symmetry();
         }
@@ -100,17 +103,16 @@ impl Runner for Erased {
     fn run(&self, request: &Request<'_>) -> Report {
         let (check, settings) = (&self.check(), &self.choices.applied_to(&request.settings));
         let (foreign, walks) = (foreign(request.engine), settings.options.walks.is_some());
-        if (foreign.is_some() || walks)
-            && (check.has_representative || self.choices.flags.depth.is_some())
-        {
-            eprintln!("note: only `check` with the default engine uses symmetry and a depth bound");
-        }
         if walks && check.phases().is_some() {
             eprintln!(
                 "note: these walks never stabilise. `sample` takes timed runs, and measures liveness."
             );
         }
         let checked = &check.run(foreign, settings, None);
+        let unused = self.choices.unused(check, Some(checked.method), settings);
+        if !unused.is_empty() {
+            eprintln!("note: this search does not use {}", unused.join(" or "));
+        }
         let view = &|| ActorView::of(check, &self.choices.actor_names);
         let describe = |model: &ErasedModel, run: &Run<_>| match view() {
             Some(view) => view.describe(model, run),

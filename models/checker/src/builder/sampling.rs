@@ -5,12 +5,9 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 use super::ModelCheck;
-use super::collector::collect;
-use super::runner::Erased;
-use crate::reports::actors::ActorView;
 use crate::reports::listed::UsageError;
-use crate::reports::samples::{Observation, SampleReport, Sampling};
-use crate::search::actors::{CheckableActor, DELIVERIES_END, Host, PartialSynchrony, Sampled};
+use crate::reports::samples::{SampleReport, Sampling};
+use crate::search::actors::{CheckableActor, Host, PartialSynchrony};
 
 impl<A, C, H> ModelCheck<PartialSynchrony<A, C, H>>
 where
@@ -29,13 +26,16 @@ where
     ///
     /// If the timers have no usable [durations](Self::with_durations), or a setting is invalid.
     pub fn sample(&self, settings: &Sampling) -> Result<SampleReport, UsageError> {
-        self.erase().sample(settings)
+        super::sampler::sample(self.check.erase(), &self.choices, settings)
     }
 
     /// Makes the system synchronous from the start: timers respect their
     /// [durations](Self::with_durations), no message is lost, and no actor restarts. All invariants
     /// and reachability properties are checked on these runs. Use this if safety depends on clocks,
     /// as with leases.
+    ///
+    /// Each actor that a [`Liveness`](crate::Liveness) property tolerates may crash at any moment, and
+    /// then stays down. Worst-case times and deadlines count from the last crash.
     ///
     /// The exhaustive search assumes that messages arrive instantly. To test the effect of message
     /// delays, also [sample](Self::sample) the model.
@@ -52,51 +52,5 @@ where
     pub fn hosted(mut self, host: impl Fn(&A) -> Box<dyn Host<A>> + Send + Sync + 'static) -> Self {
         Arc::make_mut(&mut self.check.model).host = Some(Arc::new(host));
         self
-    }
-}
-
-impl Erased {
-    pub fn sample(&self, settings: &Sampling) -> Result<SampleReport, UsageError> {
-        let check = (self.make)();
-        let actors = check.actors.as_ref().expect("the model has phases");
-        let (liveness, properties): (Vec<_>, Vec<_>) = actors
-            .properties
-            .iter()
-            .filter(|it| it.name != DELIVERIES_END)
-            .cloned()
-            .partition(|it| it.condition.is_liveness());
-        let observations = properties.iter().map(|it| Observation {
-            property: it.name,
-            is_witness: it.condition.witness_is_example(),
-            expected: it.expected,
-            seed: None,
-            counterexample: None,
-        });
-        let mut report = SampleReport {
-            runs: settings.runs,
-            seed: settings.seed,
-            delay_milliseconds: [settings.delays.start(), settings.delays.end()]
-                .map(|it| it.as_nanos() as f64 / 1e6),
-            observations: observations.collect(),
-            unmeasured: liveness.iter().map(|it| it.name).collect(),
-            ..SampleReport::default()
-        };
-        report.recording.names = ActorView::of(&check, &self.choices.actor_names)
-            .map(|it| it.names().to_vec())
-            .unwrap_or_default();
-        let reads_network = properties
-            .iter()
-            .any(|it| !check.scopes.typed.contains(&it.name));
-        let model = &actors.model.narrowed(false, false);
-        collect(
-            &Sampled {
-                model,
-                properties: &properties,
-                reads_network,
-            },
-            settings,
-            report,
-        )
-        .map_err(UsageError)
     }
 }

@@ -9,8 +9,10 @@ use crate::cli::layout::counted;
 use crate::reports::times::milliseconds;
 use crate::search::actors::{Measured, Settled};
 
-fn start(measured: &Measured) -> &'static str {
+fn start(measured: &Measured, is_timed_from_start: bool) -> &'static str {
     match measured.has_trigger {
+        true if is_timed_from_start => "the last trigger or crash",
+        false if is_timed_from_start => "the start or the last crash",
         true => "stabilisation or a later trigger",
         false => "stabilisation",
     }
@@ -18,8 +20,8 @@ fn start(measured: &Measured) -> &'static str {
 
 /// Builds the line that is printed below a liveness property that holds, such as "within 2 timeouts
 /// after stabilisation". `names` are the actors' names.
-pub fn reason(settled: &Settled, names: &[String], is_ordered: bool) -> String {
-    let start = start(&settled.measured);
+pub fn reason(settled: &Settled, names: &[String], is_ordered: bool, is_timed: bool) -> String {
+    let start = start(&settled.measured, is_timed);
     let mut line = match (settled.timeouts, settled.measured.time) {
         (Some(Some(most)), _) => {
             format!("within {} after {start}", counted(most.into(), "timeout"))
@@ -40,11 +42,11 @@ pub fn reason(settled: &Settled, names: &[String], is_ordered: bool) -> String {
 }
 
 /// The explanation printed below a run that misses its deadline.
-pub fn late(run: &Measured, deadline: Duration) -> String {
+pub fn late(run: &Measured, deadline: Duration, is_timed: bool) -> String {
     format!(
         "The goal is false {} after {}, and the deadline is {}.",
         milliseconds(run.time.unwrap_or_default()),
-        start(run),
+        start(run, is_timed),
         milliseconds(deadline)
     )
 }

@@ -284,6 +284,9 @@ impl<'a> Printer<'a> {
         if !has_failed {
             paragraph("No walk found an unexpected violation, which proves nothing: use `check`.");
         }
+        for name in &report.unchecked {
+            paragraph(&format!("Not checked: {}", self.presentation.title(name)));
+        }
         print("Liveness was not checked, because random walks cannot decide it.");
     }
 
@@ -359,10 +362,16 @@ pub fn evidence(property: &PropertyReport) -> Vec<String> {
 
 /// Why a check did not pass, with its counterexamples. `None` if it passed.
 pub fn failure(report: &Report) -> Option<String> {
-    if report.outcome() == Outcome::AsExpected {
+    let skipped = report
+        .unchecked
+        .iter()
+        .filter(|it| !report.excused.contains(it));
+    let advice = "This search cannot check it. Use another, or call `ModelCheck::skip`.";
+    let mut parts =
+        Vec::from_iter(skipped.map(|it| (format!("{it}: not checked"), vec![advice.to_owned()])));
+    if report.outcome() == Outcome::AsExpected && parts.is_empty() {
         return None;
     }
-    let mut parts: Vec<(String, Vec<String>)> = Vec::new();
     if let Some(panic) = &report.panic {
         parts.push((
             format!("The model panicked: {}", panic.message),

@@ -5,16 +5,18 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
 use itertools::Itertools;
 
-use super::layout::count;
+use super::layout::{count, counted};
 use super::{AddedCommand, Format, Table, interrupt, json, paragraph, print};
 use crate::explorer::{About, DEFAULT_ADDRESS, Opened, Site};
 use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
 use crate::reports::samples::Sampling;
 use crate::reports::samples::{Distribution, SampleReport};
+use crate::reports::times::milliseconds;
 
 /// The flags of `sample`.
 #[derive(Args, Debug)]
@@ -45,30 +47,39 @@ pub fn rounded(time: Option<Duration>) -> String {
 }
 
 fn print_distributions(all: &[Distribution]) {
+    let deadline = all[0]
+        .deadline
+        .map(|it| format!("all within {}", milliseconds(it)));
+    let demands = all
+        .iter()
+        .filter_map(Distribution::demand)
+        .unique()
+        .chain(deadline);
     paragraph(&format!(
         "\n≈ {}{}",
         all[0].property,
-        all[0]
-            .demand()
-            .map(|it| format!("; demanded: {it}"))
-            .unwrap_or_default()
+        demands.map(|it| format!("; demanded: {it}")).join("")
     ));
     let mut table = Table::new(
         ["from", "runs", "stuck", "mean ms", "median", "99%", "max"]
             .into_iter()
             .chain(
                 all.iter()
-                    .any(|it| it.within.is_some() || it.runs == 0)
+                    .any(|it| {
+                        it.within.or(it.deadline).is_some() || it.runs == 0 || it.dead_ends > 0
+                    })
                     .then_some("result"),
             ),
     );
     for it in all {
         let verdict = match (it.is_met, it.within) {
             _ if it.runs == 0 => "the goal was never false",
+            _ if it.dead_ends + it.late > 0 => "VIOLATED",
+            _ if it.deadline.is_some() && it.stuck > 0 => "stuck",
             (Some(true), _) => "met",
             (Some(false), _) => "MISSED",
             (None, Some(_)) => "too few runs",
-            (None, None) => "",
+            (None, None) => it.deadline.map_or("", |_| "met"),
         };
         let times = [it.mean, it.median, it.p99, it.max].map(|time| {
             if it.runs > 0 {
@@ -85,6 +96,19 @@ fn print_distributions(all: &[Distribution]) {
         );
     }
     print(&table.to_string());
+    for it in all {
+        let (count, what) = match it.dead_ends {
+            0 => (it.late, "missed the deadline"),
+            count => (count, "ended with nothing pending and a false goal"),
+        };
+        if let Some(seed) = it.slowest_seed.filter(|_| count > 0) {
+            paragraph(&format!(
+                "✗ {}: {} {what} (seed {seed})",
+                it.beginning(),
+                counted(count, "run")
+            ));
+        }
+    }
 }
 
 /// Prints `report`, except for the final pass/fail line. Includes the slowest runs if `has_runs`.
@@ -121,8 +145,14 @@ pub fn print_sample(report: &SampleReport, has_runs: bool) {
             .filter(|it| !it.is_empty())
             .inspect(|names| paragraph(&format!("{label}: {names}")));
     }
-    if !report.unmeasured.is_empty() {
-        paragraph(&format!("Not measured: {}", report.unmeasured.join("; ")));
+    for (label, list) in [
+        ("Not measured", report.unmeasured.join("; ")),
+        ("Not checked", report.unchecked.join("; ")),
+        ("Timers that never fired", report.never_fired.join("; ")),
+    ] {
+        if !list.is_empty() {
+            paragraph(&format!("{label}: {list}"));
+        }
     }
     for it in &report.observations {
         if let Some((run, seed)) = it.counterexample.as_ref().zip(it.seed) {
@@ -130,13 +160,17 @@ pub fn print_sample(report: &SampleReport, has_runs: bool) {
                 "\nThe counterexample to “{}” (seed {seed}):",
                 it.property
             ));
-            run.narrated().iter().for_each(|line| paragraph(line));
+            run.narrated()
+                .iter()
+                .chain(&it.reason)
+                .for_each(|line| paragraph(line));
         }
     }
     report
         .panic
         .iter()
         .for_each(|it| paragraph(&format!("The model panicked: {it}")));
+    (report.panic_run.iter().flat_map(|it| it.narrated())).for_each(|line| paragraph(&line));
     report
         .stopped
         .iter()
@@ -144,6 +178,14 @@ pub fn print_sample(report: &SampleReport, has_runs: bool) {
 }
 
 impl SampleFlags {
+    /// Notes whether the user gave `--percent`, which its default value hides.
+    #[must_use]
+    pub fn given_in(mut self, matches: &ArgMatches) -> Self {
+        self.sampling.has_percent_flag =
+            matches.value_source("percent") == Some(ValueSource::CommandLine);
+        self
+    }
+
     /// Calls `sample`, and then prints, plots or serves the report according to the flags.
     ///
     /// # Errors
@@ -211,6 +253,7 @@ impl<F: Fn(&Sampling) -> Result<SampleReport, UsageError> + Sync> AddedCommand
     fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
         SampleFlags::from_arg_matches(matches)
             .map_err(|it| UsageError(it.to_string()))?
+            .given_in(matches)
             .run(format, &self.0)
     }
 }

@@ -99,6 +99,8 @@ pub struct Report {
     /// The lines of a warning that the state space looks infinite. The warning names the parts of
     /// the state that keep growing. Empty unless the search stopped for this reason.
     pub growth: Vec<String>,
+    /// The unchecked demands that do not fail an assertion.
+    pub(crate) excused: Vec<&'static str>,
     /// The length of the counterexample to the property that a mutant must violate.
     steps: Option<usize>,
     walks_taken: Option<u64>,
@@ -124,6 +126,7 @@ impl Report {
             rounds: None,
             timing: None,
             growth: Vec::new(),
+            excused: Vec::new(),
             steps: run.map(|run| run.steps.len()),
             walks_taken: None,
         }
@@ -264,6 +267,7 @@ impl From<CheckReport> for Report {
             rounds: None,
             timing: None,
             growth: Vec::new(),
+            excused: Vec::new(),
             steps: None,
             walks_taken: None,
         }

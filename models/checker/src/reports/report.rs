@@ -300,6 +300,11 @@ impl CheckReport {
     #[doc(hidden)]
     pub fn note_subsumption(&mut self, tuples: usize, is_merged: bool) {
         let (name, reason) = Subsumption { tuples, is_merged }.verdict();
+        self.note_reduction(name, vec![reason]);
+    }
+
+    /// Lists an assumption of the search, which holds if the search was exhaustive.
+    pub(crate) fn note_reduction(&mut self, name: &'static str, reason: Vec<String>) {
         self.properties.push(PropertyReport {
             name,
             kind: "reduction",
@@ -307,7 +312,7 @@ impl CheckReport {
             holds: self.exhausted.then_some(true),
             vacuous: false,
             counterexample: None,
-            reason: vec![reason],
+            reason,
             address: None,
         });
     }

@@ -73,7 +73,7 @@ impl<M: Checkable> Declaration<M> {
 
     pub fn erase(&self) -> Check {
         let mut check = (self.erase)(self);
-        check.scopes = self.scopes.clone();
+        (check.scopes, check.default_strength) = (self.scopes.clone(), self.default_strength);
         if let Some(erased) = self.reducible {
             check.allow_subsumption(erased(self));
         }
@@ -201,7 +201,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
                 representative,
             )
         });
-        new.scopes = self.scopes;
+        (new.scopes, new.default_strength) = (self.scopes, self.default_strength);
         new
     }
 }

@@ -12,9 +12,9 @@ use stateright::Model;
 
 use crate::properties::{Checkable, Claimed, Exploration, Fairness, Parts, Property, Strength};
 use crate::search::Settings;
-use crate::search::actors::erased::Synchrony;
+use crate::search::actors::erased::{State, Synchrony, split};
 use crate::search::actors::{DELIVERIES_END, Scopes};
-use crate::search::erased::{ErasedModel, revealed_exploration};
+use crate::search::erased::{ErasedModel, ErasedState, revealed_exploration};
 use crate::search::stateright_engine::StaterightSearch;
 
 mod declaration;
@@ -118,7 +118,7 @@ impl Check {
         self.actors = Some(declared.claimed());
     }
 
-    fn is_timed_from_start(&self) -> bool {
+    pub fn is_timed_from_start(&self) -> bool {
         self.phases().is_some_and(|it| it.is_timed_from_start)
     }
 
@@ -140,6 +140,22 @@ impl Check {
     pub fn declared_kind(&self, property: &str) -> Option<&'static str> {
         let own = self.phases()?.own.iter().find(|it| it.name == property)?;
         Some(own.condition.kind())
+    }
+
+    /// Says which conditions of the invariant `name` are false in `state`, and for which actors.
+    pub fn blame(&self, name: &str, state: &ErasedState, actors: &[String]) -> Vec<String> {
+        let phased = state.as_any().downcast_ref().map(|it: &State| &it.actors);
+        let erased = phased.or(state.as_any().downcast_ref()).map(split);
+        let parts = erased.or_else(|| Some(self.scopes.split?(state)));
+        parts.map_or_else(Vec::new, |it| self.scopes.blame(name, it, actors))
+    }
+
+    /// The properties with a quantile, which only a sample can check.
+    pub fn with_quantiles(&self) -> Vec<&'static str> {
+        let all = self.phases().into_iter().flat_map(|it| &it.liveness);
+        all.filter(|it| !it.quantiles.is_empty())
+            .map(|it| it.name)
+            .collect()
     }
 
     pub fn forget_symmetry(&mut self) {

@@ -12,7 +12,6 @@
 //! A counterexample is shrunk by delta debugging (A. Zeller, R. Hildebrandt: Simplifying and
 //! Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002).
 
-use std::collections::HashSet;
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::mem::discriminant;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -23,10 +22,12 @@ use std::time::{Duration, Instant};
 use derive_where::derive_where;
 use fastrand::Rng;
 use foldhash::quality::FixedState;
+use hashbrown::HashTable;
 use stateright::Model;
 
 use super::distinct::lock;
 use super::explore::panic_message;
+use super::identities::Comparison;
 use super::memory_limit::MemoryLimit;
 use super::monitor::REPORT_EVERY;
 use super::{Options, Settings, Walks};
@@ -96,6 +97,7 @@ where
         kind,
         first_seed: settings.first_seed,
         judges_stuttering: settings.judges_stuttering,
+        trusts_hash: settings.comparison == Comparison::Never,
         model,
         properties,
         walks,
@@ -161,7 +163,8 @@ struct Branches<M: Model> {
     random: Rng,
     /// The seed that determines the weight of each kind of action on the current branch.
     preferences: u64,
-    visited: HashSet<u64>,
+    /// The states by their hashes, which unequal states may share.
+    visited: HashTable<(u64, M::State)>,
     /// Each step, with the index of its predecessor.
     steps: Vec<(Option<usize>, M::Action)>,
     forks: Vec<Fork<M>>,
@@ -171,7 +174,7 @@ impl<M: Model<Action: Clone>> Branches<M> {
     /// Rewinds `walk` to a random earlier state, and draws new action weights. Returns `None` if no
     /// state is left to branch from.
     fn branch_off(&mut self, walk: &mut Walk<M>) -> Option<Fork<M>> {
-        let fork = self.random.choice(0..self.forks.len())?;
+        let fork = pick(&mut self.random, 0..self.forks.len())?;
         let fork = self.forks.swap_remove(fork);
         self.preferences = self.random.u64(..);
         let back = std::iter::successors(fork.step, |step| self.steps[*step].0);
@@ -198,6 +201,7 @@ struct Simulation<'a, M: Model> {
     /// The seed of the first walk. The other fields store seeds as offsets from this one.
     first_seed: u64,
     judges_stuttering: bool,
+    trusts_hash: bool,
     options: &'a Options<'a>,
     /// For each property, the walk that found an example or a counterexample. If several walks
     /// found one, the walk with the lowest seed is kept.
@@ -265,7 +269,7 @@ where
         let mut random = Rng::with_seed(absolute_seed);
         let mut initial = self.model.init_states();
         initial.retain(|state| self.model.within_boundary(state));
-        let state = random.choice(initial)?;
+        let state = pick(&mut random, initial)?;
         let walk = walk.insert(Walk {
             seed,
             initial: state.clone(),
@@ -280,10 +284,11 @@ where
         let mut branches = Branches {
             random,
             preferences: absolute_seed,
-            visited: HashSet::from([fingerprint(&state)]),
+            visited: HashTable::new(),
             steps: Vec::new(),
             forks: Vec::new(),
         };
+        self.is_new(&mut branches, fingerprint(&state), &state);
         let mut current = Some(self.fork(state, None));
         let (mut longest, mut limit) = (0, None);
         while branches.steps.len() < self.walks.steps
@@ -306,6 +311,17 @@ where
             .fetch_add(branches.steps.len(), Ordering::Relaxed);
         self.longest.fetch_max(longest, Ordering::Relaxed);
         limit
+    }
+
+    /// Adds `state` to the walk's visited states, unless it is among them.
+    fn is_new(&self, branches: &mut Branches<M>, hash: u64, state: &M::State) -> bool {
+        let is_same = |it: &(u64, M::State)| it.0 == hash && (self.trusts_hash || it.1 == *state);
+        let (visited, mut is_new) = (&mut branches.visited, false);
+        visited.entry(hash, is_same, |it| it.0).or_insert_with(|| {
+            is_new = true;
+            (hash, state.clone())
+        });
+        is_new
     }
 
     fn fork(&self, state: M::State, step: Option<usize>) -> Fork<M> {
@@ -347,7 +363,7 @@ where
             }
             if let Some(next) = next.filter(|next| self.model.within_boundary(next)) {
                 let fingerprint = fingerprint(&next);
-                let is_new = branches.visited.insert(fingerprint);
+                let is_new = self.is_new(branches, fingerprint, &next);
                 self.judge(walk, |property| {
                     let condition = &property.condition;
                     condition.is_shown_by_step(self.model, state, &action, &next)
@@ -546,6 +562,15 @@ where
     }
 }
 
+/// Like `Rng::choice`, whose result depends on the width of `usize`.
+pub(crate) fn pick<T>(
+    random: &mut Rng,
+    all: impl IntoIterator<Item = T, IntoIter: ExactSizeIterator>,
+) -> Option<T> {
+    let mut all = all.into_iter();
+    all.nth(random.u64(..=all.len().checked_sub(1)? as u64) as usize)
+}
+
 /// The number of an enum's variant, or 0 for any other type.
 pub fn variant<T>(value: &T) -> isize {
     struct Number(isize);
@@ -580,7 +605,8 @@ pub(crate) fn choose<A>(
     for action in actions {
         let kind = kind(action);
         if kinds.iter().all(|(known, _)| *known != kind) {
-            let drawn = FixedState::with_seed(seed).hash_one(kind) % (PREFERENCE + 1);
+            let drawn =
+                Rng::with_seed(Rng::with_seed(kind as u64).u64(..) ^ seed).u64(..=PREFERENCE);
             kinds.push((kind, 1 << drawn));
         }
     }
@@ -592,7 +618,7 @@ pub(crate) fn choose<A>(
     });
     let (chosen, _) = chosen.expect("it is less than their sum");
     let its = || (0..actions.len()).filter(|at| kind(&actions[*at]) == *chosen);
-    let number = random.usize(..its().count());
+    let number = random.u64(..its().count() as u64) as usize;
     its().nth(number).expect("there are as many")
 }
 
@@ -724,6 +750,35 @@ mod tests {
         // `simulate` replays the recorded path to each goal. This test therefore also fails if the
         // walk records a wrong path after it backtracks from a dead end.
         assert!(walked.verdicts.iter().all(Verdict::holds));
+    }
+
+    #[test]
+    fn a_walk_follows_a_job_between_two_sets_with_the_same_hash() {
+        struct Job;
+        impl Model for Job {
+            type State = [stateright::util::HashableHashSet<u8>; 2];
+            type Action = ();
+
+            fn init_states(&self) -> Vec<Self::State> {
+                vec![[1..2, 0..0].map(Iterator::collect)]
+            }
+
+            fn actions(&self, _: &Self::State, actions: &mut Vec<()>) {
+                actions.push(());
+            }
+
+            fn next_state(&self, [queued, done]: &Self::State, (): ()) -> Option<Self::State> {
+                Some([done.clone(), queued.clone()])
+            }
+        }
+        let stays = Property::holds("stays", Condition::always(|_: &Job, it| it[1].is_empty()));
+        let walked = simulate(
+            &Job,
+            &[stays],
+            Walks { count: 1, steps: 9 },
+            &Options::default(),
+        );
+        assert!(walked.verdicts[0].counterexample().is_some());
     }
 
     #[test]

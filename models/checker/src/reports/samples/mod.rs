@@ -24,12 +24,17 @@ pub struct SampleReport {
     pub seed: u64,
     /// The minimum and maximum one-way message delay.
     pub delay_milliseconds: [f64; 2],
+    /// How long each run lasts at least, in simulated time.
+    #[serde(serialize_with = "in_milliseconds")]
+    pub horizon: Option<Duration>,
     /// The wall-clock time that the sampling took.
     pub seconds: f64,
     /// Why the sampling ended early.
     pub stopped: Option<String>,
     /// If the model has panicked, the panic message and the seed of the run.
     pub panic: Option<String>,
+    /// The run up to the panic.
+    pub panic_run: Option<RunReport>,
     /// How long the runs took to reach each liveness goal. A goal has one distribution per
     /// scenario, such as a fresh start or a failover.
     pub distributions: Vec<Distribution>,
@@ -37,6 +42,10 @@ pub struct SampleReport {
     pub observations: Vec<Observation>,
     /// The names of the liveness properties that have no entry in `distributions`.
     pub unmeasured: Vec<&'static str>,
+    /// The other demands and options that the sample has not checked or used.
+    pub unchecked: Vec<String>,
+    /// The timers that were set, but fired in no timed run.
+    pub never_fired: Vec<String>,
     #[serde(skip)]
     pub(crate) recording: Recording,
 }
@@ -55,6 +64,8 @@ pub struct Observation {
     pub seed: Option<u64>,
     /// The run for `seed`. It is present only if the property's result is unexpected.
     pub counterexample: Option<RunReport>,
+    /// The conditions that are false at the end of the counterexample, with their actors.
+    pub reason: Vec<String>,
 }
 
 /// The distribution of the time to reach a goal.
@@ -75,6 +86,13 @@ pub struct Distribution {
     pub runs: usize,
     /// The number of runs that did not reach the goal within the limit on simulated time.
     pub stuck: usize,
+    /// The stuck runs that ended with nothing pending. Each refutes a property that is expected to hold.
+    pub dead_ends: usize,
+    /// The limit of [`Liveness::within`](crate::Liveness::within), which every run must meet.
+    #[serde(serialize_with = "in_milliseconds")]
+    pub deadline: Option<Duration>,
+    /// The number of runs that missed that limit.
+    pub late: usize,
     /// The mean time to reach the goal.
     #[serde(serialize_with = "in_milliseconds")]
     pub mean: Option<Duration>,
@@ -111,10 +129,21 @@ impl Distribution {
     pub(crate) fn new(
         (property, from, down): (&'static str, Beginning, usize),
         mut times: Vec<Duration>,
-        demand: Option<(f64, Duration)>,
+        demands: &[(f64, Duration)],
     ) -> Self {
         times.sort_unstable();
-        let (runs, (percent, within)) = (times.len(), demand.unzip());
+        let runs = times.len();
+        let is_met = |(percent, limit)| {
+            meets(
+                percent,
+                runs - times.partition_point(|it| *it <= limit),
+                runs,
+            )
+        };
+        // Report the demand with the worst result.
+        let demand =
+            (demands.iter().copied()).min_by_key(|it| is_met(*it).map_or(1, |is| 2 * u8::from(is)));
+        let (percent, within) = demand.unzip();
         let at = |percent: usize| {
             Some(times[(runs * percent).div_ceil(100).checked_sub(1)?])
                 .filter(|it| *it != Duration::MAX)
@@ -131,13 +160,10 @@ impl Distribution {
             max: at(100),
             percent,
             within,
-            is_met: demand.and_then(|(percent, limit)| {
-                meets(
-                    percent,
-                    runs - times.partition_point(|it| *it <= limit),
-                    runs,
-                )
-            }),
+            is_met: demand.and_then(is_met),
+            dead_ends: 0,
+            deadline: None,
+            late: 0,
             slowest_seed: None,
             slowest: None,
             times,
@@ -145,9 +171,11 @@ impl Distribution {
     }
 
     /// Whether enough runs met the deadline. If there is no deadline, the outcome is a pass if
-    /// every run reached the goal, and is undecided otherwise.
+    /// every run reached the goal, and is undecided otherwise. One dead end or late run is a failure.
     pub fn outcome(&self) -> Outcome {
         match self.is_met {
+            _ if self.dead_ends + self.late > 0 => Outcome::NotAsExpected,
+            Some(true) if self.deadline.is_some() && self.stuck > 0 => Outcome::NotExhausted,
             Some(true) => Outcome::AsExpected,
             Some(false) => Outcome::NotAsExpected,
             None if self.within.is_none() && self.max.is_some() => Outcome::AsExpected,
@@ -190,15 +218,17 @@ impl SampleReport {
             .fold(own, Outcome::max)
     }
 
-    /// Describes the sampling settings: the number of runs, the seed and the message delays.
+    /// Describes the sampling settings: the number of runs, the seed, the horizon and the delays.
     pub fn method(&self) -> String {
         let delays = match self.delay_milliseconds {
             [least, most] if least == most => least.to_string(),
             [least, most] => format!("{least} to {most}"),
         };
         format!(
-            "{} runs each from seed {}, with one-way delays of {delays} ms",
-            self.runs, self.seed
+            "{} runs each from seed {}, with a horizon of {} and one-way delays of {delays} ms",
+            self.runs,
+            self.seed,
+            milliseconds(self.horizon.unwrap_or_default())
         )
     }
 }

@@ -11,6 +11,8 @@ use crate::search::actors::Beginning;
 /// The longest time that a flag accepts, which is a day.
 const MILLISECONDS_MAX: f64 = 86_400_000.0;
 
+const PERCENT: f64 = 99.0;
+
 /// The settings of [`ModelCheck::sample`](crate::ModelCheck::sample).
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Sampling")]
@@ -34,16 +36,17 @@ pub struct Sampling {
     /// In a failover, crash the actors just after one of their timers fires, such as a heartbeat
     #[arg(long, global = true)]
     pub at_timeout: bool,
-    /// The time limit for reaching a goal; most runs end early, once the goal has held for a tenth
-    /// of the limit
+    /// How long each run lasts, which is also the time limit for reaching a goal
     #[arg(long = "horizon-ms", global = true, value_name = "MS", default_value = "20000", value_parser = duration)]
     pub horizon: Duration,
     /// Demand that --percent of the runs reach each goal within this time
     #[arg(long = "within-ms", global = true, value_name = "MS", value_parser = duration)]
     pub within: Option<Duration>,
-    /// The percentage of runs that must meet --within-ms
-    #[arg(long, global = true, default_value_t = 99.0, value_parser = percent)]
+    /// The percentage of runs that must meet --within-ms, or else the time of the model's quantile
+    #[arg(long, global = true, default_value_t = PERCENT, value_parser = percent)]
     pub percent: f64,
+    #[arg(skip)]
+    pub(crate) has_percent_flag: bool,
     /// Measure only this liveness property: all or part of its name; may be repeated
     #[arg(long, global = true, value_name = "NAME")]
     pub property: Vec<String>,
@@ -56,6 +59,11 @@ pub struct Sampling {
 }
 
 impl Sampling {
+    /// `percent`, if the user has chosen it.
+    pub(crate) fn chosen_percent(&self) -> Option<f64> {
+        (self.has_percent_flag || self.percent != PERCENT).then_some(self.percent)
+    }
+
     /// The default settings, except that each message's one-way delay is drawn from `delays`.
     pub fn with_delays(delays: RangeInclusive<Duration>) -> Self {
         let matches = Self::augment_args(Command::new("")).get_matches_from([""]);

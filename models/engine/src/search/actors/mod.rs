@@ -49,11 +49,12 @@ pub use model::scopes::{Clause, Invariant, RoundHints, Scopes, Witness, reader};
 pub use model::types::{CheckableActor, History, Host};
 pub use model::{
     DELIVERIES_END, Durations, Liveness, LivenessOf, PartialSynchrony, Phased, PhasedAction,
-    Restrictions, Running,
+    Restrictions, Running, kind,
 };
 pub use reduced::{Early, explore_tuples};
 pub use sampling::confidence::meets;
-pub use sampling::trial::{Beginning, Moment, Sampler, Target, Trial, Wait};
+pub use sampling::course::{Beginning, Moment, Trial};
+pub use sampling::trial::{Target, Wait};
 pub use sampling::world::Sampled;
 pub use verdicts::conclusions::{Facts, Measured, Reduced, Settled};
 

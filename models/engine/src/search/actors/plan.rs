@@ -80,6 +80,9 @@ pub struct Plan {
     /// The safety properties that are checked both before and after the network stabilises.
     pub throughout: Mask,
     pub crashes_max: usize,
+    /// Whether actors crash after stabilisation, one at a time. The sets in `downs` and `safety_downs`
+    /// are then closed under subsets.
+    pub crashes_later: bool,
     /// Whether the search discards obsolete messages between one timeout and the next. True if the
     /// model gives its timers durations and identifies obsolete messages with `ModelCheck::spent`.
     pub forgets_in_exchanges: bool,
@@ -136,7 +139,10 @@ fn method(
 
 /// Each property lists the sets of crashed actors that it tolerates. This function inverts that
 /// mapping: it returns each set with the properties that tolerate it.
-fn downs<'a>(properties: impl Iterator<Item = (usize, &'a [Vec<actor::Id>])>) -> Vec<Down> {
+fn downs<'a>(
+    model: &Synchrony,
+    properties: impl Iterator<Item = (usize, &'a [Vec<actor::Id>])>,
+) -> Vec<Down> {
     let mut all = vec![Down {
         actors: Vec::new(),
         properties: 0,
@@ -153,6 +159,20 @@ fn downs<'a>(properties: impl Iterator<Item = (usize, &'a [Vec<actor::Id>])>) ->
                     properties: 1 << index,
                 }),
             }
+        }
+    }
+    let subsets = all
+        .iter()
+        .flat_map(|it| it.actors.iter().copied().powerset());
+    for actors in subsets
+        .take_while(|_| model.is_timed_from_start)
+        .collect_vec()
+    {
+        if all.iter().all(|it| it.actors != actors) {
+            all.push(Down {
+                actors,
+                properties: 0,
+            });
         }
     }
     all
@@ -175,7 +195,10 @@ fn goal(model: &Synchrony, ids: &mut IdModel, (property, ends_search): (usize, b
         client: (liveness.and_then(|_| model.client_of(property)))
             .map(|(span, all)| (span, all.into_iter().map(|it| ids.envelope(it)).collect())),
         has_fresh_timers: model.is_timed_from_start,
-        is_ordered: [is_ordered, is_ordered || durations.orders_links],
+        is_ordered: [
+            is_ordered || model.is_timed_from_start && model.orders_links(),
+            model.orders_links(),
+        ],
     }
 }
 
@@ -238,15 +261,18 @@ impl Plan {
             expected: those(&|it| it.expected),
             throughout,
             crashes_max: model.model.max_crashes,
+            crashes_later: model.is_timed_from_start,
             forgets_in_exchanges: model.durations.is_some() && !model.obsolete.is_empty(),
             has_ignore_network: scopes.has_ignore_network,
             leads_to: mask(model.liveness.iter().positions(|it| it.trigger.is_some())),
             downs: downs(
+                model,
                 liveness
                     .filter(|it| bit(it.0) != 0)
                     .map(|(at, it)| (at, &it.down[..])),
             ),
             safety_downs: downs(
+                model,
                 runs.chain([(plain, &nobody[..])])
                     .filter(|_| throughout != 0),
             ),

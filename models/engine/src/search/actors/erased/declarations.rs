@@ -41,7 +41,8 @@ fn erased_liveness<A: CheckableActor>(it: Liveness<A>) -> Liveness<ErasedActor> 
         tolerates_nobody: it.tolerates_nobody,
         expected: it.expected,
         deadline: it.deadline,
-        quantile: it.quantile,
+        sampled_deadline: it.sampled_deadline,
+        quantiles: it.quantiles,
         client,
     }
 }
@@ -89,14 +90,8 @@ fn by_clauses(mut property: Property<ErasedActors>, scopes: &Scopes) -> Property
     let clauses = clauses.map(|it| it.1.clone()).collect_vec();
     let first = clauses.first().cloned();
     let is_shown = move |it: &ActorsState| {
-        let states = it
-            .actor_states
-            .iter()
-            .map(|it| ErasedState::as_any(it))
-            .collect_vec();
-        clauses
-            .iter()
-            .any(|own| own.is_shown_by(&states, it.history.as_any()))
+        let (states, history) = super::split(it);
+        clauses.iter().any(|own| own.is_shown_by(&states, history))
     };
     property.condition = match (first, property.condition) {
         (None, condition) => condition,

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use stateright::actor::{Actor, ActorModel, ActorModelState, Envelope, Id, Out};
 
+use super::model::scopes::Split;
 use super::model::types::{self, CheckableActor, History};
 use super::model::{self, PartialSynchrony};
 use crate::search::erased::{ErasedState, Key};
@@ -136,6 +137,11 @@ impl Actor for ErasedActor {
     fn name(&self) -> String {
         self.0.name(self.1)
     }
+}
+
+pub fn split(state: &ActorsState) -> Split<'_> {
+    let states = state.actor_states.iter().map(|it| it.as_any());
+    (states.collect(), state.history.as_any())
 }
 
 fn erased_model<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(

@@ -229,11 +229,18 @@ pub fn explore_timed(
             }
             // The timed search gave up, for example because the model panicked. Fall back to
             // `explore_model`, which can report the run that leads to a panic. `explore_model`
-            // ignores deadlines, so it cannot prove that a `Liveness` property holds.
+            // ignores deadlines, so it cannot prove a property that has one.
             Err(Declined(why)) => {
+                eprintln!("note: searching tick by tick, without worst-case times, because {why}");
                 found = explore_model(parts, None, settings);
-                for it in
-                    (found.verdicts.iter_mut()).filter(|it| is_own(&it.property) && it.holds())
+                let has_deadline = |name| {
+                    model
+                        .liveness
+                        .iter()
+                        .any(|it| it.name == name && it.deadline.is_some())
+                };
+                for it in (found.verdicts.iter_mut())
+                    .filter(|it| has_deadline(it.property.name) && it.holds())
                 {
                     (it.answer, it.is_vacuous) = (Answer::Undecided, false);
                     let why = format!("Its times are unknown, because {why}.");

@@ -2,7 +2,6 @@
 //! to the user's handlers and properties.
 
 use std::any::Any;
-use std::borrow::Cow;
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::sync::Arc;
 
@@ -10,10 +9,7 @@ use foldhash::fast::RandomState;
 use hashbrown::HashTable;
 use itertools::Itertools;
 use stateright::Model;
-use stateright::actor::Actor;
-use stateright::actor::{
-    self, ActorModelAction, Command, Envelope, Network, Out, Timers, is_no_op, is_no_op_with_timer,
-};
+use stateright::actor::{self, ActorModelAction, Envelope, Network, Timers};
 
 use super::group::Generator;
 use super::network::{HISTORY, Kind, LOCALS, NONE};
@@ -28,6 +24,7 @@ use crate::search::actors::erased::{Action, ErasedActor, State, Synchrony};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::renaming::{IdPermutation, Renaming};
 use crate::search::actors::model::span::Span;
+use crate::search::actors::model::step::{Effects, Own};
 use crate::search::erased::{ErasedState, Key};
 use crate::search::fingerprint::fingerprint;
 use crate::search::short::{Short, sort_short};
@@ -142,63 +139,12 @@ impl IdModel {
                 vec![ActorModelAction::Deliver { src, dst, msg }]
             }
             Input::Timeout(id) | Input::Choose(id) => vec![self.parts.actions.get(id).clone()],
+            Input::Crash => vec![ActorModelAction::Crash(actor.into())],
             Input::Restart => vec![
                 ActorModelAction::Crash(actor.into()),
                 ActorModelAction::Recover(actor.into()),
             ],
         }
-    }
-
-    /// Runs an actor's handler for `input` in the state `local`, as `ActorModel::next_state` does.
-    /// Returns the actor's new state, or `None` if the step is skipped as a no-op.
-    ///
-    /// The handler writes its commands, such as sends, to `out`. The caller must execute them.
-    fn handle(
-        &self,
-        local: Id,
-        input: Input,
-        out: &mut Out<ErasedActor>,
-    ) -> Option<Cow<'_, Local<ErasedActor>>> {
-        let (model, old) = (&self.model.model, self.parts.locals.get(local));
-        let (id, actor) = (old.actor.into(), &model.actors[old.actor]);
-        let (mut next, mut state) = (Cow::Borrowed(old), Cow::Borrowed(&*old.state));
-        match input {
-            Input::Deliver(envelope) => {
-                let Envelope { src, msg, .. } = self.parts.envelopes.get(envelope);
-                actor.on_msg(id, &mut state, *src, msg.clone(), out);
-                if is_no_op(&state, out) && !matches!(model.init_network, Network::Ordered(_)) {
-                    return None;
-                }
-            }
-            Input::Timeout(action) | Input::Choose(action) => {
-                match self.parts.actions.get(action) {
-                    ActorModelAction::Timeout(_, timer) => {
-                        actor.on_timeout(id, &mut state, timer, out);
-                        if is_no_op_with_timer(&state, out, timer) && self.model.durations.is_none()
-                        {
-                            return None;
-                        }
-                        next.to_mut().timers.cancel(timer);
-                    }
-                    ActorModelAction::SelectRandom { key, random, .. } => {
-                        actor.on_random(id, &mut state, random, out);
-                        next.to_mut().choices.remove(key);
-                    }
-                    _ => unreachable!("only timeouts and choices have ids"),
-                }
-            }
-            Input::Restart => {
-                state = Cow::Owned(actor.on_start(id, &old.storage, out));
-                next.to_mut().timers.cancel_all();
-                next.to_mut().choices.map.clear();
-            }
-        }
-        if let Cow::Owned(state) = state
-            && state != *old.state
-        {
-            next.to_mut().state = Arc::new(state);
-        }
-        Some(next)
     }
 
     fn changed(&self, before: &ErasedState, record: Record) -> Option<ErasedState> {
@@ -268,48 +214,50 @@ impl IdModel {
     /// Runs an actor's handler for `input` in the local state `local`. Returns `None` if the model
     /// skips the step as a no-op. The caller fills in [`Outcome::violated`].
     pub fn step(&mut self, local: Id, input: Input) -> Option<Outcome> {
-        let (mut out, mut sent, old) = (Out::new(), Vec::new(), self.parts.locals.get(local));
-        let (mut next, actor) = (self.handle(local, input, &mut out)?, old.actor);
-        let set = (self.model.durations.as_ref()).map(|_| self.model.timers_in(&out));
-        for command in out {
-            match command {
-                Command::Send(dst, msg) => sent.push(Envelope {
-                    src: actor.into(),
-                    dst,
-                    msg,
-                }),
-                Command::SetTimer(timer, _) => _ = next.to_mut().timers.set(timer),
-                Command::CancelTimer(timer) => _ = next.to_mut().timers.cancel(&timer),
-                Command::ChooseRandom(key, options) => match options.is_empty() {
-                    true => _ = next.to_mut().choices.remove(&key),
-                    false => next.to_mut().choices.insert(key, options),
-                },
-                Command::Save(storage) => next.to_mut().storage = Some(storage),
-            }
+        let old = self.parts.locals.get(local);
+        let (actor, action) = (old.actor, &self.actions((old.actor, input)).pop()?);
+        let reaction = (self.model).react(actor.into(), (&old.state, &old.storage), action);
+        if self.model.is_no_op(&old.state, action, &reaction) {
+            return None;
         }
-        if let (Some(set), Cow::Owned(Local { timers, spans, .. })) = (&set, &mut next) {
-            spans.retain(|it| !set.contains_key(&it.0) && timers.iter().contains(&it.0));
-            for (timer, span) in set {
-                spans.insert(
-                    spans.partition_point(|it| it.0 < *timer),
-                    (timer.clone(), *span),
-                );
-            }
+        let mut next = old.clone();
+        let Local {
+            state,
+            timers,
+            choices,
+            storage,
+            spans,
+            ..
+        } = &mut next;
+        let own = Own {
+            state,
+            timers,
+            choices,
+            storage,
+        };
+        let Effects {
+            sent,
+            set,
+            has_changed,
+        } = (self.model).carry_out((actor.into(), own), Some(action), &reaction);
+        spans.retain(|it| !set.contains_key(&it.0) && timers.iter().contains(&it.0));
+        for (timer, span) in &set {
+            spans.insert(
+                spans.partition_point(|it| it.0 < *timer),
+                (timer.clone(), *span),
+            );
         }
         Some(Outcome {
-            changes_state: !Arc::ptr_eq(&next.state, &old.state),
+            changes_state: has_changed,
             is_within_bound: self.model.is_within_bound(&next.state),
-            local: match next {
-                Cow::Owned(next) if next != *old => self.parts.locals.intern(next),
-                _ => local,
+            local: match has_changed || next != *old {
+                true => self.parts.locals.intern(next),
+                false => local,
             },
             sent: sent.into_iter().map(|it| self.envelope(it)).collect(),
-            set: (set
-                .into_iter()
-                .flatten()
-                .map(|it| self.timeout(actor, it.0)))
-            .sorted_short()
-            .collect(),
+            set: (set.into_iter().map(|it| self.timeout(actor, it.0)))
+                .sorted_short()
+                .collect(),
             violated: 0,
         })
     }
@@ -512,7 +460,8 @@ impl IdModel {
             (state.actors, (is_within, witnessed))
         };
         let evaluated = evaluated.get_or_insert_with(|| Typed::new(parts, &ids, Kind::Duplicating));
-        if down.is_empty() {
+        let has_copies = ids.len() < tuple.len() + envelopes.len();
+        if down.is_empty() && !has_copies {
             return evaluated.lend(parts, &ids, evaluate);
         }
         let crashed = down
@@ -520,7 +469,12 @@ impl IdModel {
             .try_fold(evaluated.of(parts, &ids).clone(), |actors, actor| {
                 (model.model).next_state(&actors, ActorModelAction::Crash((*actor).into()))
             });
-        evaluate(crashed.expect("a crash is always a step")).1
+        let mut actors = crashed.expect("a crash is always a step");
+        if has_copies {
+            let all = envelopes.iter().map(|id| parts.envelopes.get(*id).clone());
+            actors.network = Network::new_unordered_nonduplicating(all);
+        }
+        evaluate(actors).1
     }
 
     /// Whether a step has set a timer to an unsupported duration, such as zero.

@@ -136,7 +136,7 @@ impl Cache {
             Input::Deliver(id) => Input::Deliver(self.image(Part::Envelope, id, by)),
             Input::Timeout(id) => Input::Timeout(self.image(Part::Action, id, by)),
             Input::Choose(id) => Input::Choose(self.image(Part::Action, id, by)),
-            Input::Restart => Input::Restart,
+            Input::Restart | Input::Crash => input,
         }
     }
 

@@ -33,6 +33,8 @@ pub enum Input {
     Choose(Id),
     /// A crash, and then the recovery.
     Restart,
+    /// A permanent crash in a model that is timed from its start.
+    Crash,
 }
 
 /// An actor's index, and an input to that actor.

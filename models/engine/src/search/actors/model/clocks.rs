@@ -42,9 +42,15 @@ impl Durations {
     }
 
     pub fn duration(&self, ticks: u64) -> Duration {
-        let nanoseconds = self.resolution.as_nanos().saturating_mul(ticks.into());
-        let (seconds, rest) = (nanoseconds / 1_000_000_000, nanoseconds % 1_000_000_000);
-        u64::try_from(seconds).map_or(Duration::MAX, |it| Duration::new(it, rest as u32))
+        let [high, low] = [ticks >> 32, ticks].map(|it| self.resolution.saturating_mul(it as u32));
+        let high = high.saturating_mul(1 << 16).saturating_mul(1 << 16);
+        high.saturating_add(low)
+    }
+
+    /// The clock of a timer that has just been set.
+    pub fn clock(&self, span: Span) -> Clock {
+        let left = [span.least, span.most].map(|it| self.duration(it.into()));
+        Clock { span, left }
     }
 
     /// Converts a timer's range of durations to ticks. An empty range means exactly `range.start`,
@@ -83,14 +89,8 @@ impl Durations {
 pub struct Clock {
     /// The minimum and maximum duration with which the timer was set.
     pub span: Span,
-    /// The time until the timer fires. It starts to count down when the network becomes stable.
-    pub left: Span,
-}
-
-impl Clock {
-    pub fn new(span: Span) -> Self {
-        Self { span, left: span }
-    }
+    /// The least and the most time until the timer fires. They count down after stabilisation.
+    pub left: [Duration; 2],
 }
 
 /// A liveness property may need client requests to make progress (`Liveness::with_client`). This
@@ -113,13 +113,13 @@ pub struct Clocks<T> {
     pub stopwatch: Stopwatch,
 }
 
-/// Measures the ticks since the network became stable.
+/// Measures the time since the network became stable.
 ///
 /// The stopwatch does not affect the model's behaviour. States are compared and hashed without it,
 /// because time only grows, so a run could otherwise never revisit a state.
 #[derive(Clone, Debug, Default)]
 pub struct Stopwatch {
-    pub now: u64,
+    pub now: Duration,
     /// For each liveness property, how long the run has waited for that property's goal.
     pub waits: Vec<Wait>,
 }
@@ -127,11 +127,11 @@ pub struct Stopwatch {
 /// How long a run has waited for the goal of a liveness property, such as "a leader is elected".
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Wait {
-    /// When the wait began: the time of the trigger for a leads-to property, and otherwise 0.
-    pub since: u64,
-    /// The longest time, in ticks, that the run has waited for the property's goal to become true.
+    /// When the wait began: at the latest trigger or crash, or else at 0.
+    pub since: Duration,
+    /// The longest time that the run has waited for the property's goal to become true.
     /// `None` if the run has never had to wait.
-    pub longest: Option<u64>,
+    pub longest: Option<Duration>,
 }
 
 impl PartialEq for Stopwatch {
@@ -150,26 +150,25 @@ impl<T> Clocks<T> {
         self.timers.values_mut().chain(client)
     }
 
-    /// An upper bound on the number of ticks until the next timeout.
-    pub fn soonest(&self) -> Option<Ticks> {
+    /// An upper bound on the time until the next timeout.
+    pub fn soonest(&self) -> Option<Duration> {
         let client = self.client.iter().map(|it| &it.clock);
         let clocks = self.timers.values().chain(client);
-        clocks.map(|it| it.left.most).min()
+        clocks.map(|it| it.left[1]).min()
     }
 
-    pub fn stabilise(&mut self, has_fresh_timers: bool) {
-        let fresh = if has_fresh_timers {
-            self.timers.len()
-        } else {
-            0
-        };
-        self.all()
-            .skip(fresh)
-            .for_each(|it| it.left = it.span.begun());
+    /// Starts the time, for this many liveness properties.
+    pub fn stabilise(&mut self, has_fresh_timers: bool, properties: usize) {
+        self.stopwatch.waits = vec![Wait::default(); properties];
+        (self.all().filter(|_| !has_fresh_timers)).for_each(|it| it.left[0] = Duration::ZERO);
     }
 
-    pub fn pass(&mut self, ticks: Ticks) {
-        self.all().for_each(|it| it.left = it.left.after(ticks));
-        self.stopwatch.now += u64::from(ticks);
+    /// Lets `time` pass. Fails if a timer must fire earlier.
+    pub fn pass(&mut self, time: Duration) -> Option<()> {
+        self.stopwatch.now += time;
+        for Clock { left, .. } in self.all() {
+            *left = [left[0].saturating_sub(time), left[1].checked_sub(time)?];
+        }
+        Some(())
     }
 }

@@ -33,7 +33,9 @@ pub struct Liveness<A: Actor> {
     pub(crate) tolerates_nobody: bool,
     pub(crate) expected: bool,
     pub(crate) deadline: Option<Duration>,
-    pub(crate) quantile: Option<(f64, Duration)>,
+    /// The deadline of sampled runs, which have delays.
+    pub(crate) sampled_deadline: Option<Duration>,
+    pub(crate) quantiles: Vec<(f64, Duration)>,
     /// The arguments of `with_client`: how often the client sends, and what it sends.
     pub(crate) client: Option<(Duration, Envelopes<A::Msg>)>,
 }
@@ -52,7 +54,8 @@ impl<A: Actor> Liveness<A> {
             tolerates_nobody: false,
             expected: true,
             deadline: None,
-            quantile: None,
+            sampled_deadline: None,
+            quantiles: Vec::new(),
             client: None,
         }
     }
@@ -107,13 +110,21 @@ impl<A: Actor> Liveness<A> {
     ///
     /// A counterexample is a finite run that misses the deadline. Needs
     /// `ModelCheck::with_durations`.
+    ///
+    /// A sampled run must meet the deadline too, despite its delays.
     pub fn within(mut self, deadline: Duration) -> Self {
+        self.sampled_deadline = self.sampled_deadline.into_iter().chain([deadline]).min();
+        self.within_without_delays(deadline)
+    }
+
+    /// Like [`within`](Self::within), but only for the exhaustive search, whose messages take no time.
+    pub fn within_without_delays(mut self, deadline: Duration) -> Self {
         self.deadline = Some(self.deadline.map_or(deadline, |it| it.min(deadline)));
         self
     }
 
     /// Requires `percent` of the sampled runs to reach the goal within
-    /// the given time. The exhaustive search ignores this requirement.
+    /// the given time. The exhaustive search names this requirement as not checked.
     ///
     /// # Panics
     ///
@@ -124,7 +135,7 @@ impl<A: Actor> Liveness<A> {
             0.0 < percent && percent < 100.0,
             "no sample can confirm {percent}%"
         );
-        self.quantile = Some((percent, within));
+        self.quantiles.push((percent, within));
         self
     }
 

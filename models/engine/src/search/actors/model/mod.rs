@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,11 +22,13 @@ use crate::search::short::Short;
 
 mod clocks;
 mod liveness;
+pub mod network;
 mod properties;
 pub mod renaming;
 mod restrictions;
 pub mod scopes;
 pub mod span;
+pub mod step;
 mod stopwatch;
 mod timed;
 pub mod types;
@@ -37,8 +40,8 @@ pub use properties::DELIVERIES_END;
 use properties::Obligation;
 use renaming::Renaming;
 use restrictions::Tally;
-pub use restrictions::{Mark, Restrictions};
-pub use timed::waits;
+pub use restrictions::{Mark, Restrictions, kind};
+pub use timed::{SetTimers, waits};
 use types::{Action, CheckableActor, History, Host};
 
 pub type OnValue<T> = Arc<dyn Fn(&T) -> bool + Send + Sync>;
@@ -89,7 +92,7 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     extends_history: bool,
     pub(crate) stabilises: bool,
     /// Whether the system is synchronous from the start. If so, no timer has partly elapsed when
-    /// the clock starts.
+    /// the clock starts, and a tolerated actor may crash at any later moment.
     #[doc(hidden)]
     pub is_timed_from_start: bool,
     #[doc(hidden)]
@@ -117,7 +120,7 @@ pub struct Phased<S, T> {
     /// A leads-to property requires that a trigger is eventually followed by a goal. This has one
     /// flag for each such requirement: true if the trigger has occurred and the goal is still
     /// unmet.
-    pending: Vec<bool>,
+    pub(super) pending: Vec<bool>,
     /// A liveness property can add a client that sends requests after stabilisation. If such a
     /// client is running, this is the name of the property that added it.
     client: Option<&'static str>,
@@ -211,7 +214,7 @@ fn crashed<A: Actor, H>(actors: &ActorModelState<A, H>) -> Vec<Id> {
         .collect()
 }
 
-fn running<A: Actor, H>(state: &State<A, H>) -> Vec<(Id, &A::State)> {
+pub(super) fn running<A: Actor, H>(state: &State<A, H>) -> Vec<(Id, &A::State)> {
     let all = state.actors.actor_states.iter().enumerate();
     let up = all.filter(|(index, _)| !state.is_stable || !state.actors.crashed[*index]);
     up.map(|(index, own)| (index.into(), &**own)).collect()
@@ -273,6 +276,30 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             stabilises: self.stabilises && stabilises,
             ..self.clone()
         }
+    }
+
+    /// The variant whose runs the sampler takes. Its invariants may read the history.
+    pub(super) fn sampled(&self, is_timed_from_start: bool) -> Self {
+        Self {
+            extends_history: true,
+            is_timed_from_start,
+            ..self.narrowed(false, false)
+        }
+    }
+
+    /// If the model is timed from its start, lists the crashes that lead towards a tolerated set.
+    fn crashes(&self, state: &State<A, H>) -> Vec<PhasedAction<Action<A>>> {
+        let down = crashed(&state.actors);
+        let sets = self.liveness.iter().flat_map(|it| &it.down);
+        let sets =
+            sets.filter(|it| self.is_timed_from_start && down.iter().all(|id| it.contains(id)));
+        let up = sets
+            .flatten()
+            .filter(|id| !down.contains(id))
+            .sorted_short()
+            .dedup();
+        up.map(|id| PhasedAction::Actors(ActorModelAction::Crash(*id)))
+            .collect()
     }
 
     pub(super) fn keeping_obsolete(&self) -> Self {
@@ -392,48 +419,26 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         actions
     }
 
-    fn stabilised(actors: &ActorModelState<A, H>, loses_messages: bool) -> ActorModelState<A, H> {
-        let mut next = actors.clone();
-        next.network = match next.network {
+    /// Ends the faults, and starts the time.
+    pub(super) fn stabilise(&self, state: &mut State<A, H>, loses_messages: bool) {
+        (state.is_stable, state.has_history) = (true, self.keeps_history());
+        (state.clocks.iter_mut())
+            .for_each(|it| it.stabilise(self.is_timed_from_start, self.liveness.len()));
+        state.actors.network = match &state.actors.network {
             Network::Ordered(_) if loses_messages => Network::new_ordered([]),
             _ if loses_messages => Network::new_unordered_nonduplicating([]),
             Network::UnorderedDuplicating(set, _) => {
                 Network::new_unordered_nonduplicating(set.iter().cloned())
             }
-            network => network,
+            _ => return,
         };
-        next
     }
 
-    fn stable_step(
-        &self,
-        actors: &ActorModelState<A, H>,
-        has_history: bool,
-        action: Action<A>,
-    ) -> Option<ActorModelState<A, H>> {
-        let step = |action| self.actor_step(actors, action);
-        // The `ActorModel` has no step for a message that its receiver ignores. Drop such a message
-        // instead, so that the network can drain.
-        let mut next = step(action.clone()).or_else(|| match action {
-            ActorModelAction::Deliver { src, dst, msg } => {
-                step(ActorModelAction::Drop(Envelope { src, dst, msg }))
-            }
-            _ => None,
-        })?;
-        if !has_history {
-            next.history.clone_from(&actors.history);
-        }
-        Some(next)
-    }
-
-    fn untimed_step(
+    fn unstable_step(
         &self,
         state: &State<A, H>,
         action: Action<A>,
     ) -> Option<ActorModelState<A, H>> {
-        if state.is_stable {
-            return self.stable_step(&state.actors, state.has_history, action);
-        }
         let Some(mut next) = self.actor_step(&state.actors, action.clone()) else {
             self.note(Mark::Taken, &action);
             return None;
@@ -454,20 +459,12 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     }
 
     /// Drops the messages whose receiver is down or is not an actor.
-    fn without_undeliverable(&self, mut actors: ActorModelState<A, H>) -> ActorModelState<A, H> {
-        loop {
-            let is_absent = |id: Id| actors.crashed.get(usize::from(id)) != Some(&false);
-            let found = actors
-                .network
-                .iter_deliverable()
-                .find(|it| is_absent(it.dst));
-            let Some(envelope) = found.map(|it| it.to_cloned_msg()) else {
-                return actors;
-            };
-            let next = self
-                .model
-                .next_state(&actors, ActorModelAction::Drop(envelope));
-            actors = next.expect("a drop is always a step");
+    fn drop_undeliverable(actors: &mut ActorModelState<A, H>) {
+        let is_up = |id: Id| actors.crashed.get(usize::from(id)) == Some(&false);
+        match &mut actors.network {
+            Network::UnorderedDuplicating(set, _) => set.retain(|it| is_up(it.dst)),
+            Network::UnorderedNonDuplicating(bag) => bag.retain(|it, _| is_up(it.dst)),
+            Network::Ordered(links) => links.retain(|it, _| is_up(it.1)),
         }
     }
 }
@@ -482,7 +479,10 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
             .init_states()
             .into_iter()
             .filter(|it| self.is_within(it));
-        let phased = within.map(|actors| {
+        let phased = within.map(|mut actors| {
+            if self.is_timed_from_start {
+                actors.network = self.first_network();
+            }
             let mut state = Self::unstable(actors);
             state.pending = self.pending(None, &state);
             let clocks = || Box::new(self.initial_clocks(&state.actors));
@@ -493,26 +493,20 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
     }
 
     fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
-        if let Some(clocks) = Self::idle_clocks(state) {
-            return actions.extend(self.timed_actions(state, clocks));
-        }
         if state.is_stable {
-            return actions.extend(
-                self.stable_actions(state)
-                    .into_iter()
-                    .map(PhasedAction::Actors),
-            );
+            match Self::idle_clocks(state) {
+                Some(clocks) => actions.extend(self.timed_actions(state, clocks)),
+                None => actions.extend(
+                    self.stable_actions(state)
+                        .into_iter()
+                        .map(PhasedAction::Actors),
+                ),
+            }
+            return actions.extend(self.crashes(state));
         }
         let mut own = Vec::new();
-        self.model.actions(&state.actors, &mut own);
-        if self.is_timed_from_start {
-            let may_stay_down = |id| {
-                self.liveness
-                    .iter()
-                    .flat_map(|it| &it.down)
-                    .any(|set| set.contains(&id))
-            };
-            own.retain(|it| matches!(*it, ActorModelAction::Crash(id) if may_stay_down(id)));
+        if !self.is_timed_from_start {
+            self.model.actions(&state.actors, &mut own);
         }
         let is_postponed = |it: &mut Action<A>| matches!(it, ActorModelAction::Timeout(_, timer) if self.is_postponed(timer));
         (own.extract_if(.., is_postponed)).for_each(|it| self.note(Mark::Postponed, &it));
@@ -530,56 +524,51 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
     }
 
     fn next_state(&self, state: &Self::State, action: Self::Action) -> Option<Self::State> {
-        let (mut fired, mut clocks) = (state.fired.clone(), state.clocks.clone());
-        let (mut is_stable, mut client) = (state.is_stable, state.client);
-        let actors = match action {
+        let react = &mut |id, old: &_, action: &_| Rc::new(self.react(id, (old, &None), action));
+        let mut next = Phased {
+            actors: match &action {
+                PhasedAction::Actors(it) if !state.is_stable => {
+                    self.unstable_step(state, it.clone())?
+                }
+                _ => state.actors.clone(),
+            },
+            fired: state.fired.clone(),
+            pending: Vec::new(),
+            clocks: state.clocks.clone(),
+            ..*state
+        };
+        match action {
             PhasedAction::Stabilise {
+                client,
                 loses_messages,
-                client: own,
                 ..
             } => {
-                (is_stable, client) = (true, own);
-                (clocks.iter_mut()).for_each(|it| self.stabilise_clocks(it, state, client));
-                Self::stabilised(&state.actors, loses_messages)
+                self.stabilise(&mut next, loses_messages);
+                self.start_client(&mut next, client);
             }
-            PhasedAction::Actors(action) => match &mut clocks {
-                Some(clocks) => {
-                    let next = self.untimed_step(state, action.clone())?;
-                    self.note_timers(clocks, (&state.actors, &action, &next));
-                    next
+            PhasedAction::Actors(action) if !state.is_stable => {
+                (next.clocks.iter_mut())
+                    .for_each(|it| self.note_timers(it, (&state.actors, &action, &next.actors)));
+            }
+            PhasedAction::Actors(action) => {
+                // Timers without durations take turns in rounds, and each timer fires at most once per
+                // round. A timer that fires again thus begins a new round.
+                if let ActorModelAction::Timeout(id, timer) = &action
+                    && !next.fired.insert((*id, timer.clone()))
+                {
+                    next.fired.retain(|it| it.0 == *id && it.1 == *timer);
                 }
-                None => {
-                    // After stabilisation, the timers take turns in rounds, and each timer fires at
-                    // most once per round. A timer that fires again thus begins a new round.
-                    if let (ActorModelAction::Timeout(id, timer), true) = (&action, is_stable)
-                        && !fired.insert((*id, timer.clone()))
-                    {
-                        fired = BTreeSet::from([(*id, timer.clone())]);
-                    }
-                    self.untimed_step(state, action)?
-                }
-            },
+                self.stable_step(&mut next, &action, react)?;
+            }
             PhasedAction::Timed { after, action } => {
-                self.pass(clocks.as_mut()?, after)?;
-                self.fire(state, clocks.as_mut()?, action)?
+                next.clocks.as_mut()?.pass(after)?;
+                self.fire(&mut next, &action, react)?;
             }
-            PhasedAction::Wait(time) => {
-                self.pass(clocks.as_mut()?, time)?;
-                state.actors.clone()
-            }
-        };
-        let mut next = Phased {
-            actors: match is_stable {
-                true => self.without_undeliverable(actors),
-                false => actors,
-            },
-            is_stable,
-            has_history: !is_stable || self.keeps_history(),
-            fired,
-            pending: Vec::new(),
-            client,
-            clocks,
-        };
+            PhasedAction::Wait(time) => next.clocks.as_mut()?.pass(time)?,
+        }
+        if next.is_stable {
+            Self::drop_undeliverable(&mut next.actors);
+        }
         next.pending = self.pending(Some(state), &next);
         self.measure(state, &mut next);
         Some(next)

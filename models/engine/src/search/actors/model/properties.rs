@@ -38,7 +38,7 @@ pub struct Obligation<A: CheckableActor, C, H: History> {
 impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     /// Returns one flag per (trigger, goal) pair: true if the trigger has held and the goal has not
     /// held since. `before` is the predecessor of `state`, or `None` if `state` is initial.
-    pub(super) fn pending(&self, before: Option<&State<A, H>>, state: &State<A, H>) -> Vec<bool> {
+    pub(crate) fn pending(&self, before: Option<&State<A, H>>, state: &State<A, H>) -> Vec<bool> {
         let is_pending = |(index, it): (usize, &Obligation<A, C, H>)| {
             let was_pending = before.map_or(it.trigger.is_none(), |before| before.pending[index]);
             (was_pending || it.trigger.as_ref().is_some_and(|it| it(self, state)))
@@ -65,10 +65,14 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
     ) -> Condition<Self> {
         let (first, cases) = (self.obligations.len(), added.len());
         self.obligations.extend(added);
+        // A crash can end a run's obligation, if the property does not tolerate it.
+        let still_applies = Arc::clone(&applies);
         Condition::leads_to(
             cases,
             move |model: &Self, state, case| applies(model, state) && state.pending[first + case],
-            move |_, state, case| !state.pending[first + case],
+            move |model, state, case| {
+                !state.pending[first + case] || state.is_stable && !still_applies(model, state)
+            },
         )
     }
 
@@ -285,25 +289,32 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
                 },
             ),
         ];
-        let lifted = |Fairness {
-                          name,
-                          strength,
-                          class,
-                      }| Fairness {
-            name,
-            strength,
-            class: Arc::new(move |model: &Self, action| match action {
-                PhasedAction::Actors(action) => class(&*model.model, action),
-                _ => None,
-            }),
+        let lifted = |(
+            at,
+            Fairness {
+                name,
+                strength,
+                class,
+            },
+        )| {
+            let is_own = at < self.own_fairness.len();
+            Fairness {
+                name,
+                strength,
+                class: Arc::new(move |model: &Self, action| match action {
+                    PhasedAction::Actors(ActorModelAction::Crash(_))
+                        if model.is_timed_from_start =>
+                    {
+                        None
+                    }
+                    PhasedAction::Actors(action) => class(&*model.model, action),
+                    PhasedAction::Timed { action, .. } if is_own => class(&*model.model, action),
+                    _ => None,
+                }),
+            }
         };
-        let mut all = Vec::from_iter(
-            self.own_fairness
-                .iter()
-                .cloned()
-                .chain(defaults)
-                .map(lifted),
-        );
+        let all = self.own_fairness.iter().cloned().chain(defaults);
+        let mut all = Vec::from_iter(all.enumerate().map(lifted));
         if self.durations.is_some() {
             Self::let_time_pass(&mut all);
         }

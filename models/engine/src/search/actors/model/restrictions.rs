@@ -81,7 +81,7 @@ pub struct Restrictions {
     pub never_due: Vec<&'static str>,
 }
 
-fn kind(value: &impl Debug) -> String {
+pub fn kind(value: &impl Debug) -> String {
     let text = format!("{value:?}");
     let name = text.split(['(', '{']).next().unwrap_or_default().trim_end();
     if name.is_empty() { &text } else { name }.to_owned()
@@ -195,7 +195,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             lines,
             remove_all: removes && !self.tally.has_changed.load(Relaxed),
             tolerate_nobody: those(&|it| it.tolerates_nobody && it.down.iter().all(Vec::is_empty)),
-            lack_crashes: those(&|it| !it.down[1..].iter().all(|set| downs.contains(set))),
+            lack_crashes: those(&|it| {
+                !self.is_timed_from_start && !it.down[1..].iter().all(|set| downs.contains(set))
+            }),
             never_due: those(&|it| {
                 it.trigger.is_none() && self.durations.is_none() && !due.contains(it.name)
             }),

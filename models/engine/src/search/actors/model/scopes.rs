@@ -67,16 +67,24 @@ impl Clause {
     }
 
     pub fn is_shown_by(&self, states: &[&dyn Any], history: &dyn Any) -> bool {
-        let mut views = states.iter().filter_map(|it| self.view(*it));
+        self.culprits(states, history).is_some()
+    }
+
+    /// If the state meets this condition, returns the actor or the pair that does, if any.
+    fn culprits(&self, states: &[&dyn Any], history: &dyn Any) -> Option<Vec<usize>> {
+        let views = states.iter().filter_map(|it| self.view(*it)).collect_vec();
+        let (mut all, view) = (0..views.len(), |at: usize| views[at].as_any());
         match self {
-            Self::History(is_witness) => is_witness(history),
-            Self::Actor(_, is_witness) => views.any(|it| is_witness(it.as_any(), history)),
-            Self::Pair(_, is_witness) => {
-                (views.permutations(2)).any(|it| is_witness(it[0].as_any(), it[1].as_any()))
+            Self::History(is_witness) => is_witness(history).then(Vec::new),
+            Self::Actor(_, is_witness) => {
+                Some(vec![all.find(|it| is_witness(view(*it), history))?])
             }
-            Self::Every(_) => views.all(|it| *it.revealed()),
-            Self::Joint(_, is_witness) => is_witness(&views.collect_vec(), history),
-            Self::Step(_) => false,
+            Self::Pair(_, is_witness) => (all.clone().cartesian_product(all))
+                .find(|&(one, other)| one != other && is_witness(view(one), view(other)))
+                .map(|it| vec![it.0, it.1]),
+            Self::Every(_) => views.iter().all(|it| *it.revealed()).then(Vec::new),
+            Self::Joint(_, is_witness) => is_witness(&views, history).then(Vec::new),
+            Self::Step(_) => None,
         }
     }
 }
@@ -215,9 +223,45 @@ pub struct Scopes {
     pub reads_network: Vec<&'static str>,
     /// The hints for a search that explores one round (term or ballot) at a time.
     pub rounds: Option<RoundHints>,
+    /// Splits a state of the typed `ActorModel`. It is set if there are clauses.
+    pub split: Option<fn(&ErasedState) -> Split<'_>>,
 }
 
+/// The actors' states and the history.
+pub type Split<'a> = (Vec<&'a dyn Any>, &'a dyn Any);
+
 impl Scopes {
+    /// Says which conditions of the invariant `name` are false in a state, and for which actors.
+    pub fn blame(
+        &self,
+        name: &str,
+        (states, history): Split<'_>,
+        actors: &[String],
+    ) -> Vec<String> {
+        let own = self
+            .clauses
+            .iter()
+            .filter(|it| it.0 == name)
+            .map(|it| &it.1);
+        let lines = (1..).zip(own).filter_map(|(number, clause)| {
+            let named = clause
+                .culprits(&states, history)?
+                .into_iter()
+                .map(|it| &actors[it])
+                .join(" and ");
+            let (method, whom) = match clause {
+                Clause::Actor(..) => ("each_actor", &*named),
+                Clause::Pair(..) => ("each_pair", &*named),
+                Clause::History(_) => ("history", "the history"),
+                _ => ("jointly", "all actors together"),
+            };
+            Some(format!(
+                "Its condition {number} (`{method}`) is false for {whom}."
+            ))
+        });
+        lines.collect()
+    }
+
     /// Whether none of `properties` can read the network. Liveness counts only if it is checked.
     pub fn hide_network<M: Model>(
         &self,

@@ -15,11 +15,4 @@ impl Span {
     pub fn begun(self) -> Self {
         Self { least: 0, ..self }
     }
-
-    pub fn after(self, ticks: Ticks) -> Self {
-        Self {
-            least: self.least.saturating_sub(ticks),
-            most: self.most - ticks,
-        }
-    }
 }

@@ -21,15 +21,18 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         if !next.is_stable || next.clocks.is_none() {
             return;
         }
+        // A wait counts from the end of the faults.
+        let restarts = !before.is_stable || before.actors.crashed != next.actors.crashed;
         for index in 0..self.liveness.len() {
-            let was_waiting = before.is_stable && self.is_waiting(before, index);
+            let was_waiting = !restarts && self.is_waiting(before, index);
             let is_waiting = self.is_waiting(next, index);
             let Some(Stopwatch { now, waits }) = next.clocks.as_mut().map(|it| &mut it.stopwatch)
             else {
                 return;
             };
             let wait = &mut waits[index];
-            if !was_waiting && self.obligation_of[index].is_some() {
+            wait.longest.take_if(|_| restarts);
+            if restarts || !was_waiting && self.obligation_of[index].is_some() {
                 wait.since = *now;
             }
             if was_waiting || is_waiting {
@@ -56,7 +59,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let index = self.liveness.iter().position(|it| it.name == property)?;
         let clocks = state.clocks.as_ref();
         let stopwatch = &clocks.filter(|_| self.applies(state, index))?.stopwatch;
-        Some(self.durations().duration(stopwatch.waits[index].longest?))
+        stopwatch.waits[index].longest
     }
 
     #[doc(hidden)]
@@ -78,7 +81,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             return None;
         };
         let now = state.clocks.as_ref()?.stopwatch.now;
-        Some(self.durations().duration(now).saturating_add(*after))
+        Some(now.saturating_add(*after))
     }
 
     /// Lists each timer with its earliest and latest expiry time. Time counts from the global
@@ -90,10 +93,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     ) -> impl Iterator<Item = (Id, &'a A::Timer, [Duration; 2])> {
         let clocks = state.clocks.iter().filter(|_| state.is_stable);
         clocks.flat_map(move |clocks| {
-            let at =
-                move |left| (self.durations()).duration(clocks.stopwatch.now + u64::from(left));
+            let at = move |left| clocks.stopwatch.now + left;
             let timers = clocks.timers.iter();
-            timers.map(move |((id, timer), it)| (*id, timer, [it.left.least, it.left.most].map(at)))
+            timers.map(move |((id, timer), it)| (*id, timer, it.left.map(at)))
         })
     }
 }

@@ -5,7 +5,6 @@
 //! worst-case times as continuous time (Henzinger, Manna and Pnueli, *What good are digital
 //! clocks?*, 1992).
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,8 +13,9 @@ use itertools::Itertools;
 use stateright::Model;
 use stateright::actor::{ActorModelAction, ActorModelState, Command, Envelope, Id, Network, Out};
 
-use super::clocks::{Client, Clock, Clocks, Durations, Stopwatch, Wait};
-use super::{Mark, PartialSynchrony, PhasedAction, State, is_quiescent, running};
+use super::clocks::{Client, Clock, Clocks, Durations, Stopwatch};
+use super::step::{Effects, React, actor_of};
+use super::{Mark, PartialSynchrony, PhasedAction, State, is_quiescent, network, running};
 use crate::search::actors::model::span::{Span, Ticks};
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 use crate::search::short::Short;
@@ -29,17 +29,6 @@ pub fn waits(most: Ticks) -> impl Iterator<Item = Ticks> {
     let powers = std::iter::successors(Some(1), |it: &Ticks| it.checked_mul(10));
     let lengths = powers.flat_map(|power| [1, 2, 5].map(|digit| power.checked_mul(digit)));
     lengths.flatten().take_while(move |it| *it <= most)
-}
-
-fn actor_of<M, T, R>(action: &ActorModelAction<M, T, R>) -> Option<Id> {
-    match *action {
-        ActorModelAction::Deliver { dst: id, .. }
-        | ActorModelAction::Timeout(id, _)
-        | ActorModelAction::Crash(id)
-        | ActorModelAction::Recover(id)
-        | ActorModelAction::SelectRandom { actor: id, .. } => Some(id),
-        ActorModelAction::Drop(_) => None,
-    }
 }
 
 impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
@@ -57,39 +46,6 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let is_step = self.durations.is_some() && matches!(action, ActorModelAction::Timeout(..));
         let next = self.model.next_state(actors, action);
         next.or_else(|| is_step.then(|| actors.clone()))
-    }
-
-    /// Returns the timers that `action` sets, with their duration ranges.
-    ///
-    /// Stateright has already run the actor's handler for `action`, but it discards the ranges.
-    /// This function runs the handler again to get them.
-    fn timers_set_by(
-        &self,
-        before: &ActorModelState<A, H>,
-        action: &Action<A>,
-    ) -> SetTimers<A::Timer> {
-        let Some(id) = actor_of(action) else {
-            return SetTimers::new();
-        };
-        let (index, mut out) = (usize::from(id), Out::new());
-        let actor = &self.model.actors[index];
-        let mut state = Cow::Borrowed(&*before.actor_states[index]);
-        match action {
-            ActorModelAction::Deliver { src, msg, .. } => {
-                actor.on_msg(id, &mut state, *src, msg.clone(), &mut out);
-            }
-            ActorModelAction::Timeout(_, timer) => {
-                actor.on_timeout(id, &mut state, timer, &mut out);
-            }
-            ActorModelAction::SelectRandom { random, .. } => {
-                actor.on_random(id, &mut state, random, &mut out);
-            }
-            ActorModelAction::Recover(_) => {
-                actor.on_start(id, &before.actor_storages[index], &mut out);
-            }
-            ActorModelAction::Crash(_) | ActorModelAction::Drop(_) => {}
-        }
-        self.timers_in(&out)
     }
 
     pub(in crate::search::actors) fn timers_in(&self, out: &Out<A>) -> SetTimers<A::Timer> {
@@ -125,14 +81,14 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             self.durations().refuse(|| {
                 format!("A handler sets the timer {timer:?} in only some calls with equal inputs.")
             });
-            Clock::new(Span { least: 1, most: 1 })
+            self.durations().clock(Span { least: 1, most: 1 })
         };
         let pending = after.timers_set[actor].iter().sorted_short().collect_vec();
         if let Some(timer) = set.keys().find(|it| !pending.contains(it)) {
             differs(timer);
         }
         let valued = pending.into_iter().map(|timer| {
-            let value = set.get(timer).copied().map(Clock::new);
+            let value = set.get(timer).map(|it| self.durations().clock(*it));
             let value = value.or_else(|| kept(timer));
             (timer.clone(), value.unwrap_or_else(|| differs(timer)))
         });
@@ -166,7 +122,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         (clocks.timers).extend(own.into_iter().map(|(timer, it)| ((id, timer), it)));
     }
 
-    /// Updates the clocks for a step of the `ActorModel`.
+    /// Updates the clocks for a step before stabilisation. Stateright has discarded the timers'
+    /// durations, so this function runs the handler again.
     pub(super) fn note_timers(
         &self,
         clocks: &mut Clocks<A::Timer>,
@@ -176,7 +133,14 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             clocks.timers.remove(&(*id, timer.clone()));
         }
         if let Some(id) = actor_of(action) {
-            self.restart(clocks, after, id, &self.timers_set_by(before, action));
+            let at = usize::from(id);
+            let own = (&*before.actor_states[at], &before.actor_storages[at]);
+            self.restart(
+                clocks,
+                after,
+                id,
+                &self.timers_in(&self.react(id, own, action).out),
+            );
         }
     }
 
@@ -193,36 +157,74 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some((span, envelopes()))
     }
 
-    /// Updates `clocks` at the moment when the system stabilises.
-    ///
-    /// A liveness property may come with a client that resends its requests at a fixed interval. To
-    /// start such a client, pass the name of its property as `client`.
-    pub(super) fn stabilise_clocks(
-        &self,
-        clocks: &mut Clocks<A::Timer>,
-        state: &State<A, H>,
-        client: Option<&str>,
-    ) {
-        let property = self.liveness.iter().position(|it| Some(it.name) == client);
-        let client = property.and_then(|property| {
-            Some(Client {
-                property,
-                sent: 0,
-                clock: Clock::new(self.client_of(property)?.0),
-            })
-        });
-        // Omit the client if all its requests go to crashed actors, because it could never act.
-        clocks.client = client.filter(|it| !self.requests(state, *it).is_empty());
-        clocks.stopwatch.waits = vec![Wait::default(); self.liveness.len()];
-        clocks.stabilise(self.is_timed_from_start);
+    /// Starts the client of the liveness property `name`, at any point of its interval.
+    pub(crate) fn start_client(&self, state: &mut State<A, H>, name: Option<&'static str>) {
+        let property = self.liveness.iter().position(|it| Some(it.name) == name);
+        if let Some((property, clocks)) = property.zip(state.clocks.as_mut())
+            && let Some((interval, _)) = self.client_of(property)
+        {
+            let mut clock = self.durations().clock(interval);
+            clock.left[0] = Duration::ZERO;
+            (state.client, clocks.client) = (
+                name,
+                Some(Client {
+                    property,
+                    sent: 0,
+                    clock,
+                }),
+            );
+            self.skip_absent_receivers(state);
+        }
     }
 
-    fn requests(&self, state: &State<A, H>, client: Client) -> Vec<Action<A>> {
-        let envelopes = self.client_of(client.property).into_iter();
-        let is_up = |id: Id| state.actors.crashed.get(usize::from(id)) == Some(&false);
-        (envelopes.flat_map(|it| it.1).filter(|it| is_up(it.dst)))
-            .map(|Envelope { src, dst, msg }| ActorModelAction::Deliver { src, dst, msg })
-            .collect()
+    /// Ends the client's batch if its remaining requests go to crashed actors, and stops the client
+    /// if all of them do.
+    pub(super) fn skip_absent_receivers(&self, state: &mut State<A, H>) {
+        while self.requests(state).is_empty()
+            && let Some(clocks) = &mut state.clocks
+            && let Some(client) = clocks.client
+        {
+            clocks.client = (client.sent != 0).then_some(Client { sent: 0, ..client });
+        }
+    }
+
+    /// The initial messages of a model that is timed from its start. The `ActorModel`'s own network may
+    /// have lost their order, or merged equal ones.
+    pub(super) fn first_network(&self) -> Network<A::Msg> {
+        let mut all = network::in_flight(&self.model.init_network);
+        for (src, actor) in (0..).map(Id::from).zip(&self.model.actors) {
+            let mut out = Out::new();
+            actor.on_start(src, &None, &mut out);
+            for command in out {
+                if let Command::Send(dst, msg) = command {
+                    all.push(Envelope { src, dst, msg });
+                }
+            }
+        }
+        match self.orders_links() {
+            true => Network::new_ordered(all),
+            false => Network::new_unordered_nonduplicating(all),
+        }
+    }
+
+    pub(crate) fn orders_links(&self) -> bool {
+        self.durations().orders_links || matches!(self.model.init_network, Network::Ordered(_))
+    }
+
+    /// The requests of the client's current batch that have yet to arrive, each with its position.
+    pub(crate) fn requests(&self, state: &State<A, H>) -> Vec<(usize, Action<A>)> {
+        let Some(client) = state.clocks.as_ref().and_then(|it| it.client) else {
+            return Vec::new();
+        };
+        let all = self.liveness[client.property]
+            .client
+            .iter()
+            .flat_map(|it| it.1());
+        (all.enumerate().filter(|(at, it)| {
+            client.sent >> at & 1 == 0 && !state.actors.crashed[usize::from(it.dst)]
+        }))
+        .map(|(at, Envelope { src, dst, msg })| (at, ActorModelAction::Deliver { src, dst, msg }))
+        .collect()
     }
 
     /// Lists the actions that are enabled once the system has stabilised and the network is empty.
@@ -235,83 +237,63 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         clocks: &Clocks<A::Timer>,
     ) -> Vec<PhasedAction<Action<A>>> {
         let duration = |ticks: Ticks| self.durations().duration(ticks.into());
-        let timed = |ticks, action| PhasedAction::Timed {
-            after: duration(ticks),
-            action,
-        };
-        let requests = clocks.client.into_iter().flat_map(|client| {
-            let all = self.requests(state, client).into_iter().enumerate();
-            let unsent = all.filter(move |(at, _)| client.sent >> at & 1 == 0);
-            unsent.map(move |(_, request)| (client.clock, request))
-        });
+        let timed = |after, action| PhasedAction::Timed { after, action };
+        let requests = clocks
+            .client
+            .into_iter()
+            .cartesian_product(self.requests(state));
+        let requests = requests.map(|(client, (_, request))| (client.clock, request));
         if clocks.client.is_some_and(|it| it.sent != 0) {
-            return requests.map(|(_, request)| timed(0, request)).collect();
+            return requests
+                .map(|(_, request)| timed(Duration::ZERO, request))
+                .collect();
         }
         let Some(most) = clocks.soonest() else {
             return Vec::new();
         };
         let timeouts = (clocks.timers.iter())
             .map(|((id, timer), clock)| (*clock, ActorModelAction::Timeout(*id, timer.clone())));
-        let enabled = (timeouts.chain(requests)).filter(|(clock, _)| clock.left.least <= most);
+        let enabled = (timeouts.chain(requests)).filter(|(clock, _)| clock.left[0] <= most);
         let fired = enabled.flat_map(|(clock, action)| {
-            let times = [most, clock.left.least].into_iter().dedup();
-            times.map(move |ticks| timed(ticks, action.clone()))
+            let times = [most, clock.left[0]].into_iter().dedup();
+            times.map(move |after| timed(after, action.clone()))
         });
-        let waits = waits(most).map(|ticks| PhasedAction::Wait(duration(ticks)));
+        let waits = waits(self.durations().ticks(most) as Ticks)
+            .map(|ticks| PhasedAction::Wait(duration(ticks)));
         fired.chain(waits).collect()
-    }
-
-    /// Advances `clocks` by `time`. Fails if that would skip a timer's deadline, or if no timer is
-    /// running.
-    pub(super) fn pass(&self, clocks: &mut Clocks<A::Timer>, time: Duration) -> Option<()> {
-        let ticks = Ticks::try_from(self.durations().ticks(time)).ok()?;
-        (ticks <= clocks.soonest()?).then(|| clocks.pass(ticks))
     }
 
     /// Fires a timer or delivers a client's request. Returns `None` if the timer's minimum
     /// duration, or the client's interval between retries, has not yet elapsed.
-    pub(super) fn fire(
+    pub(crate) fn fire(
         &self,
-        state: &State<A, H>,
-        clocks: &mut Clocks<A::Timer>,
-        action: Action<A>,
-    ) -> Option<ActorModelState<A, H>> {
-        let mut actors = state.actors.clone();
-        let mut request = None;
-        match &action {
-            ActorModelAction::Timeout(id, timer) => {
-                let clock = clocks.timers.get_mut(&(*id, timer.clone()));
-                let clock = clock.filter(|it| it.left.least == 0)?;
-                if !self.is_due(&running(state), *id, timer) {
-                    *clock = Clock::new(clock.span);
-                    return Some(actors);
-                }
-                self.note(Mark::TakenLater, &action);
+        state: &mut State<A, H>,
+        action: &Action<A>,
+        react: React<'_, A>,
+    ) -> Option<Effects<A>> {
+        if let ActorModelAction::Timeout(id, timer) = action {
+            let clock = state.clocks.as_mut()?.timers.get_mut(&(*id, timer.clone()));
+            let clock = clock.filter(|it| it.left[0].is_zero())?;
+            *clock = self.durations().clock(clock.span);
+            if !self.due.is_empty() && !self.is_due(&running(state), *id, timer) {
+                return Some(Effects::default());
             }
-            &ActorModelAction::Deliver { src, dst, ref msg } => {
-                let client = clocks.client.as_mut();
-                let client = client.filter(|it| it.sent > 0 || it.clock.left.least == 0)?;
-                let all = self.requests(state, *client);
-                let at =
-                    (0..all.len()).find(|at| client.sent >> at & 1 == 0 && all[*at] == action)?;
-                client.sent |= 1 << at;
-                if client.sent.count_ones() as usize == all.len() {
-                    client.sent = 0;
-                }
-                client.clock = Clock::new(client.clock.span);
-                let msg = msg.clone();
-                request = Some(Envelope { src, dst, msg });
-            }
-            _ => return None,
+            self.note(Mark::TakenLater, action);
+        } else {
+            let (at, _) = self
+                .requests(state)
+                .into_iter()
+                .find(|it| it.1 == *action)?;
+            let client = state.clocks.as_mut()?.client.as_mut();
+            let client = client.filter(|it| it.sent > 0 || it.clock.left[0].is_zero())?;
+            client.sent |= 1 << at;
+            client.clock = self.durations().clock(client.clock.span);
+            self.skip_absent_receivers(state);
         }
-        actors.network = match actors.network {
-            Network::Ordered(_) => Network::new_ordered(request),
-            _ if self.durations().orders_links => Network::new_ordered(request),
-            _ => Network::new_unordered_nonduplicating(request),
-        };
-        let next = self.stable_step(&actors, state.has_history, action.clone())?;
-        self.note_timers(clocks, (&actors, &action, &next));
-        Some(next)
+        if self.orders_links() && state.actors.network.iter_deliverable().next().is_none() {
+            state.actors.network = Network::new_ordered([]);
+        }
+        self.handle(state, action, react)
     }
 
     /// Guesses whether the model specifies how long its timers run. A Stateright model that ignores

@@ -6,10 +6,12 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `world` | simulates one run, taking events in the order of their sampled times |
+//! | `course` | holds a run's parameters and results |
+//! | `world` | schedules one run, taking events in the order of their sampled times |
 //! | `trial` | begins a run, injects any faults, and measures the time to reach the goal |
 //! | `confidence` | tests whether the required fraction of runs meets the deadline |
 
 pub mod confidence;
+pub mod course;
 pub mod trial;
 pub mod world;

@@ -1,34 +1,39 @@
-//! Simulates one run, taking events in the order of their sampled times. The state is updated in
-//! place, which is several times as fast as `ActorModel::next_state`. Steps that appear in a report
-//! are checked against `next_state`.
+//! Schedules one run of the model: it draws a time for each message and timer, and takes the steps
+//! in that order. The model defines what each step does, and refuses a step that is not enabled.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
-use std::sync::Arc;
+use std::rc::Rc;
 use std::time::Duration;
 
 use fastrand::Rng;
-use itertools::Itertools;
+use foldhash::HashMap;
 use stateright::Model;
-use stateright::actor::Actor;
-use stateright::actor::{ActorModelAction, Command, Envelope, Id, Network, Out, is_no_op};
+use stateright::actor::{ActorModelAction, Envelope, Id, Network};
 
-use super::trial::{Beginning, Course, Moment, Sampler, Target, Trial, World};
+use super::course::{Beginning, Course, Moment, Trial};
 use crate::properties::Property;
-use crate::search::actors::erased::{Action, ErasedActor, State, Synchrony};
-use crate::search::actors::model::PhasedAction;
-use crate::search::actors::model::span::Span;
+use crate::search::FingerprintBits::Bits64;
+use crate::search::actors::erased::{
+    Action, ActorsState, ErasedActor, ErasedActors, State, Synchrony,
+};
+use crate::search::actors::model::network::in_flight;
+use crate::search::actors::model::step::{Effects, Reaction, actor_of};
 use crate::search::actors::model::types::Host;
+use crate::search::actors::model::{PhasedAction, running};
 use crate::search::erased::{ErasedState, Key};
+use crate::search::fingerprint::{Fingerprint, fingerprint};
 use crate::search::short::Short;
-use crate::search::simulate::{choose, variant};
+use crate::search::simulate::{choose, pick, variant};
 
 /// The maximum length of the random walk that injects faults before the simulated clock starts.
-const WALK_MAX: usize = 60;
+const WALK_MAX: u32 = 60;
 /// A run counts as stuck if it takes more than this many steps without time passing, or if more
 /// than this many events are queued.
 const FLOOD: usize = 10_000;
+/// The number of reactions that a run remembers. A settled system repeats a few of them.
+const REACTIONS_MAX: usize = 256;
+const ENABLED: &str = "the scheduler takes only enabled steps";
 
 /// Simultaneous events run in the order of these variants, as they do in the exhaustive search.
 /// Events of the same kind run in random order.
@@ -41,128 +46,90 @@ enum Priority {
 
 type Slot = (Duration, Priority, u64);
 
+/// A pending event other than a delivery.
+#[derive(PartialEq)]
 enum Event {
-    Step(Action),
-    /// A liveness property may assume a client that sends requests at intervals. This event sends
-    /// those requests. It holds the property's index.
-    Client(usize),
+    Timer(Id, Key),
+    Choice(Id, String),
+    /// The client of a liveness property sends its next request.
+    Client,
+    /// The timer of an actor's `Host` fires.
     Wake(Id),
 }
 
-pub struct Sampled<'a> {
-    pub model: &'a Synchrony,
+pub struct Sampled {
+    pub(super) model: Synchrony,
     /// The properties that are evaluated on a single state or a single step.
-    pub properties: &'a [Property<Synchrony>],
-    /// Whether some property might read the network. False only if all properties are known to read
-    /// just the actors' states and the history.
-    pub reads_network: bool,
+    pub properties: Vec<Property<ErasedActors>>,
+    /// Whether some property might read more than the actors' states and the history.
+    pub(super) reads_network: bool,
 }
 
-struct Actors<'a> {
-    of: &'a Sampled<'a>,
+pub struct World<'a> {
+    of: &'a Sampled,
+    model: &'a Synchrony,
     trial: &'a Trial,
+    pub course: &'a mut Course,
     random: Rng,
-    /// The current state. Its `is_stable` flag is never set, because by default that would turn off
-    /// the safety properties.
-    ///
-    /// The messages in flight are kept in `queue`. The network in this state is stale until
-    /// `fill_network` copies them over.
     state: State,
+    /// The state in which the properties were last evaluated.
+    before: ActorsState,
     hosts: Vec<Box<dyn Host<ErasedActor>>>,
-    queue: BTreeMap<Slot, Event>,
-    timers: BTreeMap<(Id, Key), (Slot, Span)>,
-    /// The queue position of the last message sent on each link, used to keep ordered links FIFO.
+    reactions: HashMap<Fingerprint, (ErasedState, Action, Rc<Reaction<ErasedActor>>)>,
+    messages: BTreeMap<Slot, Envelope<Key>>,
+    events: Vec<(Slot, Event)>,
+    /// The slot of the last message sent on each link, used to keep ordered links FIFO.
     links: BTreeMap<(Id, Id), Slot>,
     /// For each liveness property, whether the run still has to reach the property's goal.
-    is_waiting: Vec<bool>,
+    pub is_waiting: Vec<bool>,
     /// The number of steps since the simulated clock last advanced.
     instant: usize,
-    course: Course,
 }
 
-impl Sampler for Sampled<'_> {
-    fn targets(&self) -> Vec<Target> {
-        let targets = self.model.liveness.iter().map(|it| Target {
-            name: it.name,
-            expected: it.expected,
-            has_trigger: it.trigger.is_some(),
-            has_client: it.client.is_some(),
-            downs: it.down.clone(),
-            quantile: it.quantile,
-        });
-        targets.collect()
-    }
+fn slot(random: &mut Rng, now: Duration, [least, most]: [Duration; 2], priority: Priority) -> Slot {
+    let extra = Duration::from_micros(random.u64(..=(most - least).as_micros() as u64));
+    (now + least + extra, priority, random.u64(..u64::MAX / 2))
+}
 
-    fn is_timed_from_start(&self) -> bool {
-        self.model.is_timed_from_start
-    }
-
-    fn refusal(&self) -> Option<String> {
-        match &self.model.durations {
-            None => Some("sampling needs durations: call `ModelCheck::with_durations`".to_owned()),
-            Some(_) if self.model.init_states().is_empty() => {
-                Some("the initial state is outside the bounds".to_owned())
-            }
-            Some(it) => it.refusal().cloned(),
-        }
-    }
-
-    fn begin<'a>(&'a self, trial: &'a Trial, random: Rng) -> Box<dyn World + 'a> {
-        let (model, (queue, timers, links, is_waiting, instant, course)) =
-            (self.model, Default::default());
+impl<'a> World<'a> {
+    pub fn begin(
+        (of, model): (&'a Sampled, &'a Synchrony),
+        trial: &'a Trial,
+        course: &'a mut Course,
+        random: Rng,
+    ) -> Self {
         let state = model.init_states().pop().expect("`refusal` has found one");
-        let hosts = model
-            .host
-            .iter()
-            .flat_map(|host| model.model.actors.iter().map(|it| host(it)))
-            .collect();
-        let mut world = Actors {
-            of: self,
+        let hosts =
+            (model.host.iter()).flat_map(|host| model.model.actors.iter().map(|it| host(it)));
+        let mut world = Self {
+            of,
+            model,
             trial,
-            random,
-            state,
-            hosts,
-            queue,
-            timers,
-            links,
-            is_waiting,
-            instant,
             course,
+            random,
+            before: state.actors.clone(),
+            state,
+            hosts: hosts.collect(),
+            reactions: HashMap::default(),
+            messages: BTreeMap::new(),
+            events: Vec::new(),
+            links: BTreeMap::new(),
+            is_waiting: Vec::new(),
+            instant: 0,
         };
-        world.evaluate(None);
         if trial.from == Beginning::Faults {
             world.walk();
         }
-        world.start_clocks();
-        Box::new(world)
+        world.stabilise();
+        world
     }
-}
 
-/// Lists every message copy in flight, in an order that does not depend on hashes.
-fn in_flight<M: Clone + Eq + Ord + std::hash::Hash>(network: &Network<M>) -> Vec<Envelope<M>> {
-    match network {
-        Network::UnorderedDuplicating(set, _) => set.iter().cloned().sorted_short().collect(),
-        Network::UnorderedNonDuplicating(bag) => bag
-            .iter()
-            .flat_map(|(it, copies)| vec![it.clone(); *copies])
-            .sorted_short()
-            .collect(),
-        Network::Ordered(links) => (links.iter())
-            .flat_map(|(&(src, dst), all)| {
-                all.iter()
-                    .cloned()
-                    .map(move |msg| Envelope { src, dst, msg })
-            })
-            .collect(),
-    }
-}
-
-impl Actors<'_> {
     /// Takes random steps within the model's bounds. A crashed actor restarts at once.
     fn walk(&mut self) {
-        let (model, weights, mut actions) = (self.of.model, self.random.u64(..), Vec::new());
-        self.record(None, None);
-        for _ in 0..self.random.usize(..=WALK_MAX) {
+        let (model, weights, mut actions) = (self.model, self.random.u64(..), Vec::new());
+        self.record(None);
+        self.evaluate(None);
+        for _ in 0..self.random.u32(..=WALK_MAX) {
             actions.clear();
             model.model.actions(&self.state.actors, &mut actions);
             actions.retain(|it| !matches!(it, ActorModelAction::Timeout(_, timer) if model.is_postponed(timer)));
@@ -175,10 +142,8 @@ impl Actors<'_> {
                     action,
                 ))
             };
-            let first = step(
-                &self.state,
-                actions.swap_remove(choose(&actions, variant, weights, &mut self.random)),
-            );
+            let chosen = choose(&actions, variant, weights, &mut self.random);
+            let first = step(&self.state, actions.swap_remove(chosen));
             let steps = match &first {
                 Some((down, ActorModelAction::Crash(id))) => {
                     match step(down, ActorModelAction::Recover(*id)) {
@@ -189,437 +154,298 @@ impl Actors<'_> {
                 _ => [first, None],
             };
             for (next, action) in steps.into_iter().flatten() {
-                let before = std::mem::replace(&mut self.state, next);
-                self.evaluate(Some((&before, action.clone())));
-                self.record(None, Some(&|| Box::new(action.clone())));
+                self.state = next;
+                self.record(Some(&|| Box::new(action.clone())));
+                self.evaluate(Some(&action));
             }
         }
     }
 
-    /// Schedules each pending timer, message and random choice.
-    fn start_clocks(&mut self) {
-        let (model, has_walked) = (self.of.model, self.trial.from == Beginning::Faults);
-        self.is_waiting = (0..model.liveness.len())
-            .map(|it| model.is_waiting(&self.state, it))
-            .collect();
-        for (timer, clock) in self
-            .state
-            .clocks
-            .take()
-            .into_iter()
-            .flat_map(|it| it.timers)
-        {
-            self.set_timer(
-                timer,
-                clock.span,
-                if has_walked {
-                    clock.span.begun()
-                } else {
-                    clock.span
-                },
-            );
+    fn stabilise(&mut self) {
+        let loses_messages =
+            self.trial.from == Beginning::Faults && self.model.is_lossy() && self.random.bool();
+        self.model.stabilise(&mut self.state, loses_messages);
+        let network = &self.state.actors.network;
+        let mut sent = in_flight(network);
+        if !matches!(network, Network::Ordered(_)) {
+            // Even with ordered links, the messages that a walk has left arrive in any order.
+            (1..sent.len()).for_each(|at| sent.swap(at, self.random.u64(..=at as u64) as usize));
         }
-        let network = std::mem::replace(&mut self.state.actors.network, Network::new_ordered([]));
-        if !(has_walked && model.is_lossy() && self.random.bool()) {
-            in_flight(&network).into_iter().for_each(|it| self.send(it));
-        }
-        for (actor, choices) in self
-            .state
-            .actors
-            .random_choices
-            .clone()
-            .into_iter()
-            .enumerate()
-        {
-            choices
-                .map
-                .keys()
-                .sorted_short()
-                .for_each(|key| self.choose(actor.into(), key.clone(), choices.map[key].clone()));
-        }
-        self.fill_network();
-        self.record(Some(Duration::ZERO), None);
+        self.schedule(sent);
+        self.record(None);
+        self.evaluate(None);
     }
 
-    fn slot(&mut self, [least, most]: [Duration; 2], priority: Priority) -> Slot {
-        let extra = Duration::from_micros(self.random.u64(..=(most - least).as_micros() as u64));
-        (
-            self.course.now + least + extra,
-            priority,
-            self.random.u64(..u64::MAX / 2),
-        )
-    }
-
-    fn schedule(&mut self, delay: [Duration; 2], priority: Priority, event: Event) -> Slot {
-        let slot = self.slot(delay, priority);
-        self.queue.insert(slot, event);
-        slot
-    }
-
-    fn range(&mut self, span: Span) -> [Duration; 2] {
-        let range = [span.least, span.most].map(|it| self.of.model.durations().duration(it.into()));
-        self.course.longest_timer = self.course.longest_timer.max(range[1]);
-        range
-    }
-
-    fn set_timer(&mut self, key: (Id, Key), span: Span, left: Span) {
-        self.state.actors.timers_set[usize::from(key.0)].set(key.1.clone());
-        let delay = self.range(left);
-        let slot = self.schedule(
-            delay,
-            Priority::Timer,
-            Event::Step(ActorModelAction::Timeout(key.0, key.1.clone())),
-        );
-        self.timers
-            .insert(key, (slot, span))
-            .and_then(|old| self.queue.remove(&old.0));
-    }
-
-    fn cancel_timer(&mut self, key: &(Id, Key)) {
-        self.state.actors.timers_set[usize::from(key.0)].cancel(&key.1);
-        self.timers
-            .remove(key)
-            .and_then(|old| self.queue.remove(&old.0));
-    }
-
-    fn send(&mut self, Envelope { src, dst, msg }: Envelope<Key>) {
-        let model = self.of.model;
-        let mut slot = self.slot(self.trial.delays, Priority::Message);
-        if model.durations().orders_links || matches!(model.model.init_network, Network::Ordered(_))
-        {
-            slot = *self
-                .links
-                .entry((src, dst))
-                .and_modify(|last| *last = slot.max((last.0, last.1, last.2 + 1)))
-                .or_insert(slot);
-        }
-        self.queue.insert(
-            slot,
-            Event::Step(ActorModelAction::Deliver { src, dst, msg }),
-        );
-    }
-
-    fn choose(&mut self, actor: Id, key: String, options: Vec<Key>) {
-        self.queue.retain(|_, it| !matches!(it, Event::Step(ActorModelAction::SelectRandom { actor: owner, key: old, .. }) if (*owner, &*old) == (actor, &key)));
-        let pending = &mut self.state.actors.random_choices[usize::from(actor)];
-        pending.remove(&key);
-        if let Some(random) = self.random.choice(&options).cloned() {
-            pending.insert(key.clone(), options);
-            self.schedule(
-                [Duration::ZERO; 2],
-                Priority::Message,
-                Event::Step(ActorModelAction::SelectRandom { actor, key, random }),
-            );
-        }
-    }
-
-    fn running(&self, without: &[Id]) -> Vec<(Id, &ErasedState)> {
-        let (actors, up) = (
-            &self.state.actors,
-            self.state.actors.crashed.iter().positions(|it| !it),
-        );
-        up.map(|it| (it.into(), &*actors.actor_states[it]))
-            .filter(|it| !without.contains(&it.0))
-            .collect()
-    }
-
-    fn would_wait(&self, target: usize, without: &[Id]) -> bool {
-        let (liveness, running) = (&self.of.model.liveness[target], self.running(without));
-        !(liveness.goal)(&running)
-            && (self.is_waiting[target] || liveness.trigger.as_ref().is_none_or(|it| it(&running)))
-    }
-
-    /// Runs actor `id`'s handler for `action`, and executes the resulting commands.
-    ///
-    /// An actor may be wrapped in a `Host`, which simulates, for example, a slow disk. `action` is
-    /// `None` when the host's own timer fires.
-    fn handle(&mut self, id: Id, action: Option<Action>) {
-        let (model, index, mut out) = (&self.of.model.model, usize::from(id), Out::new());
-        let old = Arc::clone(&self.state.actors.actor_states[index]);
-        let (actor, mut own, mut alarm) = (&model.actors[index], Cow::Borrowed(&*old), None);
-        match (self.hosts.get_mut(index), action.clone()) {
-            (_, Some(ActorModelAction::Crash(_))) => {}
-            (Some(host), action) => alarm = host.step(&mut own, action, &mut out),
-            (None, Some(ActorModelAction::Deliver { src, msg, .. })) => {
-                actor.on_msg(id, &mut own, src, msg, &mut out)
+    /// Draws a time for the `sent` messages, and for each pending event that has none.
+    fn schedule(&mut self, sent: Vec<Envelope<Key>>) {
+        let (now, random) = (self.course.now, &mut self.random);
+        for it in sent {
+            let mut slot = slot(random, now, self.trial.delays, Priority::Message);
+            if self.model.orders_links() {
+                let last = self.links.entry((it.src, it.dst));
+                slot = *last
+                    .and_modify(|it| *it = slot.max((it.0, it.1, it.2 + 1)))
+                    .or_insert(slot);
             }
-            (None, Some(ActorModelAction::Timeout(_, timer))) => {
-                actor.on_timeout(id, &mut own, &timer, &mut out)
-            }
-            (None, Some(ActorModelAction::SelectRandom { random, .. })) => {
-                actor.on_random(id, &mut own, &random, &mut out)
-            }
-            (None, _) => unreachable!("a sampled run has no other step"),
+            self.messages.insert(slot, it);
         }
-        let is_taken = !is_no_op(&own, &out) || matches!(model.init_network, Network::Ordered(_));
-        let history = self.history_after(id, action.as_ref().filter(|_| is_taken), &out);
-        let has_changed = history.is_some()
-            || matches!(&own, Cow::Owned(new) if *new != *old)
-            || matches!(action, Some(ActorModelAction::Crash(_)));
-        let before = (has_changed || self.is_observed()).then(|| self.state.clone());
-        if let Cow::Owned(own) = own {
-            self.state.actors.actor_states[index] = Arc::new(own);
-        }
-        history
-            .into_iter()
-            .for_each(|it| self.state.actors.history = it);
-        action.iter().for_each(|it| self.consume(it));
-        out.into_iter().for_each(|it| self.carry_out(id, it));
-        alarm
-            .into_iter()
-            .for_each(|it| _ = self.schedule([it; 2], Priority::Message, Event::Wake(id)));
-        if let Some(before) = before {
-            self.fill_network();
-            // A `Host` wraps an actor, for example to simulate a slow disk, and has its own timer.
-            // If that timer caused this step, `action` is `None`. The properties need some action,
-            // so pass `Recover` as a stand-in.
-            self.evaluate(Some((
-                &before,
-                action.clone().unwrap_or(ActorModelAction::Recover(id)),
-            )));
-            self.is_waiting = (0..self.is_waiting.len())
-                .map(|it| self.would_wait(it, &[]))
-                .collect();
-            action.iter().for_each(|it| self.confirm(&before, it));
-        }
-        let alarm = self.hosts.get(index).map(|it| it.timer());
-        self.record(
-            Some(self.course.now),
-            Some(&|| match (&action, alarm) {
-                (None, Some(timer)) => Box::new(ActorModelAction::<(), _, ()>::Timeout(id, timer)),
-                _ => Box::new(action.clone().expect("only a host is woken")),
-            }),
-        );
-    }
-
-    /// Returns the history after a step, or `None` if the step records nothing.
-    fn history_after(
-        &self,
-        id: Id,
-        action: Option<&Action>,
-        out: &Out<ErasedActor>,
-    ) -> Option<ErasedState> {
-        let (model, first) = (&self.of.model.model, &self.state.actors.history);
-        let received = match action {
-            Some(&ActorModelAction::Deliver { src, dst, ref msg }) => {
-                (model.record_msg_in)(&model.cfg, first, Envelope { src, dst, msg })
-            }
-            _ => None,
+        let clocks = self.state.clocks.as_ref().expect("the model has durations");
+        let mut add = |event, delay: [Duration; 2], priority| {
+            let is_new = self.events.iter().all(|it| it.1 != event);
+            self.events
+                .extend(is_new.then(|| (slot(random, now, delay, priority), event)));
+            self.course.longest_timer = self.course.longest_timer.max(delay[1]);
+            is_new
         };
-        out.iter().fold(received, |last, command| match *command {
-            Command::Send(dst, ref msg) => (model.record_msg_out)(
-                &model.cfg,
-                last.as_ref().unwrap_or(first),
-                Envelope { src: id, dst, msg },
-            )
-            .or(last),
-            _ => last,
-        })
-    }
-
-    fn consume(&mut self, action: &Action) {
-        match action {
-            ActorModelAction::Timeout(id, timer) => self.cancel_timer(&(*id, timer.clone())),
-            ActorModelAction::SelectRandom { actor, key, .. } => {
-                self.choose(*actor, key.clone(), Vec::new())
-            }
-            ActorModelAction::Crash(id) => {
-                let own = self
+        for ((id, timer), clock) in &clocks.timers {
+            if add(
+                Event::Timer(*id, timer.clone()),
+                clock.left,
+                Priority::Timer,
+            ) {
+                let is_long = clock.left[1] > self.trial.horizon;
+                self.course
                     .timers
-                    .keys()
-                    .filter(|it| it.0 == *id)
-                    .cloned()
-                    .collect_vec();
-                own.iter().for_each(|it| self.cancel_timer(it));
-                self.state.actors.random_choices[usize::from(*id)]
-                    .map
-                    .clear();
-                self.state.actors.crashed[usize::from(*id)] = true;
+                    .entry((*id, timer.clone(), is_long))
+                    .or_default();
             }
-            _ => {}
         }
-    }
-
-    fn carry_out(&mut self, id: Id, command: Command<Key, Key, Key, ErasedState>) {
-        match command {
-            Command::Send(dst, msg) => self.send(Envelope { src: id, dst, msg }),
-            Command::SetTimer(timer, range) => {
-                let span = self
-                    .of
-                    .model
-                    .durations()
-                    .span(&range, || format!("The timer {timer:?}"));
-                self.set_timer((id, timer), span, span);
-            }
-            Command::CancelTimer(timer) => self.cancel_timer(&(id, timer)),
-            Command::ChooseRandom(key, options) => self.choose(id, key, options),
-            Command::Save(storage) => {
-                self.state.actors.actor_storages[usize::from(id)] = Some(storage)
+        match clocks.client {
+            Some(it) if it.sent == 0 => add(Event::Client, it.clock.left, Priority::Timer),
+            Some(_) => add(Event::Client, [Duration::ZERO; 2], Priority::Request),
+            None => false,
+        };
+        for (id, choices) in self.state.actors.random_choices.iter().enumerate() {
+            for key in choices.map.keys().sorted_short() {
+                add(
+                    Event::Choice(id.into(), key.clone()),
+                    [Duration::ZERO; 2],
+                    Priority::Message,
+                );
             }
         }
     }
 
-    fn is_observed(&self) -> bool {
-        self.of.reads_network || self.course.states < self.trial.recorded.end
-    }
-
-    fn fill_network(&mut self) {
-        let envelopes = self.queue.values().filter_map(|event| match *event {
-            Event::Step(ActorModelAction::Deliver { src, dst, ref msg }) => Some(Envelope {
-                src,
-                dst,
-                msg: msg.clone(),
-            }),
-            _ => None,
+    /// Forgets the events that a step of `actor` has cancelled or restarted, and schedules new ones.
+    fn reschedule(&mut self, actor: Id, effects: Effects<ErasedActor>) {
+        let (actors, at) = (&self.state.actors, usize::from(actor));
+        self.events.retain(|(_, event)| match event {
+            Event::Timer(id, it) if *id == actor => {
+                !effects.set.contains_key(it) && actors.timers_set[at].iter().any(|own| own == it)
+            }
+            Event::Choice(id, key) if *id == actor => {
+                actors.random_choices[at].map.contains_key(key)
+            }
+            Event::Wake(id) if *id == actor => !actors.crashed[at],
+            _ => true,
         });
-        if self.is_observed() {
-            self.state.actors.network = match self.of.model.model.init_network {
-                Network::Ordered(_) => Network::new_ordered(envelopes),
-                _ => Network::new_unordered_nonduplicating(envelopes),
-            };
-        }
+        self.schedule(effects.sent);
     }
 
-    /// Asserts that `ActorModel::next_state` leads from `before` to the same state as the simulator
-    /// did. The check runs only while a run is being recorded for a report. It is skipped if the
-    /// actors run inside `Host` wrappers, because `ActorModel` does not model those.
-    fn confirm(&self, before: &State, action: &Action) {
-        if self.hosts.is_empty() && self.course.states < self.trial.recorded.end {
-            let mut before = before.actors.clone();
-            before.network = Network::new_unordered_duplicating([]);
-            let mut next = self
-                .of
-                .model
-                .model
-                .next_state(&before, action.clone())
-                .unwrap_or(before);
-            next.network = self.state.actors.network.clone();
-            assert!(
-                next == self.state.actors,
-                "{action:?} has different results in equal states"
-            );
+    /// Takes a step of the model. `is_timed` says that a clock causes it.
+    fn take(&mut self, action: &Action, is_timed: bool) {
+        let (model, actor, mut alarm) = (self.model, actor_of(action).expect(ENABLED), None);
+        let react = &mut |id: Id, old: &ErasedState, action: &Action| {
+            let host = self.hosts.get_mut(usize::from(id));
+            if let Some(host) = host.filter(|_| !matches!(action, ActorModelAction::Crash(_))) {
+                return Rc::new(Reaction::of(old, |own, out| {
+                    alarm = host.step(own, Some(action.clone()), out)
+                }));
+            }
+            let key = fingerprint(&(old, action), Bits64);
+            let known = self.reactions.get(&key);
+            if let Some(known) =
+                known.filter(|it| (it.0.is(old) || it.0 == *old) && it.1 == *action)
+            {
+                return Rc::clone(&known.2);
+            }
+            if self.reactions.len() == REACTIONS_MAX {
+                self.reactions.clear();
+            }
+            let new = Rc::new(model.react(id, (old, &None), action));
+            (self.reactions).insert(key, (old.clone(), action.clone(), Rc::clone(&new)));
+            new
+        };
+        let mut is_handled = false;
+        let react = &mut |id, old: &_, action: &_| {
+            is_handled = true;
+            react(id, old, action)
+        };
+        let effects = match is_timed {
+            true => model.fire(&mut self.state, action, react),
+            false => model.stable_step(&mut self.state, action, react),
+        };
+        let effects = effects.expect(ENABLED);
+        // A timer that is not due only restarts, and a message to an absent actor only vanishes.
+        if !is_handled {
+            if self.of.reads_network {
+                self.before.network = self.state.actors.network.clone();
+            }
+            if is_timed {
+                self.schedule(Vec::new());
+            }
+            return;
         }
+        self.course.woken = matches!(action, ActorModelAction::Timeout(..)).then_some(actor);
+        self.finish((actor, action), effects, alarm, &|| {
+            Box::new(action.clone())
+        });
     }
 
-    fn evaluate(&mut self, step: Option<(&State, Action)>) {
-        let (model, step) = (
-            self.of.model,
-            step.map(|(before, it)| (before, PhasedAction::Actors(it))),
+    fn wake(&mut self, id: Id) {
+        let (at, mut alarm) = (usize::from(id), None);
+        let reaction = Reaction::of(&*self.state.actors.actor_states[at], |own, out| {
+            alarm = self.hosts[at].step(own, None, out)
+        });
+        let effects = self.model.apply(&mut self.state, (id, None), &reaction);
+        let shown = ActorModelAction::<(), _, ()>::Timeout(id, self.hosts[at].timer());
+        // The properties need one of the model's actions, so `Recover` stands in.
+        self.finish(
+            (id, &ActorModelAction::Recover(id)),
+            effects,
+            alarm,
+            &|| Box::new(shown.clone()),
         );
+    }
+
+    fn finish(
+        &mut self,
+        (actor, action): (Id, &Action),
+        effects: Effects<ErasedActor>,
+        alarm: Option<Duration>,
+        shown: &dyn Fn() -> Box<dyn Debug>,
+    ) {
+        let is_seen = effects.has_changed || self.of.reads_network;
+        self.reschedule(actor, effects);
+        let alarm = alarm.map(|it| {
+            slot(
+                &mut self.random,
+                self.course.now,
+                [it; 2],
+                Priority::Message,
+            )
+        });
+        self.events.extend(alarm.map(|it| (it, Event::Wake(actor))));
+        self.record(Some(shown));
+        if is_seen {
+            self.evaluate(Some(action));
+        }
+    }
+
+    /// Evaluates the properties on the current state, and on the `action` that has led to it.
+    fn evaluate(&mut self, action: Option<&Action>) {
+        let (model, actors) = (&*self.model.model, &mut self.state.actors);
+        let hidden = (!self.of.reads_network)
+            .then(|| std::mem::replace(&mut actors.network, Network::new_ordered([])));
         for (index, Property { condition, .. }) in self.of.properties.iter().enumerate() {
             let is_open =
                 self.trial.is_open[index] && self.course.witnessed.iter().all(|it| it.0 != index);
             if is_open
-                && (condition.is_shown_by(model, &self.state)
-                    || step.as_ref().is_some_and(|it| {
-                        condition.is_shown_by_step(model, it.0, &it.1, &self.state)
+                && (condition.is_shown_by(model, actors)
+                    || action.is_some_and(|it| {
+                        condition.is_shown_by_step(model, &self.before, it, actors)
                     }))
             {
-                self.course.witnessed.push((index, self.course.states + 1));
+                self.course.witnessed.push((index, self.course.states));
             }
         }
+        match hidden {
+            Some(network) => {
+                actors.network = network;
+                self.before.actor_states.clone_from(&actors.actor_states);
+            }
+            None => self.before = actors.clone(),
+        }
+        self.state.pending = self.model.pending(Some(&self.state), &self.state);
+        let waits = (0..self.model.liveness.len()).map(|it| self.model.is_waiting(&self.state, it));
+        self.is_waiting = waits.collect();
     }
 
-    fn record(&mut self, time: Option<Duration>, action: Option<&dyn Fn() -> Box<dyn Debug>>) {
+    fn record(&mut self, action: Option<&dyn Fn() -> Box<dyn Debug>>) {
         if self.trial.recorded.contains(&self.course.states) {
-            let timers = self
-                .timers
-                .iter()
-                .map(|((id, timer), (slot, _))| (*id, Box::new(timer.clone()) as _, slot.0));
+            let timers = self.events.iter().filter_map(|(slot, event)| match event {
+                Event::Timer(id, timer) => Some((*id, timer.clone(), slot.0)),
+                _ => None,
+            });
             self.course.moments.push(Moment {
-                time,
+                time: self.state.is_stable().then_some(self.course.now),
                 action: action.map(|it| it()),
-                state: Box::new(self.state.actors.clone()),
+                state: self.state.actors.clone(),
                 timers: timers.collect(),
             });
         }
         self.course.states += 1;
     }
 
-    fn schedule_client(&mut self, target: usize, has_begun: bool) {
-        let Some((interval, envelopes)) = self.of.model.client_of(target) else {
-            return;
-        };
-        for Envelope { src, dst, msg } in envelopes.into_iter().filter(|_| has_begun) {
-            self.schedule(
-                [Duration::ZERO; 2],
-                Priority::Request,
-                Event::Step(ActorModelAction::Deliver { src, dst, msg }),
-            );
-        }
-        let delay = self.range(if has_begun {
-            interval
-        } else {
-            interval.begun()
-        });
-        self.schedule(delay, Priority::Timer, Event::Client(target));
-    }
-}
-
-impl World for Actors<'_> {
-    fn course(&mut self) -> &mut Course {
-        &mut self.course
+    fn time_out(&mut self, id: Id, timer: Key) {
+        let clock = self.state.clocks.as_ref().expect(ENABLED).timers[&(id, timer.clone())];
+        let is_long = self.model.durations().clock(clock.span).left[1] > self.trial.horizon;
+        self.take(&ActorModelAction::Timeout(id, timer.clone()), true);
+        *self.course.timers.entry((id, timer, is_long)).or_default() |= self.course.woken.is_some();
     }
 
-    fn step(&mut self, until: Duration) -> bool {
-        self.course.is_flooded |= self.instant.max(self.queue.len()) > FLOOD;
-        let Some(first) = self
-            .queue
-            .first_entry()
-            .filter(|it| it.key().0 <= until && !self.course.is_flooded)
-        else {
-            self.course.now = self.course.now.max(until);
+    /// Takes the next step if it is due by `until`. Otherwise waits until then and returns `false`.
+    pub fn step(&mut self, until: Duration) -> bool {
+        self.course.is_flooded |= self.instant.max(self.messages.len()) > FLOOD;
+        if self.course.is_flooded {
             return false;
-        };
-        let ((now, ..), event) = first.remove_entry();
-        self.instant = if now == self.course.now {
-            self.instant + 1
-        } else {
-            0
-        };
-        (self.course.now, self.course.woken) = (now, None);
-        let (id, action) = match event {
-            Event::Client(target) => {
-                self.schedule_client(target, true);
-                return true;
+        }
+        let slots = (self.events.iter().map(|it| &it.0)).chain(self.messages.keys().next());
+        let first = slots.min().copied().filter(|it| it.0 <= until);
+        let time = first
+            .map_or(until, |it| it.0)
+            .saturating_sub(self.course.now);
+        (self.state.clocks.as_mut().and_then(|it| it.pass(time))).expect(ENABLED);
+        self.instant = if time.is_zero() { self.instant + 1 } else { 0 };
+        (self.course.now, self.course.woken) = (self.course.now + time, None);
+        let Some(first) = first else { return false };
+        let at = self.events.iter().position(|it| it.0 == first);
+        match at.map(|it| self.events.remove(it).1) {
+            None => {
+                let (_, Envelope { src, dst, msg }) = self.messages.pop_first().expect(ENABLED);
+                self.take(&ActorModelAction::Deliver { src, dst, msg }, false);
             }
-            Event::Step(ActorModelAction::Timeout(id, timer))
-                if !self.of.model.is_due(&self.running(&[]), id, &timer) =>
-            {
-                let (_, span) = self.timers[&(id, timer.clone())];
-                self.set_timer((id, timer), span, span);
-                return true;
+            Some(Event::Timer(id, timer)) => self.time_out(id, timer),
+            Some(Event::Choice(actor, key)) => {
+                let options = &self.state.actors.random_choices[usize::from(actor)].map[&key];
+                let random = pick(&mut self.random, options).expect(ENABLED).clone();
+                self.take(
+                    &ActorModelAction::SelectRandom { actor, key, random },
+                    false,
+                );
             }
-            Event::Step(action @ ActorModelAction::Timeout(id, _)) => {
-                (*self.course.woken.insert(id), Some(action))
+            Some(Event::Client) => {
+                let request = pick(&mut self.random, self.model.requests(&self.state));
+                self.take(&request.expect(ENABLED).1, true);
             }
-            Event::Step(
-                action @ (ActorModelAction::Deliver { dst: id, .. }
-                | ActorModelAction::SelectRandom { actor: id, .. }),
-            ) => (id, Some(action)),
-            Event::Step(_) => unreachable!("no fault is scheduled"),
-            Event::Wake(id) => (id, None),
-        };
-        if self.state.actors.crashed.get(usize::from(id)) == Some(&false) {
-            self.handle(id, action);
+            Some(Event::Wake(id)) => self.wake(id),
         }
         true
     }
 
-    fn crash(&mut self, actors: &[Id]) {
-        actors
-            .iter()
-            .for_each(|id| self.handle(*id, Some(ActorModelAction::Crash(*id))));
+    /// Whether no step will ever be enabled again.
+    pub fn is_over(&self) -> bool {
+        self.events.is_empty() && self.messages.is_empty()
     }
 
-    fn start_client(&mut self, target: usize) {
-        self.schedule_client(target, false);
-    }
-
-    fn waits(&self, target: usize, without: &[Id]) -> bool {
-        match without {
-            [] => self.is_waiting[target],
-            _ => self.would_wait(target, without),
+    pub fn crash(&mut self, actors: &[Id]) {
+        for id in actors {
+            // The crash may end the client's batch, or stop the client.
+            self.events.retain(|it| it.1 != Event::Client);
+            self.take(&ActorModelAction::Crash(*id), false);
         }
+    }
+
+    pub fn start_client(&mut self, name: &'static str) {
+        self.model.start_client(&mut self.state, Some(name));
+        self.schedule(Vec::new());
+    }
+
+    /// Whether the liveness property `target` would wait for its goal if `without` crashed now.
+    pub fn would_wait(&self, target: usize, without: &[Id]) -> bool {
+        let (liveness, mut running) = (&self.model.liveness[target], running(&self.state));
+        running.retain(|it| !without.contains(&it.0));
+        !(liveness.goal)(&running)
+            && (self.is_waiting[target] || liveness.trigger.as_ref().is_none_or(|it| it(&running)))
     }
 }

@@ -6,6 +6,7 @@
 //! configuration as `width` ids, which may be followed by the ids of the messages in flight.
 
 use foldhash::HashMap;
+use itertools::Itertools;
 use smallvec::SmallVec;
 
 use crate::search::actors::ids::group::Permutation;
@@ -48,7 +49,7 @@ pub type Configuration = u32;
 pub struct Safety {
     /// The properties that have no example or counterexample yet.
     pub open: Mask,
-    /// Whether any property can read which actors are down.
+    /// Whether any property can read which actors are down, and the messages in flight.
     pub sees_crashes: bool,
 }
 
@@ -77,6 +78,9 @@ pub struct Configurations {
     pub cache: Cache,
     pub downs: Vec<Down>,
     pub safety: Option<Safety>,
+    /// Set if actors may crash at any moment. The mask has the leads-to properties, whose obligations
+    /// outlast a set of crashed actors that they do not tolerate.
+    pub crashes_later: Option<Mask>,
     /// The length of each list in `all`.
     pub width: usize,
     pub all: Lists,
@@ -115,6 +119,7 @@ impl Configurations {
             cache: cache.fork(safety.map_or(0, |it| it.open)),
             downs,
             safety,
+            crashes_later: None,
             width: cache.model.initial().0.len(),
             all: Lists::default(),
             goals: Vec::new(),
@@ -140,6 +145,36 @@ impl Configurations {
     #[inline]
     pub fn down(&self, encoded: &[Id]) -> &[usize] {
         &self.downs[encoded[DOWN] as usize].actors
+    }
+
+    /// Whether the liveness property `index` must hold with the configuration's crashed actors.
+    pub fn applies(&self, configuration: Configuration, index: usize) -> bool {
+        self.downs[self.encoded(configuration)[DOWN] as usize].properties >> index & 1 == 1
+    }
+
+    /// Each actor that may crash now, with the index in `downs` of the resulting set.
+    pub fn crashes(&self, encoded: &[Id]) -> impl Iterator<Item = (usize, usize)> {
+        let (own, all) = (
+            self.down(encoded),
+            self.crashes_later.map_or(&[][..], |_| &self.downs),
+        );
+        all.iter().enumerate().filter_map(move |(at, next)| {
+            let added = next.actors.iter().filter(|it| !own.contains(it));
+            Some((*added.exactly_one().ok()?, at)).filter(|_| next.actors.len() > own.len())
+        })
+    }
+
+    /// Stops `actor`, and drops the messages to it from `encoded[network..]`.
+    pub fn crash(&mut self, encoded: &mut Vec<Id>, network: usize, actor: usize) -> Configuration {
+        let (_, down) = self
+            .crashes(encoded)
+            .find(|it| it.0 == actor)
+            .expect("the crash is tolerated");
+        let next = self.of(down, &encoded[..self.width]);
+        encoded[..self.width].copy_from_slice(self.encoded(next));
+        (encoded.extract_if(network.., |it| self.route(*it).receiver as usize == actor))
+            .for_each(drop);
+        next
     }
 
     pub fn running(&self, encoded: &[Id]) -> Tuple {
@@ -177,14 +212,24 @@ impl Configurations {
     /// `before` are not checked again. This is sound only if `before` is neither an example nor a
     /// counterexample. Pass an empty `before` to check all parts.
     #[inline]
-    pub fn witnessed(&mut self, before: &[Id], encoded: &[Id]) -> Mask {
+    pub fn witnessed(&mut self, before: &[Id], encoded: &[Id], network: &[Id]) -> Mask {
         if self.open() == 0 {
             return 0;
         }
         let mut witnessed = self
             .cache
             .witnessed_in_scopes(before, &encoded[..self.width]);
-        if self.needs_whole_states() {
+        if self.needs_whole_states()
+            && self.safety.is_some_and(|it| it.sees_crashes)
+            && !network.is_empty()
+        {
+            // `ignore_network` is only a declaration, so show the properties the real messages.
+            let (down, open) = (&self.downs[encoded[DOWN] as usize].actors, self.open());
+            witnessed |= (self
+                .cache
+                .evaluate((&encoded[..self.width], network), down, open))
+            .1;
+        } else if self.needs_whole_states() {
             let configuration = self.intern(encoded);
             witnessed |= self.witnessed.get(&configuration).unwrap_or(&0);
         }
@@ -243,9 +288,11 @@ impl Configurations {
         );
         match self.safety {
             _ if (number as usize) < known => {}
-            None => self
-                .goals
-                .push(self.cache.goals(encoded).of(down.properties)),
+            None => self.goals.push(
+                self.cache
+                    .goals(encoded)
+                    .of(down.properties | self.crashes_later.unwrap_or(0)),
+            ),
             Some(Safety { open, sees_crashes }) if self.needs_whole_states() => {
                 let down = if sees_crashes { &down.actors[..] } else { &[] };
                 let (_, witnessed) = self.cache.evaluate((encoded, &[]), down, open);
@@ -303,6 +350,10 @@ impl Configurations {
 
     #[inline]
     pub fn step(&mut self, encoded: &[Id], (actor, input): Event) -> Option<Step> {
+        // An actor can crash in the middle of a client's requests.
+        if self.crashes_later.is_some() && self.down(encoded).contains(&actor) {
+            return None;
+        }
         let key = (encoded[HISTORY], encoded[LOCALS + actor], input);
         self.steps.get(&key).copied().unwrap_or_else(|| {
             let step = self.learn_step(actor, key);

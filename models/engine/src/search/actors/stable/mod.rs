@@ -145,6 +145,7 @@ impl Searches {
                     Some(_) => plan.goals[at].never_due(),
                 });
                 let mut configurations = Configurations::new(cache, all.clone(), safety);
+                configurations.crashes_later = plan.crashes_later.then_some(plan.leads_to);
                 configurations.obsolete = plan.forgets_in_exchanges.then(Default::default);
                 searches.push(Search {
                     configurations,

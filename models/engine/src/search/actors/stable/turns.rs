@@ -164,7 +164,7 @@ impl Stepping<'_, '_> {
                     }
                     next[1] = all.lists.intern(&fired);
                 }
-                Input::Choose(_) | Input::Restart => {}
+                Input::Choose(_) | Input::Restart | Input::Crash => {}
             }
             if let Some(step) = all.step(&encoded, event) {
                 let mut after = encoded.to_vec();

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use super::findings::{Finding, Within};
-use crate::properties::validate::{steps, validate};
+use crate::properties::validate::{Treated, steps, treated, validate};
 use crate::properties::{
     Answer, Condition, End, Exploration, Memory, Parts, Progress, Property, Run, Verdict,
 };
@@ -13,7 +13,6 @@ use crate::search::actors::erased::Synchrony;
 use crate::search::actors::model::DELIVERIES_END;
 
 const NEEDS_LOSS: &str = "a run from an empty network violates it, but this network loses nothing";
-const UNFAIR: &str = "A cycle violates it, but that cycle puts off a delivery forever.";
 
 /// The result of a search.
 pub struct Reduced<M: stateright::Model> {
@@ -247,9 +246,30 @@ impl Conclusions<'_> {
         match run.map(|run| (validate(model, property, fairness, &run), run)) {
             Some((Ok(()), run)) => return Ok(Some(run)),
             _ if may_need_loss => return Err(Declined(format!("'{name}': {NEEDS_LOSS}"))),
-            Some((_, run)) if run.cycle.is_some() => {
-                let is_of_tuples = model.durations.is_none();
-                self.facts.refuse(name, UNFAIR.to_owned(), is_of_tuples);
+            Some((_, run)) => {
+                let cycle = Vec::from_iter(
+                    run.states()
+                        .skip(run.cycle.ok_or_else(|| unconfirmed(name))?),
+                );
+                let at = treated(model, fairness, &cycle)
+                    .iter()
+                    .position(|it| *it == Treated::PutOffForEver);
+                match at.ok_or_else(|| unconfirmed(name))? {
+                    // Only the search of every state looks for a fair cycle.
+                    own if own < model.own_fairness.len() => {
+                        return Err(Declined(format!(
+                            "'{name}' depends on the fairness of {}",
+                            fairness[own].name
+                        )));
+                    }
+                    other => {
+                        let why = format!(
+                            "A cycle violates it, but that cycle is unfair to {}.",
+                            fairness[other].name
+                        );
+                        self.facts.refuse(name, why, model.durations.is_none());
+                    }
+                }
             }
             _ => return Err(unconfirmed(name)),
         }

@@ -111,6 +111,8 @@ fn follow(
     for &(delay, event) in moves {
         for action in ids.actions(event) {
             match delay {
+                // The client sends nothing to an actor that has just crashed.
+                Some(_) if run.last().actors.crashed[event.0] => {}
                 Some(ticks) => take_timed(model, run, (ticks, action))?,
                 None => take(model, run, PhasedAction::Actors(action))?,
             }

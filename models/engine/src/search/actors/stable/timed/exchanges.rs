@@ -4,6 +4,9 @@
 //! ends in a *quiescent* state, where no delivery or choice is pending. An exchange takes no time,
 //! so its outcomes do not depend on the clocks, and can be cached.
 //!
+//! If actors may crash after stabilisation, they do so within an exchange or at its end. An actor
+//! does nothing between two exchanges, so a later crash adds no run, and only shortens the wait.
+//!
 //! # Partial-order reduction
 //!
 //! * **Claim:** from a state, the enabled steps of one actor, A, suffice to reach every final state
@@ -144,7 +147,14 @@ pub struct Exchanges {
 }
 
 fn may_reduce(all: &Configurations, encoded: &[Id]) -> bool {
-    all.safety.is_none() && Watch::unpack(encoded[all.width + WATCH]).status == Status::Left
+    all.safety.is_none()
+        && all.crashes_later.is_none()
+        && Watch::unpack(encoded[all.width + WATCH]).status == Status::Left
+}
+
+/// Whether an exchange may end in a state with these enabled events. Crashes come last.
+fn is_quiescent(events: &[Event]) -> bool {
+    events.first().is_none_or(|it| it.1 == Input::Crash)
 }
 
 /// Appends the enabled events, in an order that helps the partial-order reduction.
@@ -176,6 +186,7 @@ fn list_events(all: &Configurations, encoded: &[Id], events: &mut Vec<Event>) {
             events.push((to, Input::Deliver(*envelope)));
         }
     }
+    events.extend(all.crashes(encoded).map(|it| (it.0, Input::Crash)));
     if events.len() > first + 1 && may_reduce(all, encoded) {
         // Count the events per sender and per receiver, in 4-bit counters. An overflow is harmless,
         // because the counts only guide the order of the search.
@@ -286,6 +297,14 @@ impl Exchanges {
         event: Event,
     ) -> (Links, Mask) {
         let (width, mut links) = (all.width, 0);
+        if event.1 == Input::Crash {
+            let (watch, next) = (
+                Watch::unpack(encoded[width + WATCH]),
+                all.crash(encoded, width + NETWORK, event.0),
+            );
+            encoded[width + WATCH] = self.watched(all, next, watch).pack();
+            return (0, 0);
+        }
         if let Some(at) = encoded[width + NETWORK..]
             .iter()
             .position(|it| event.1 == Input::Deliver(*it))
@@ -348,7 +367,8 @@ impl Exchanges {
             }
         }
         let before = &self.encoded[self.frames.last().map_or(0, |it| it.encoded)..];
-        if let witnessed @ 1.. = context.configurations.witnessed(before, encoded) {
+        let network = &encoded[context.configurations.width + NETWORK..];
+        if let witnessed @ 1.. = context.configurations.witnessed(before, encoded, network) {
             return Err(Unfinished::Unsafe(self.path(), witnessed));
         }
         if encoded.len() > context.configurations.width + IN_FLIGHT_MAX
@@ -386,9 +406,14 @@ impl Exchanges {
     #[inline]
     fn leave(&mut self, all: &mut Configurations) -> u32 {
         let mut frame = self.frames.pop().expect("a state is active");
-        if frame.result.ends == NONE {
+        if is_quiescent(&self.events[frame.events..]) {
             let end = self.keep(all, &IdList::from_slice(&self.encoded[frame.encoded..]));
-            frame.result.ends = self.ends.intern(&[end]);
+            let crashed = match frame.result.ends {
+                NONE => &[],
+                known => self.ends.get(known),
+            };
+            frame.result.ends =
+                (self.ends).intern(&IdList::from_iter(crashed.iter().copied().merge([end])));
         }
         if self.summaries.get(frame.last as usize) != Some(&frame.result) {
             frame.last = *self.numbers.entry(frame.result).or_insert_with(|| {
@@ -576,7 +601,10 @@ impl Exchanges {
                 .into_iter()
                 .find(|it| {
                     let encoded = self.encoded(context.configurations, *it);
-                    self.leads_to(context, &encoded, &rest, end)
+                    match rest.is_empty() {
+                        true => *it == end,
+                        false => self.leads_to(context, &encoded, &rest, end),
+                    }
                 });
             Some((cause, between?, rest))
         });
@@ -586,7 +614,7 @@ impl Exchanges {
             next.map(|event| self.step(context.configurations, &mut encoded, event));
             let mut events = Vec::new();
             list_events(context.configurations, &encoded, &mut events);
-            if events.is_empty() {
+            if is_quiescent(&events) && self.keep(context.configurations, &encoded) == between {
                 break;
             }
             next = events

@@ -53,7 +53,7 @@ pub struct Edge {
     /// somewhere along this edge.
     pub is_due: bool,
     /// For a property "P leads to Q": true if the run is waiting for Q along this whole edge,
-    /// including both ends. Always true for other kinds of property.
+    /// including both ends. For any property, it is false if an actor crashes.
     pub continues: bool,
 }
 
@@ -211,7 +211,7 @@ impl<'b> Walker<'_, 'b> {
     pub fn is_due(&self, node: Node) -> bool {
         let (all, goal) = (&self.context.configurations, &self.graph.goal);
         (self.graph.parts(node)).is_ok_and(|(configuration, _, is_open)| match goal.kind {
-            Kind::LeadsTo => is_open,
+            Kind::LeadsTo => is_open && all.applies(configuration, goal.property),
             Kind::DeliveriesEnd => false,
             Kind::EventuallyAlways => all.goals(configuration).pending >> goal.property & 1 == 1,
         })
@@ -388,7 +388,14 @@ impl<'b> Walker<'_, 'b> {
 
     fn edge(&mut self, from: Node, fired: Option<(u32, u32)>, end: State) -> Edge {
         let (configuration, status) = self.shared.exchanges.standing(end);
-        let continues = !matches!(status, Status::Idle | Status::Triggered);
+        let all = &*self.context.configurations;
+        let down = |it| all.down(all.encoded(it)).len();
+        let first = || {
+            (self.graph.parts(from))
+                .map_or_else(|it| self.shared.exchanges.standing(it).0, |it| it.0)
+        };
+        let has_crash = all.crashes_later.is_some() && down(first()) != down(configuration);
+        let continues = !has_crash && !matches!(status, Status::Idle | Status::Triggered);
         let timer_list = self.timer_list(configuration);
         let is_open = matches!(status, Status::Waiting | Status::Triggered);
         let free = match self.graph.omits_timers {
@@ -418,8 +425,10 @@ impl<'b> Walker<'_, 'b> {
             to: (self.graph).intern(&[configuration, zone, is_open.into()], from),
             timer: fired.map_or(NONE, |it| it.1),
             end,
-            is_due: status == Status::Left && self.graph.goal.kind != Kind::DeliveriesEnd
-                || self.is_due(from),
+            // The edges without a crash cover the wait before it.
+            is_due: !has_crash
+                && (status == Status::Left && self.graph.goal.kind != Kind::DeliveriesEnd
+                    || self.is_due(from)),
             continues,
         }
     }
@@ -479,15 +488,14 @@ impl<'b> Walker<'_, 'b> {
                 let timer_list = Arc::clone(&self.shared.zones.get(zone).timer_list);
                 let (id, _) = timer_list[edge.timer as usize];
                 let (encoded, causes) = self.causes((configuration, is_open), id);
-                let moves = match causes.is_empty() {
-                    true => vec![(Some(0), self.timeout(id))],
-                    false => (self.shared.exchanges).path_between(
-                        self.context,
-                        &encoded,
-                        &causes,
-                        edge.end,
-                    ),
-                };
+                let mut moves =
+                    Vec::from_iter(causes.is_empty().then(|| (Some(0), self.timeout(id))));
+                moves.extend((self.shared.exchanges).path_between(
+                    self.context,
+                    &encoded,
+                    &causes,
+                    edge.end,
+                ));
                 (Some((timer_list, edge.timer as usize)), moves)
             }
             Err(first) => {

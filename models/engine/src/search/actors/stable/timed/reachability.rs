@@ -58,7 +58,7 @@ impl Reachability {
             else {
                 return Ok(true);
             };
-            let (Ok((configuration, zone, _)), false) =
+            let (Ok((configuration, zone, false)), false) =
                 (walker.graph.parts(node), walker.is_due(node))
             else {
                 break parent;

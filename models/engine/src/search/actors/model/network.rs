@@ -1,0 +1,55 @@
+//! Operations on Stateright's networks that Stateright keeps private.
+
+use std::collections::hash_map::Entry;
+use std::hash::Hash;
+
+use stateright::actor::{Envelope, Network};
+
+use crate::search::short::Short;
+
+pub fn send<M: Eq + Hash>(network: &mut Network<M>, it: Envelope<M>) {
+    match network {
+        Network::UnorderedDuplicating(set, _) => _ = set.insert(it),
+        Network::UnorderedNonDuplicating(bag) => *bag.entry(it).or_default() += 1,
+        Network::Ordered(links) => links.entry((it.src, it.dst)).or_default().push_back(it.msg),
+    }
+}
+
+/// Removes one copy of a message. Fails unless the message can be delivered next.
+pub fn take<M: Eq + Hash>(network: &mut Network<M>, it: Envelope<M>) -> Option<()> {
+    match network {
+        Network::UnorderedDuplicating(set, _) => _ = set.take(&it)?,
+        Network::UnorderedNonDuplicating(bag) => match bag.entry(it) {
+            Entry::Vacant(_) => return None,
+            Entry::Occupied(last) if *last.get() == 1 => _ = last.remove(),
+            Entry::Occupied(copies) => *copies.into_mut() -= 1,
+        },
+        Network::Ordered(links) => {
+            let queue = links.get_mut(&(it.src, it.dst))?;
+            queue.pop_front().filter(|first| *first == it.msg)?;
+            if queue.is_empty() {
+                links.remove(&(it.src, it.dst));
+            }
+        }
+    }
+    Some(())
+}
+
+/// Lists every message copy in flight, in an order that does not depend on hashes.
+pub fn in_flight<M: Clone + Eq + Ord + Hash>(network: &Network<M>) -> Vec<Envelope<M>> {
+    match network {
+        Network::UnorderedDuplicating(set, _) => set.iter().cloned().sorted_short().collect(),
+        Network::UnorderedNonDuplicating(bag) => bag
+            .iter()
+            .flat_map(|(it, copies)| vec![it.clone(); *copies])
+            .sorted_short()
+            .collect(),
+        Network::Ordered(links) => (links.iter())
+            .flat_map(|(&(src, dst), all)| {
+                all.iter()
+                    .cloned()
+                    .map(move |msg| Envelope { src, dst, msg })
+            })
+            .collect(),
+    }
+}

@@ -1,0 +1,206 @@
+//! The sampler and the search of a model that is timed from its start take the same runs.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
+
+use itertools::Itertools;
+use quorate_checker::report::Outcome;
+use quorate_checker::{Beginning, Condition, Liveness, ModelCheck, Property, Running, Search};
+use stateright::Model;
+use stateright::actor::{ActorModelAction, Envelope, Network};
+
+use crate::declarations::heads;
+use crate::durations::{GOAL, milliseconds, report_of};
+use crate::durations_random::random_model;
+use crate::sampling::{from_start, settings, some_actor_finishes, timed};
+use crate::scripted::{ANY, Do::*, On::*, Scripted, Scripts, lossy, script};
+use crate::{assert_contains, panic_of, property};
+
+#[test]
+fn the_first_messages_keep_their_number_and_on_ordered_links_their_order() {
+    let outcomes = |[first, second]: [u8; 2]| {
+        let actor = script(&[
+            (0, Start, &[Send(0, first), Send(0, second)]),
+            (0, Message(2), &[Become(1)]),
+            (1, Message(second), &[Become(2)]),
+        ]);
+        let check = ModelCheck::new(lossy([actor])).always("below 2", |all, _| *all[0] < 2);
+        let check = check.partial_synchrony().timed_from_start().ordered_links();
+        [
+            from_start(&check, [1, 9]).outcome(),
+            check.check().outcome(),
+        ]
+    };
+    assert_eq!(
+        [[2, 2], [2, 1]].map(outcomes),
+        [[Outcome::NotAsExpected; 2]; 2]
+    );
+    assert_eq!(outcomes([1, 2]), [Outcome::AsExpected; 2]);
+}
+
+#[test]
+fn the_crash_of_its_holder_blocks_a_lock_unless_it_expires() {
+    let report = |expiry| {
+        let server = script(&[
+            (0, Message(0), &[Become(1), expiry]),
+            (1, Message(1), &[Become(0), Cancel(0)]),
+            (1, Timer(0), &[Become(0)]),
+        ]);
+        let client = script(&[
+            (0, Start, &[SetFor(0, 50, 60)]),
+            (0, Timer(0), &[Send(0, 0), SetFor(1, 10, 10)]),
+            (0, Timer(1), &[Send(0, 1)]),
+        ]);
+        let is_freed = Liveness::leads_to(GOAL, |all| *all[0].1 == 1, |all| *all[0].1 == 0);
+        let check = timed(lossy([server, client]).max_crashes(1)).timed_from_start();
+        check.liveness(is_freed.tolerating(1, [1])).check()
+    };
+    let run = report(Cancel(0)).properties.remove(0).counterexample;
+    assert_contains(
+        &run.unwrap().actions().concat(),
+        &["timer 0 fires", "actor 1 crashes"],
+    );
+    assert_contains(
+        &report(SetFor(0, 30, 30)).properties[0].reason[0],
+        &["within 30 ms"],
+    );
+}
+
+#[test]
+fn a_fair_coin_shows_heads_but_not_by_any_deadline() {
+    for again in [SetFor(0, 2, 3), Choose(0, 1)] {
+        let actor = script(&[
+            (0, Start, &[again]),
+            (0, Timer(0), &[Choose(0, 1)]),
+            (0, Random(0), &[again]),
+            (0, Random(1), &[Become(1)]),
+        ]);
+        let check = ModelCheck::new(lossy([actor]))
+            .fairness(heads())
+            .partial_synchrony()
+            .with_durations();
+        check
+            .clone()
+            .liveness(some_actor_finishes())
+            .assert_properties();
+        let late = check.liveness(some_actor_finishes().within(milliseconds(50)));
+        assert_contains(
+            &panic_of(|| late.assert_properties()),
+            &["the fairness of heads"],
+        );
+    }
+}
+
+#[test]
+fn an_assertion_stops_at_the_first_violation_of_an_endless_model() {
+    let counter = script(&[(0, Start, &[Set(0)]), (ANY, Timer(0), &[Increment, Set(0)])]);
+    let check = ModelCheck::new(lossy([counter]))
+        .always("small", |all, _| *all[0] < 2)
+        .always("true", |_, _| true);
+    assert_contains(
+        &panic_of(|| check.state_limit(10_000).assert_properties()),
+        &["small: violated", "first counterexample"],
+    );
+}
+
+/// A random model that also sends at its start, with a random property that tolerates crashes.
+fn random(seed: u64) -> (Scripts, Liveness<Scripted>) {
+    let random = &mut fastrand::Rng::with_seed(seed);
+    let (mut model, level) = (random_model(random).max_crashes(2), random.u32(1..4));
+    let first = model.actors[0].0.get_mut(&(0, Start)).unwrap();
+    first.extend([(); 2].map(|()| Send(random.usize(1..3), random.u8(1..3))));
+    let reaches =
+        |level| move |all: &Running<'_, Scripted>| all.iter().map(|it| *it.1).sum::<u32>() >= level;
+    let mut liveness = match random.bool() {
+        true => Liveness::leads_to(GOAL, reaches(level - 1), reaches(level)),
+        false => Liveness::eventually_always(GOAL, reaches(level)),
+    };
+    if random.bool() {
+        let (src, msg) = (3.into(), 1);
+        let requests = [0.into(), 2.into()].map(|dst| Envelope { src, dst, msg });
+        liveness = liveness.with_client(milliseconds(3), requests);
+    }
+    let model = model.record_msg_in(|_, history, it| (*it.msg == 2).then(|| history | &[2].into()));
+    (model, liveness.tolerating_together(random.usize(1..3)..3))
+}
+
+#[test]
+fn every_sampled_step_is_a_step_of_stateright() {
+    let is_step = Condition::every_step(|model: &Scripts, from, action, to| {
+        let (mut from, mut enabled) = (from.clone(), Vec::new());
+        let delivered = match *action {
+            ActorModelAction::Deliver { src, dst, msg } => Some(Envelope { src, dst, msg }),
+            _ => None,
+        };
+        match (&mut from.network, delivered.filter(|it| it.src == 3.into())) {
+            (Network::UnorderedNonDuplicating(bag), Some(request)) => _ = bag.insert(request, 1),
+            (Network::UnorderedDuplicating(..), _) => return true,
+            _ => {}
+        }
+        model.actions(&from, &mut enabled);
+        let next = model.next_state(&from, action.clone());
+        let next = next.or_else(|| model.next_state(&from, ActorModelAction::Drop(delivered?)));
+        enabled.contains(action) && next.unwrap_or(from) == *to
+    });
+    for seed in 0..60 {
+        let ((model, liveness), mut settings) = (random(seed), settings([0, 3], &[]));
+        (settings.runs, settings.horizon) = (3, milliseconds(20));
+        let check = ModelCheck::new(model).property(Property::holds("step", is_step.clone()));
+        let report = check
+            .partial_synchrony()
+            .with_durations()
+            .liveness(liveness)
+            .sample(&settings)
+            .unwrap();
+        assert_eq!(
+            (&report.panic, &report.observations[0].counterexample),
+            (&None, &None),
+            "{seed}"
+        );
+    }
+}
+
+#[test]
+fn without_delays_the_search_covers_every_sampled_state_and_every_wait() {
+    let verdicts = (0..100).filter_map(|seed| {
+        let ((model, liveness), seen) = (random(seed), Arc::new(Mutex::new(BTreeSet::new())));
+        let noted = Arc::clone(&seen);
+        let check = ModelCheck::new(model).always("noted", move |all, history| {
+            noted
+                .lock()
+                .unwrap()
+                .insert((all.to_vec(), history.clone()));
+            true
+        });
+        let mut check = check
+            .partial_synchrony()
+            .timed_from_start()
+            .liveness(liveness);
+        if seed % 2 == 0 {
+            check = check.ordered_links();
+        }
+        let report = report_of(&check, Search::Automatic);
+        let holds = property(&report, GOAL)
+            .holds
+            .unwrap_or_else(|| panic!("{seed}: {report:?}"));
+        let searched = seen.lock().unwrap().len();
+        let mut settings = settings([0, 0], &[Beginning::Start, Beginning::Failover]);
+        (settings.runs, settings.horizon) = (10, milliseconds(60));
+        let sample = check.sample(&settings).unwrap();
+        assert_eq!(seen.lock().unwrap().len(), searched, "{seed}");
+        if holds && !property(&report, GOAL).vacuous {
+            let worst = report.worst_cases[0].time?;
+            let is_within = |time: Option<_>| time.is_some_and(|it| it <= worst);
+            assert!(
+                sample
+                    .distributions
+                    .iter()
+                    .all(|it| it.runs == 0 || is_within(it.max)),
+                "{seed}"
+            );
+        }
+        Some(holds)
+    });
+    let counts = verdicts.counts();
+    assert!(counts[&true] >= 10 && counts[&false] >= 10, "{counts:?}");
+}
