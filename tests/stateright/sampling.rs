@@ -5,7 +5,8 @@ use std::num::NonZeroU16;
 use itertools::Itertools;
 use quorate_checker::report::Outcome;
 use quorate_checker::{
-    Beginning, Liveness, ModelCheck, PartialSynchrony, Running, SampleReport, Sampling, Search,
+    Beginning, Condition, Liveness, ModelCheck, PartialSynchrony, Property, Running, SampleReport,
+    Sampling, Search,
 };
 use stateright::Expectation::Always;
 use stateright::actor::Envelope;
@@ -320,8 +321,8 @@ fn a_goal_that_is_lost_after_a_long_calm_counts_in_every_run() {
     );
 }
 
-/// Reaches the goal after 10 ms. One run in 64 loses it permanently after 300 ms, and then keeps a timer
-/// running or not.
+/// Reaches the goal after 10 ms. One run in 64 loses it permanently after 300 ms, and then keeps a
+/// timer running or not.
 fn rarely_relapses(keeps_running: bool) -> Scripts {
     let (toss, beat) = (Choose(0, 1), SetFor(2, 99, 99));
     lossy([
@@ -380,7 +381,7 @@ fn a_seed_has_the_same_walk_and_the_same_times_on_every_platform() {
         .sample(&settings([1, 9], &[Beginning::Faults]))
         .unwrap()
         .distributions[0];
-    assert_eq!((it.runs, it.slowest_seed, it.stuck), (0, Some(0), 0));
+    assert_eq!((it.runs, it.slowest_seed, it.stuck), (676, Some(1), 232));
 }
 
 #[test]
@@ -398,4 +399,71 @@ fn a_violation_before_a_panic_is_reported_and_both_have_their_runs() {
         ["Its condition 2 (`each_pair`) is false for actor 1 and actor 0."]
     );
     assert!(it.counterexample.is_some() && it.counterexample == report.panic_run);
+}
+
+#[test]
+fn safety_is_sampled_without_the_client_too() {
+    let actor = script(&[
+        (0, Start, &[SetFor(0, 50, 50)]),
+        (0, Message(0), &[Become(1)]),
+        (0, Timer(0), &[Become(2)]),
+    ]);
+    let (src, dst, msg) = (1.into(), 0.into(), 0);
+    let served = some_actor_finishes().with_client(milliseconds(10), [Envelope { src, dst, msg }]);
+    let check = ModelCheck::new(lossy([actor])).always("below 2", |all, _| *all[0] < 2);
+    let check = check
+        .partial_synchrony()
+        .timed_from_start()
+        .liveness(served);
+    assert!(from_start(&check, [1, 1]).observations[0].seed.is_some());
+    assert_contains(
+        &from_start(&check.skip([GOAL]), [1, 1]).unchecked.concat(),
+        &["safety with the clients"],
+    );
+}
+
+#[test]
+fn a_deadline_also_applies_before_a_failover() {
+    let goal = some_actor_finishes().tolerating(1, [0]);
+    let check = timed(relay().max_crashes(1)).liveness(goal.within(milliseconds(10)));
+    let report = check.sample(&settings([1, 1], &[Beginning::Failover]));
+    assert_eq!(report.unwrap().distributions[0].late, 1000);
+}
+
+#[test]
+fn an_invariant_sees_that_a_message_to_a_crashed_actor_is_lost() {
+    let model = relay().max_crashes(1).property(Always, "busy", |_, it| {
+        it.network.len() + it.timers_set[0].iter().count() > 0
+    });
+    let check = timed(model).liveness(some_actor_finishes().tolerating(1, [1]));
+    assert!(
+        from_start(&check, [1, 1]).observations[0]
+            .counterexample
+            .is_some()
+    );
+}
+
+#[test]
+fn a_sample_names_the_expectations_and_quantiles_that_it_does_not_test() {
+    let fails = Property::fails("true", Condition::always(|_, _| true));
+    let check = ModelCheck::new(relay().max_crashes(1))
+        .property(fails)
+        .partial_synchrony()
+        .timed_from_start();
+    let goal = some_actor_finishes().quantile(99.5, milliseconds(20));
+    let mut settings = settings([1, 600], &[]).with_percent(99.0);
+    settings.property = vec![GOAL.to_owned()];
+    let sample = |goal| check.clone().liveness(goal).sample(&settings);
+    assert_contains(
+        &sample(goal.expected_to_fail()).unwrap().unchecked.concat(),
+        &[
+            "“true” fails",
+            &format!("“{GOAL}” fails"),
+            "--percent replaces",
+            "beyond the horizon",
+            "`max_crashes`",
+        ],
+    );
+    let error = sample(some_actor_finishes().tolerating(1, 0..0)).unwrap_err();
+    assert_contains(&error.0, &["names no actor"]);
 }

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use itertools::Itertools;
 use quorate_checker::report::Outcome;
-use quorate_checker::{Beginning, Condition, Liveness, ModelCheck, Property, Running, Search};
+use quorate_checker::{Condition, Liveness, ModelCheck, Property, Running, Search};
 use stateright::Model;
 use stateright::actor::{ActorModelAction, Envelope, Network};
 
@@ -40,7 +40,7 @@ fn the_first_messages_keep_their_number_and_on_ordered_links_their_order() {
 
 #[test]
 fn the_crash_of_its_holder_blocks_a_lock_unless_it_expires() {
-    let report = |expiry| {
+    let check = |expiry| {
         let server = script(&[
             (0, Message(0), &[Become(1), expiry]),
             (1, Message(1), &[Become(0), Cancel(0)]),
@@ -53,15 +53,25 @@ fn the_crash_of_its_holder_blocks_a_lock_unless_it_expires() {
         ]);
         let is_freed = Liveness::leads_to(GOAL, |all| *all[0].1 == 1, |all| *all[0].1 == 0);
         let check = timed(lossy([server, client]).max_crashes(1)).timed_from_start();
-        check.liveness(is_freed.tolerating(1, [1])).check()
+        check.liveness(is_freed.tolerating(1, [1]))
     };
-    let run = report(Cancel(0)).properties.remove(0).counterexample;
+    let sampled = |expiry| {
+        check(expiry)
+            .sample(&settings([0, 0], &[]))
+            .unwrap()
+            .outcome()
+    };
+    assert_eq!(
+        [Cancel(0), SetFor(0, 30, 30)].map(sampled),
+        [Outcome::NotAsExpected, Outcome::AsExpected]
+    );
+    let run = check(Cancel(0)).check().properties.remove(0).counterexample;
     assert_contains(
         &run.unwrap().actions().concat(),
         &["timer 0 fires", "actor 1 crashes"],
     );
     assert_contains(
-        &report(SetFor(0, 30, 30)).properties[0].reason[0],
+        &check(SetFor(0, 30, 30)).check().properties[0].reason[0],
         &["within 30 ms"],
     );
 }
@@ -93,10 +103,17 @@ fn a_fair_coin_shows_heads_but_not_by_any_deadline() {
 
 #[test]
 fn an_assertion_stops_at_the_first_violation_of_an_endless_model() {
-    let counter = script(&[(0, Start, &[Set(0)]), (ANY, Timer(0), &[Increment, Set(0)])]);
+    let counter = script(&[
+        (0, Start, &[SetFor(0, 1, 1)]),
+        (ANY, Timer(0), &[Increment, SetFor(0, 1, 1)]),
+    ]);
     let check = ModelCheck::new(lossy([counter]))
         .always("small", |all, _| *all[0] < 2)
-        .always("true", |_, _| true);
+        .always("shallow", |all, _| *all[0] < 5_000);
+    let timed = check.clone().partial_synchrony().timed_from_start();
+    let message = panic_of(|| timed.assert_properties());
+    assert_contains(&message, &["small: violated", "first counterexample"]);
+    assert!(!message.contains("shallow: violated"), "{message}");
     assert_contains(
         &panic_of(|| check.state_limit(10_000).assert_properties()),
         &["small: violated", "first counterexample"],
@@ -184,7 +201,7 @@ fn without_delays_the_search_covers_every_sampled_state_and_every_wait() {
             .holds
             .unwrap_or_else(|| panic!("{seed}: {report:?}"));
         let searched = seen.lock().unwrap().len();
-        let mut settings = settings([0, 0], &[Beginning::Start, Beginning::Failover]);
+        let mut settings = settings([0, 0], &[]);
         (settings.runs, settings.horizon) = (10, milliseconds(60));
         let sample = check.sample(&settings).unwrap();
         assert_eq!(seen.lock().unwrap().len(), searched, "{seed}");
@@ -203,4 +220,11 @@ fn without_delays_the_search_covers_every_sampled_state_and_every_wait() {
     });
     let counts = verdicts.counts();
     assert!(counts[&true] >= 10 && counts[&false] >= 10, "{counts:?}");
+}
+
+#[test]
+fn an_erased_model_does_not_escape_a_deadlock_by_crashing() {
+    let check = ModelCheck::erased(lossy([script(&[])]).max_crashes(1));
+    let report = check.deadlock_free(|_, _| false).check();
+    assert_eq!(report.properties[0].holds, Some(false));
 }

@@ -102,8 +102,8 @@
 //! | [`words`], [`svg`] | human-readable text and diagrams |
 //! | [`stateright`] | the version of Stateright that this crate uses |
 
-// The layers above `quorate-engine`, from the bottom up, are `reports`, `families`, `explorer`, `cli`
-// and `builder`. Each imports only from those below it. `keyed` is independent of them.
+// The layers above `quorate-engine`, from the bottom up, are `reports`, `families`, `explorer`,
+// `cli` and `builder`. Each imports only from those below it. `keyed` is independent of them.
 mod builder;
 pub mod cli;
 pub mod explorer;

@@ -29,9 +29,11 @@
 //! ```
 //!
 //! [`explore()`] accepts more kinds of [`Property`], and your own [`Fairness`] assumptions. The
-//! package `quorate-checker` adds the builder `ModelCheck`, reports, a command line and the Explorer.
+//! package `quorate-checker` adds the builder `ModelCheck`, reports, a command line and the
+//! Explorer.
 //!
-//! Cargo does not optimise the dependencies of a test, so add this to your workspace's `Cargo.toml`:
+//! Cargo does not optimise the dependencies of a test, so add this to your workspace's
+//! `Cargo.toml`:
 //!
 //! ```toml
 //! [profile.dev.package.quorate-engine]

@@ -39,9 +39,13 @@ where
 {
     /// Like [`new`](Self::new), but compiles several times as fast, because no search is compiled
     /// for the model's types. Use it with [`partial_synchrony`](Self::partial_synchrony), which
-    /// needs no such search. Otherwise it makes the full search slower.
+    /// needs no such search. Otherwise it makes the full search slower. As with
+    /// [`actors`](crate::actors()), [`deadlock_free`](Self::deadlock_free) counts no fault as
+    /// progress.
     pub fn erased(model: ActorModel<A, C, H>) -> Self {
-        Self::of(Declaration::erasing(model))
+        let mut typed = Self::of(Declaration::erasing(model));
+        typed.progresses = Some(super::deadlock::of_actors);
+        typed
     }
 
     /// Adds an invariant of the actors' states and the history. A crashed actor has the state that

@@ -133,6 +133,10 @@ impl Choices {
                 }),
             ),
             (
+                "`max_crashes`, because no property tolerates a crash",
+                check.phases().is_some_and(|it| it.has_unused_crashes()),
+            ),
+            (
                 "a host",
                 method.is_some() && check.phases().is_some_and(|it| it.host.is_some()),
             ),

@@ -26,17 +26,25 @@ pub struct Collector<'a> {
     pub targets: Vec<Target>,
     pub monitor: Monitor<'a>,
     pub report: SampleReport,
-    /// Whether each kind of timer has fired in each actor. Timers that may outlast the horizon count
-    /// as kinds of their own.
+    /// Whether each kind of timer has fired in each actor. Timers that may outlast the horizon
+    /// count as kinds of their own.
     pub timers: BTreeMap<(String, bool), BTreeMap<Id, bool>>,
 }
 
 impl Collector<'_> {
-    /// Measures the `selected` targets, or only checks safety if there are none.
+    /// Measures the `selected` targets. If each of them has a client, further runs check safety
+    /// without one.
     pub fn collect(mut self, selected: Vec<usize>) -> SampleReport {
-        let mut all = selected.into_iter().map(Some).pad_using(1, |_| None);
+        let lacks_plain_runs = selected.iter().all(|it| self.targets[*it].has_client);
+        let mut all = selected
+            .into_iter()
+            .map(Some)
+            .chain(lacks_plain_runs.then_some(None));
         self.report.stopped = all.try_for_each(|it| self.measure(it)).err();
         self.report.seconds = self.monitor.elapsed().as_secs_f64();
+        let unseen = (self.report.observations.iter())
+            .filter(|it| !it.expected && !it.is_witness && it.seed.is_none());
+        (self.report.unchecked).extend(unseen.map(|it| format!("that “{}” fails", it.property)));
         for ((timer, is_long), actors) in self.timers {
             let idle = actors.into_iter().filter(|it| !it.1);
             let names = idle
@@ -64,6 +72,10 @@ impl Collector<'_> {
             (Beginning::Start, true),
             (Beginning::Faults, !self.check.is_timed_from_start()),
             (Beginning::Failover, down > 0),
+            (
+                Beginning::Crashes,
+                down > 0 && self.check.is_timed_from_start(),
+            ),
         ];
         let ways = ways
             .into_iter()
@@ -80,7 +92,6 @@ impl Collector<'_> {
                 target,
                 from,
                 seed: 0,
-
                 is_open: Vec::new(),
                 recorded: 0..0,
             };
@@ -163,7 +174,8 @@ impl Collector<'_> {
         }
     }
 
-    /// Repeats a run, and returns it with its last state. `None` if it panics before its first state.
+    /// Repeats a run, and returns it with its last state. `None` if it panics before its first
+    /// state.
     fn record(
         &mut self,
         trial: &Trial,

@@ -328,7 +328,7 @@ impl Explanation<'_> {
             }
             report
                 .worst_cases
-                .extend(settled.timeouts.is_none().then(|| WorstCase {
+                .extend(settled.timeouts.is_none().then_some(WorstCase {
                     property: property.name,
                     time: settled.measured.time,
                     deadline: settled.deadline,
@@ -358,8 +358,9 @@ impl Explanation<'_> {
         if self.check.scopes.has_ignore_network && (facts.tuples.is_some() || checks_later) {
             report.check.note_reduction(DECLARED, Vec::new());
         }
-        // These built-in properties say that the reductions were sound. After `Stop::Decided`, no verdict
-        // relies on that: each of the user's properties has a run that was replayed on the model.
+        // These built-in properties say that the reductions were sound. After `Stop::Decided`, no
+        // verdict relies on that: each of the user's properties has a run that was replayed on the
+        // model.
         if report.stop == Some(Stop::Decided) {
             (report.check.properties[first..].iter_mut()).for_each(|it| it.holds = Some(true));
         }

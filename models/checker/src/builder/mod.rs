@@ -232,8 +232,9 @@ impl<M: Checkable> ModelCheck<M> {
 
     /// Deselects properties on purpose. Reports list them as not checked, but an assertion passes.
     ///
-    /// The name `"safety after stabilisation"` lets an assertion pass if the search cannot check all of
-    /// [that](Self::safety_after_stabilisation). Any other name must be a property's, or the check panics.
+    /// The name `"safety after stabilisation"` lets an assertion pass if the search cannot check
+    /// all of [that](Self::safety_after_stabilisation). Any other name must be a property's, or the
+    /// check panics.
     pub fn skip(mut self, names: impl IntoIterator<Item = &'static str>) -> Self {
         self.choices.deselected.extend(names);
         self

@@ -52,6 +52,12 @@ fn sample_selected(
             .unchecked
             .extend(narrow(&mut targets[*index], settings)?);
     }
+    let has_own_runs =
+        |at: usize| targets[at].has_client || targets[at].downs.iter().any(|it| !it.is_empty());
+    if (0..targets.len()).any(|at| !selected.contains(&at) && has_own_runs(at)) {
+        (report.unchecked)
+            .push("safety with the clients and crashes of unmeasured properties".to_owned());
+    }
     let unused = unused(selected.iter().map(|it| &targets[*it]).collect(), settings);
     let skipped = [
         choices.deselected.clone(),
@@ -145,11 +151,19 @@ fn narrow(target: &mut Target, settings: &Sampling) -> Result<Vec<String>, Strin
             .skips_deadline
             .then(|| "deadlines that apply only without delays".to_owned()),
     );
+    skipped.extend((!target.expected).then(|| format!("that “{name}” fails")));
+    if target.tolerates_nobody {
+        return Err(format!("{name:?} tolerates crashes, but names no actor"));
+    }
+    let is_replaced = |it: &(f64, _)| {
+        settings.within.is_some() || settings.chosen_percent().is_some_and(|own| own < it.0)
+    };
+    if quantiles.iter().any(is_replaced) {
+        skipped.push(format!(
+            "the quantile of “{name}”, which --within-ms or --percent replaces"
+        ));
+    }
     if let Some(within) = settings.within {
-        skipped.extend(
-            (!quantiles.is_empty())
-                .then(|| format!("the quantile of “{name}”, which --within-ms replaces")),
-        );
         *quantiles = vec![(settings.percent, within)];
     }
     (quantiles.iter_mut()).for_each(|it| it.0 = settings.chosen_percent().unwrap_or(it.0));
@@ -194,7 +208,11 @@ fn unused(measured: Vec<&Target>, settings: &Sampling) -> Vec<&'static str> {
         ),
         (
             "failovers, because no actor crashes",
-            wants_failover && !crashes,
+            (wants_failover || settings.from.contains(&Beginning::Crashes)) && !crashes,
+        ),
+        (
+            "delays beyond the horizon",
+            *settings.delays.end() > settings.horizon,
         ),
         (
             "--at-timeout, because no run has a failover",

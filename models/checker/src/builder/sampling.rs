@@ -34,8 +34,8 @@ where
     /// and reachability properties are checked on these runs. Use this if safety depends on clocks,
     /// as with leases.
     ///
-    /// Each actor that a [`Liveness`](crate::Liveness) property tolerates may crash at any moment, and
-    /// then stays down. Worst-case times and deadlines count from the last crash.
+    /// Each actor that a [`Liveness`](crate::Liveness) property tolerates may crash at any moment,
+    /// and then stays down. Worst-case times and deadlines count from the last crash.
     ///
     /// The exhaustive search assumes that messages arrive instantly. To test the effect of message
     /// delays, also [sample](Self::sample) the model.

@@ -33,7 +33,8 @@ pub struct Declaration<M: Model> {
     pub scopes: Scopes,
     /// Set if the model is an `ActorModel` that may be searched by subsumption.
     reducible: Option<fn(&Self) -> Synchrony>,
-    /// Each constructor has its own, so that a program compiles only the searches that it can reach.
+    /// Each constructor has its own, so that a program compiles only the searches that it can
+    /// reach.
     erase: fn(&Self) -> Check,
 }
 

@@ -1,7 +1,7 @@
 //! The searches behind one interface: when each applies, what it covers, and how it runs.
 //!
-//! The calls that lead to the walks and to Stateright's searches are `#[inline]`. The calling package
-//! therefore compiles those, which is far cheaper if that package is not optimised.
+//! The calls that lead to the walks and to Stateright's searches are `#[inline]`. The calling
+//! package therefore compiles those, which is far cheaper if that package is not optimised.
 
 use stateright::Model;
 
@@ -44,7 +44,8 @@ pub enum Coverage {
     BothPhases,
     /// The model is timed from its start.
     TimedRuns,
-    /// The model is timed from its start, but the search cannot evaluate the property in timed runs.
+    /// The model is timed from its start, but the search cannot evaluate the property in timed
+    /// runs.
     NoRun,
 }
 

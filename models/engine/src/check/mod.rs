@@ -35,9 +35,9 @@ pub const LATE_SAFETY: &str = "safety after stabilisation";
 
 /// Decides the properties of a Stateright model, within its boundary.
 ///
-/// `eventually` must hold on every fair run, even on one that ends in a cycle. A fair run of a plain
-/// model stops only if no action can change the state. A fair run of an `ActorModel` also takes each
-/// delivery, timeout, recovery and random choice that stays enabled.
+/// `eventually` must hold on every fair run, even on one that ends in a cycle. A fair run of a
+/// plain model stops only if no action can change the state. A fair run of an `ActorModel` also
+/// takes each delivery, timeout, recovery and random choice that stays enabled.
 pub fn check<M: Checkable>(model: M, settings: &Settings<'_>) -> Exploration<M> {
     let declaration = Declaration::new(model);
     let checked = declaration.erase().run(None, settings, None);

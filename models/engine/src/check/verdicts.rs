@@ -122,7 +122,8 @@ impl Checked {
     /// Under a depth bound, only a safety property that is expected to hold passes without a run.
     fn apply_stop(&mut self, task: &Task<'_>) {
         let found = &mut self.found;
-        let mut open = found.verdicts.iter_mut().filter(|it| it.witness.is_none());
+        let mut open = (found.verdicts.iter_mut())
+            .filter(|it| it.witness.is_none() || it.answer == Answer::Undecided);
         match found.end {
             End::Found if open.all(|it| it.property.name == SYMMETRIC) => {
                 found.verdicts.retain(|it| it.witness.is_some());

@@ -79,7 +79,8 @@ where
     exploration
 }
 
-/// Returns the result of the walks, and how many were taken. `kind` returns an action's [`variant`].
+/// Returns the result of the walks, and how many were taken. `kind` returns an action's
+/// [`variant`].
 pub fn take_walks<M>(
     model: &M,
     properties: &[Property<M>],

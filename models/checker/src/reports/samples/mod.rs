@@ -86,7 +86,8 @@ pub struct Distribution {
     pub runs: usize,
     /// The number of runs that did not reach the goal within the limit on simulated time.
     pub stuck: usize,
-    /// The stuck runs that ended with nothing pending. Each refutes a property that is expected to hold.
+    /// The stuck runs that ended with nothing pending. Each refutes a property that is expected to
+    /// hold.
     pub dead_ends: usize,
     /// The limit of [`Liveness::within`](crate::Liveness::within), which every run must meet.
     #[serde(serialize_with = "in_milliseconds")]
@@ -171,7 +172,8 @@ impl Distribution {
     }
 
     /// Whether enough runs met the deadline. If there is no deadline, the outcome is a pass if
-    /// every run reached the goal, and is undecided otherwise. One dead end or late run is a failure.
+    /// every run reached the goal, and is undecided otherwise. One dead end or late run is a
+    /// failure.
     pub fn outcome(&self) -> Outcome {
         match self.is_met {
             _ if self.dead_ends + self.late > 0 => Outcome::NotAsExpected,

@@ -99,6 +99,7 @@ fn panel(svg: &mut Svg, top: i32, all: &[Distribution], decades: i32) {
         let class = match it.from {
             Beginning::Start => "start",
             Beginning::Faults => "faults",
+            Beginning::Crashes => "crashes",
             _ => "failover",
         };
         let ended = (1..).zip(&it.times[..it.runs - it.stuck]);

@@ -64,6 +64,17 @@ impl Sampling {
         (self.has_percent_flag || self.percent != PERCENT).then_some(self.percent)
     }
 
+    /// Sets `percent`, which then replaces the percentage of the model's quantiles. Assigning 99 to
+    /// the field does not replace it, because 99 is the field's default.
+    #[must_use]
+    pub fn with_percent(self, percent: f64) -> Self {
+        Self {
+            percent,
+            has_percent_flag: true,
+            ..self
+        }
+    }
+
     /// The default settings, except that each message's one-way delay is drawn from `delays`.
     pub fn with_delays(delays: RangeInclusive<Duration>) -> Self {
         let matches = Self::augment_args(Command::new("")).get_matches_from([""]);

@@ -80,8 +80,8 @@ pub struct Plan {
     /// The safety properties that are checked both before and after the network stabilises.
     pub throughout: Mask,
     pub crashes_max: usize,
-    /// Whether actors crash after stabilisation, one at a time. The sets in `downs` and `safety_downs`
-    /// are then closed under subsets.
+    /// Whether actors crash after stabilisation, one at a time. The sets in `downs` and
+    /// `safety_downs` are then closed under subsets.
     pub crashes_later: bool,
     /// Whether the search discards obsolete messages between one timeout and the next. True if the
     /// model gives its timers durations and identifies obsolete messages with `ModelCheck::spent`.

@@ -1,7 +1,7 @@
 //! Searches breadth-first, and expands each level in parallel.
 //!
-//! [`Search`] refers to states only by fingerprint and index. It is therefore not generic, and is
-//! compiled once. Only [`Expander`] and [`Replay`] are compiled for each model type.
+//! `Search` refers to states only by fingerprint and index. It is therefore not generic, and is
+//! compiled once. Only `Expander` and `Replay` are compiled for each model type.
 
 use std::any::Any;
 use std::cell::RefCell;

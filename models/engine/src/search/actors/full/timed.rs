@@ -197,9 +197,14 @@ pub fn explore_timed(
         .partition(|it| is_own(it) || it.name == DELIVERIES_END && !has_lifted);
     let general = Settings {
         stops_when_decided: settings.stops_when_decided && own.is_empty(),
+        depth_max: if model.is_timed_from_start {
+            usize::MAX
+        } else {
+            settings.depth_max
+        },
         ..settings.clone()
     };
-    let mut found = match others.is_empty() && settings.depth_max == usize::MAX {
+    let mut found = match others.is_empty() && general.depth_max == usize::MAX {
         true => empty_exploration(),
         false => explore_model(
             (&model.stabilising(has_lifted), &others, fairness),

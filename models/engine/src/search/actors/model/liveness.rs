@@ -117,7 +117,8 @@ impl<A: Actor> Liveness<A> {
         self.within_without_delays(deadline)
     }
 
-    /// Like [`within`](Self::within), but only for the exhaustive search, whose messages take no time.
+    /// Like [`within`](Self::within), but only for the exhaustive search, whose messages take no
+    /// time.
     pub fn within_without_delays(mut self, deadline: Duration) -> Self {
         self.deadline = Some(self.deadline.map_or(deadline, |it| it.min(deadline)));
         self

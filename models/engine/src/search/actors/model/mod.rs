@@ -316,6 +316,13 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         steps.any(|next| !Model::within_boundary(&*self.model, &next))
     }
 
+    /// Whether the model allows crashes, although no run has any.
+    #[doc(hidden)]
+    pub fn has_unused_crashes(&self) -> bool {
+        let mut tolerated = self.liveness.iter().flat_map(|it| &it.down);
+        self.is_timed_from_start && self.model.max_crashes > 0 && tolerated.all(Vec::is_empty)
+    }
+
     pub(super) fn is_lossy(&self) -> bool {
         self.model.lossy_network == LossyNetwork::Yes
     }
@@ -551,8 +558,8 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
                     .for_each(|it| self.note_timers(it, (&state.actors, &action, &next.actors)));
             }
             PhasedAction::Actors(action) => {
-                // Timers without durations take turns in rounds, and each timer fires at most once per
-                // round. A timer that fires again thus begins a new round.
+                // Timers without durations take turns in rounds, and each timer fires at most once
+                // per round. A timer that fires again thus begins a new round.
                 if let ActorModelAction::Timeout(id, timer) = &action
                     && !next.fired.insert((*id, timer.clone()))
                 {

@@ -113,7 +113,8 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         name
     }
 
-    /// Declares that the safety properties also apply after stabilisation, as far as `scopes` allows.
+    /// Declares that the safety properties also apply after stabilisation, as far as `scopes`
+    /// allows.
     #[doc(hidden)]
     pub fn check_throughout(&mut self, scopes: &Scopes) {
         (self.throughout, self.skipped, self.stabilises) = (Vec::new(), Vec::new(), true);

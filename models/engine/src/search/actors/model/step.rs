@@ -109,7 +109,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             }
     }
 
-    /// Applies a reaction to the actor `src`. `cause` is `None` if the timer of its `Host` has fired.
+    /// Applies a reaction to the actor `src`. `cause` is `None` if the timer of its `Host` has
+    /// fired.
     pub(crate) fn carry_out(
         &self,
         (src, own): (Id, Own<'_, A>),

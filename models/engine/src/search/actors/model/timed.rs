@@ -188,8 +188,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// The initial messages of a model that is timed from its start. The `ActorModel`'s own network may
-    /// have lost their order, or merged equal ones.
+    /// The initial messages of a model that is timed from its start. The `ActorModel`'s own network
+    /// may have lost their order, or merged equal ones.
     pub(super) fn first_network(&self) -> Network<A::Msg> {
         let mut all = network::in_flight(&self.model.init_network);
         for (src, actor) in (0..).map(Id::from).zip(&self.model.actors) {

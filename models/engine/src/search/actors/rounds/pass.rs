@@ -160,7 +160,7 @@ impl<'a> Pass<'a> {
             layers,
             histories: 0,
             unconfirmed: 0,
-            suspects: [0; _],
+            suspects: [0; Mask::BITS as usize],
         }
     }
 

@@ -22,6 +22,8 @@ pub enum Beginning {
     Faults,
     /// When actors crash after the system has reached its goal
     Failover,
+    /// When actors crash after a random number of steps from the start
+    Crashes,
 }
 
 /// The parameters of one random run, including what to check and record.

@@ -18,6 +18,8 @@ use crate::search::simulate::pick;
 
 /// The number of steps between two checks of the resource limits.
 const CHECK_EVERY: usize = 1024;
+/// The most steps before each crash of [`Beginning::Crashes`].
+const CRASH_STEPS_MAX: u32 = 1024;
 
 /// A liveness property to measure.
 pub struct Target {
@@ -27,6 +29,8 @@ pub struct Target {
     pub has_client: bool,
     /// The sets of actors that may be down.
     pub downs: Vec<Vec<Id>>,
+    /// Whether the property demands tolerance of crashes, but names no actor.
+    pub tolerates_nobody: bool,
     /// `(p, t)` requires `p` percent of the runs to reach the goal within time `t`.
     pub quantiles: Vec<(f64, Duration)>,
     /// The time within which every run must reach the goal.
@@ -54,6 +58,7 @@ impl Sampled {
             has_trigger: it.trigger.is_some(),
             has_client: it.client.is_some(),
             downs: it.down.clone(),
+            tolerates_nobody: it.tolerates_nobody && it.down.iter().all(Vec::is_empty),
             quantiles: it.quantiles.clone(),
             deadline: it.sampled_deadline,
             skips_deadline: it.deadline != it.sampled_deadline,
@@ -78,8 +83,8 @@ impl Sampled {
 pub struct Wait {
     /// The length of the wait, or [`Duration::MAX`] if the run is stuck.
     pub time: Duration,
-    /// How long the run has certainly waited, even if it is stuck. This is [`Duration::MAX`] if the run
-    /// has ended with nothing pending.
+    /// How long the run has certainly waited, even if it is stuck. This is [`Duration::MAX`] if the
+    /// run has ended with nothing pending.
     pub least: Duration,
     /// The states that the report prints, as indexes into the run.
     pub states: std::ops::Range<usize>,
@@ -109,12 +114,34 @@ impl Trial {
             if self.from == Beginning::Failover {
                 return self.fail_over(world, (targets, own), random, monitor);
             }
-            world.crash(pick(&mut random, &targets[own].downs).expect("a set has been selected"));
-            world.start_client(targets[own].name);
+            let down = pick(&mut random, &targets[own].downs).expect("a set has been selected");
+            if self.from == Beginning::Crashes {
+                world.start_client(targets[own].name);
+                self.crash_midway(world, down.clone(), random, monitor);
+            } else {
+                world.crash(down);
+                world.start_client(targets[own].name);
+            }
             self.settle(world, (&[own], targets[own].has_trigger, true), monitor)
         }));
         course.panic = result.as_ref().err().map(|it| panic_message(&**it));
         (result.unwrap_or(None), course)
+    }
+
+    /// Crashes the actors one at a time. Each order of magnitude of the steps in between is equally
+    /// likely, because the length of a protocol's critical phase is unknown.
+    fn crash_midway(
+        &self,
+        world: &mut World<'_>,
+        mut down: Vec<Id>,
+        mut random: Rng,
+        monitor: &Monitor<'_>,
+    ) {
+        while let Some(at) = pick(&mut random, 0..down.len()) {
+            let steps_max = 1 << random.u32(..=CRASH_STEPS_MAX.ilog2());
+            (0..random.u32(..=steps_max)).all(|_| advance(world, self.horizon, monitor));
+            world.crash(&[down.swap_remove(at)]);
+        }
     }
 
     /// Measures the failover time for the liveness property `all[own]`. Warms the system up until
@@ -146,7 +173,10 @@ impl Trial {
             (&first, first.iter().any(|it| all[*it].has_trigger), false),
             monitor,
         );
-        if before.as_ref().is_some_and(|it| it.time == Duration::MAX) {
+        let deadline = all[own].deadline.filter(|_| !has_late_client);
+        let has_failed =
+            |it: &Wait| it.time == Duration::MAX || deadline.is_some_and(|limit| it.least > limit);
+        if before.as_ref().is_some_and(has_failed) {
             // The goal of this property was not due yet if the warm-up awaited others.
             return before.map(|it| Wait {
                 least: if has_late_client {

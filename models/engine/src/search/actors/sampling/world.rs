@@ -226,7 +226,8 @@ impl<'a> World<'a> {
         }
     }
 
-    /// Forgets the events that a step of `actor` has cancelled or restarted, and schedules new ones.
+    /// Forgets the events that a step of `actor` has cancelled or restarted, and schedules new
+    /// ones.
     fn reschedule(&mut self, actor: Id, effects: Effects<ErasedActor>) {
         let (actors, at) = (&self.state.actors, usize::from(actor));
         self.events.retain(|(_, event)| match event {
@@ -278,11 +279,14 @@ impl<'a> World<'a> {
         let effects = effects.expect(ENABLED);
         // A timer that is not due only restarts, and a message to an absent actor only vanishes.
         if !is_handled {
-            if self.of.reads_network {
-                self.before.network = self.state.actors.network.clone();
-            }
-            if is_timed {
-                self.schedule(Vec::new());
+            match action.clone() {
+                _ if is_timed => self.schedule(Vec::new()),
+                ActorModelAction::Deliver { src, dst, msg } if self.of.reads_network => {
+                    let loss = Action::Drop(Envelope { src, dst, msg });
+                    self.record(Some(&|| Box::new(loss.clone())));
+                    self.evaluate(None);
+                }
+                _ => {}
             }
             return;
         }

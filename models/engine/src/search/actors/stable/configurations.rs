@@ -49,6 +49,8 @@ pub type Configuration = u32;
 pub struct Safety {
     /// The properties that have no example or counterexample yet.
     pub open: Mask,
+    /// The properties whose example or counterexample ends the search.
+    pub ending: Mask,
     /// Whether any property can read which actors are down, and the messages in flight.
     pub sees_crashes: bool,
 }
@@ -78,8 +80,8 @@ pub struct Configurations {
     pub cache: Cache,
     pub downs: Vec<Down>,
     pub safety: Option<Safety>,
-    /// Set if actors may crash at any moment. The mask has the leads-to properties, whose obligations
-    /// outlast a set of crashed actors that they do not tolerate.
+    /// Set if actors may crash at any moment. The mask has the leads-to properties, whose
+    /// obligations outlast a set of crashed actors that they do not tolerate.
     pub crashes_later: Option<Mask>,
     /// The length of each list in `all`.
     pub width: usize,
@@ -293,7 +295,9 @@ impl Configurations {
                     .goals(encoded)
                     .of(down.properties | self.crashes_later.unwrap_or(0)),
             ),
-            Some(Safety { open, sees_crashes }) if self.needs_whole_states() => {
+            Some(Safety {
+                open, sees_crashes, ..
+            }) if self.needs_whole_states() => {
                 let down = if sees_crashes { &down.actors[..] } else { &[] };
                 let (_, witnessed) = self.cache.evaluate((encoded, &[]), down, open);
                 self.witnessed

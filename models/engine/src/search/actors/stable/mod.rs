@@ -132,6 +132,7 @@ impl Searches {
     pub fn new(cache: &Cache, plan: &Plan) -> Self {
         let safety = Safety {
             open: plan.throughout,
+            ending: plan.ending,
             sees_crashes: plan.has_ignore_network,
         };
         let mut searches = Vec::new();

@@ -142,11 +142,14 @@ pub fn continued(
     // The search that found the cycle ignores some parts of a state, so one lap may not return the
     // model to exactly the same state. For example, the search ignores which variant of
     // Stateright's `Network` enum holds the messages. It also ignores the status of the leads-to
-    // properties that it is not checking. Replay up to three laps, until a lap ends in the state
-    // where it began.
-    for _ in 0..3 * usize::from(cycle.is_some()) {
+    // properties that it is not checking, and the history. Replay laps until one ends in a state
+    // where a lap began.
+    const LAPS_MAX: usize = 32;
+    let mut beginnings = Vec::new();
+    for _ in 0..LAPS_MAX * usize::from(cycle.is_some()) {
         let (first, mut lap) = (run.last().clone(), lap.to_vec());
         run.cycle = Some(run.steps.len());
+        beginnings.push((first.clone(), run.cycle));
         // A cycle may consist of one timeout that leads back to the same state. The fairness check
         // would take that for stuttering, and would reject the run if another timer can fire. To
         // avoid this, split the step in two: wait one tick, and then take the timeout.
@@ -164,7 +167,8 @@ pub fn continued(
             *ticks -= 1;
         }
         follow(ids, &mut run, &lap)?;
-        if *run.last() == first {
+        if let Some((_, at)) = beginnings.iter().find(|it| it.0 == *run.last()) {
+            run.cycle = *at;
             break;
         }
     }

@@ -198,7 +198,8 @@ impl Timed {
                 self.violations
                     .push((witnessed, it.graph.goal.clone(), steps, start.clone()));
                 (context.configurations.safety.iter_mut()).for_each(|it| it.open &= !witnessed);
-                if context.configurations.open() == 0 {
+                let ending = context.configurations.safety.map_or(0, |it| it.ending);
+                if context.configurations.open() == 0 || witnessed & ending != 0 {
                     self.is_over = true;
                     return;
                 }
