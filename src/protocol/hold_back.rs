@@ -148,6 +148,23 @@ impl<P: Protocol + ?Sized> HoldBack<P> {
         self.pending.len()
     }
 
+    /// Whether `effect` is a message or an output that equals one in the queue. A model may drop
+    /// such an effect if its network duplicates messages, which keeps the queue finite.
+    pub fn has_copy(&self, effect: &Effect<P>) -> bool {
+        let mut waiting = self.pending.iter().flat_map(|it| &it.releases);
+        waiting.any(|release| match (release, effect) {
+            (
+                Release::Send { to, message },
+                Effect::Send {
+                    to: other,
+                    message: new,
+                },
+            ) => to == other && message == new,
+            (Release::Emit(output), Effect::Emit(new)) => output == new,
+            _ => false,
+        })
+    }
+
     fn write(&mut self, record: RecordOf<P>, forced: bool) {
         self.pending.push_back(Pending {
             record,

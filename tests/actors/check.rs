@@ -1,8 +1,5 @@
 //! Verdicts and planted bugs.
 
-use std::collections::BTreeSet;
-
-use quorate_actors::catalogue::Model;
 use quorate_test_support::Running;
 use serde_json::Value;
 
@@ -154,34 +151,6 @@ fn the_smallest_sizes_pass() {
 }
 
 #[test]
-fn each_property_that_holds_is_violated_by_a_mutant_at_a_size_of_the_summary() {
-    for model in Model::all() {
-        let larger = model.larger().into_iter().map(|it| it.1);
-        let detecting = model.mutant_sizes().into_iter().map(|it| it.1);
-        assert_eq!(BTreeSet::from_iter(larger.chain([""])), detecting.collect());
-        let mut broken = BTreeSet::new();
-        for mutant in model.mutants() {
-            let (status, report) = report(&format!(
-                "{} --early-safety --mutant {}",
-                model.names().command,
-                mutant.mutant
-            ));
-            let verdict = properties(&report).next().unwrap();
-            assert_eq!((status, verdict["name"].as_str()), (1, Some(mutant.breaks)));
-            assert!(
-                verdict["counterexample"]["steps"].is_array(),
-                "{}",
-                mutant.mutant
-            );
-            broken.insert(mutant.breaks);
-        }
-        let claims = model.check().unwrap().exhibit(None).claims().into_iter();
-        let holding = claims.filter(|it| it.expected && it.kind != "sometimes");
-        assert_eq!(broken, holding.map(|it| it.name).collect());
-    }
-}
-
-#[test]
 fn a_bug_that_needs_a_permanent_crash_has_one_in_its_run() {
     for arguments in [
         "paxos --mutant needs-all-acceptors",
@@ -240,18 +209,6 @@ fn the_full_search_gives_the_same_verdicts() {
             "{arguments}"
         );
     }
-}
-
-#[test]
-#[ignore = "slow: .ci/run runs it"]
-fn the_readme_has_the_output_of_the_default_run() {
-    let readme = include_str!("../../README.md");
-    let (_, output) = readme.split_once("```text\n").unwrap();
-    let printed = String::from_utf8(crate::command("").output().unwrap().stdout).unwrap();
-    let printed = printed.lines();
-    assert!(printed.clone().count() <= 40);
-    let output = output.lines().take_while(|line| *line != "```");
-    assert_eq!(Vec::from_iter(printed), Vec::from_iter(output));
 }
 
 /// The names of the verdicts, apart from those on reductions.
@@ -335,7 +292,7 @@ fn a_history_names_its_servers() {
 fn a_flag_overrides_the_size_of_a_mutant_and_figure_8_needs_four_terms() {
     let (status, text) = run("check raft --mutant figure-8 --terms 3");
     assert!(
-        status == 0 && text.contains("3 terms, 0 commands, one entry"),
+        status == 0 && text.contains("3 terms, logs of 2, 0 commands"),
         "{text}"
     );
     assert!(text.contains("finished up to round 3"), "{text}");
@@ -351,6 +308,7 @@ fn a_smaller_size_misses_the_bug_of_a_larger_one() {
         "raft --mutant commits-two-copies --servers 3",
         "raft --mutant commits-two-copies --terms 1",
         "multi-paxos --mutant keeps-the-old-ballot --ballots 4",
+        "multi-paxos --mutant tolerates-one-failure --servers 3",
     ] {
         let (status, text) = run(&format!("check {smaller} --early-safety"));
         assert_eq!(status, 0, "{text}");
@@ -364,25 +322,66 @@ fn rounds_refuse_a_liveness_bug() {
 }
 
 #[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn json_begins_with_the_four_default_sizes_which_are_also_safe_after_stabilisation() {
-    let output = crate::command("--format json").output().unwrap();
-    assert!(output.status.success());
-    let mut lines = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<Value>();
-    for model in Model::all() {
-        let line = lines.next().unwrap().unwrap();
-        let facts = [
-            &line["model"],
-            &line["instance"],
-            &line["properties"][0]["reason"][0],
-        ];
-        assert_eq!(
-            facts,
-            [
-                model.names().report,
-                "actors",
-                "before and after stabilisation"
-            ]
-        );
+fn a_counterexample_does_not_stabilise_if_it_need_not() {
+    let (_, report) = report("raft --mutant votes-twice");
+    let steps = &properties(&report).next().unwrap()["counterexample"]["steps"];
+    assert_eq!(steps.as_array().unwrap().len(), 6, "{steps}");
+}
+
+#[test]
+fn a_bound_on_the_logs_leaves_liveness_unchecked_and_says_so() {
+    for size in [
+        "raft --terms 1 --entries 1",
+        "multi-paxos --ballots 1 --slots 1",
+    ] {
+        let (status, text) = run(&format!("check {size}"));
+        assert_eq!(status, 0, "{text}");
+        for part in [
+            "all servers apply a full log",
+            "not checked all running",
+            "deliveries of",
+        ] {
+            assert!(text.contains(part), "{part:?} is not in:\n{text}");
+        }
     }
+}
+
+#[test]
+fn a_deaf_server_disrupts_plain_raft_in_every_search() {
+    let size = "raft --terms 1 --commands 0 --deaf 3 --property commit";
+    for command in [
+        "check",
+        "check --search full",
+        "sample --runs 5 --within-ms 2000",
+    ] {
+        let (status, text) = run(&format!("{command} {size}"));
+        assert_eq!(status, 1, "{text}");
+    }
+    let (status, text) = run(&format!("check {size} --deployed"));
+    assert!(
+        status == 0 && text.contains("server 3 receives nothing"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_crash_loses_a_write_only_if_the_flag_says_so() {
+    let size = "raft --servers 3 --commands 0 --entries 1 --early-safety";
+    let bug = "--mutant counts-unsynced-entries";
+    let (status, text) = run(&format!("check {size} {bug}"));
+    assert!(status == 1 && text.contains("unsynced: ["), "{text}");
+    let atomic = quorate_actors::catalogue::Model::all()[2].at(&format!("--commands 0 {bug}"));
+    assert!(!crate::summary::detects(&atomic.with_early_safety(true)));
+}
+
+#[test]
+fn losing_forced_writes_adds_states_and_the_full_search_passes_too() {
+    let size = "raft --servers 2 --terms 1 --commands 0 --early-safety --lost-writes";
+    let tuples = |flags: &str| {
+        let (status, report) = report(&format!("{size} {flags}"));
+        assert_eq!(status, 0, "{report}");
+        report["states"]["unique"].as_u64().unwrap()
+    };
+    assert!(tuples("lazy") < tuples("all"));
+    assert!(tuples("all --safety") < tuples("all --safety --search full"));
 }

@@ -9,6 +9,7 @@ mod check;
 mod explore;
 mod sample;
 mod spawn;
+mod summary;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate-actors");
 const SCRATCH: &str = env!("CARGO_TARGET_TMPDIR");
@@ -76,6 +77,10 @@ fn bad_arguments_are_refused_with_their_cause() {
             "no property 'blocks'",
         ),
         ("check paxos --stateright", "--engine stateright-bfs"),
+        ("check raft --deaf 4", "--deaf exceeds --servers"),
+        ("check raft --entries 0", "--entries"),
+        ("check raft --deep", "--deep extends the default run"),
+        ("sample raft --lost-writes --sync-ms 1", "choose either"),
         ("check 2pc --threads 0", "--threads"),
         (
             "sample raft --delay-ms 40..30",

@@ -14,8 +14,12 @@ fn sampled(arguments: &str) -> (i32, Value) {
 
 #[test]
 fn each_sampled_line_of_the_summary_has_a_mutant_that_misses_its_quantile() {
-    for model in Model::all() {
-        let (command, mutant) = (model.names().command, model.sampled_line().mutant.mutant);
+    let lines = Model::all().map(|model| (model.names().command, model.sampled_lines()));
+    for (command, line) in lines
+        .iter()
+        .flat_map(|it| it.1.iter().map(|line| (it.0, line)))
+    {
+        let mutant = line.mutant.mutant;
         let (status, text) = run(&format!(
             "sample {command} --mutant {mutant} --runs 20 --from start"
         ));
@@ -59,4 +63,13 @@ fn deployed_logs_fail_over_at_the_limits_of_the_supported_links_and_disks() {
         let (status, times) = sampled(&format!("{log} {flags} --percent 90 --within-ms 12000"));
         assert_eq!(status, 0, "{times}");
     }
+}
+
+#[test]
+fn a_given_percentage_replaces_that_of_a_mutants_line() {
+    let percent = |flag: &str| {
+        let flags = "paxos --mutant no-back-off --runs 2 --from start --horizon-ms 500";
+        sampled(&format!("{flags} {flag}")).1["percent"].as_f64()
+    };
+    assert_eq!(["", "--percent 99"].map(percent), [Some(95.0), Some(99.0)]);
 }

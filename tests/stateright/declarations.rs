@@ -27,7 +27,7 @@ const SEARCHES: [&str; 8] = [
 ];
 /// These start a check, or only say where its output goes.
 const NO_DECLARATIONS: &str = "new erased actors main main_with_args check assert_properties sample \
-    for_stateright hosted --help --plot --explore --address";
+    for_stateright hosted wrapped --help --plot --explore --address";
 const CASE: &str = "QUORATE_TEST_CASE";
 
 /// Actor 0 reaches 3 only if its timers fire out of order, and actor 1 reaches 2 only if messages
@@ -126,6 +126,7 @@ fn after(it: Check, call: &str) -> Check {
         "ordered_links" => it.ordered_links(),
         "resolution" => it.resolution(milliseconds(3)),
         "due" => it.due(|_, id, _| id != 0.into()),
+        "deaf" => (it.deaf(1)).with_liveness(|it| it.eventually_always(GOAL, |all| all.len() == 3)),
         "hide" => it.bound(|own| *own != 2),
         "bound" => it.bound(|own| *own != 3),
         "postpone" => it.postpone("late timers", |timer| *timer == 1),

@@ -3,7 +3,7 @@
 //! Each input goes through [`Driver`], as it does on a real node. The adapter assumes:
 //!
 //! * **Disks are atomic.** A step completes its disk writes and then sends its messages, with no
-//!   crash in between. Only the disk survives a crash.
+//!   crash in between. Only the disk survives a crash. `--lost-writes` lifts this assumption.
 //! * **Process `i` is actor `i`.** The client is not an actor. With `n` processes, its id is `n`.
 //! * **Requests are messages** in the initial network, so they can be lost, delayed and repeated.
 //! * **Timeouts are those of real nodes**, from [`quorate::timing`], but do not grow under load.
@@ -14,7 +14,7 @@ use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
 use quorate::protocol::{
-    DiskState, Driver, HoldBack, Input, Outside, Permutation, Permute, ProcessId, Protocol,
+    DiskState, Driver, Effect, HoldBack, Input, Outside, Permutation, Permute, ProcessId, Protocol,
     RecordOf,
 };
 use quorate::timing::Timeouts;
@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 use stateright::actor::{Actor, Envelope, Id, Out};
 
 pub(crate) mod code;
-pub(crate) mod slow_disk;
+pub(crate) mod disk;
 
 pub use code::Code;
 use code::{Bug, Stepped};
@@ -198,6 +198,7 @@ impl<P: Protocol + Clone> Node<P> {
             out,
             disk,
             timers: Vec::new(),
+            drops_copies: false,
         }
     }
 
@@ -271,6 +272,9 @@ struct Commands<'a, P: Protocol + Clone> {
     disk: &'a mut P::Durable,
     /// The timers that the step sets (`true`) or cancels (`false`), in order.
     timers: Vec<(P::Timer, bool)>,
+    /// Whether to drop an effect that already waits for the disk. Duplicate deliveries would
+    /// otherwise fill the queue forever.
+    drops_copies: bool,
 }
 
 impl<P: Protocol + Clone> Commands<'_, P> {
@@ -307,6 +311,14 @@ impl<P: Protocol + Clone> Outside<P> for Commands<'_, P> {
     fn record_durable(&mut self, record: RecordOf<P>) {
         self.disk.apply(&record);
         self.out.save(self.disk.clone());
+    }
+
+    fn looks(&self) -> bool {
+        self.drops_copies
+    }
+
+    fn admits(&mut self, queue: &HoldBack<P>, effect: &Effect<P>) -> bool {
+        !queue.has_copy(effect)
     }
 }
 

@@ -10,14 +10,19 @@ use itertools::Itertools;
 use quorate::protocol::Protocol;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{MutantSummary, UsageError};
-use quorate_checker::{Beginning, SampleReport, Sampling};
+use quorate_checker::{SampleReport, Sampling};
 use serde_json::{Value, json};
 
+use crate::faults::{Faults, LostWrites};
 use crate::mutants::{self, Code, Mutant, delays};
 use crate::sampling::{has_leader, sample};
 use crate::settings::LogSettings;
 use crate::spawn::Cluster;
-use crate::{multi_paxos, paxos, raft, sizes, two_phase_commit};
+use crate::{multi_paxos, paxos, raft, two_phase_commit};
+
+mod lines;
+
+pub use lines::SampledLine;
 
 /// `cargo models` lists each actor model as an instance of its protocol, under this name.
 pub const INSTANCE: &str = "actors";
@@ -57,36 +62,6 @@ pub struct Names {
     pub heading: &'static str,
 }
 
-/// A latency check that `cargo actors` performs on random runs of a model.
-#[derive(Debug)]
-pub struct SampledLine {
-    /// The flags that select the size of the sampled model.
-    pub size: &'static str,
-    /// The deadline: [`Self::PERCENT`] percent of the runs must reach the liveness goal, such as
-    /// electing a leader, within this time.
-    pub within: Duration,
-    /// A mutant that misses the deadline. Its `breaks` field also names the liveness property whose
-    /// latency the check measures.
-    pub mutant: MutantSummary,
-    /// The situations in which the sampled runs start, such as a failover. An empty list selects
-    /// all situations that apply to the model.
-    from: Vec<Beginning>,
-}
-
-impl SampledLine {
-    /// The percentage of runs that must reach the goal in time.
-    pub const PERCENT: f64 = 95.0;
-
-    /// Makes `settings` perform this latency check.
-    pub fn apply_to(&self, settings: &mut Sampling) {
-        (settings.percent, settings.within) = (Self::PERCENT, Some(self.within));
-        if settings.from.is_empty() {
-            settings.from.clone_from(&self.from);
-        }
-        settings.property = vec![self.mutant.breaks.to_owned()];
-    }
-}
-
 fn by_default<S: Args>() -> S {
     let matches = S::augment_args(Command::new("size")).get_matches_from(["size"]);
     S::from_arg_matches(&matches).expect("every flag has a default")
@@ -114,11 +89,20 @@ impl Flags<multi_paxos::Size> {
 
 fn options(settings: LogSettings, early_timers: bool, single_entries: bool) -> String {
     let all = [
-        (early_timers, ", early heartbeats"),
-        (single_entries, ", one entry in each message"),
+        (early_timers, ", heartbeats"),
+        (single_entries, ", 1 entry per message"),
         (settings.deployed, ", as deployed"),
     ];
     all.iter().filter(|it| it.0).map(|it| it.1).collect()
+}
+
+fn faults(faults: Faults) -> String {
+    let deaf = (faults.deaf).map(|it| format!(", server {it} deaf"));
+    let lost = faults.lost_writes.map(|it| match it {
+        LostWrites::All => ", crashes lose unsynced writes",
+        LostWrites::Lazy => ", crashes lose lazy writes",
+    });
+    format!("{}{}", lost.unwrap_or_default(), deaf.unwrap_or_default())
 }
 
 fn counted(number: u8, noun: &str) -> String {
@@ -158,32 +142,6 @@ impl Model {
             .chain(flags.split_whitespace());
         let matches = Self::augment_subcommands(Command::new("")).get_matches_from(words);
         Self::from_arg_matches(&matches).expect("the flags are valid")
-    }
-
-    /// The larger sizes of this model that `cargo actors` checks. Each item holds the resized
-    /// model, the flags that select its size, and whether to check liveness too.
-    pub fn larger(&self) -> Vec<(Self, &'static str, bool)> {
-        let all: &[&str] = match self {
-            Self::TwoPhaseCommit(_) => &[],
-            Self::Paxos(_) => &[sizes::THREE_PROPOSERS],
-            Self::Raft(_) => &[
-                sizes::FIVE_SERVERS,
-                sizes::FIVE_SERVERS_TWO_TERMS,
-                sizes::HEARTBEATS,
-                sizes::THREE_TERMS,
-                sizes::FOUR_TERMS,
-            ],
-            Self::MultiPaxos(_) => &[sizes::FIVE_BALLOTS],
-        };
-        all.iter()
-            .map(|it| {
-                (
-                    self.at(it).with_early_safety(true),
-                    *it,
-                    *it == sizes::FIVE_SERVERS,
-                )
-            })
-            .collect()
     }
 
     /// The name of each mutant, with the flags for a model size that exposes its bug.
@@ -254,18 +212,24 @@ impl Model {
                 counted(size.acceptors, "acceptor"),
             ),
             Self::Raft(Flags { size, .. }) => format!(
-                "{}, {}, {}{}",
+                "{}, {}{}, {}{}{}",
                 counted(size.servers, "server"),
                 counted(size.terms, "term"),
+                size.entries
+                    .map_or(String::new(), |it| format!(", logs of {it}")),
                 counted(size.commands, "command"),
                 options(size.settings, size.early_timers, size.single_entries),
+                faults(size.faults),
             ),
             Self::MultiPaxos(flags @ Flags { size, .. }) => format!(
-                "{}, {}, {}{}",
+                "{}, {}{}, {}{}{}",
                 counted(size.servers, "server"),
                 counted(size.ballots, "ballot"),
+                size.slots
+                    .map_or(String::new(), |it| format!(", {}", counted(it, "slot"))),
                 counted(size.commands, "command"),
                 options(flags.size().settings, size.early_timers, false),
+                faults(size.faults),
             ),
         }
     }
@@ -301,7 +265,8 @@ impl Model {
         | Self::Paxos(Flags { mutant, .. })
         | Self::Raft(Flags { mutant, .. })
         | Self::MultiPaxos(Flags { mutant, .. })) = self;
-        let known = [self.mutants(), vec![self.sampled_line().mutant]].concat();
+        let mut known = self.mutants();
+        known.extend(self.sampled_lines().into_iter().map(|it| it.mutant));
         let find = |name: &str| {
             let names = known.iter().map(|it| it.mutant).join(", ");
             let unknown = || UsageError(format!("unknown mutant: {name:?}; the model has {names}"));
@@ -314,32 +279,49 @@ impl Model {
         mutant.as_deref().map(find).transpose()
     }
 
+    /// The number of servers, the settings and the faults of Raft or Multi-Paxos.
+    fn log(&self) -> Option<(u8, LogSettings, Faults)> {
+        match self {
+            Self::TwoPhaseCommit(_) | Self::Paxos(_) => None,
+            Self::Raft(Flags { size, .. }) => Some((size.servers, size.settings, size.faults)),
+            Self::MultiPaxos(it) => Some((it.size.servers, it.size().settings, it.size.faults)),
+        }
+    }
+
+    /// `", plain"` if the model lacks options that the nodes use, and otherwise nothing.
+    pub fn plain(&self) -> &'static str {
+        match self.log() {
+            Some((_, settings, _)) if !settings.deployed => ", plain",
+            _ => "",
+        }
+    }
+
+    /// Whether the liveness verdicts assume FIFO links.
+    pub fn orders_links(&self) -> bool {
+        self.log().is_some_and(|it| it.0 >= 5)
+    }
+
     fn code<P: Protocol, R: ?Sized>(
         &self,
         mutants: Vec<Mutant<P, R>>,
-        sampled: Mutant<P, R>,
+        sampled: Vec<Mutant<P, R>>,
     ) -> Result<Code<P, R>, UsageError>
     where
         Code<P, R>: Default,
     {
-        if let Self::Raft(Flags {
-            size: raft::Size { settings, .. },
-            ..
-        })
-        | Self::MultiPaxos(Flags {
-            size: multi_paxos::Size { settings, .. },
-            ..
-        }) = self
-            && settings.election_max() < settings.timeouts().election
-        {
-            return Err(UsageError(
-                "--election-max-milliseconds is below --election-milliseconds".to_owned(),
-            ));
+        if let Some((servers, settings, faults)) = self.log() {
+            let refuse = |why: &str| Err(UsageError(why.to_owned()));
+            if settings.election_max() < settings.timeouts().election {
+                return refuse("--election-max-milliseconds is below --election-milliseconds");
+            }
+            if faults.deaf > Some(servers) {
+                return refuse("--deaf exceeds --servers");
+            }
         }
         let name = self.mutant()?.map(|it| it.mutant);
         let chosen = mutants
             .into_iter()
-            .chain([sampled])
+            .chain(sampled)
             .find(|it| Some(it.name) == name);
         Ok(chosen.map(|it| it.code).unwrap_or_default())
     }
@@ -370,38 +352,17 @@ impl Model {
         })
     }
 
-    /// The latency check that `cargo actors` performs on random runs of this model.
-    pub fn sampled_line(&self) -> SampledLine {
-        fn line<P: Protocol, R: ?Sized>(
-            model: &Model,
-            mutant: Mutant<P, R>,
-            within: u64,
-        ) -> SampledLine {
-            SampledLine {
-                // Measure 2PC only from its initial state. It has a single transaction, which would
-                // usually be over already if the measurement began after a period of random faults.
-                from: Vec::from_iter(
-                    matches!(model, Model::TwoPhaseCommit(_)).then_some(Beginning::Start),
-                ),
-                size: mutant.size,
-                within: Duration::from_millis(within),
-                mutant: model.summaries(&[mutant]).remove(0),
-            }
-        }
-        match self {
-            Self::TwoPhaseCommit(_) => line(self, delays::two_phase_commit(), 250),
-            Self::Paxos(_) => line(self, delays::paxos(), 450),
-            Self::Raft(_) => line(self, delays::raft(), 3000),
-            Self::MultiPaxos(_) => line(self, delays::multi_paxos(), 600),
-        }
-    }
-
     /// Samples runs with message delays. Each disk sync takes the time `sync`.
     ///
     /// # Errors
     ///
     /// If `--mutant` names an unknown mutant, or a setting is invalid.
     pub fn sample(&self, settings: &Sampling, sync: Duration) -> Result<SampleReport, UsageError> {
+        if self.log().is_some_and(|it| it.2.lost_writes.is_some()) && !sync.is_zero() {
+            return Err(UsageError(
+                "choose either --lost-writes or --sync-ms".to_owned(),
+            ));
+        }
         match self {
             Self::TwoPhaseCommit(flags) => sample(
                 two_phase_commit::check(
@@ -443,12 +404,9 @@ impl Model {
         match self {
             Self::TwoPhaseCommit(flags) => counted(flags.size.participants, "participant"),
             Self::Paxos(flags) => counted(flags.size.acceptors, "acceptor"),
-            Self::Raft(Flags { size, .. }) => {
-                counted(size.servers, "server") + &options(size.settings, false, false)
-            }
-            Self::MultiPaxos(flags) => {
-                counted(flags.size.servers, "server")
-                    + &options(flags.size().settings, false, false)
+            Self::Raft(_) | Self::MultiPaxos(_) => {
+                let (servers, settings, own) = self.log().expect("it is a log");
+                counted(servers, "server") + &options(settings, false, false) + &faults(own)
             }
         }
     }

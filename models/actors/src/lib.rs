@@ -34,9 +34,14 @@
 //! do not split (`cargo actors sample` adds delays). Liveness is checked in this phase, even if a
 //! minority of the servers or acceptors stays down.
 //!
-//! With fewer than five servers, safety is checked after stabilisation too. With five or more,
-//! there would be too many delivery orders. In that case, safety is checked only before
-//! stabilisation, and each link delivers in order afterwards.
+//! `check MODEL` checks safety after stabilisation too, unless it has `--early-safety`, `--rounds`, a
+//! bound on the logs, or five or more servers. The summary does so only for the default sizes of
+//! two-phase commit and Paxos. With five or more servers, each link also delivers in order after
+//! stabilisation, because there would be too many delivery orders.
+//!
+//! By default, Raft and Multi-Paxos are the papers' plain protocols. `--deployed` adds the options
+//! of real nodes, and most lines of the summary have it. [`faults`] adds lost writes and a deaf
+//! server.
 //!
 //! The Raft and Multi-Paxos models here have no snapshots, reads, sessions or membership changes.
 //! `cargo models` checks those features.
@@ -50,6 +55,7 @@ use quorate_checker::{ModelCheck, PartialSynchrony};
 pub mod adapter;
 #[doc(hidden)]
 pub mod catalogue;
+pub mod faults;
 pub mod multi_paxos;
 pub mod mutants;
 pub mod paxos;

@@ -38,6 +38,7 @@ use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, Timer};
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
+use quorate_actors::faults::Faults;
 use quorate_actors::settings::{CLIENT_RETRY, LogSettings, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, Running};
 use serde::Serialize;
@@ -47,6 +48,9 @@ use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 pub type MultiPaxos = paxos::MultiPaxos<Register, &'static dyn Rules>;
 
 type Server = paxos::State<Register>;
+
+const SETTLES: &str = "all running servers commit one leader's log";
+const APPLIES: &str = "all running servers apply a new command";
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(
@@ -85,14 +89,20 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
     let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
     let new_requests = envelopes(&model.actors, new_requests);
 
+    let fitting = size.commands.min(size.slots.unwrap_or(u8::MAX));
+    let all_apply = match fitting < size.commands {
+        true => "all servers apply a full log",
+        false => "all servers apply all commands",
+    };
+
     let mut check = ModelCheck::erased(model)
         .stop_early(true)
         .actor_names(names)
         .invariant("one value in each slot", |it| it.history(agreement))
         .invariant("only proposed values", |it| it.history(validity))
         // These reachability properties show that the bounds allow the interesting runs.
-        .witness("all servers apply all commands", |it| {
-            it.all_actors(move |own| own.applied.machine.0.len() == usize::from(size.commands))
+        .witness(all_apply, |it| {
+            it.all_actors(move |own| own.applied.machine.0.len() == usize::from(fitting))
         });
     if size.ballots > 1 && servers > 1 && size.commands > 0 {
         check = check.witness("a new leader adopts a value", |it| {
@@ -105,32 +115,34 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
         .resolution(size.settings.resolution())
         .bound(move |server| target_ballot(server, size) <= size.ballots.into())
         .liveness(
-            Liveness::eventually_always("all running servers commit one leader's log", is_settled)
+            Liveness::eventually_always(SETTLES, is_settled)
                 .within_without_delays(deadline(size))
                 .tolerating(minority(size), 0..servers),
         )
         .liveness(
-            Liveness::eventually_always(
-                "all running servers apply a new command",
-                move |running| has_applied(running, new_command),
-            )
-            .with_client(CLIENT_RETRY, new_requests)
-            .within_without_delays(
-                deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
-            )
-            .tolerating(minority(size), 0..servers),
+            Liveness::eventually_always(APPLIES, move |running| has_applied(running, new_command))
+                .with_client(CLIENT_RETRY, new_requests)
+                .within_without_delays(
+                    deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
+                )
+                .tolerating(minority(size), 0..servers),
         );
     if servers >= 5 {
         // Assume FIFO links after stabilisation. Otherwise there are too many delivery orders.
         check = check.ordered_links();
-    } else if !size.early_safety {
+    } else if !size.early_safety && size.slots.is_none() {
         check = check.safety_after_stabilisation();
     }
     if !size.early_timers {
         // Heartbeats before stabilisation would multiply the number of states.
         check = check.postpone("heartbeats", |timer| *timer == Timer::Heartbeat);
     }
-    with_hints(check, size)
+    if let Some(most) = size.slots {
+        check = check.bound(move |server| server.log.last() <= most.into());
+        // A full log disables deliveries, which liveness depends on.
+        check = check.skip([SETTLES, APPLIES].into_iter().filter(|_| !size.rounds));
+    }
+    with_hints(size.faults.add_to(check), size)
 }
 
 // The client and the history
@@ -267,6 +279,10 @@ pub struct Size {
     /// Number of distinct client commands
     #[arg(long, default_value_t = 2)]
     pub commands: u8,
+    /// Maximum length of a log; only safety is checked
+    #[arg(long, value_parser = clap::value_parser!(u8).range(1..))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub slots: Option<u8>,
     /// Let leaders also send heartbeats before stabilisation
     #[arg(long)]
     pub early_timers: bool,
@@ -281,6 +297,10 @@ pub struct Size {
     #[command(flatten)]
     #[serde(flatten)]
     pub settings: LogSettings,
+    /// Further faults
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub faults: Faults,
 }
 
 /// Adds hints that speed up the search. The checker verifies them, so none can cause a wrong pass.

@@ -38,6 +38,7 @@ use quorate::raft::{
 };
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names, renamed};
+use quorate_actors::faults::Faults;
 use quorate_actors::settings::{CLIENT_RETRY, LogSettings, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, Running};
 use serde::Serialize;
@@ -48,6 +49,9 @@ pub type Raft = raft::Raft<Register, &'static dyn Rules>;
 
 type Server = raft::State<Register>;
 type Log = raft::Log<u8>;
+
+const SETTLES: &str = "all running servers commit one leader's log";
+const APPLIES: &str = "all running servers apply a new command";
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, (), History> {
@@ -87,6 +91,13 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
     let new_requests = envelopes(&model.actors, new_requests);
 
+    // A log holds its leader's no-op before any command.
+    let fitting = size.commands.min(size.entries.map_or(u8::MAX, |it| it - 1));
+    let all_apply = match fitting < size.commands {
+        true => "all servers apply a full log",
+        false => "all servers apply all commands",
+    };
+
     let mut check = ModelCheck::erased(model)
         .stop_early(true)
         .actor_names(names)
@@ -100,10 +111,8 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
             it.history(commits_agree).each_pair(applied, machines_agree)
         })
         // These reachability checks show that the bounds allow the interesting runs.
-        .witness("all servers apply all commands", |it| {
-            it.all_actors(move |own| {
-                own.commit > 0 && applied(own).0.len() == usize::from(size.commands)
-            })
+        .witness(all_apply, |it| {
+            it.all_actors(move |own| own.commit > 0 && applied(own).0.len() == usize::from(fitting))
         });
     if size.terms > 1 && servers > 2 {
         check = check.witness("a log conflicts with a committed entry", |it| {
@@ -116,33 +125,35 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         .resolution(size.settings.resolution())
         .bound(move |server| target_term(server) <= size.terms.into())
         .liveness(
-            Liveness::eventually_always("all running servers commit one leader's log", is_settled)
+            Liveness::eventually_always(SETTLES, is_settled)
                 .within_without_delays(deadline(size))
                 .tolerating(minority(size), 0..servers),
         )
         .liveness(
-            Liveness::eventually_always(
-                "all running servers apply a new command",
-                move |running| has_applied(running, new_command),
-            )
-            .with_client(CLIENT_RETRY, new_requests)
-            .within_without_delays(
-                deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
-            )
-            .tolerating(minority(size), 0..servers),
+            Liveness::eventually_always(APPLIES, move |running| has_applied(running, new_command))
+                .with_client(CLIENT_RETRY, new_requests)
+                .within_without_delays(
+                    deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
+                )
+                .tolerating(minority(size), 0..servers),
         );
     if servers >= 5 {
         // With this many servers, the search cannot try every order of message delivery, so assume
         // FIFO links after stabilisation.
         check = check.ordered_links();
-    } else if !size.early_safety {
+    } else if !size.early_safety && size.entries.is_none() {
         check = check.safety_after_stabilisation();
     }
     if !size.early_timers {
         // Heartbeats before stabilisation would multiply the number of states.
         check = check.postpone("heartbeats", |timer| *timer == Timer::Heartbeat);
     }
-    with_hints(check, size)
+    if let Some(most) = size.entries {
+        check = check.bound(move |server| server.log.last().index <= most.into());
+        // A full log disables deliveries, which liveness depends on.
+        check = check.skip([SETTLES, APPLIES].into_iter().filter(|_| !size.rounds));
+    }
+    with_hints(size.faults.add_to(check), size)
 }
 
 // The client and the history
@@ -321,6 +332,10 @@ pub struct Size {
     /// Number of distinct client commands
     #[arg(long, default_value_t = 1)]
     pub commands: u8,
+    /// Maximum length of a log; only safety is checked
+    #[arg(long, value_parser = clap::value_parser!(u8).range(1..))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub entries: Option<u8>,
     /// Let leaders also send heartbeats before stabilisation
     #[arg(long)]
     pub early_timers: bool,
@@ -339,6 +354,10 @@ pub struct Size {
     #[command(flatten)]
     #[serde(flatten)]
     pub settings: LogSettings,
+    /// Further faults
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub faults: Faults,
 }
 
 /// Adds hints that speed up the search. The checker verifies them, so none can cause a wrong pass.

@@ -10,7 +10,7 @@ use quorate_checker::{CheckableActor, Liveness, SampleReport, Sampling};
 
 use crate::Check;
 use crate::adapter::Node;
-use crate::adapter::slow_disk::SlowDisk;
+use crate::adapter::disk::SlowDisk;
 
 /// The property that eventually there is always a leader. The time until it holds is the election
 /// time, which chapter 9 of Ongaro's thesis also measures.

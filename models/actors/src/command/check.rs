@@ -77,6 +77,9 @@ pub struct Search {
     /// Print the slowest run of each liveness property that holds
     #[arg(long, global = true)]
     worst_run: bool,
+    /// Add the sizes that take minutes to the default run
+    #[arg(long, global = true)]
+    pub deep: bool,
 }
 
 /// A model, and the names of the properties to check. `None` means all.
@@ -150,6 +153,9 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
     if search.worst_run && (search.format == Format::Json || search.engine != Engine::Quorate) {
         return Err("--worst-run needs the default --format and --engine".to_owned());
     }
+    if search.deep {
+        return Err("--deep extends the default run: omit the model, and the flags that select properties or a search".to_owned());
+    }
     let models = models.iter().map(|it| search.scoped(it)).collect_vec();
     let models = search.select(&models)?;
     interrupt::listen();
@@ -159,9 +165,10 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
         let mutant = model.mutant().map_err(|error| error.0)?;
         if search.format == Format::Table {
             paragraph(&format!(
-                "{}: {}",
+                "{}: {}{}",
                 style(model.names().heading).bold(),
-                model.bounds()
+                model.bounds(),
+                model.plain()
             ));
             mutant
                 .iter()
@@ -253,7 +260,7 @@ pub fn check(
             .all(|it| it.name != mutant.breaks)
     {
         return Err(format!(
-            "rounds cannot check '{}': omit --rounds",
+            "this size cannot check '{}': omit --rounds, --entries and --slots",
             mutant.breaks
         ));
     }

@@ -101,24 +101,30 @@ fn explore(model: &Model, address: &str, limits: &Options<'_>) -> Result<Outcome
     site.serve_stateright_within(Opened { about, exhibit }, limits)
 }
 
+/// The mutant of a sampled line brings that line's demand and environment, unless a flag in
+/// `matches` says otherwise.
 fn sample(
     model: &Model,
-    mut flags: SampleFlags,
-    sync_ms: u32,
+    (flags, mut sync_ms): (SampleFlags, u32),
+    matches: &ArgMatches,
     format: Format,
 ) -> Result<Outcome, String> {
-    let (line, mutant, settings) = (
-        model.sampled_line(),
-        model.mutant().map_err(|error| error.0)?,
-        &mut flags.sampling,
-    );
-    if mutant
-        .as_ref()
-        .is_some_and(|it| it.mutant == line.mutant.mutant)
-        && settings.within.is_none()
-        && settings.property.is_empty()
-    {
-        line.apply_to(settings);
+    let (mut flags, mutant) = (flags.given_in(matches), model.mutant().map_err(|it| it.0)?);
+    let (settings, name) = (&mut flags.sampling, mutant.as_ref().map(|it| it.mutant));
+    let is_default = |id| matches.value_source(id) != Some(ValueSource::CommandLine);
+    let mut lines = model.sampled_lines().into_iter();
+    if let Some(line) = lines.find(|it| Some(it.mutant.mutant) == name) {
+        if settings.within.is_none() && settings.property.is_empty() {
+            let given = (!is_default("percent")).then_some(settings.percent);
+            line.apply_to(settings);
+            settings.percent = given.unwrap_or(settings.percent);
+        }
+        if is_default("delays") {
+            settings.delays = line.delays;
+        }
+        if is_default("sync_ms") {
+            sync_ms = line.sync.as_millis() as u32;
+        }
     }
     if format == Format::Table {
         paragraph(&format!(
@@ -150,12 +156,13 @@ fn list_mutants(format: Format) {
                 &format!("{}\nviolates: {}", it.summary, it.breaks),
             ]);
         }
-        let it = model.sampled_line().mutant;
-        table.row([
-            model.names().command,
-            it.mutant,
-            &format!("{}\ndelays in `sample`: {}", it.summary, it.breaks),
-        ]);
+        for it in model.sampled_lines().into_iter().map(|it| it.mutant) {
+            table.row([
+                model.names().command,
+                it.mutant,
+                &format!("{}\ndelays in `sample`: {}", it.summary, it.breaks),
+            ]);
+        }
     }
     print(&format!(
         "{table}\n\nTo see one: {} check MODEL --mutant NAME",
@@ -187,7 +194,7 @@ fn with_mutant_sizes(mut command: clap::Command, is_sample: bool) -> clap::Comma
     let sampled = model
         .iter()
         .filter(|_| is_sample)
-        .map(Model::sampled_line)
+        .flat_map(Model::sampled_lines)
         .map(|it| (it.mutant.mutant, it.size));
     for (mutant, flags) in model.iter().flat_map(Model::mutant_sizes).chain(sampled) {
         for flag in flags.split_whitespace() {
@@ -223,8 +230,19 @@ fn note_unused_flags(matches: &ArgMatches) {
     let flags = flags.subcommand().map_or(flags, |(_, of_model)| of_model);
     let unused = unused_flags(command);
     let unused = unused.iter().map(|flag| flag.get_id().as_str());
-    // These flags only bound a search, so `spawn` ignores them.
-    let bounds = ["terms", "ballots", "restarts", "early_timers", "rounds"].into_iter();
+    // These flags only shape a search, so `spawn` ignores them.
+    let bounds = [
+        "terms",
+        "ballots",
+        "restarts",
+        "early_timers",
+        "rounds",
+        "entries",
+        "slots",
+        "lost_writes",
+        "deaf",
+    ]
+    .into_iter();
     for id in unused.chain(bounds.filter(|_| command == "spawn")) {
         if flags.ids().any(|it| it == id)
             && flags.value_source(id) == Some(ValueSource::CommandLine)
@@ -279,8 +297,8 @@ fn main() -> ExitCode {
             sync_ms,
         }) => sample(
             &model,
-            flags.given_in(matches.subcommand().map_or(&matches, |it| it.1)),
-            sync_ms,
+            (flags, sync_ms),
+            matches.subcommand().map_or(&matches, |it| it.1),
             arguments.search.format,
         ),
         Some(Command::Spawn { model, place }) => {

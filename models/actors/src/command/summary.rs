@@ -1,68 +1,67 @@
-//! The default command. It checks each model with several bounds, and prints one line per check.
+//! The default command. It checks each model at several sizes, and prints one line per check.
 
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use console::style;
 use itertools::Itertools;
-use quorate_actors::catalogue::{INSTANCE, Model};
+use quorate_actors::catalogue::{INSTANCE, Model, SampledLine};
+use quorate_checker::Sampling;
 use quorate_checker::cli::sample::{print_sample, rounded};
-use quorate_checker::cli::{Format, count, interrupt, paragraph};
+use quorate_checker::cli::{Format, interrupt, paragraph};
 use quorate_checker::report::Outcome;
 use quorate_checker::request::Report;
-use quorate_checker::{SampleReport, Sampling};
 
 use super::check::{self, Search, item, kind};
 
-const ASSUMPTIONS: &str = "✓ is exhaustive. At first, messages are lost, duplicated and reordered, \
-    processes restart, and timers fire at any moment (heartbeats and a learner's inquiries only if \
-    \"early\"). A * marks safety in that phase only. Then faults and bounds end, a minority of servers or \
-    acceptors may stay down, and messages take no time. `check MODEL` has the details.";
+const LEGEND: &str = "✓ is exhaustive, and ≈ is sampled. \"Safe\" holds while messages are lost, \
+    duplicated and reordered, processes restart, and timers fire at any moment (heartbeats only \
+    where stated, a Paxos learner's inquiries never). \"Live\" holds once these faults end, even if \
+    a minority of servers or acceptors stays down. Its time is the exact worst case if messages \
+    take no time. Raft and Multi-Paxos have the options of deployed nodes, such as Pre-Vote, \
+    except where a line checks the paper's \"plain\" protocol. A \"deaf\" server still sends, but \
+    receives nothing.";
+const MORE: &str = "`check MODEL` and `sample MODEL` have details. `--deep` adds larger sizes.";
 
-/// The number of random runs that `sample` simulates.
-const RUNS: u32 = 200;
-const DELAYS: RangeInclusive<Duration> = Duration::from_millis(30)..=Duration::from_millis(40);
+/// The number of random runs for each beginning of a sampled line, without and with slow disks.
+const RUNS: [u32; 2] = [200, 80];
+/// A sampled run outlasts its deadline by this time, so that a relapse shows.
+const AFTERMATH: Duration = Duration::from_secs(1);
 
 pub fn run(search: &Search) -> Result<Outcome, String> {
-    let models = Model::all();
+    let (models, is_table) = (Model::all(), search.format == Format::Table);
     if search.is_special() {
         return check::run(&models, search);
     }
-    let sizes = |model: &Model| {
-        let first = match model {
-            // Skip the safety check after stabilisation, to halve the cost for these models. With
-            // JSON output, keep that check for backward compatibility.
-            Model::Raft(_) | Model::MultiPaxos(_) if search.format == Format::Table => {
-                model.clone().with_early_safety(true)
-            }
-            _ => search.scoped(model),
-        };
-        [vec![(first, "", true)], model.larger()].concat()
+    let lines = |model: &Model| {
+        let all = model.lines(search.deep).into_iter();
+        all.with_position().collect_vec()
     };
-    let mut all = models.iter().flat_map(sizes).collect_vec();
-    if search.format == Format::Json {
-        // Consumers of the JSON expect the checks with default bounds to come first.
-        all.sort_by_key(|(_, flags, _)| !flags.is_empty());
+    let mut all = models.iter().flat_map(lines).collect_vec();
+    if is_table {
+        paragraph(LEGEND);
+    } else {
+        // Consumers of the JSON expect one line of each model to come first.
+        all.sort_by_key(|it| !it.0.is_first);
     }
     interrupt::listen();
     interrupt::begin("size", all.len());
     let (mut outcome, mut has_stopped) = (Outcome::AsExpected, false);
-    let mut method = String::new();
-    for (model, flags, has_liveness) in all.iter().take_while(|_| !interrupt::is_set()) {
-        let claims = model
-            .check()
-            .map_err(|error| error.0)?
-            .exhibit(None)
-            .claims();
-        let names = |wanted: &str| {
-            Vec::from_iter(
-                claims
-                    .iter()
-                    .filter(|it| it.expected && kind(it.kind) == wanted)
-                    .map(|it| it.name),
-            )
+    for (position, (model, flags, has_liveness)) in all.iter().take_while(|_| !interrupt::is_set())
+    {
+        let model = &if flags.is_empty() {
+            search.scoped(model)
+        } else {
+            model.clone()
         };
-        if search.format == Format::Table && flags.is_empty() {
+        let check = model.check().map_err(|error| error.0)?;
+        let claims = check.exhibit(None).claims();
+        let names = |wanted: &str| {
+            let own = claims
+                .iter()
+                .filter(|it| it.expected && kind(it.kind) == wanted);
+            own.map(|it| it.name).collect_vec()
+        };
+        if is_table && position.is_first {
             paragraph(&style(model.names().heading).bold().to_string());
             item("safety", &names("safety").join(", "));
             item("liveness", &names("liveness").join("; "));
@@ -73,75 +72,95 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
         interrupt::note(report.outcome());
         has_stopped |= report.stopped.is_some();
         outcome = outcome.max(report.outcome());
-        match (search.format, report.outcome()) {
-            (Format::Json, _) => check::print_json(&report),
-            (Format::Table, Outcome::AsExpected) => print_row(model, &report),
-            (Format::Table, _) => {
-                paragraph(&format!("  {}:", model.bounds()));
+        match report.outcome() {
+            _ if !is_table => check::print_json(&report),
+            Outcome::AsExpected => print_row(model, &report),
+            _ => {
+                let command = format!("check {} {flags}", model.names().command);
+                paragraph(&format!("  {} (`{}`):", model.bounds(), command.trim_end()));
                 check::print_report(model, &report, false);
             }
         }
-        if model.larger().last().is_none_or(|it| it.1 == *flags) && !interrupt::is_set() {
-            let sampled = sample(model, search)?;
-            (outcome, method) = (outcome.max(sampled.outcome()), sampled.method());
+        let samples = position.is_last.then(|| model.sampled_lines());
+        for line in samples
+            .iter()
+            .flatten()
+            .take_while(|_| !interrupt::is_set())
+        {
+            outcome = outcome.max(sample(&model.at(line.size), line, search)?);
         }
     }
-    let assumptions =
-        format!("{ASSUMPTIONS} ≈ is only sampled: {method}. `sample MODEL` has those details.");
-    Ok(check::conclude(search, &assumptions, outcome, has_stopped))
+    Ok(check::conclude(search, MORE, outcome, has_stopped))
 }
 
-/// Simulates random runs of `model`, and measures the time to satisfy each liveness property.
-///
-/// The simulation yields several distributions of that time, for example with different numbers of
-/// actors down. This function prints the highest median. JSON output omits the median, because each
-/// JSON line must describe a search.
-fn sample(model: &Model, search: &Search) -> Result<SampleReport, String> {
-    let (line, mut settings) = (model.sampled_line(), Sampling::with_delays(DELAYS));
-    (settings.runs, settings.threads, settings.time) = (RUNS, search.threads, search.time);
+/// Samples a line, and prints the quantile of its slowest beginning, such as a failover. JSON omits
+/// the result, because each JSON line must describe a search.
+fn sample(model: &Model, line: &SampledLine, search: &Search) -> Result<Outcome, String> {
+    let mut settings = Sampling::with_delays(line.delays.clone());
+    settings.runs = RUNS[usize::from(!line.sync.is_zero())];
+    (settings.threads, settings.time) = (search.threads, search.time);
+    settings.horizon = line.within + AFTERMATH;
     line.apply_to(&mut settings);
-    let model = model.at(line.size);
-    let report = model
-        .sample(&settings, Duration::ZERO)
-        .map_err(|error| error.0)?;
-    let slowest = report.distributions.iter().max_by_key(|it| it.median);
-    match (
-        search.format,
-        slowest.filter(|_| report.outcome() == Outcome::AsExpected),
-    ) {
+    let report = (model.sample(&settings, line.sync)).map_err(|error| error.0)?;
+    let times = report
+        .distributions
+        .iter()
+        .map(|it| (it.quantile(SampledLine::PERCENT), it.down));
+    let slowest = times
+        .max()
+        .filter(|_| report.outcome() == Outcome::AsExpected);
+    let [least, most, sync, within] = [
+        *line.delays.start(),
+        *line.delays.end(),
+        line.sync,
+        line.within,
+    ]
+    .map(|it| rounded(Some(it)));
+    let syncs = if line.sync.is_zero() {
+        String::new()
+    } else {
+        format!(", syncs {sync} ms")
+    };
+    let size = labelled(model, &model.processes());
+    let times = format!("messages take {least} to {most} ms{syncs}");
+    match (search.format, slowest) {
         (Format::Json, Some(_)) => {}
         (Format::Json, None) => eprintln!(
             "The sample of {} did not pass: omit --format.",
             model.names().heading
         ),
-        (Format::Table, Some(it)) => paragraph(&format!(
-            "  ≈ {}, {} down, delays: median {} ms, {}",
-            model.processes(),
-            it.down,
-            rounded(it.median),
-            it.demand().unwrap_or_default()
-        )),
-        (Format::Table, None) => print_sample(&report, false),
+        (Format::Table, Some((time, down))) => {
+            paragraph(&format!("  ≈ {size}, {down} down, {times}:"));
+            let (percent, goal, time) = (SampledLine::PERCENT, line.goal, rounded(time));
+            paragraph(&format!(
+                "    {percent}% of the runs {goal} within {time} ms (demanded: {within} ms)"
+            ));
+        }
+        (Format::Table, None) => {
+            paragraph(&format!("  {size}, {times}:"));
+            print_sample(&report, false);
+        }
     }
-    Ok(report)
+    Ok(report.outcome())
+}
+
+/// Marks the plain protocol instead of the deployed one, which the legend makes the default.
+fn labelled(model: &Model, size: &str) -> String {
+    size.replace(", as deployed", "") + model.plain()
 }
 
 fn print_row(model: &Model, report: &Report) {
-    let scope = if report.parameters["early_safety"] == true {
-        "*"
+    let links = if model.orders_links() {
+        " on FIFO links"
     } else {
         ""
     };
-    let times = report.worst_cases.iter().filter_map(|it| it.time).dedup();
-    let liveness = match times.map(|it| count(it.as_millis() as usize)).join(" and ") {
-        times if times.is_empty() => times,
-        times => format!(", live within {times} ms"),
+    let liveness = match report.worst_cases.iter().filter_map(|it| it.time).max() {
+        None => String::new(),
+        time => format!(", live within {} ms{links}", rounded(time)),
     };
-    paragraph(&format!(
-        "  {} {}: safe{scope}{liveness}",
-        style("✓").green(),
-        model.bounds()
-    ));
+    let (mark, size) = (style("✓").green(), labelled(model, &model.bounds()));
+    paragraph(&format!("  {mark} {size}: safe{liveness}"));
     for it in report
         .properties
         .iter()

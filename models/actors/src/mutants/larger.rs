@@ -4,7 +4,7 @@ use quorate::protocol::{Input, ProcessId, ProcessSet};
 use quorate::raft::{Configuration, Index, Position, Purpose, Role, Term};
 use quorate::{multi_paxos, paxos, raft};
 
-use super::{Code, Mutant, with_rule};
+use super::{Code, Mutant, SETTLES, with_rule};
 use crate::multi_paxos::MultiPaxos;
 use crate::paxos::Paxos;
 use crate::raft::Raft;
@@ -75,7 +75,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "Election Safety",
             "a candidate counts the votes of earlier terms",
         )
-        .at(sizes::THREE_TERMS),
+        .at(sizes::FOUR_TERMS),
         with_rule!(
             raft::Rules,
             fn is_up_to_date(&self, candidate: Position, own: Position) -> bool {
@@ -87,7 +87,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "Leader Completeness",
             "a voter compares only the lengths of logs",
         )
-        .at(sizes::THREE_TERMS),
+        .at(sizes::FOUR_TERMS),
         with_rule!(
             raft::Rules,
             fn commits_to(&self, leader: Index, _: Index) -> Index {
@@ -111,7 +111,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "Leader Completeness",
             "a leader commits an entry once one follower has it",
         )
-        .at(sizes::FIVE_SERVERS_TWO_TERMS),
+        .at(sizes::FIVE_SERVERS),
     ]
 }
 
@@ -129,5 +129,17 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
             "a new leader's vote for an adopted value keeps the old ballot",
         )
         .at(sizes::FIVE_BALLOTS),
+        with_rule!(
+            multi_paxos::Rules,
+            fn is_quorum(&self, _: paxos::Phase, count: usize, servers: usize) -> bool {
+                count + 1 >= servers
+            }
+        )
+        .named(
+            "tolerates-one-failure",
+            SETTLES,
+            "a quorum needs all servers but one",
+        )
+        .at(sizes::FIVE_ACCEPTORS),
     ]
 }

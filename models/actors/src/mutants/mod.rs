@@ -14,6 +14,7 @@ use crate::raft::Raft;
 use crate::two_phase_commit::TwoPhaseCommit;
 
 pub(crate) mod delays;
+mod deployed;
 mod larger;
 mod timers;
 
@@ -352,6 +353,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
     ];
     all.extend(larger::raft());
     all.extend(timers::raft());
+    all.extend(deployed::raft());
     all
 }
 
@@ -426,5 +428,6 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
     ];
     all.extend(larger::multi_paxos());
     all.extend(timers::multi_paxos());
+    all.extend(deployed::multi_paxos());
     all
 }

@@ -15,7 +15,7 @@ use crate::paxos::Paxos;
 use crate::raft::Raft;
 use crate::two_phase_commit::TwoPhaseCommit;
 
-const APPLIES: &str = "all running servers apply a new command";
+pub const APPLIES: &str = "all running servers apply a new command";
 
 fn stretch<P: Protocol>(
     timers: &mut Timers<P>,

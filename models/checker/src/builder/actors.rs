@@ -1,6 +1,7 @@
 //! The parts of the builder that only an `ActorModel` has.
 
 use std::any::Any;
+use std::borrow::Cow;
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::marker::PhantomData;
@@ -10,15 +11,16 @@ use std::time::Duration;
 use itertools::Itertools;
 use quorate_engine::check::Declaration;
 use stateright::Rewrite;
-use stateright::actor::{ActorModel, ActorModelState, Id};
+use stateright::actor::{ActorModel, ActorModelState, Id, Out};
 
 use super::ModelCheck;
 use crate::properties::{Claimed, Condition, Property};
 use crate::search::actors::{
-    CheckableActor, Clause, Durations, Invariant, Liveness, LivenessOf, PartialSynchrony, Renaming,
-    Running, Witness,
+    Action, CheckableActor, Clause, Durations, Invariant, Liveness, LivenessOf, PartialSynchrony,
+    Renaming, Running, Witness,
 };
 use crate::search::as_stateright::AsStateright;
+use crate::search::erased::ErasedState;
 
 /// The properties that these methods add have no access to the network. If the network duplicates
 /// messages, such properties allow a reduction called *subsumption*: the search skips a state if it
@@ -365,6 +367,43 @@ where
         self
     }
 
+    /// Makes `actor` keep running and sending after stabilisation, but receive no message.
+    ///
+    /// This fault takes the place of the actor's crash. Liveness goals do not see the actor, and it
+    /// counts among the actors that a property [tolerates](Liveness::tolerating).
+    ///
+    /// # Panics
+    ///
+    /// If the model has no such actor.
+    #[track_caller]
+    pub fn deaf(mut self, actor: impl Into<Id>) -> Self {
+        let (id, count) = (actor.into(), self.check.model.actor_model().actors.len());
+        assert!(
+            usize::from(id) < count,
+            "{id:?} is deaf, but the model has only {count} actors"
+        );
+        self.model_mut().deaf.push(id);
+        self
+    }
+
+    /// Lets `step` take the actors' steps in every search, for example to model a disk. `T` is state
+    /// that properties cannot see, and that a crash resets to its default. Symmetry and `spent` are
+    /// then not used.
+    ///
+    /// This method is public for `quorate-actors`, and may change in any release.
+    #[doc(hidden)]
+    pub fn wrapped<T: Clone + Debug + Default + Hash + PartialEq + Send + Sync + 'static>(
+        mut self,
+        step: impl Fn(&A, &mut T, &mut Cow<A::State>, Action<A>, &mut Out<A>) + Send + Sync + 'static,
+    ) -> Self {
+        self.model_mut().wrapper = Some(Arc::new(move |actor, hidden, state, action, out| {
+            let mut own = hidden.as_ref().map_or_else(T::default, ErasedState::cloned);
+            step(actor, &mut own, state, action, out);
+            *hidden = (own != T::default()).then(|| ErasedState::new(own));
+        }));
+        self
+    }
+
     /// Lets the search discard obsolete messages. `is_spent(state, message)` should return true if
     /// the receiver ignores `message` in `state` and all later states. If you add several such
     /// predicates, a message is obsolete when any of them returns true.
@@ -493,6 +532,10 @@ where
     /// Returns a model for Stateright's own checkers. It covers only the phase before
     /// stabilisation, and has only the `always` and `sometimes` properties.
     pub fn for_stateright(&self) -> AsStateright<PartialSynchrony<A, C, H>> {
+        assert!(
+            self.check.model.wrapper.is_none(),
+            "buffered disks need --engine instead"
+        );
         let Claimed {
             model, properties, ..
         } = PartialSynchrony::clone(&self.check.model).claimed();

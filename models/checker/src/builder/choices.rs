@@ -137,6 +137,11 @@ impl Choices {
                 check.phases().is_some_and(|it| it.has_unused_crashes()),
             ),
             (
+                "deaf actors",
+                check.phases().is_some_and(|it| !it.deaf.is_empty())
+                    && method.is_some_and(|it| !it.is_own_search() || matches!(it, Method::Rounds)),
+            ),
+            (
                 "a host",
                 method.is_some() && check.phases().is_some_and(|it| it.host.is_some()),
             ),

@@ -36,6 +36,8 @@ pub struct Erased<V: ?Sized>(Arc<V>);
 /// Type-erased downcasting and equality, for both states and actions.
 pub trait Value: Any + Debug + Send + Sync {
     fn as_any(&self) -> &dyn Any;
+    /// Like `as_any`, but with the value's hidden part.
+    fn whole(&self) -> &dyn Any;
     fn equals(&self, other: &dyn Any) -> bool;
     fn variant(&self) -> isize;
 }
@@ -47,6 +49,10 @@ pub trait StateValue: Value {
 
 impl<T: Any + Debug + PartialEq + Send + Sync> Value for T {
     fn as_any(&self) -> &dyn Any {
+        self
+    }
+
+    fn whole(&self) -> &dyn Any {
         self
     }
 
@@ -96,10 +102,60 @@ impl PartialOrd for Key {
     }
 }
 
+/// A value and a hidden part. Both are compared, hashed and printed, but a downcast gives only the
+/// value.
+#[derive(Hash)]
+struct WithHidden(ErasedState, ErasedState);
+
+impl Debug for WithHidden {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?}; {:?}", self.0, self.1)
+    }
+}
+
+impl Value for WithHidden {
+    fn as_any(&self) -> &dyn Any {
+        Erased::as_any(&self.0)
+    }
+
+    fn whole(&self) -> &dyn Any {
+        self
+    }
+
+    fn equals(&self, other: &dyn Any) -> bool {
+        (other.downcast_ref()).is_some_and(|it: &Self| self.0 == it.0 && self.1 == it.1)
+    }
+
+    fn variant(&self) -> isize {
+        0
+    }
+}
+
+impl StateValue for WithHidden {
+    fn hash_into(&self, mut hasher: &mut dyn Hasher) {
+        self.hash(&mut hasher);
+    }
+}
+
 impl ErasedState {
     /// Like [`revealed`](Self::revealed), but shares the value.
     pub fn shared<T: Any + Send + Sync>(&self) -> Arc<T> {
-        Arc::downcast(Arc::clone(&self.0) as _).expect(OTHER_MODEL)
+        Arc::downcast(self.split().0.0 as _).expect(OTHER_MODEL)
+    }
+
+    /// The value, and its hidden part.
+    pub(crate) fn split(&self) -> (Self, Option<Self>) {
+        match Value::whole(&*self.0).downcast_ref() {
+            Some(WithHidden(own, hidden)) => (own.clone(), Some(hidden.clone())),
+            None => (self.clone(), None),
+        }
+    }
+
+    pub(crate) fn with_hidden(self, hidden: Option<Self>) -> Self {
+        match hidden {
+            Some(hidden) => Self(Arc::new(WithHidden(self, hidden))),
+            None => self,
+        }
     }
 
     pub fn new(value: impl StateValue) -> Self {
@@ -145,7 +201,7 @@ impl<V: Debug + ?Sized> Debug for Erased<V> {
 
 impl<V: Value + ?Sized> PartialEq for Erased<V> {
     fn eq(&self, other: &Self) -> bool {
-        V::equals(&self.0, other.as_any())
+        V::equals(&self.0, V::whole(&other.0))
     }
 }
 

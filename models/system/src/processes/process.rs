@@ -305,27 +305,19 @@ impl<P: Protocol + 'static> Outside<P> for Surroundings<'_, P> {
     ///   Copies that wait for an earlier flush do not count, because they may be delivered before
     ///   the new copy is sent.
     fn admits(&mut self, queue: &HoldBack<P>, effect: &Effect<P>) -> bool {
-        let pending = queue.pending();
         match effect {
-            Effect::Send { to, message } => {
+            Effect::Send { to, message } if self.environment.network != NetworkKind::Set => {
                 let is_equal = |release: &&Release<P>| {
                     matches!(release, Release::Send { to: other, message: waiting }
                         if other == to && waiting == message)
                 };
-                let mut forced = pending.filter(|pending| pending.forced);
-                if self.environment.network == NetworkKind::Set {
-                    return !forced.any(|pending| pending.releases.iter().any(|r| is_equal(&r)));
-                }
+                let forced = queue.pending().filter(|pending| pending.forced);
                 forced.last().is_none_or(|pending| {
                     let waiting = pending.releases.iter().filter(is_equal).count();
                     waiting < usize::from(self.environment.copies_max)
                 })
             }
-            Effect::Emit(output) => {
-                let mut waiting = pending.flat_map(|pending| &pending.releases);
-                !waiting.any(|release| matches!(release, Release::Emit(other) if other == output))
-            }
-            _ => true,
+            _ => !queue.has_copy(effect),
         }
     }
 }

@@ -185,6 +185,12 @@ impl Distribution {
         }
     }
 
+    /// The time within which `percent` of the measured runs have reached the goal.
+    pub fn quantile(&self, percent: f64) -> Option<Duration> {
+        let count = (self.runs as f64 * percent / 100.0).ceil() as usize;
+        (self.times.get(count.checked_sub(1)?).copied()).filter(|it| *it != Duration::MAX)
+    }
+
     /// The required quantile as text, such as "99% within 2,000 ms".
     pub fn demand(&self) -> Option<String> {
         Some(format!(

@@ -46,7 +46,7 @@ mod verdicts;
 pub use full::{explore_actors, explore_timed};
 pub use model::renaming::{IdPermutation, Renaming};
 pub use model::scopes::{Clause, Invariant, RoundHints, Scopes, Witness, reader};
-pub use model::types::{CheckableActor, History, Host};
+pub use model::types::{Action, CheckableActor, History, Host};
 pub use model::{
     DELIVERIES_END, Durations, Liveness, LivenessOf, PartialSynchrony, Phased, PhasedAction,
     Restrictions, Running, kind,

@@ -32,6 +32,8 @@ const DOUBLING_MAX: usize = 1 << 14;
 const LATER_FACTOR: usize = 256;
 /// The number of states to process before checking again whether the search is over.
 const CHUNK: usize = 1024;
+/// How many more states to expand in the hope of a counterexample without stabilisation.
+const EARLY_MAX: usize = 1 << 14;
 
 const DROPS_OBLIGATION: &str = "A step makes the trigger false before the goal is true. The state must \
                                 show the obligation, also after a crash.";
@@ -92,6 +94,9 @@ pub fn search(
         refusal: None,
     };
     let end = phases.run()?;
+    if end == End::Found {
+        phases.prefer_early_violations()?;
+    }
     phases.complete = Mask::MAX * Mask::from(matches!(end, End::Exhausted | End::Boundary(_)));
     let searched = phases.result(end);
     phases.prefix.steps.cache.group.check()?;
@@ -145,6 +150,20 @@ impl Phases<'_, '_> {
             self.prefix
                 .expand((expanded / 256).clamp(1, CHUNK).min(next_batch - expanded))?;
         }
+    }
+
+    /// Looks a little further for the safety violations that were found only after stabilisation,
+    /// because a run without that step is shorter and needs fewer assumptions.
+    fn prefer_early_violations(&mut self) -> Result<(), Declined> {
+        let (prefix, wanted) = (&mut self.prefix, self.witnessed & self.plan.safety);
+        let last = prefix.search.expanded + EARLY_MAX;
+        while wanted & !prefix.witnessed != 0
+            && !prefix.is_complete()
+            && prefix.search.expanded < last
+        {
+            prefix.expand(1)?;
+        }
+        Ok(())
     }
 
     fn finish_prefix(&mut self) -> Result<(), Declined> {

@@ -15,7 +15,7 @@ use super::{Action, ActorsState, ErasedActor, ErasedActors, State, Synchrony, er
 use crate::properties::{Condition, Fairness, Property};
 use crate::search::actors::model::renaming::{Rename, Renaming};
 use crate::search::actors::model::scopes::{Clause, Scopes};
-use crate::search::actors::model::types::{CheckableActor, History, Host};
+use crate::search::actors::model::types::{CheckableActor, History, Host, Wrapper};
 use crate::search::actors::model::{self, Liveness, OnRunning, PartialSynchrony, Running};
 use crate::search::erased::{Erased, ErasedState, Key, Value};
 use crate::search::model_stepper::Representative;
@@ -84,6 +84,23 @@ impl<A: CheckableActor> Host<ErasedActor> for ErasedHost<A> {
     }
 }
 
+impl Synchrony {
+    /// Lets `deaf` receive nothing after stabilisation, instead of staying down.
+    fn deafen(&mut self, deaf: Id) {
+        self.deaf.push(deaf);
+        let hearing = |holds: OnRunning<ErasedActor>| -> OnRunning<ErasedActor> {
+            Arc::new(move |all| holds(&all.iter().copied().filter(|it| it.0 != deaf).collect_vec()))
+        };
+        for it in &mut self.liveness {
+            (it.goal, it.trigger) = (hearing(it.goal.clone()), it.trigger.take().map(hearing));
+            let others = it.down.iter().filter(|set| set.contains(&deaf));
+            let others = others.map(|set| set.iter().copied().filter(|id| *id != deaf).collect());
+            it.down = [Vec::new()].into_iter().chain(others).unique().collect();
+        }
+        (self.interchangeable.iter_mut()).for_each(|it| it.0.retain(|id| *id != usize::from(deaf)));
+    }
+}
+
 /// Evaluates a scoped property by its clauses, which is cheaper than revealing the whole state.
 fn by_clauses(mut property: Property<ErasedActors>, scopes: &Scopes) -> Property<ErasedActors> {
     let clauses = scopes.clauses.iter().filter(|it| it.0 == property.name);
@@ -134,7 +151,16 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> PartialS
 
     /// The same model with the same declarations, over erased actors.
     pub(crate) fn erased(&self, scopes: &Scopes) -> Synchrony {
-        let mut new = Synchrony::new(Arc::new(erased_model(&self.model)));
+        let wrapper = self.wrapper.clone().map(|wrapper| -> Wrapper<ErasedActor> {
+            let model = Arc::clone(&self.model);
+            Arc::new(move |actor, hidden, state, action, out| {
+                let (actor, action) = (&model.actors[actor.1], revealed_action::<A>(&action));
+                stepped(state, out, |state, out| {
+                    wrapper(actor, hidden, state, action, out)
+                });
+            })
+        });
+        let mut new = Synchrony::new(Arc::new(erased_model(&self.model, wrapper)));
         for it in &self.own {
             new.own.push(by_clauses(self.erased_property(it), scopes));
         }
@@ -173,6 +199,11 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> PartialS
         (new.throughout, new.skipped) = (self.throughout.clone(), self.skipped.clone());
         (new.stabilises, new.is_timed_from_start) = (self.stabilises, self.is_timed_from_start);
         new.durations = self.durations.clone();
+        if self.wrapper.is_some() {
+            // These hints know nothing of the wrapper's state.
+            (new.obsolete, new.interchangeable) = Default::default();
+        }
+        self.deaf.iter().for_each(|it| new.deafen(*it));
         new
     }
 }

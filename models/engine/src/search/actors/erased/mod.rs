@@ -7,10 +7,10 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use stateright::actor::{Actor, ActorModel, ActorModelState, Envelope, Id, Out};
+use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState, Envelope, Id, Out};
 
 use super::model::scopes::Split;
-use super::model::types::{self, CheckableActor, History};
+use super::model::types::{self, CheckableActor, History, Wrapper};
 use super::model::{self, PartialSynchrony};
 use crate::search::erased::{ErasedState, Key};
 
@@ -109,7 +109,33 @@ impl<A: CheckableActor, C: Send + Sync, H: History + 'static> Handlers for Actor
 }
 
 /// The actor with this index in a typed model. It also serves as the erased model's `cfg`.
-pub struct ErasedActor(Arc<dyn Handlers>, usize);
+pub struct ErasedActor(Arc<dyn Handlers>, usize, Option<Wrapper<Self>>);
+
+impl ErasedActor {
+    fn handle(&self, id: Id, state: &mut Cow<ErasedState>, input: Input<'_>, out: &mut Out<Self>) {
+        let Some(wrapper) = &self.2 else {
+            return self.0.handle(id, state, input, out);
+        };
+        let action = match input {
+            Input::Message(src, msg) => {
+                let (dst, msg) = (id, msg.clone());
+                ActorModelAction::Deliver { src, dst, msg }
+            }
+            Input::Timeout(timer) => ActorModelAction::Timeout(id, timer.clone()),
+            Input::Random(random) => {
+                let (actor, key, random) = (id, String::new(), random.clone());
+                ActorModelAction::SelectRandom { actor, key, random }
+            }
+        };
+        let (own, mut hidden) = state.split();
+        let mut own = Cow::Borrowed(&own);
+        wrapper(self, &mut hidden, &mut own, action, out);
+        let next = own.into_owned().with_hidden(hidden);
+        if next != **state {
+            *state = Cow::Owned(next);
+        }
+    }
+}
 
 impl Actor for ErasedActor {
     type Msg = Key;
@@ -123,15 +149,15 @@ impl Actor for ErasedActor {
     }
 
     fn on_msg(&self, id: Id, state: &mut Cow<ErasedState>, src: Id, msg: Key, out: &mut Out<Self>) {
-        self.0.handle(id, state, Input::Message(src, &msg), out);
+        self.handle(id, state, Input::Message(src, &msg), out);
     }
 
     fn on_timeout(&self, id: Id, state: &mut Cow<ErasedState>, timer: &Key, out: &mut Out<Self>) {
-        self.0.handle(id, state, Input::Timeout(timer), out);
+        self.handle(id, state, Input::Timeout(timer), out);
     }
 
     fn on_random(&self, id: Id, state: &mut Cow<ErasedState>, random: &Key, out: &mut Out<Self>) {
-        self.0.handle(id, state, Input::Random(random), out);
+        self.handle(id, state, Input::Random(random), out);
     }
 
     fn name(&self) -> String {
@@ -146,8 +172,9 @@ pub fn split(state: &ActorsState) -> Split<'_> {
 
 fn erased_model<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     model: &Arc<ActorModel<A, C, H>>,
+    wrapper: Option<Wrapper<ErasedActor>>,
 ) -> ErasedActors {
-    let actor = |index| ErasedActor(Arc::clone(model) as _, index);
+    let actor = |index| ErasedActor(Arc::clone(model) as _, index, wrapper.clone());
     ActorModel {
         actors: (0..model.actors.len()).map(actor).collect(),
         cfg: actor(0),

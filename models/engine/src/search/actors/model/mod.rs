@@ -42,7 +42,7 @@ use renaming::Renaming;
 use restrictions::Tally;
 pub use restrictions::{Mark, Restrictions, kind};
 pub use timed::{SetTimers, waits};
-use types::{Action, CheckableActor, History, Host};
+use types::{Action, CheckableActor, History, Host, Wrapper};
 
 pub type OnValue<T> = Arc<dyn Fn(&T) -> bool + Send + Sync>;
 pub type IsObsolete<A> =
@@ -97,6 +97,11 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     pub is_timed_from_start: bool,
     #[doc(hidden)]
     pub host: Option<NewHost<A>>,
+    #[doc(hidden)]
+    pub wrapper: Option<Wrapper<A>>,
+    /// The actors that receive no message after stabilisation.
+    #[doc(hidden)]
+    pub deaf: Vec<Id>,
     /// Whether to omit `Drop` actions. Dropping a message usually has the same effect as never
     /// delivering it. There are two exceptions, in which the `Drop` is kept:
     /// * The system may stabilise later, and would then deliver the message.
@@ -246,6 +251,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             stabilises: false,
             is_timed_from_start: false,
             host: None,
+            wrapper: None,
+            deaf: Vec::new(),
             omits_drops: false,
         }
     }

@@ -168,6 +168,11 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
                 own => format!("{name} start at stabilisation: {own}"),
             });
         }
+        for id in self.deaf.iter().filter(|_| self.stabilises) {
+            let name = Some(self.model.actors[usize::from(*id)].name()).filter(|it| !it.is_empty());
+            let name = name.unwrap_or_else(|| format!("actor {}", usize::from(*id)));
+            lines.push(format!("{name} receives nothing after stabilisation"));
+        }
         let (earlier, later) = (
             Mark::Changed.bit() | Mark::Taken.bit(),
             Mark::TakenLater.bit(),

@@ -202,7 +202,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     ) -> Option<Effects<A>> {
         let (id, actors) = (actor_of(action)?, &state.actors);
         let ignored = || matches!(action, ActorModelAction::Deliver { .. }).then(Effects::default);
-        if actors.crashed.get(usize::from(id)) != Some(&false) {
+        let is_lost = matches!(action, ActorModelAction::Deliver { .. }) && self.deaf.contains(&id);
+        if is_lost || actors.crashed.get(usize::from(id)) != Some(&false) {
             return ignored();
         }
         let old = &actors.actor_states[usize::from(id)];

@@ -3,9 +3,12 @@
 use std::borrow::Cow;
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::sync::Arc;
 use std::time::Duration;
 
 use stateright::actor::{Actor, ActorModelAction, Out};
+
+use crate::search::erased::ErasedState;
 
 /// An actor that `actors` accepts. This trait is implemented for every actor that
 /// meets the trait bounds of Stateright's own searches.
@@ -37,6 +40,14 @@ pub trait History: Clone + Debug + Hash + PartialEq + Send + Sync {}
 impl<H: Clone + Debug + Hash + PartialEq + Send + Sync> History for H {}
 
 pub type Action<A> = ActorModelAction<<A as Actor>::Msg, <A as Actor>::Timer, <A as Actor>::Random>;
+
+/// Takes an actor's steps in place of its handlers. The second argument is the wrapper's own state,
+/// which properties cannot see and a crash erases. The key of a random choice is not passed.
+pub type Wrapper<A> = Arc<
+    dyn Fn(&A, &mut Option<ErasedState>, &mut Cow<<A as Actor>::State>, Action<A>, &mut Out<A>)
+        + Send
+        + Sync,
+>;
 
 /// Wraps an actor during a random simulation run, for example to model a slow disk. A host has its
 /// own state and timer, which properties cannot see.

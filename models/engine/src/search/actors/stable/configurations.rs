@@ -374,6 +374,10 @@ impl Configurations {
         if matches!(input, Input::Timeout(_)) {
             self.cache.note(Mark::TakenLater, (actor, input));
         }
+        if matches!(input, Input::Deliver(_)) && self.cache.model.model.deaf.contains(&actor.into())
+        {
+            return None;
+        }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
         // The search drops a message in flight if it expects the receiver to ignore that message
         // forever. Record this step, so that `ObsoleteMessages::check` can verify that the actor

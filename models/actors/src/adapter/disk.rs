@@ -1,0 +1,147 @@
+//! A disk whose writes become durable only when a sync ends. A crash loses the others.
+//!
+//! `Driver` decides which effects wait for the disk, as it does on a real node. The exhaustive
+//! search syncs one record at any moment. A sampled run gives each sync a duration.
+
+use std::borrow::Cow;
+use std::fmt::{self, Debug};
+use std::time::Duration;
+
+use derive_where::derive_where;
+use quorate::protocol::{Driver, HoldBack, Input, Protocol};
+use quorate_checker::Host;
+use stateright::actor::{ActorModelAction, Command, Out};
+
+use super::code::Stepped;
+use super::{MessageOf, Node};
+use crate::faults::LostWrites;
+
+const SYNC: &str = "sync";
+
+type Action<P> = ActorModelAction<MessageOf<P>, <P as Protocol>::Timer, ()>;
+
+#[derive_where(Clone, Default, Hash, PartialEq)]
+pub struct Disk<P: Protocol> {
+    /// The durable contents, unless all writes are durable.
+    synced: Option<P::Durable>,
+    hold_back: HoldBack<P>,
+}
+
+impl<P: Protocol + Clone> Disk<P> {
+    /// Passes a message or a timeout to the process. Any other `action` ends a sync of `count`
+    /// records.
+    fn step(
+        &mut self,
+        node @ Node { protocol, me, .. }: &Node<P>,
+        state: &mut Cow<'_, P::State>,
+        (action, count): (Option<Action<P>>, usize),
+        drops_copies: bool,
+        out: &mut Out<Node<P>>,
+    ) {
+        let input = match action {
+            Some(ActorModelAction::Deliver { src, msg, .. }) => match node.input(state, src, msg) {
+                None => return,
+                input => input,
+            },
+            Some(ActorModelAction::Timeout(_, timer)) => Some(Input::Timeout(timer)),
+            _ => None,
+        };
+        let mut disk = (self.synced.take()).unwrap_or_else(|| protocol.durable(state));
+        let mut step = |state: P::State, input: Option<Input<P>>| -> Stepped<P> {
+            let mut commands = node.commands(&mut disk, out);
+            commands.drops_copies = drops_copies;
+            let hold_back = std::mem::take(&mut self.hold_back);
+            let mut driver = Driver { state, hold_back };
+            match input {
+                Some(input) => driver.step(protocol, *me, input, &mut commands),
+                None => driver.durable(protocol, *me, count, &mut commands),
+            }
+            self.hold_back = driver.hold_back;
+            commands.finish(driver.state)
+        };
+        let stepped = match input {
+            Some(input) => node.bug.around(state, input, &*node.timeouts, |state, it| {
+                step(state, Some(it))
+            }),
+            None => step(state.as_ref().clone(), None),
+        };
+        Node::apply(stepped, state, out);
+        match self.hold_back.is_empty() {
+            true => assert_eq!(disk, protocol.durable(state), "a record is missing"),
+            false => self.synced = Some(disk),
+        }
+    }
+}
+
+/// Takes a step of an exhaustive search. A sync is a random choice, so it ends at any moment before
+/// stabilisation, and takes no time afterwards.
+pub fn buffered<P: Protocol + Clone>(
+    (node, lost): (&Node<P>, LostWrites),
+    disk: &mut Disk<P>,
+    state: &mut Cow<'_, P::State>,
+    action: Action<P>,
+    out: &mut Out<Node<P>>,
+) {
+    disk.step(node, state, (Some(action), 1), true, out);
+    if lost == LostWrites::Lazy && !out.iter().any(|it| matches!(it, Command::Send(..))) {
+        while disk.hold_back.pending().any(|it| it.forced) {
+            disk.step(node, state, (None, 1), true, out);
+        }
+    }
+    match disk.hold_back.is_empty() {
+        true if out.iter().any(|it| matches!(it, Command::Save(_))) => out.remove_random(SYNC),
+        true => {}
+        false => out.choose_random(SYNC, vec![()]),
+    }
+}
+
+impl<P: Protocol> Debug for Disk<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let records = self.hold_back.pending().map(|it| &it.record);
+        write!(f, "unsynced: {:?}", Vec::from_iter(records))
+    }
+}
+
+#[derive(Debug)]
+struct SyncEnds;
+
+/// The disk of a sampled run. One sync runs at a time. It makes durable all the writes that were
+/// pending when it began.
+pub struct SlowDisk<P: Protocol> {
+    node: Node<P>,
+    sync: Duration,
+    disk: Disk<P>,
+    /// The number of pending writes that become durable when the current sync ends.
+    syncing: usize,
+}
+
+impl<P: Protocol + Clone> SlowDisk<P> {
+    pub fn new(node: &Node<P>, sync: Duration) -> Self {
+        Self {
+            node: node.clone(),
+            sync,
+            disk: Disk::default(),
+            syncing: 0,
+        }
+    }
+}
+
+impl<P: Protocol + Clone> Host<Node<P>> for SlowDisk<P> {
+    fn step(
+        &mut self,
+        state: &mut Cow<'_, P::State>,
+        action: Option<Action<P>>,
+        out: &mut Out<Node<P>>,
+    ) -> Option<Duration> {
+        let count = action.is_none().then(|| std::mem::take(&mut self.syncing));
+        (self.disk).step(&self.node, state, (action, count.unwrap_or(0)), false, out);
+        (self.syncing == 0 && !self.disk.hold_back.is_empty()).then(|| {
+            self.syncing = self.disk.hold_back.len();
+            self.sync
+        })
+    }
+
+    fn timer(&self) -> &'static dyn Debug {
+        &SyncEnds
+    }
+}

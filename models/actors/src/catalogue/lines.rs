@@ -1,0 +1,115 @@
+//! The lines of the summary that `cargo actors` prints.
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use quorate::protocol::Protocol;
+use quorate_checker::entry::MutantSummary;
+use quorate_checker::{Beginning, Sampling};
+
+use super::Model;
+use crate::mutants::{Mutant, delays};
+use crate::sizes;
+
+/// A latency check that `cargo actors` performs on random runs of a model.
+#[derive(Debug)]
+pub struct SampledLine {
+    /// The flags that select the size of the sampled model.
+    pub size: &'static str,
+    /// The deadline: [`Self::PERCENT`] percent of the runs must reach the liveness goal, such as
+    /// electing a leader, within this time.
+    pub within: Duration,
+    /// A mutant that misses the deadline. Its `breaks` field also names the liveness property whose
+    /// latency the check measures.
+    pub mutant: MutantSummary,
+    /// That property's goal in a few words.
+    pub goal: &'static str,
+    /// The one-way delay of a message.
+    pub delays: RangeInclusive<Duration>,
+    /// The duration of a sync.
+    pub sync: Duration,
+    /// The situations in which the sampled runs start, such as a failover. An empty list selects
+    /// all situations that apply to the model.
+    from: Vec<Beginning>,
+}
+
+impl SampledLine {
+    /// The percentage of runs that must reach the goal in time.
+    pub const PERCENT: f64 = 95.0;
+
+    /// Makes `settings` demand this line's time of its property.
+    pub fn apply_to(&self, settings: &mut Sampling) {
+        (settings.percent, settings.within) = (Self::PERCENT, Some(self.within));
+        if settings.from.is_empty() {
+            settings.from.clone_from(&self.from);
+        }
+        settings.property = vec![self.mutant.breaks.to_owned()];
+    }
+}
+
+impl Model {
+    /// The sizes that `cargo actors` checks. Each item holds the resized model, the flags that
+    /// select its size, and whether to check liveness too.
+    pub fn lines(&self, is_deep: bool) -> Vec<(Self, &'static str, bool)> {
+        let [usual, deep] = match self {
+            Self::TwoPhaseCommit(_) => sizes::TWO_PHASE_COMMIT,
+            Self::Paxos(_) => sizes::PAXOS,
+            Self::Raft(_) => sizes::RAFT,
+            Self::MultiPaxos(_) => sizes::MULTI_PAXOS,
+        };
+        let all = usual.iter().chain(deep.iter().filter(|_| is_deep));
+        all.map(|&it| {
+            let model = self.at(it).with_early_safety(!it.is_empty());
+            (model, it, it != sizes::THREE_PROPOSERS)
+        })
+        .collect()
+    }
+
+    /// The [lines](Self::lines) of the default run, without that of the default size.
+    pub fn larger(&self) -> Vec<(Self, &'static str, bool)> {
+        let all = self.lines(false).into_iter();
+        all.filter(|it| !it.1.is_empty()).collect()
+    }
+
+    /// The first of the [sampled lines](Self::sampled_lines).
+    pub fn sampled_line(&self) -> SampledLine {
+        self.sampled_lines().remove(0)
+    }
+
+    /// The latency checks that `cargo actors` performs on random runs of this model.
+    pub fn sampled_lines(&self) -> Vec<SampledLine> {
+        const LOG: &str = "commit one log";
+        match self {
+            Self::TwoPhaseCommit(_) => self.sampled(&delays::two_phase_commit(), "finish", &[250]),
+            Self::Paxos(_) => self.sampled(&delays::paxos(), "decide", &[450]),
+            Self::Raft(_) => self.sampled(&delays::raft(), LOG, &[3000, 6000]),
+            Self::MultiPaxos(_) => self.sampled(&delays::multi_paxos(), LOG, &[650, 9000]),
+        }
+    }
+
+    /// Makes a line for each mutant. `within` has the deadlines in milliseconds.
+    fn sampled<P: Protocol, R: ?Sized>(
+        &self,
+        mutants: &[Mutant<P, R>],
+        goal: &'static str,
+        within: &[u64],
+    ) -> Vec<SampledLine> {
+        // The second line has the longest links and the slowest disks that nodes support.
+        let environments = [[30, 40, 0], [90, 100, 300]].map(|it| it.map(Duration::from_millis));
+        let all = itertools::izip!(mutants, self.summaries(mutants), within, environments);
+        all.map(|(own, mutant, within, [least, most, sync])| SampledLine {
+            size: own.size,
+            within: Duration::from_millis(*within),
+            mutant,
+            goal,
+            delays: least..=most,
+            sync,
+            // Measure 2PC only from its initial state. It has a single transaction, which would
+            // usually be over already if the measurement began after a period of random faults.
+            from: Vec::from_iter(
+                matches!(self, Self::TwoPhaseCommit(_)).then_some(Beginning::Start),
+            ),
+        })
+        .collect()
+    }
+}

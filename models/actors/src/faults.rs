@@ -1,0 +1,64 @@
+//! Optional faults of Raft and Multi-Paxos, beyond crashes and an unreliable network.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+
+use clap::{Args, ValueEnum};
+use quorate::protocol::Protocol;
+use quorate_checker::CheckableActor;
+use serde::Serialize;
+
+use crate::Check;
+use crate::adapter::{MessageOf, Node, disk};
+
+/// The flags that add faults.
+#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Faults {
+    /// Let a crash lose the writes that are not synced yet
+    #[arg(long, value_name = "WHICH", num_args = 0..=1, default_missing_value = "all")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lost_writes: Option<LostWrites>,
+    /// After stabilisation, this server keeps sending, but receives nothing; servers count from 1
+    #[arg(long, value_name = "SERVER", value_parser = clap::value_parser!(u8).range(1..))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deaf: Option<u8>,
+}
+
+/// The writes that can be unsynced at a crash.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum LostWrites {
+    /// Every write
+    All,
+    /// Those that no message waits for: a forced write is synced at once, unless its step has
+    /// already sent a message
+    Lazy,
+}
+
+impl Faults {
+    /// Adds the faults to `check`.
+    ///
+    /// # Panics
+    ///
+    /// If the model lacks the deaf server.
+    pub fn add_to<P, H>(self, mut check: Check<P, H>) -> Check<P, H>
+    where
+        P: Protocol + Clone,
+        Node<P>:
+            CheckableActor<State = P::State, Msg = MessageOf<P>, Timer = P::Timer, Random = ()>,
+        disk::Disk<P>: Send + Sync + 'static,
+        H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+    {
+        if let Some(lost) = self.lost_writes {
+            check = check.wrapped(move |node, own, state, action, out| {
+                disk::buffered((node, lost), own, state, action, out);
+            });
+        }
+        match self.deaf {
+            Some(server) => check.deaf(usize::from(server) - 1),
+            None => check,
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! The default run, and the bugs that its lines detect.
+
+use std::collections::BTreeSet;
+
+use quorate_actors::catalogue::{INSTANCE, Model};
+use quorate_checker::Settings;
+use quorate_checker::report::Engine;
+use serde_json::Value;
+
+/// Lines, each with mutants that it detects besides those that have its size as their default.
+const ALSO_DETECTED: &str = "
+raft --commands=1: votes-twice overwrites-its-log compares-no-terms votes-for-stale-logs commits-alone ignores-commit-index needs-all-servers no-timer-reset refusal-resets-timer slow-heartbeat leaks-window
+raft --rounds --deployed --terms=1 --commands=0 --early-timers: counts-pre-votes
+multi-paxos --deployed --commands=0: no-timer-reset refusal-resets-timer slow-heartbeat
+multi-paxos --deployed --ballots=2 --commands=1: leaks-window
+multi-paxos --servers=5 --ballots=1 --commands=1: needs-prepare
+multi-paxos --rounds --deployed: adopts-no-ops adopts-the-lowest-vote adopts-another-command
+multi-paxos --rounds --deployed --ballots=2 --slots=1 --early-timers: skips-phase-1
+";
+
+/// Whether a check finds a run in which the model's mutant violates the property that it should.
+pub fn detects(model: &Model) -> bool {
+    let (mut settings, name) = (
+        Settings::default(),
+        [model.mutant().unwrap().unwrap().breaks],
+    );
+    (settings.properties, settings.fails_fast) = (Some(&name[..]), true);
+    let named = (
+        model.names().report,
+        INSTANCE.to_owned(),
+        model.parameters(),
+    );
+    let report = model
+        .check()
+        .unwrap()
+        .report(named, Engine::Quorate, &settings);
+    (report.properties.iter()).any(|it| it.name == name[0] && it.counterexample.is_some())
+}
+
+#[test]
+fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can_fail() {
+    for model in Model::all() {
+        let (mut detected, mut broken) = (BTreeSet::new(), BTreeSet::new());
+        for (_, flags, _) in model.lines(false) {
+            let line = format!("{} {flags}: ", model.names().command);
+            let listed = ALSO_DETECTED
+                .lines()
+                .filter_map(|it| it.strip_prefix(&line));
+            let own = model.mutant_sizes().into_iter().filter(|it| it.1 == flags);
+            let all = Vec::from_iter(
+                own.map(|it| it.0)
+                    .chain(listed.flat_map(|it| it.split(' '))),
+            );
+            assert!(!all.is_empty(), "{line}has no mutant");
+            for mutant in all {
+                let planted = model
+                    .at(&format!("{flags} --mutant={mutant}"))
+                    .with_early_safety(true);
+                assert!(detects(&planted), "{line}{mutant}");
+                detected.insert(mutant);
+                broken.insert(planted.mutant().unwrap().unwrap().breaks);
+            }
+        }
+        assert_eq!(
+            detected,
+            model.mutants().iter().map(|it| it.mutant).collect()
+        );
+        let claims = model.check().unwrap().exhibit(None).claims().into_iter();
+        let holding = claims.filter(|it| it.expected && it.kind != "sometimes");
+        assert_eq!(broken, holding.map(|it| it.name).collect());
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn each_mutant_is_detected_at_its_default_size_and_each_deep_line_can_fail() {
+    for model in Model::all() {
+        let command = model.names().command;
+        for (mutant, _) in model.mutant_sizes() {
+            assert_eq!(
+                crate::run(&format!("check {command} --mutant {mutant}")).0,
+                1,
+                "{mutant}"
+            );
+        }
+        let mutant = if command == "raft" {
+            "votes-twice"
+        } else {
+            "skips-phase-1"
+        };
+        for (_, flags, _) in model.lines(true).into_iter().skip(model.lines(false).len()) {
+            assert!(
+                detects(&model.at(&format!("{flags} --mutant={mutant}"))),
+                "{flags}"
+            );
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn the_readme_has_the_output_of_the_default_run() {
+    let readme = include_str!("../../README.md");
+    let printed = String::from_utf8(crate::command("").output().unwrap().stdout).unwrap();
+    assert!(
+        printed.contains("Passed") && printed.lines().count() <= 64,
+        "{printed}"
+    );
+    assert!(
+        readme.contains(&format!("```text\n{printed}```")),
+        "{printed}"
+    );
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn json_has_the_lines_of_the_table_and_begins_with_one_of_each_model() {
+    let output = crate::command("--deep --format json").output().unwrap();
+    assert!(output.status.success());
+    let lines = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<Value>();
+    let text = |it: &Value| it.as_str().unwrap().to_owned();
+    let lines = Vec::from_iter(
+        lines
+            .flatten()
+            .map(|it| (text(&it["model"]), text(&it["instance"]))),
+    );
+    let mut expected = BTreeSet::new();
+    for (model, first) in Model::all().iter().zip(&lines) {
+        assert_eq!(first.0, model.names().report);
+        let instances = model
+            .lines(true)
+            .into_iter()
+            .map(|it| format!("actors {}", it.1));
+        expected.extend(instances.map(|it| (first.0.clone(), it.trim_end().to_owned())));
+    }
+    assert_eq!(BTreeSet::from_iter(lines), expected);
+}
