@@ -28,6 +28,13 @@ pub struct Log<C> {
     runs: Runs<C>,
 }
 
+impl<C: Clone> Log<C> {
+    /// Replaces each vote's ballot, for a model checker.
+    pub fn renumber(&mut self, to: &mut dyn FnMut(Ballot) -> Ballot) {
+        self.runs.renumber(to);
+    }
+}
+
 impl<C> Log<C> {
     /// The slot just before the first slot that is still held in memory.
     pub fn begin(&self) -> Slot {

@@ -31,6 +31,16 @@ impl<C> Default for Log<C> {
     }
 }
 
+impl<C: Clone> Log<C> {
+    /// Replaces each term, for a model checker. `to` must preserve their order, and keep term 0.
+    pub fn renumber(&mut self, to: &mut dyn FnMut(Term) -> Term) {
+        for position in [&mut self.begin, &mut self.before, &mut self.last] {
+            position.term = to(position.term);
+        }
+        self.runs.renumber(to);
+    }
+}
+
 impl<C> Log<C> {
     /// Creates an empty log that follows a snapshot. `before` is the snapshot's last position.
     pub fn after(before: Position) -> Self {

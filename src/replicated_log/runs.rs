@@ -183,6 +183,14 @@ impl<C> Runs<C> {
     }
 }
 
+impl<C: Clone> Runs<C> {
+    pub fn renumber(&mut self, to: &mut dyn FnMut(Term) -> Term) {
+        for (_, batch) in &mut self.batches {
+            *batch = Batch::new(to(batch.term()), batch.to_vec());
+        }
+    }
+}
+
 // Equality ignores batch boundaries and entry indices. The log that contains the `Runs` compares
 // the starting index itself.
 

@@ -78,6 +78,11 @@ fn bad_arguments_are_refused_with_their_cause() {
         ),
         ("check paxos --stateright", "--engine stateright-bfs"),
         ("check raft --deaf 4", "--deaf exceeds --servers"),
+        ("check raft --any-terms", "--entries"),
+        (
+            "check raft --any-terms --entries 1 --terms 2",
+            "cannot be used with",
+        ),
         ("check raft --entries 0", "--entries"),
         ("check raft --deep", "--deep extends the default run"),
         ("sample raft --lost-writes --sync-ms 1", "choose either"),

@@ -11,6 +11,9 @@ use serde_json::Value;
 const ALSO_DETECTED: &str = "
 raft --commands=1: votes-twice overwrites-its-log compares-no-terms votes-for-stale-logs commits-alone ignores-commit-index needs-all-servers no-timer-reset refusal-resets-timer slow-heartbeat leaks-window
 raft --rounds --deployed --terms=1 --commands=0 --early-timers: counts-pre-votes
+raft --any-terms --servers=5 --commands=0 --entries=1: counts-a-vote-twice commits-two-copies
+raft --any-terms --entries=2 --single-entries: counts-old-votes elects-the-longest-log figure-8
+multi-paxos --any-ballots --slots=1: keeps-the-old-ballot
 multi-paxos --deployed --commands=0: no-timer-reset refusal-resets-timer slow-heartbeat
 multi-paxos --deployed --ballots=2 --commands=1: leaks-window
 multi-paxos --servers=5 --ballots=1 --commands=1: needs-prepare

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::{Command, ExitCode};
 
 use itertools::Itertools;
-use quorate_checker::{Condition, Fairness, Liveness, ModelCheck, Property};
+use quorate_checker::{AnyRounds, Condition, Fairness, Liveness, ModelCheck, Property};
 use quorate_test_support::status_and_text;
 use stateright::actor::{ActorModelAction::SelectRandom, Envelope};
 
@@ -134,6 +134,7 @@ fn after(it: Check, call: &str) -> Check {
         "interchangeable" => it.interchangeable(0..2),
         "without_symmetry" => it.without_symmetry(),
         "history_key" => it.history_key(|_| ()),
+        "any_rounds" => it.any_rounds(AnyRounds::with_period(1), |it| it),
         "by_rounds" => it.by_rounds(),
         _ => panic!("there is no call {call}"),
     }

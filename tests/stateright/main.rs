@@ -5,6 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use quorate_checker::report::{CheckReport, PropertyReport};
 
 mod actors;
+mod any_rounds;
 mod builder;
 mod command_line;
 mod declarations;

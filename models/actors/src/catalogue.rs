@@ -105,6 +105,14 @@ fn faults(faults: Faults) -> String {
     format!("{}{}", lost.unwrap_or_default(), deaf.unwrap_or_default())
 }
 
+fn rounds(is_any: bool, number: u8, noun: &str) -> String {
+    if is_any {
+        format!("all {noun}s")
+    } else {
+        counted(number, noun)
+    }
+}
+
 fn counted(number: u8, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
@@ -214,7 +222,7 @@ impl Model {
             Self::Raft(Flags { size, .. }) => format!(
                 "{}, {}{}, {}{}{}",
                 counted(size.servers, "server"),
-                counted(size.terms, "term"),
+                rounds(size.any_terms, size.terms, "term"),
                 size.entries
                     .map_or(String::new(), |it| format!(", logs of {it}")),
                 counted(size.commands, "command"),
@@ -224,7 +232,7 @@ impl Model {
             Self::MultiPaxos(flags @ Flags { size, .. }) => format!(
                 "{}, {}{}, {}{}{}",
                 counted(size.servers, "server"),
-                counted(size.ballots, "ballot"),
+                rounds(size.any_ballots, size.ballots, "ballot"),
                 size.slots
                     .map_or(String::new(), |it| format!(", {}", counted(it, "slot"))),
                 counted(size.commands, "command"),

@@ -60,6 +60,7 @@ pub mod multi_paxos;
 pub mod mutants;
 pub mod paxos;
 pub mod raft;
+pub mod renumber;
 mod sampling;
 pub mod settings;
 mod sizes;

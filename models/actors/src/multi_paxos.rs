@@ -34,13 +34,14 @@ use std::time::Duration;
 use clap::Parser;
 use itertools::Itertools;
 use quorate::multi_paxos::{self as paxos, Ballot, Output, Published, Role, Rules, Slot};
-use quorate::protocol::ProcessId;
+use quorate::protocol::{ProcessId, RAISE_MAX};
 use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, Timer};
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
 use quorate_actors::faults::Faults;
+use quorate_actors::renumber::renumbered;
 use quorate_actors::settings::{CLIENT_RETRY, LogSettings, MESSAGE_BYTES_MAX};
-use quorate_checker::{Liveness, ModelCheck, Running};
+use quorate_checker::{AnyRounds, Liveness, ModelCheck, Running};
 use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
@@ -113,7 +114,7 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
     let mut check = check
         .partial_synchrony()
         .resolution(size.settings.resolution())
-        .bound(move |server| target_ballot(server, size) <= size.ballots.into())
+        .bound(move |server| size.any_ballots || target_ballot(server, size) <= size.ballots.into())
         .liveness(
             Liveness::eventually_always(SETTLES, is_settled)
                 .within_without_delays(deadline(size))
@@ -140,7 +141,11 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
     if let Some(most) = size.slots {
         check = check.bound(move |server| server.log.last() <= most.into());
         // A full log disables deliveries, which liveness depends on.
-        check = check.skip([SETTLES, APPLIES].into_iter().filter(|_| !size.rounds));
+        check = check.skip(
+            [SETTLES, APPLIES]
+                .into_iter()
+                .filter(|_| !size.rounds && !size.any_ballots),
+        );
     }
     with_hints(size.faults.add_to(check), size)
 }
@@ -283,6 +288,10 @@ pub struct Size {
     #[arg(long, value_parser = clap::value_parser!(u8).range(1..))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub slots: Option<u8>,
+    /// Check safety for any number of ballots
+    #[arg(long, requires = "slots", conflicts_with_all = ["ballots", "lost_writes"])]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub any_ballots: bool,
     /// Let leaders also send heartbeats before stabilisation
     #[arg(long)]
     pub early_timers: bool,
@@ -325,7 +334,11 @@ fn with_hints(check: Check<MultiPaxos, History>, size: Size) -> Check<MultiPaxos
             |server| server.promised,
             |server| (server.log.clone(), server.commit),
         );
-    if size.rounds {
+    if size.any_ballots {
+        let mut rounds = AnyRounds::with_period(size.servers.into());
+        rounds.jump_max = RAISE_MAX;
+        check.any_rounds(rounds, renumbered)
+    } else if size.rounds {
         check.by_rounds()
     } else {
         check

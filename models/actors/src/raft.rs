@@ -27,20 +27,21 @@
 //! [`replication.rs`]: quorate::raft::replication
 //! [`commitment.rs`]: quorate::raft::commitment
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Parser;
 use itertools::{Itertools, iproduct};
-use quorate::protocol::ProcessId;
+use quorate::protocol::{ProcessId, RAISE_MAX};
 use quorate::raft::{
     self, Entry, Index, Limits, Output, Proposal, Register, Request, Role, Rules, Term, Timer,
 };
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names, renamed};
 use quorate_actors::faults::Faults;
+use quorate_actors::renumber::renumbered;
 use quorate_actors::settings::{CLIENT_RETRY, LogSettings, MESSAGE_BYTES_MAX};
-use quorate_checker::{Liveness, ModelCheck, Running};
+use quorate_checker::{AnyRounds, Liveness, ModelCheck, PerRound, RoundMap, Running};
 use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
@@ -101,7 +102,9 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     let mut check = ModelCheck::erased(model)
         .stop_early(true)
         .actor_names(names)
-        .invariant("Election Safety", |it| it.history(election_safety))
+        .invariant("Election Safety", |it| {
+            it.each_round(|history| &history.leaders, election_safety)
+        })
         .every_change("Leader Append-Only", leader_append_only)
         .invariant("Log Matching", |it| it.each_pair(log, log_matching))
         .invariant("Leader Completeness", |it| {
@@ -123,7 +126,7 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     let mut check = check
         .partial_synchrony()
         .resolution(size.settings.resolution())
-        .bound(move |server| target_term(server) <= size.terms.into())
+        .bound(move |server| size.any_terms || target_term(server) <= size.terms.into())
         .liveness(
             Liveness::eventually_always(SETTLES, is_settled)
                 .within_without_delays(deadline(size))
@@ -151,7 +154,11 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     if let Some(most) = size.entries {
         check = check.bound(move |server| server.log.last().index <= most.into());
         // A full log disables deliveries, which liveness depends on.
-        check = check.skip([SETTLES, APPLIES].into_iter().filter(|_| !size.rounds));
+        check = check.skip(
+            [SETTLES, APPLIES]
+                .into_iter()
+                .filter(|_| !size.rounds && !size.any_terms),
+        );
     }
     with_hints(size.faults.add_to(check), size)
 }
@@ -161,7 +168,7 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
 /// What the servers have reported to the client. A crash does not erase it.
 #[derive(Clone, Debug, Default, Hash, PartialEq)]
 pub struct History {
-    leaders: BTreeSet<(Term, Id)>,
+    leaders: PerRound<Id>,
     /// Maps each committed entry's (index, term) to the lowest term in which a server committed it.
     committed: BTreeMap<(Index, Term), Term>,
 }
@@ -172,7 +179,7 @@ fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Op
     };
     let mut next = history.clone();
     match *output {
-        Output::Leads { term } => _ = next.leaders.insert((term, envelope.src)),
+        Output::Leads { term } => next.leaders.insert(term, envelope.src),
         Output::Committed {
             by,
             term,
@@ -227,8 +234,8 @@ fn target_term(server: &Server) -> Term {
 // Safety (Figure 3)
 
 /// At most one leader is elected in each term.
-fn election_safety(history: &History) -> bool {
-    history.leaders.iter().map(|(term, _)| term).all_unique()
+fn election_safety(leaders: &[&Id]) -> bool {
+    leaders.len() <= 1
 }
 
 /// A leader never overwrites or deletes entries in its log.
@@ -336,6 +343,10 @@ pub struct Size {
     #[arg(long, value_parser = clap::value_parser!(u8).range(1..))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub entries: Option<u8>,
+    /// Check safety for any number of terms
+    #[arg(long, requires = "entries", conflicts_with_all = ["terms", "lost_writes"])]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub any_terms: bool,
     /// Let leaders also send heartbeats before stabilisation
     #[arg(long)]
     pub early_timers: bool,
@@ -360,6 +371,18 @@ pub struct Size {
     pub faults: Faults,
 }
 
+impl History {
+    /// Replaces each term.
+    #[must_use]
+    pub fn renumbered(&self, to: &RoundMap) -> Self {
+        let entry = |(&(index, term), &by)| ((index, to.of(term)), to.of(by));
+        Self {
+            leaders: self.leaders.renumbered(to),
+            committed: self.committed.iter().map(entry).collect(),
+        }
+    }
+}
+
 /// Adds hints that speed up the search. The checker verifies them, so none can cause a wrong pass.
 fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, History> {
     // With `--deployed`, server ids break ties in the pre-vote phase, so the servers are not
@@ -367,7 +390,7 @@ fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, Histor
     if !size.settings.deployed {
         check = check.interchangeable_by(0..usize::from(size.servers), |it| {
             renamed(it).history(|history, to| History {
-                leaders: (history.leaders.iter().map(|(term, id)| (*term, to.of(*id)))).collect(),
+                leaders: history.leaders.map(|id| to.of(*id)),
                 ..history.clone()
             })
         });
@@ -393,7 +416,11 @@ fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, Histor
         // later terms depend on: the logs, the commit indexes and the committed entries.
         .rounds(|server| server.term, |server| (log(server), server.commit))
         .history_key(|history| history.committed.clone());
-    if size.rounds {
+    if size.any_terms {
+        let mut rounds = AnyRounds::with_period(1);
+        rounds.jump_max = RAISE_MAX;
+        check.any_rounds(rounds, |it| renumbered(it).history(History::renumbered))
+    } else if size.rounds {
         check.by_rounds()
     } else {
         check

@@ -129,8 +129,8 @@ pub use reports::samples::{Distribution, Observation, SampleReport, Sampling};
 pub use reports::{presentation, report, shown, svg, tours, words};
 #[doc(inline)]
 pub use search::actors::{
-    Beginning, CheckableActor, IdPermutation, Invariant, Liveness, LivenessOf, PartialSynchrony,
-    Phased, PhasedAction, Renaming, Running, Witness,
+    AnyRounds, Beginning, CheckableActor, IdPermutation, Invariant, Liveness, LivenessOf,
+    PartialSynchrony, PerRound, Phased, PhasedAction, Renaming, RoundMap, Running, Witness,
 };
 #[doc(inline)]
 pub use search::as_stateright::{AsStateright, PROPERTIES_MAX};

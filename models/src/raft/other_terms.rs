@@ -2,10 +2,8 @@
 
 use itertools::Itertools;
 use quorate::protocol::{Driver, Protocol};
-use quorate::raft::{
-    Batch, Durable, Entries, Entry, Log, Message, Output, Position, Raft, Record, Register, State,
-    StateMachine, Term,
-};
+use quorate::raft::{Durable, Message, Raft, Record, Register, State, StateMachine, Term};
+use quorate_actors::renumber::Renumber;
 
 use crate::mutant::Like;
 use crate::other_words::hold_back_in_other_words;
@@ -83,7 +81,7 @@ pub(super) fn renamed_process<P: Like<Raft<Register>>>(
             &mut (&mut *rename),
             |record, rename| renamed_record(record, *rename),
             |message, rename| renamed_message(message, *rename),
-            |output, rename| renamed_output(output, *rename),
+            |output, rename| renamed(output, *rename),
         );
         let state = renamed_state(&driver.state, rename);
         Driver { state, hold_back }
@@ -95,65 +93,24 @@ pub(super) fn renamed_process<P: Like<Raft<Register>>>(
     }
 }
 
+/// Renames a value whose first term is a current one. Its other terms are those of entries.
+fn renamed<T: Renumber>(value: &T, rename: Rename<'_>) -> T {
+    let mut is_first = true;
+    value.renumbered(&mut |term| match std::mem::take(&mut is_first) {
+        true => rename(Kind::Current, term),
+        false if term == 0 => 0,
+        false => rename(Kind::OfEntry, term),
+    })
+}
+
 /// Returns a copy of a server's volatile state, with `rename` applied to its term numbers.
 pub fn renamed_state<M: StateMachine>(knows: &State<M>, rename: Rename<'_>) -> State<M> {
-    State {
-        term: rename(Kind::Current, knows.term),
-        log: renamed_log(&knows.log, rename),
-        ..knows.clone()
-    }
+    renamed(knows, rename)
 }
 
 /// Returns a copy of a server's durable state, with `rename` applied to its term numbers.
 pub fn renamed_durable<M: StateMachine>(durable: &Durable<M>, rename: Rename<'_>) -> Durable<M> {
-    Durable {
-        term: rename(Kind::Current, durable.term),
-        log: renamed_log(&durable.log, rename),
-        ..durable.clone()
-    }
-}
-
-fn renamed_log<C: Clone>(log: &Log<C>, rename: Rename<'_>) -> Log<C> {
-    let mut renamed = Log::after(log.before());
-    for (term, entry) in log.entries() {
-        let term = rename(Kind::OfEntry, term);
-        renamed.append(Batch::new(term, vec![Entry::clone(entry)]));
-    }
-    renamed
-}
-
-fn renamed_entries<C: Clone>(entries: &Entries<C>, rename: Rename<'_>) -> Entries<C> {
-    let mut log = Log::default();
-    log.extend(entries);
-    let renamed = renamed_log(&log, rename);
-    renamed.slice(1, usize::MAX, |_| 0).0
-}
-
-fn renamed_position(position: Position, rename: Rename<'_>) -> Position {
-    let Position { term, index } = position;
-    match index {
-        0 => position,
-        _ => Position {
-            term: rename(Kind::OfEntry, term),
-            index,
-        },
-    }
-}
-
-fn renamed_output(output: &Output<Register>, rename: Rename<'_>) -> Output<Register> {
-    let mut output = output.clone();
-    match &mut output {
-        Output::Leads { term } => *term = rename(Kind::Current, *term),
-        Output::Committed { by, term, .. } => {
-            *by = rename(Kind::Current, *by);
-            *term = rename(Kind::OfEntry, *term);
-        }
-        Output::Compacted { last } | Output::Malformed { last } => {
-            *last = renamed_position(*last, rename);
-        }
-        _ => {}
-    }
-    output
+    renamed(durable, rename)
 }
 
 /// Returns a copy of a disk record, with `rename` applied to its term numbers.
@@ -161,7 +118,7 @@ pub fn renamed_record<M: StateMachine>(record: &Record<M>, rename: Rename<'_>) -
     let mut record = record.clone();
     match &mut record {
         Record::Term { term, .. } => *term = rename(Kind::Current, *term),
-        Record::Append { entries, .. } => *entries = renamed_entries(entries, rename),
+        Record::Append { entries, .. } => entries.renumber(&mut |it| rename(Kind::OfEntry, it)),
         Record::Snapshot { .. } | Record::Committed { .. } => {}
     }
     record
@@ -169,33 +126,5 @@ pub fn renamed_record<M: StateMachine>(record: &Record<M>, rename: Rename<'_>) -
 
 /// Returns a copy of `message`, with `rename` applied to its term numbers.
 pub fn renamed_message<M: StateMachine>(message: &Message<M>, rename: Rename<'_>) -> Message<M> {
-    let mut message = message.clone();
-    match &mut message {
-        Message::RequestVote { term, last }
-        | Message::RequestPreVote { term, last }
-        | Message::RequestVoteInTransfer { term, last }
-        | Message::Commit { term, last, .. } => {
-            *term = rename(Kind::Current, *term);
-            *last = renamed_position(*last, rename);
-        }
-        Message::AppendEntries {
-            term,
-            previous,
-            entries,
-            ..
-        } => {
-            *term = rename(Kind::Current, *term);
-            *previous = renamed_position(*previous, rename);
-            *entries = renamed_entries(entries, rename);
-        }
-        Message::Vote { term, .. }
-        | Message::PreVote { term, .. }
-        | Message::Appended { term, .. }
-        | Message::NotAppended { term, .. }
-        | Message::InstallSnapshot { term, .. }
-        | Message::Received { term, .. }
-        | Message::TimeoutNow { term }
-        | Message::StaleTerm { term } => *term = rename(Kind::Current, *term),
-    }
-    message
+    renamed(message, rename)
 }

@@ -239,6 +239,8 @@ fn note_unused_flags(matches: &ArgMatches) {
         "rounds",
         "entries",
         "slots",
+        "any_terms",
+        "any_ballots",
         "lost_writes",
         "deaf",
     ]

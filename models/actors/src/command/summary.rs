@@ -19,7 +19,8 @@ const LEGEND: &str = "✓ is exhaustive, and ≈ is sampled. \"Safe\" holds whil
     a minority of servers or acceptors stays down. Its time is the exact worst case if messages \
     take no time. Raft and Multi-Paxos have the options of deployed nodes, such as Pre-Vote, \
     except where a line checks the paper's \"plain\" protocol. A \"deaf\" server still sends, but \
-    receives nothing.";
+    receives nothing. \"All terms\" or ballots assumes that the code only compares them, which the \
+    search tests.";
 const MORE: &str = "`check MODEL` and `sample MODEL` have details. `--deep` adds larger sizes.";
 
 /// The number of random runs for each beginning of a sampled line, without and with slow disks.

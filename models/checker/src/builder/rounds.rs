@@ -5,7 +5,10 @@ use std::hash::Hash;
 
 use super::ModelCheck;
 use super::runner::NEEDS_HINTS;
-use crate::search::actors::{CheckableActor, PartialSynchrony, RoundHints, reader};
+use crate::search::actors::{
+    AnyRounds, CheckableActor, PartialSynchrony, Renaming, Renumbering, RoundHints, RoundMap,
+    reader,
+};
 use crate::search::erased::ErasedState;
 
 impl<A, C, H> ModelCheck<PartialSynchrony<A, C, H>>
@@ -25,8 +28,10 @@ where
         round: impl Fn(&A::State) -> u64 + Send + Sync + 'static,
         key: impl Fn(&A::State) -> K + Send + Sync + 'static,
     ) -> Self {
-        let history_key = self.check.scopes.rounds.take().map(|it| it.history_key);
+        let earlier = self.check.scopes.rounds.take();
+        let (history_key, renumbering) = earlier.map(|it| (it.history_key, it.renumbering)).unzip();
         self.check.scopes.rounds = Some(RoundHints {
+            renumbering: renumbering.flatten(),
             round: reader(round),
             key: reader(move |state| ErasedState::new(key(state))),
             history_key: history_key
@@ -77,5 +82,36 @@ where
         assert!(self.check.scopes.rounds.is_some(), "{NEEDS_HINTS}");
         self.choices.flags.rounds = Some(true);
         self
+    }
+
+    /// Like [`by_rounds`](Self::by_rounds), but covers any number of rounds. The model must not bound
+    /// its rounds. It must bound everything else, such as the length of its logs, and begin in round
+    /// 0.
+    ///
+    /// `renumber` says how to replace every round in the model's values, for example
+    /// `|it| it.state(|own, to| State { term: to.of(own.term), ..*own })`. Use a
+    /// [`PerRound`](crate::PerRound) for the part of the history that grows with each round.
+    ///
+    /// The verdict assumes that the code only compares rounds, and that it creates a round only to
+    /// enter it, above every round that the step has seen. The search tests this by repeating each
+    /// step with other numbers. If a test fails, or if `renumber` omits a round that matters, the
+    /// properties are undecided. No test can exclude a rule for one particular number.
+    ///
+    /// # Panics
+    ///
+    /// If [`rounds`](Self::rounds) has not been called, or if the period is not from 1 to 64.
+    #[track_caller]
+    pub fn any_rounds(
+        mut self,
+        settings: AnyRounds,
+        renumber: impl FnOnce(Renaming<A, H, RoundMap>) -> Renaming<A, H, RoundMap>,
+    ) -> Self {
+        assert!(
+            (1..=64).contains(&settings.period),
+            "the period must be from 1 to 64"
+        );
+        let hints = self.check.scopes.rounds.as_mut().expect(NEEDS_HINTS);
+        hints.renumbering = Some(Renumbering::new(settings, renumber));
+        self.by_rounds()
     }
 }

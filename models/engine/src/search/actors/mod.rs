@@ -45,6 +45,7 @@ mod verdicts;
 
 pub use full::{explore_actors, explore_timed};
 pub use model::renaming::{IdPermutation, Renaming};
+pub use model::renumbering::{AnyRounds, PerRound, Renumbering, RoundMap};
 pub use model::scopes::{Clause, Invariant, RoundHints, Scopes, Witness, reader};
 pub use model::types::{Action, CheckableActor, History, Host};
 pub use model::{

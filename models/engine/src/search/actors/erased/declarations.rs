@@ -47,13 +47,13 @@ fn erased_liveness<A: CheckableActor>(it: Liveness<A>) -> Liveness<ErasedActor> 
     }
 }
 
-fn erased_renaming<A: CheckableActor, H: History + 'static>(
-    it: Renaming<A, H>,
-) -> Renaming<ErasedActor, ErasedState> {
-    fn erased<T: 'static, V: Value + ?Sized>(
-        rename: Rename<T>,
+pub fn erased_renaming<A: CheckableActor, H: History + 'static, By: 'static>(
+    it: Renaming<A, H, By>,
+) -> Renaming<ErasedActor, ErasedState, By> {
+    fn erased<T: 'static, V: Value + ?Sized, By: 'static>(
+        rename: Rename<T, By>,
         erase: fn(T) -> Erased<V>,
-    ) -> Rename<Erased<V>> {
+    ) -> Rename<Erased<V>, By> {
         Arc::new(move |value, to| erase(rename(value.revealed(), to)))
     }
     Renaming {

@@ -17,7 +17,9 @@ use crate::search::erased::{ErasedState, Key};
 mod declarations;
 mod values;
 
-pub use declarations::{erased_fairness, erased_representative, phased_representative};
+pub use declarations::{
+    erased_fairness, erased_renaming, erased_representative, phased_representative,
+};
 use values::{erased_commands, map_network, stepped, with_revealed};
 
 pub type ErasedActors = ActorModel<ErasedActor, ErasedActor, ErasedState>;

@@ -22,7 +22,7 @@ use crate::search::FingerprintBits::Bits128;
 use crate::search::actors::Declined;
 use crate::search::actors::erased::{Action, ErasedActor, State, Synchrony};
 use crate::search::actors::model::Mark;
-use crate::search::actors::model::renaming::{IdPermutation, Renaming};
+use crate::search::actors::model::renaming::Renaming;
 use crate::search::actors::model::span::Span;
 use crate::search::actors::model::step::{Effects, Own};
 use crate::search::erased::{ErasedState, Key};
@@ -64,10 +64,10 @@ fn local_of(state: &State, actor: usize) -> Local<ErasedActor> {
     }
 }
 
-fn renamed(
+fn renamed<By>(
     local: &Local<ErasedActor>,
-    renaming: &Renaming<ErasedActor, ErasedState>,
-    to: &IdPermutation,
+    renaming: &Renaming<ErasedActor, ErasedState, By>,
+    (to, actor): (&By, usize),
 ) -> Local<ErasedActor> {
     let (mut timers, mut choices) = (Timers::new(), local.choices.clone());
     for timer in local.timers.iter() {
@@ -78,7 +78,7 @@ fn renamed(
     }
     let spans = (local.spans.iter()).map(|(timer, span)| ((renaming.timer)(timer, to), *span));
     Local {
-        actor: to.0[local.actor],
+        actor,
         state: Arc::new((renaming.state)(&local.state, to)),
         timers,
         is_crashed: local.is_crashed,
@@ -319,26 +319,37 @@ impl IdModel {
     }
 
     pub fn renamed(&mut self, part: Part, id: Id, by: &Generator) -> Id {
-        let (renaming, parts) = (&self.model.interchangeable[by.set].1, &mut self.parts);
-        let to = &by.map;
+        let renaming = self.model.interchangeable[by.set].1.clone();
+        self.converted((part, id), (&renaming, &by.map), &|it| by.map.of(it))
+    }
+
+    /// Applies `renaming` to a value, and `moved` to the actors that the value belongs to.
+    pub fn converted<By>(
+        &mut self,
+        (part, id): (Part, Id),
+        (renaming, to): (&Renaming<ErasedActor, ErasedState, By>, &By),
+        moved: &dyn Fn(actor::Id) -> actor::Id,
+    ) -> Id {
+        let parts = &mut self.parts;
         match part {
-            Part::Local => parts
-                .locals
-                .intern(renamed(parts.locals.get(id), renaming, to)),
+            Part::Local => {
+                let own = parts.locals.get(id);
+                (parts.locals).intern(renamed(own, renaming, (to, moved(own.actor.into()).into())))
+            }
             Part::History => {
                 (parts.histories).intern((renaming.history)(parts.histories.get(id), to))
             }
             Part::Envelope => {
                 let Envelope { src, dst, msg } = parts.envelopes.get(id);
-                let (src, dst, msg) = (to.of(*src), to.of(*dst), (renaming.message)(msg, to));
+                let (src, dst, msg) = (moved(*src), moved(*dst), (renaming.message)(msg, to));
                 parts.envelopes.intern(Envelope { src, dst, msg })
             }
             Part::Action => parts.actions.intern(match parts.actions.get(id).clone() {
                 ActorModelAction::Timeout(actor, timer) => {
-                    ActorModelAction::Timeout(to.of(actor), (renaming.timer)(&timer, to))
+                    ActorModelAction::Timeout(moved(actor), (renaming.timer)(&timer, to))
                 }
                 ActorModelAction::SelectRandom { actor, key, random } => {
-                    let (actor, random) = (to.of(actor), (renaming.random)(&random, to));
+                    let (actor, random) = (moved(actor), (renaming.random)(&random, to));
                     ActorModelAction::SelectRandom { actor, key, random }
                 }
                 _ => unreachable!("only timeouts and choices have ids"),
@@ -355,6 +366,16 @@ impl IdModel {
             Part::Action => self.parts.actions.hash(id),
         };
         hash as u64
+    }
+
+    /// The text of a value.
+    pub fn show(&self, part: Part, id: Id) -> String {
+        match part {
+            Part::Local => format!("{:?}", self.parts.locals.get(id).state),
+            Part::History => format!("{:?}", self.parts.histories.get(id)),
+            Part::Envelope => format!("{:?}", self.parts.envelopes.get(id).msg),
+            Part::Action => format!("{:?}", self.parts.actions.get(id)),
+        }
     }
 
     pub fn storage_hash(&self, local: Id) -> u64 {

@@ -325,7 +325,7 @@ impl Cache {
         own
     }
 
-    pub(super) fn evaluate_step(&self, from: Id, outcome: Outcome) -> Outcome {
+    pub fn evaluate_step(&self, from: Id, outcome: Outcome) -> Outcome {
         let [before, after] = [from, outcome.local].map(|it| self.model.state(it));
         let violated = witnessed(&self.properties.clauses, |_, it| {
             matches!(it, Clause::Step(is_witness)

@@ -25,6 +25,7 @@ mod liveness;
 pub mod network;
 mod properties;
 pub mod renaming;
+pub mod renumbering;
 mod restrictions;
 pub mod scopes;
 pub mod span;

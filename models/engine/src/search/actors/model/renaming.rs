@@ -23,23 +23,30 @@ impl IdPermutation {
     }
 }
 
-pub(crate) type Rename<T> = Arc<dyn Fn(&T, &IdPermutation) -> T + Send + Sync>;
+pub(crate) type Rename<T, By> = Arc<dyn Fn(&T, &By) -> T + Send + Sync>;
 
 /// The functions that rename actor ids in a model's states, messages and other values, for
-/// `ModelCheck::interchangeable_by`. Each defaults to the identity.
+/// `ModelCheck::interchangeable_by`. Each defaults to the identity. With a
+/// [`RoundMap`](super::renumbering::RoundMap) as `By`, they replace rounds instead of ids.
 #[derive_where(Clone)]
 #[must_use = "pass it to `ModelCheck::interchangeable_by`"]
-pub struct Renaming<A: Actor, H> {
-    pub(crate) state: Rename<A::State>,
-    pub(crate) message: Rename<A::Msg>,
-    pub(crate) timer: Rename<A::Timer>,
-    pub(crate) storage: Rename<A::Storage>,
-    pub(crate) random: Rename<A::Random>,
-    pub(crate) history: Rename<H>,
+pub struct Renaming<A: Actor, H, By = IdPermutation> {
+    pub(crate) state: Rename<A::State, By>,
+    pub(crate) message: Rename<A::Msg, By>,
+    pub(crate) timer: Rename<A::Timer, By>,
+    pub(crate) storage: Rename<A::Storage, By>,
+    pub(crate) random: Rename<A::Random, By>,
+    pub(crate) history: Rename<H, By>,
 }
 
 impl<A: Actor, H: Clone> Default for Renaming<A, H> {
     fn default() -> Self {
+        Self::identity()
+    }
+}
+
+impl<A: Actor, H: Clone, By> Renaming<A, H, By> {
+    pub(crate) fn identity() -> Self {
         Self {
             state: Arc::new(|it, _| it.clone()),
             message: Arc::new(|it, _| it.clone()),
@@ -56,7 +63,7 @@ macro_rules! setters {
         $(#[$doc])*
         pub fn $field(
             mut self,
-            rename: impl Fn(&$value, &IdPermutation) -> $value + Send + Sync + 'static,
+            rename: impl Fn(&$value, &By) -> $value + Send + Sync + 'static,
         ) -> Self {
             self.$field = Arc::new(rename);
             self
@@ -64,7 +71,7 @@ macro_rules! setters {
     )*};
 }
 
-impl<A: Actor, H> Renaming<A, H> {
+impl<A: Actor, H, By> Renaming<A, H, By> {
     setters! {
         /// Replaces the ids in an actor's state.
         state: A::State,
@@ -79,7 +86,9 @@ impl<A: Actor, H> Renaming<A, H> {
         /// Replaces the ids in the model's history variable.
         history: H,
     }
+}
 
+impl<A: Actor, H> Renaming<A, H> {
     #[doc(hidden)]
     pub fn by_rewrite() -> Self
     where
@@ -105,7 +114,7 @@ impl<A: Actor, H> Renaming<A, H> {
     }
 }
 
-impl<A: Actor, H> Debug for Renaming<A, H> {
+impl<A: Actor, H, By> Debug for Renaming<A, H, By> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Renaming").finish_non_exhaustive()
     }

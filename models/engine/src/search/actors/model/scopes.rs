@@ -9,6 +9,7 @@ use std::sync::Arc;
 use itertools::Itertools;
 use stateright::Model;
 
+use super::renumbering::Renumbering;
 use crate::properties::Property;
 use crate::search::erased::ErasedState;
 
@@ -205,6 +206,8 @@ pub struct RoundHints {
     pub round: Reader<Round>,
     pub key: Reader<ErasedState>,
     pub history_key: Reader<ErasedState>,
+    /// Set if the search must cover any number of rounds.
+    pub renumbering: Option<Renumbering>,
 }
 
 /// Records which parts of a state each property of an `ActorModel` reads.

@@ -103,8 +103,8 @@ impl Guide {
             Target::Property(index) => (Vec::new(), 1 << index),
         };
         let (mut sources, mut queue, mut evaluated) = (Vec::<Vec<_>>::new(), VecDeque::new(), 0);
-        let mut expansions_max = usize::MAX;
-        while own.search.expanded < expansions_max && own.expand(steps)? {
+        let (mut expansions_max, pooled) = (usize::MAX, steps.cross_round_messages);
+        while own.search.expanded < expansions_max && own.expand(steps, pooled)? {
             if own.search.expanded.is_multiple_of(CHUNK) && monitor.limit(0, 0).is_some() {
                 return Ok(());
             }

@@ -11,8 +11,10 @@
 //!
 //! A round begins in a *start state*: one key for each actor and one for the history. The module
 //! `round_search` explores one round from there. Each combination of keys reached is a start state
-//! of the next round. The module `pass` loops over the rounds, and `confirm` finds real runs.
+//! of the next round. The module `pass` loops over the rounds, and `confirm` finds real runs. If
+//! the model has no bound on its rounds, `any` replaces that loop.
 
+mod any;
 mod confirm;
 mod keys;
 mod pass;
@@ -64,14 +66,24 @@ pub fn search(
     let unscoped = joint.fold(plan.properties.unscoped, |all, it| all | it.0);
     let mut results = Results::new(plan.methods.len());
     results.decide(unscoped, &Finding::Open(NO_SCOPE.to_owned(), None));
-    let mut end = End::Exhausted;
-    for merges in [true, false] {
-        if end == End::Exhausted && results.open != 0 {
-            end = Pass::new((plan, &monitor, publish), own, &mut results, merges).run(workers)?;
+    let searched = if let Some(renumbering) = &hints.renumbering {
+        any::search(
+            (plan, &monitor, publish),
+            (own, workers),
+            results,
+            renumbering,
+        )?
+    } else {
+        let mut end = End::Exhausted;
+        for merges in [true, false] {
+            if end == End::Exhausted && results.open != 0 {
+                end =
+                    Pass::new((plan, &monitor, publish), own, &mut results, merges).run(workers)?;
+            }
         }
-    }
+        results.searched(end, &monitor)
+    };
     cache.group.check()?;
-    let searched = results.searched(end, &monitor);
     settings
         .options
         .progress

@@ -17,7 +17,7 @@ use crate::properties::{End, Progress};
 use crate::search::actors::Declined;
 use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::table::Id;
-use crate::search::actors::ids::{Part, locals};
+use crate::search::actors::ids::{Part, Tuple, locals};
 use crate::search::actors::model::scopes::Round;
 use crate::search::actors::phases::{Publish, Searched};
 use crate::search::actors::plan::{Plan, mask};
@@ -28,9 +28,7 @@ use crate::search::subsumption::map_chunks;
 use crate::search::synchronous::{Mask, each};
 
 /// A round is searched once per start state. At most this many searches form one parallel batch.
-const BATCH: usize = 256;
-/// A search checks its resource limits each time it has expanded this many states.
-const CHECK_EVERY: usize = 1024;
+pub const BATCH: usize = 256;
 
 /// A step in one round (a term or ballot) may send a new message that belongs to an earlier round.
 /// The earlier round must then be searched again. That could go on forever, so the search gives up
@@ -38,10 +36,10 @@ const CHECK_EVERY: usize = 1024;
 const RETURNS_MAX: usize = 64;
 
 pub struct Results {
-    findings: Vec<Finding<Script>>,
+    pub findings: Vec<Finding<Script>>,
     /// The properties that are still undecided.
     pub open: Mask,
-    witnessed: Mask,
+    pub witnessed: Mask,
     progress: Progress,
     tuples: usize,
     finished: Option<Round>,
@@ -62,6 +60,15 @@ impl Results {
     pub fn decide(&mut self, properties: Mask, finding: &Finding<Script>) {
         each(properties).for_each(|it| self.findings[it] = finding.clone());
         self.open &= !properties;
+    }
+
+    /// Adds the counts of one search of a round.
+    pub fn count(&mut self, added: Progress, tuples: usize) -> Progress {
+        self.progress.unique += added.unique;
+        self.progress.generated += added.generated;
+        self.progress.depth = self.progress.depth.max(added.depth);
+        self.tuples += tuples;
+        self.progress
     }
 
     pub fn searched(&self, end: End, monitor: &Monitor<'_>) -> Searched {
@@ -126,6 +133,8 @@ pub struct Pass<'a> {
     own: &'a mut Worker,
     results: &'a mut Results,
     merges: bool,
+    /// The last round to search, if the model has no bound on its rounds.
+    last: Option<Round>,
     pool: Pool,
     recorder: Recorder,
     layers: Vec<Layer>,
@@ -155,6 +164,7 @@ impl<'a> Pass<'a> {
             own,
             results,
             merges,
+            last: None,
             pool,
             recorder,
             layers,
@@ -197,6 +207,18 @@ impl<'a> Pass<'a> {
             }
         }
         Ok(end)
+    }
+
+    /// Searches the rounds up to `last`, or until each open property has a run, and proves nothing.
+    /// Returns one tuple for each start.
+    pub fn up_to(mut self, last: Round, workers: &mut [Worker]) -> Result<Vec<Tuple>, Declined> {
+        self.last = Some(last);
+        self.search_rounds(workers)?;
+        let starts = self.layers.iter().map(|it| &it.starts.tuples);
+        let all = starts.flat_map(|it| (0..it.len()).map(|at| it.get(at as u32)));
+        Ok(all
+            .map(|it| map_tuple(it, |_, id| self.own.cache.first_member(id)))
+            .collect())
     }
 
     /// Checks that steps from different rounds commute in their effect on the history variable. The
@@ -253,7 +275,7 @@ impl<'a> Pass<'a> {
                 self.results.finished = self.results.finished.max(searched);
                 self.histories = self.own.cache.model.histories();
             }
-            let Some(round) = next else {
+            let Some(round) = next.filter(|it| self.last.is_none_or(|last| *it <= last)) else {
                 return Ok(End::Exhausted);
             };
             pending.extend(
@@ -334,20 +356,14 @@ impl<'a> Pass<'a> {
                 self.own.cache.group.check()?;
                 each(visit.suspected & self.results.open)
                     .try_for_each(|it| self.confirm(layer, done, it))?;
-                let is_found = self
-                    .plan
-                    .is_ended_by(self.results.witnessed, self.monitor.settings);
                 let Results {
-                    progress, tuples, ..
-                } = self.results;
-                (progress.unique, progress.generated) = (
-                    progress.unique + visit.progress.unique,
-                    progress.generated + visit.progress.generated,
-                );
-                (progress.depth, *tuples) = (
-                    progress.depth.max(visit.progress.depth),
-                    *tuples + visit.tuples,
-                );
+                    open, witnessed, ..
+                } = *self.results;
+                let is_found = match self.last {
+                    Some(_) => open == 0 && witnessed != 0,
+                    None => self.plan.is_ended_by(witnessed, self.monitor.settings),
+                };
+                self.results.count(visit.progress, visit.tuples);
                 if let end @ Some(_) = is_found.then_some(End::Found).or_else(|| self.limit()) {
                     return Ok(end);
                 }
@@ -379,22 +395,11 @@ impl<'a> Pass<'a> {
         let (monitor, merges, first_stopped) =
             (self.monitor, self.merges, AtomicUsize::new(usize::MAX));
         map_chunks(all, (&batch.collect_vec(), 1), |steps, index| {
-            let (mut own, mut limit) = (
-                RoundSearch::new(steps, starts.tuples.get(index[0] as u32), merges)?,
-                None,
-            );
-            while own.suspected & urgent == 0
-                && limit.is_none()
-                && index[0] < first_stopped.load(Relaxed)
-                && own.expand(steps)?
-            {
-                if own.search.expanded % CHECK_EVERY == 0 {
-                    monitor.count(CHECK_EVERY);
-                    limit = monitor
-                        .limit(own.search.progress.unique, 0)
-                        .or(own.search.is_full().then_some(End::Memory));
-                }
-            }
+            let mut own = RoundSearch::new(steps, starts.tuples.get(index[0] as u32), merges)?;
+            let (pooled, may_continue) = (steps.cross_round_messages, || {
+                index[0] < first_stopped.load(Relaxed)
+            });
+            let limit = own.run((steps, pooled), (urgent, monitor), &may_continue)?;
             let (search, Worker { cache, keys, .. }) = (&own.search, &mut *steps.worker);
             let ends = (search.progress.frontier == 0).then(|| {
                 let mut ends = Lists::default();

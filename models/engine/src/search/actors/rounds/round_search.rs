@@ -4,14 +4,18 @@
 use itertools::Itertools;
 
 use super::keys::map_tuple;
-use super::steps::RoundSteps;
+use crate::properties::End;
 use crate::search::actors::Declined;
 use crate::search::actors::asynchronous::bits;
 use crate::search::actors::asynchronous::moves::{Moves, Space, StepId};
 use crate::search::actors::asynchronous::subsumption::{Parent, Subsumption, TupleId};
 use crate::search::actors::ids::table::Id;
-use crate::search::actors::ids::{at, locals};
+use crate::search::actors::ids::{Cache, at, locals};
+use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
+
+/// A search checks its resource limits each time it has expanded this many states.
+const CHECK_EVERY: usize = 1024;
 
 pub struct RoundSearch {
     pub search: Subsumption,
@@ -28,7 +32,7 @@ pub struct RoundSearch {
 }
 
 impl RoundSearch {
-    pub fn new(steps: &mut RoundSteps<'_>, start: &[Id], merges: bool) -> Result<Self, Declined> {
+    pub fn new(steps: &mut dyn Space, start: &[Id], merges: bool) -> Result<Self, Declined> {
         let mut search =
             Subsumption::new(steps.cache(), Moves::new(locals(start).len()), (start, &[]));
         search.merges = merges;
@@ -43,8 +47,29 @@ impl RoundSearch {
         })
     }
 
-    /// Expands the next state. Returns `false` if no state is left.
-    pub fn expand(&mut self, steps: &mut RoundSteps<'_>) -> Result<bool, Declined> {
+    /// Expands states until none is left, a property in `urgent` is suspected, or `may_continue` is
+    /// false. Returns the limit that has stopped the search, if any.
+    pub fn run(
+        &mut self,
+        (steps, pooled): (&mut dyn Space, &[Vec<Id>]),
+        (urgent, monitor): (Mask, &Monitor<'_>),
+        may_continue: &dyn Fn() -> bool,
+    ) -> Result<Option<End>, Declined> {
+        while self.suspected & urgent == 0 && may_continue() && self.expand(steps, pooled)? {
+            if self.search.expanded.is_multiple_of(CHECK_EVERY) {
+                monitor.count(CHECK_EVERY);
+                let limit = monitor.limit(self.search.progress.unique, 0);
+                if let end @ Some(_) = limit.or(self.search.is_full().then_some(End::Memory)) {
+                    return Ok(end);
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Expands the next state. Returns `false` if no state is left. `pooled` has the messages of
+    /// other rounds.
+    pub fn expand(&mut self, steps: &mut dyn Space, pooled: &[Vec<Id>]) -> Result<bool, Declined> {
         if !self.search.next(steps, &mut self.parent) {
             return Ok(false);
         }
@@ -57,7 +82,7 @@ impl RoundSearch {
                 if !std::mem::replace(at(&mut self.is_taken, step.step), true)
                     || id.is_power_of_two()
                 {
-                    self.check_boundary(steps, id.is_power_of_two())?;
+                    self.check_boundary(steps.cache(), pooled, id.is_power_of_two())?;
                 }
             }
             self.edges.push((step.step, id));
@@ -76,15 +101,16 @@ impl RoundSearch {
     /// tests a sample of the successors, and abandons the search if one is outside the boundary.
     fn check_boundary(
         &self,
-        steps: &mut RoundSteps<'_>,
+        cache: &mut Cache,
+        pooled: &[Vec<Id>],
         has_network: bool,
     ) -> Result<(), Declined> {
-        let (search, cache) = (&self.search, &mut steps.worker.cache);
+        let search = &self.search;
         let tuple = map_tuple(&search.tuple, |_, id| cache.first_member(id));
         let slots = bits::members(&search.network);
         let envelopes = slots
             .map(|it| search.moves.envelopes[it as usize])
-            .chain(steps.cross_round_messages.iter().flatten().copied())
+            .chain(pooled.iter().flatten().copied())
             .take_while(|_| has_network)
             .collect_vec();
         match cache.model.evaluate((&tuple, &envelopes), &[], 0) {

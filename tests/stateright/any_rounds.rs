@@ -1,0 +1,294 @@
+//! The search for any number of rounds, compared with bounded searches.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use itertools::iproduct;
+use quorate::raft::{Position, Rules};
+use quorate_actors::renumber::renumbered;
+use quorate_actors::{multi_paxos, mutants::Code, raft};
+use quorate_checker::report::CheckReport;
+use quorate_checker::{AnyRounds, ModelCheck, PartialSynchrony, PerRound};
+use stateright::actor::{Actor, ActorModel, Id, Network, Out, model_timeout};
+
+use crate::assert_contains;
+
+/// A state or a message: a round, an earlier round that it remembers, and a phase or a kind.
+type Value = (u64, u64, u8);
+/// The lowest round in which a message of kind 2 was sent, and the senders of kind 1 in each round.
+type History = (Option<u64>, PerRound<Id>);
+type Model = ActorModel<Random, (), History>;
+
+/// An actor whose reaction is a random function of its phase, the message's kind and the order of
+/// their rounds. An old message may therefore matter in only one order.
+#[derive(Clone)]
+struct Random {
+    seed: u64,
+    period: u64,
+    /// Breaks a condition after a timeout.
+    quirk: fn(&mut Value),
+}
+
+impl Actor for Random {
+    type Msg = Value;
+    type State = Value;
+    type Timer = ();
+    type Random = ();
+    type Storage = ();
+
+    fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> Value {
+        out.set_timer((), model_timeout());
+        (0, 0, 0)
+    }
+
+    fn on_timeout(&self, id: Id, own: &mut Cow<Value>, (): &(), out: &mut Out<Self>) {
+        let (me, own) = (usize::from(id), own.to_mut());
+        own.0 += 1 + (me as u64 + own.0) % self.period;
+        (self.quirk)(own);
+        out.send(Id::from(1 - me), (own.0, own.1, 0));
+        out.set_timer((), model_timeout());
+    }
+
+    fn on_msg(
+        &self,
+        _: Id,
+        own: &mut Cow<Value>,
+        src: Id,
+        (round, old, kind): Value,
+        out: &mut Out<Self>,
+    ) {
+        let orders =
+            [round.cmp(&own.0), round.cmp(&own.1), old.cmp(&own.1)].map(|it| (it as i8 + 1) as u8);
+        let case = orders
+            .into_iter()
+            .chain([kind, own.2])
+            .fold(self.seed, |all, it| 3 * all + u64::from(it));
+        let (mut random, own) = (fastrand::Rng::with_seed(case), own.to_mut());
+        own.0 = own.0.max(round);
+        match random.u8(..if round < own.0 { 40 } else { 8 }) {
+            0 => own.2 = (own.2 + 1) % 3,
+            1 => own.1 = own.0,
+            2 | 3 => out.send(src, (own.0, own.1, random.u8(1..3))),
+            4 if round == own.0 => own.1 = old,
+            _ => {}
+        }
+    }
+}
+
+fn model(seed: u64, quirk: fn(&mut Value)) -> Model {
+    let actor = Random {
+        seed: seed << 16,
+        period: 1 + seed % 2,
+        quirk,
+    };
+    let model = Model::new((), History::default()).actors([actor.clone(), actor]);
+    let model = model.init_network(Network::new_unordered_duplicating([]));
+    model.record_msg_out(|_, history, it| {
+        let mut next = history.clone();
+        match it.msg.2 {
+            1 => next.1.insert(it.msg.0, it.src),
+            2 => next.0 = next.0.into_iter().chain([it.msg.0]).min(),
+            _ => return None,
+        }
+        Some(next)
+    })
+}
+
+fn check(model: Model) -> ModelCheck<PartialSynchrony<Random, (), History>> {
+    let mut check = ModelCheck::erased(model)
+        .invariant("one sender", |it| {
+            it.each_round(|all| &all.1, |it| it.len() < 2)
+        })
+        .invariant("none", |it| {
+            it.each_actor(|own| own.1, |old, all| Some(*old) != all.0)
+        });
+    for case @ (one, other, is_less) in iproduct!(0..3, 0..3, [false, true]) {
+        let holds =
+            move |a: &(u64, u8), b: &(u64, u8)| (a.1, b.1, a.0 < b.0) != (one, other, is_less);
+        check = check.invariant(format!("{case:?}").leak(), |it| {
+            it.each_pair(|own| (own.1, own.2), holds)
+        });
+    }
+    check
+        .partial_synchrony()
+        .rounds(|own| own.0, |own| (own.1, own.2))
+}
+
+fn for_any_rounds(model: Model, compared_rounds: u64) -> CheckReport {
+    let mut settings = AnyRounds::with_period(model.actors[0].period);
+    settings.compared_rounds = compared_rounds;
+    let value = |it: &Value, to: &quorate_checker::RoundMap| (to.of(it.0), to.of(it.1), it.2);
+    let check = check(model).any_rounds(settings, |it| {
+        (it.state(value).message(value))
+            .history(|it, to| (it.0.map(|it| to.of(it)), it.1.renumbered(to)))
+    });
+    check.thread_limit(1).check()
+}
+
+fn compare_random(seeds: std::ops::Range<u64>) {
+    let mut verdicts = BTreeSet::new();
+    for seed in seeds {
+        let any = for_any_rounds(model(seed, |_| ()), 6);
+        let bounded = check(model(seed, |_| ())).bound(|own| own.0 <= 4).check();
+        for (own, theirs) in any
+            .properties
+            .iter()
+            .zip(&bounded.properties)
+            .filter(|it| it.0.kind == "always")
+        {
+            assert!(
+                own.holds != Some(true) || theirs.holds == Some(true),
+                "seed {seed}: {}",
+                own.name
+            );
+            assert!(
+                !own.reason.concat().contains("for all rounds"),
+                "seed {seed}: {:?}",
+                own.reason
+            );
+            verdicts.insert(own.holds);
+        }
+    }
+    assert!(verdicts.contains(&Some(true)) && verdicts.contains(&Some(false)));
+}
+
+#[test]
+fn random_models_lose_no_start_and_get_no_wrong_verdict() {
+    compare_random(0..12);
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn many_random_models_lose_no_start_and_get_no_wrong_verdict() {
+    compare_random(12..300);
+}
+
+fn short_raft(rules: &'static dyn Rules) -> quorate_actors::Check<raft::Raft, raft::History> {
+    let mut size = raft::Size::default();
+    (size.servers, size.commands, size.entries, size.any_terms) = (2, 0, Some(2), true);
+    raft::check(size, Code::with_rules(rules))
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn both_logs_lose_no_start_of_the_bounded_search() {
+    let settings = |period| {
+        let mut settings = AnyRounds::with_period(period);
+        (settings.jump_max, settings.compared_rounds) = (quorate::protocol::RAISE_MAX, 6);
+        settings
+    };
+    let (mut terms, mut ballots) = (raft::Size::default(), multi_paxos::Size::default());
+    (
+        terms.entries,
+        terms.any_terms,
+        ballots.slots,
+        ballots.any_ballots,
+    ) = (Some(2), true, Some(1), true);
+    let raft = raft::check(terms, Code::default());
+    let raft = raft.any_rounds(settings(1), |it| {
+        renumbered(it).history(raft::History::renumbered)
+    });
+    let multi_paxos =
+        multi_paxos::check(ballots, Code::default()).any_rounds(settings(3), renumbered);
+    for report in [raft.check(), multi_paxos.check()] {
+        assert!(
+            report.properties.iter().all(|it| it.holds == Some(true)),
+            "{report:?}"
+        );
+    }
+}
+
+#[track_caller]
+fn assert_blames(report: &CheckReport, blame: &str) {
+    let own = || report.properties.iter().filter(|it| it.kind == "always");
+    assert!(own().all(|it| it.holds != Some(true)), "{blame}");
+    assert_contains(
+        &own().flat_map(|it| it.reason.clone()).collect::<String>(),
+        &[blame],
+    );
+}
+
+#[test]
+fn code_that_does_more_than_compare_terms_does_not_pass() {
+    struct Quirk(fn(u64, u64) -> bool);
+    impl Rules for Quirk {
+        fn is_up_to_date(&self, candidate: Position, own: Position) -> bool {
+            candidate >= own && self.0(candidate.term, own.term)
+        }
+    }
+    assert_eq!(
+        short_raft(&Quirk(|_, _| true)).check().properties[0].holds,
+        Some(true)
+    );
+    let quirks: [&'static Quirk; 3] = [
+        &Quirk(|term, _| term % 2 == 0),
+        &Quirk(|term, own| own == 0 || term != own + 1),
+        &Quirk(|term, own| term as u32 >= own as u32),
+    ];
+    quirks
+        .into_iter()
+        .for_each(|it| assert_blames(&short_raft(it).check(), "reacts differently"));
+    let published = || short_raft(&quorate::raft::Published);
+    for most in [4, 1000] {
+        assert_blames(
+            &published().bound(move |it| it.term <= most).check(),
+            "meets the bound",
+        );
+    }
+    let forgetful = published().any_rounds(AnyRounds::with_period(1), |it| {
+        renumbered(it)
+            .history(raft::History::renumbered)
+            .storage(|disk, _| disk.clone())
+    });
+    assert_blames(&forgetful.check(), "reacts differently");
+    assert_blames(
+        &published()
+            .any_rounds(AnyRounds::with_period(1), renumbered)
+            .check(),
+        "undecided for all",
+    );
+}
+
+#[test]
+fn a_value_that_breaks_a_condition_is_blamed() {
+    let plain = || model(0, |_| ());
+    let cases = [
+        (
+            model(0, |own| own.1 = own.0 + 1),
+            "not its highest renumbered round",
+        ),
+        (model(0, |own| own.0 = own.1 + 1), "can go back"),
+        (
+            plain().record_msg_out(|_, all, it| Some((Some(it.msg.0), all.1.clone()))),
+            "in the other order",
+        ),
+        (
+            plain().record_msg_out(|_, all, it| {
+                Some((all.0.or((it.msg.0 % 2 == 1).then_some(0)), all.1.clone()))
+            }),
+            "recorded differently",
+        ),
+    ];
+    cases
+        .into_iter()
+        .for_each(|(model, blame)| assert_blames(&for_any_rounds(model, 0), blame));
+    let early = plain().record_msg_out(|_, all, it| {
+        let mut next = all.clone();
+        next.1.insert(it.msg.1, it.src);
+        Some(next)
+    });
+    assert_blames(&for_any_rounds(early, 0), "a fact about another round");
+}
+
+#[test]
+fn a_stopped_search_claims_nothing() {
+    let report = short_raft(&quorate::raft::Published)
+        .state_limit(50)
+        .check();
+    assert!(
+        report
+            .properties
+            .iter()
+            .all(|it| it.kind == "sometimes" || it.holds.is_none())
+    );
+}
