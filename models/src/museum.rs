@@ -53,47 +53,34 @@ pub enum Harm {
     Liveness,
 }
 
-const fn of_raft(
-    mutant: &'static str,
-    harm: Harm,
-    found: Found,
-    seen: &'static [(&'static str, u32)],
-) -> Exhibit {
+const fn of_model(model: &'static str, mutant: &'static str, harm: Harm, found: Found) -> Exhibit {
     Exhibit {
         mutant,
-        model: "raft",
-        seen,
+        model,
+        seen: &[],
         here: false,
         found,
         harm,
     }
 }
 
-const fn of_membership(
-    mutant: &'static str,
-    harm: Harm,
-    found: Found,
-    seen: &'static [(&'static str, u32)],
-) -> Exhibit {
-    Exhibit {
-        model: "membership",
-        ..of_raft(mutant, harm, found, seen)
-    }
+const fn of_raft(mutant: &'static str, harm: Harm, found: Found) -> Exhibit {
+    of_model("raft", mutant, harm, found)
 }
 
-const fn of_multi_paxos(
-    mutant: &'static str,
-    harm: Harm,
-    found: Found,
-    seen: &'static [(&'static str, u32)],
-) -> Exhibit {
-    Exhibit {
-        model: "multi-paxos",
-        ..of_raft(mutant, harm, found, seen)
-    }
+const fn of_membership(mutant: &'static str, harm: Harm, found: Found) -> Exhibit {
+    of_model("membership", mutant, harm, found)
+}
+
+const fn of_multi_paxos(mutant: &'static str, harm: Harm, found: Found) -> Exhibit {
+    of_model("multi-paxos", mutant, harm, found)
 }
 
 impl Exhibit {
+    const fn seen_in(self, seen: &'static [(&'static str, u32)]) -> Self {
+        Self { seen, ..self }
+    }
+
     const fn and_here(self) -> Self {
         Self { here: true, ..self }
     }
@@ -104,328 +91,119 @@ pub const EXHIBITS: &[Exhibit] = &{
     use Found::{Reading, Test, Unsaid, Use};
     use Harm::{Liveness, Safety};
     [
-        of_raft(
-            "figure-8",
-            Safety,
-            Reading,
-            &[
-                ("logcabin/logcabin", 44),
-                ("canonical/raft", 220),
-                ("async-raft/async-raft", 108),
-                ("bakwc/PySyncObj", 169),
-                ("nats-io/nats-server", 7955),
-            ],
-        ),
-        of_raft(
-            "commits-what-is-there",
-            Safety,
-            Test,
-            &[
-                ("scylladb/scylladb", 9965),
-                ("atomix/copycat", 265),
-                ("rabbitmq/ra", 508),
-            ],
-        ),
-        of_raft(
-            "replaces-all",
-            Safety,
-            Reading,
-            &[
-                ("willemt/raft", 37),
-                ("redpanda-data/redpanda", 17895),
-                ("lerna-stack/akka-entity-replication", 152),
-            ],
-        ),
-        of_raft(
-            "any-log-will-do",
-            Safety,
-            Reading,
-            &[("ktoso/akka-raft", 51)],
-        ),
-        of_raft(
-            "longer-log-wins",
-            Safety,
-            Unsaid,
-            &[("sile/noraft", 22), ("streed/simpleRaft", 10)],
-        ),
-        of_raft(
-            "ignores-voted-for",
-            Safety,
-            Test,
-            &[
-                ("camunda/camunda", 5356),
-                ("ktoso/akka-raft", 56),
-                ("eliben/raft", 27),
-                ("microsoft/CCF", 5891),
-            ],
-        ),
-        of_raft(
-            "counts-earlier-votes",
-            Safety,
-            Reading,
-            &[("andreev-io/little-raft", 44)],
-        ),
-        of_raft(
-            "restart-loses-term",
-            Safety,
-            Reading,
-            &[("wenweihu86/raft-java", 57)],
-        ),
-        of_raft(
-            "pre-votes-are-votes",
-            Safety,
-            Reading,
-            &[("canonical/raft", 196)],
-        ),
-        of_raft("entries-not-forced", Safety, Reading, &[("tikv/tikv", 994)]),
-        of_raft(
-            "counts-itself-at-once",
-            Safety,
-            Reading,
-            &[("deventlab/d-engine", 329)],
-        ),
-        of_raft(
-            "conflict-stays-behind-snapshot",
-            Liveness,
-            Test,
-            &[("hashicorp/raft", 697), ("databendlabs/openraft", 559)],
-        ),
-        of_raft(
-            "reads-without-quorum",
-            Safety,
-            Test,
-            &[
-                ("jgroups-extras/jgroups-raft", 208),
-                ("deventlab/d-engine", 381),
-                ("moby/swarmkit", 1341),
-            ],
-        ),
-        of_raft(
-            "reads-before-own-entry",
-            Safety,
-            Reading,
-            &[
-                ("etcd-io/etcd", 7331),
-                ("tikv/tikv", 1634),
-                ("RedisLabs/redisraft", 22),
-            ],
-        ),
-        of_raft(
-            "keeps-its-vote",
-            Liveness,
-            Unsaid,
-            &[("butaneprotocol/oracles", 18)],
-        ),
-        of_raft(
-            "does-not-count-itself",
-            Liveness,
-            Reading,
-            &[("chapin666/simple-raft", 1)],
-        ),
-        of_raft(
-            "pre-candidates-refuse",
-            Liveness,
-            Use,
-            &[("rabbitmq/ra", 439)],
-        ),
-        of_raft(
-            "hears-candidates",
-            Liveness,
-            Test,
-            &[("etcd-io/etcd", 12959)],
-        )
-        .and_here(),
-        of_raft(
-            "leads-on",
-            Liveness,
-            Test,
-            &[
+        of_raft("figure-8", Safety, Reading).seen_in(&[
+            ("logcabin/logcabin", 44),
+            ("canonical/raft", 220),
+            ("async-raft/async-raft", 108),
+            ("bakwc/PySyncObj", 169),
+            ("nats-io/nats-server", 7955),
+        ]),
+        of_raft("commits-what-is-there", Safety, Test).seen_in(&[
+            ("scylladb/scylladb", 9965),
+            ("atomix/copycat", 265),
+            ("rabbitmq/ra", 508),
+        ]),
+        of_raft("replaces-all", Safety, Reading).seen_in(&[
+            ("willemt/raft", 37),
+            ("redpanda-data/redpanda", 17895),
+            ("lerna-stack/akka-entity-replication", 152),
+        ]),
+        of_raft("any-log-will-do", Safety, Reading).seen_in(&[("ktoso/akka-raft", 51)]),
+        of_raft("longer-log-wins", Safety, Unsaid)
+            .seen_in(&[("sile/noraft", 22), ("streed/simpleRaft", 10)]),
+        of_raft("ignores-voted-for", Safety, Test).seen_in(&[
+            ("camunda/camunda", 5356),
+            ("ktoso/akka-raft", 56),
+            ("eliben/raft", 27),
+            ("microsoft/CCF", 5891),
+        ]),
+        of_raft("counts-earlier-votes", Safety, Reading).seen_in(&[("andreev-io/little-raft", 44)]),
+        of_raft("restart-loses-term", Safety, Reading).seen_in(&[("wenweihu86/raft-java", 57)]),
+        of_raft("pre-votes-are-votes", Safety, Reading).seen_in(&[("canonical/raft", 196)]),
+        of_raft("entries-not-forced", Safety, Reading).seen_in(&[("tikv/tikv", 994)]),
+        of_raft("counts-itself-at-once", Safety, Reading).seen_in(&[("deventlab/d-engine", 329)]),
+        of_raft("conflict-stays-behind-snapshot", Liveness, Test)
+            .seen_in(&[("hashicorp/raft", 697), ("databendlabs/openraft", 559)]),
+        of_raft("reads-without-quorum", Safety, Test).seen_in(&[
+            ("jgroups-extras/jgroups-raft", 208),
+            ("deventlab/d-engine", 381),
+            ("moby/swarmkit", 1341),
+        ]),
+        of_raft("reads-before-own-entry", Safety, Reading).seen_in(&[
+            ("etcd-io/etcd", 7331),
+            ("tikv/tikv", 1634),
+            ("RedisLabs/redisraft", 22),
+        ]),
+        of_raft("keeps-its-vote", Liveness, Unsaid).seen_in(&[("butaneprotocol/oracles", 18)]),
+        of_raft("does-not-count-itself", Liveness, Reading)
+            .seen_in(&[("chapin666/simple-raft", 1)]),
+        of_raft("pre-candidates-refuse", Liveness, Use).seen_in(&[("rabbitmq/ra", 439)]),
+        of_raft("hears-candidates", Liveness, Test)
+            .seen_in(&[("etcd-io/etcd", 12959)])
+            .and_here(),
+        of_raft("leads-on", Liveness, Test)
+            .seen_in(&[
                 ("databendlabs/openraft", 2080),
                 ("cockroachdb/cockroach", 6219),
                 ("valkey-io/valkey", 3861),
-            ],
-        )
-        .and_here(),
-        of_raft(
-            "hands-over-early",
-            Liveness,
-            Unsaid,
-            &[("redpanda-data/redpanda", 2606), ("hashicorp/raft", 487)],
-        ),
-        of_raft(
-            "hands-over-once",
-            Liveness,
-            Test,
-            &[("canonical/go-dqlite", 271)],
-        ),
-        of_raft(
-            "no-vote-in-transfer",
-            Liveness,
-            Unsaid,
-            &[("baidu/braft", 262)],
-        ),
-        of_raft(
-            "never-gives-up",
-            Liveness,
-            Use,
-            &[("databendlabs/openraft", 1747)],
-        ),
-        of_raft(
-            "never-sends-snapshots",
-            Liveness,
-            Use,
-            &[("camunda/camunda", 4451)],
-        ),
-        of_membership(
-            "single-server-change",
-            Safety,
-            Reading,
-            &[("atomix/copycat", 23), ("AxonIQ/axon-server-se", 120)],
-        ),
-        of_membership(
-            "leaves-joint-early",
-            Safety,
-            Reading,
-            &[("camunda/camunda", 60086), ("camunda/camunda", 61854)],
-        ),
-        of_membership(
-            "old-majority-commits",
-            Safety,
-            Unsaid,
-            &[("databendlabs/openraft", 364)],
-        ),
-        of_membership(
-            "effective-when-committed",
-            Safety,
-            Reading,
-            &[
-                ("etcd-io/etcd", 7625),
-                ("etcd-io/etcd", 11284),
-                ("camunda/camunda", 57389),
-            ],
-        ),
-        of_membership(
-            "snapshot-has-uncommitted",
-            Safety,
-            Reading,
-            &[("canonical/raft", 250)],
-        ),
-        of_membership(
-            "restarts-with-first-voters",
-            Safety,
-            Unsaid,
-            &[("deventlab/d-engine", 431)],
-        ),
-        of_membership(
-            "wiped-member-returns",
-            Safety,
-            Unsaid,
-            &[
-                ("databendlabs/openraft", 2002),
-                ("cockroachdb/cockroach", 756),
-            ],
-        ),
-        of_membership("reuses-ids", Safety, Unsaid, &[("RedisLabs/redisraft", 2)]),
-        of_membership(
-            "removes-last-voter",
-            Liveness,
-            Unsaid,
-            &[("lni/dragonboat", 75), ("databendlabs/databend", 9780)],
-        ),
-        of_membership("stays-joint", Liveness, Reading, &[("etcd-io/etcd", 12136)]),
-        of_membership(
-            "drops-outgoing-votes",
-            Liveness,
-            Test,
-            &[("scylladb/scylladb", 10618)],
-        ),
-        of_membership(
-            "promotes-at-once",
-            Liveness,
-            Test,
-            &[("f-rustrated/EastGuard", 150)],
-        ),
-        of_membership(
-            "retires-early",
-            Liveness,
-            Unsaid,
-            &[("baidu/braft", 432), ("cowsql/raft", 150)],
-        ),
-        of_membership(
-            "never-retires",
-            Liveness,
-            Unsaid,
-            &[("logcabin/logcabin", 205)],
-        ),
-        of_membership(
-            "never-resigns",
-            Liveness,
-            Unsaid,
-            &[("etcd-io/etcd", 11038), ("canonical/raft", 234)],
-        ),
-        of_membership(
-            "hears-removed-servers",
-            Liveness,
-            Unsaid,
-            &[("logcabin/logcabin", 56)],
-        ),
-        of_membership(
-            "learner-never-campaigns",
-            Liveness,
-            Reading,
-            &[("etcd-io/etcd", 12359)],
-        )
-        .and_here(),
-        Exhibit {
-            mutant: "never-hands-off",
-            model: "quorum-registers",
-            seen: &[],
-            here: true,
-            found: Test,
-            harm: Liveness,
-        },
-        of_multi_paxos(
-            "promise-omits-compacted",
-            Safety,
-            Unsaid,
-            &[("haraldng/omnipaxos", 58)],
-        ),
-        of_multi_paxos(
-            "needs-prepare",
-            Liveness,
-            Unsaid,
-            &[("haraldng/omnipaxos", 67)],
-        ),
-        of_multi_paxos(
-            "acknowledges-any-ballot",
-            Safety,
-            Reading,
-            &[("haraldng/omnipaxos", 101)],
-        ),
-        of_multi_paxos(
-            "merges-at-wrong-offset",
-            Safety,
-            Test,
-            &[("Cjen1/OCons", 21)],
-        ),
-        of_multi_paxos(
-            "counts-earlier-promises",
-            Safety,
-            Unsaid,
-            &[("luohaha/MyPaxos", 18)],
-        ),
-        of_multi_paxos(
-            "accept-keeps-promise",
-            Safety,
-            Unsaid,
-            &[("scylladb/scylladb", 6139)],
-        ),
-        of_multi_paxos(
-            "rejoins-wiped",
-            Safety,
-            Test,
-            &[("palantir/atlasdb", 1504), ("palantir/atlasdb", 1508)],
-        ),
+            ])
+            .and_here(),
+        of_raft("hands-over-early", Liveness, Unsaid)
+            .seen_in(&[("redpanda-data/redpanda", 2606), ("hashicorp/raft", 487)]),
+        of_raft("hands-over-once", Liveness, Test).seen_in(&[("canonical/go-dqlite", 271)]),
+        of_raft("no-vote-in-transfer", Liveness, Unsaid).seen_in(&[("baidu/braft", 262)]),
+        of_raft("never-gives-up", Liveness, Use).seen_in(&[("databendlabs/openraft", 1747)]),
+        of_raft("never-sends-snapshots", Liveness, Use).seen_in(&[("camunda/camunda", 4451)]),
+        of_membership("single-server-change", Safety, Reading)
+            .seen_in(&[("atomix/copycat", 23), ("AxonIQ/axon-server-se", 120)]),
+        of_membership("leaves-joint-early", Safety, Reading)
+            .seen_in(&[("camunda/camunda", 60086), ("camunda/camunda", 61854)]),
+        of_membership("old-majority-commits", Safety, Unsaid)
+            .seen_in(&[("databendlabs/openraft", 364)]),
+        of_membership("effective-when-committed", Safety, Reading).seen_in(&[
+            ("etcd-io/etcd", 7625),
+            ("etcd-io/etcd", 11284),
+            ("camunda/camunda", 57389),
+        ]),
+        of_membership("snapshot-has-uncommitted", Safety, Reading)
+            .seen_in(&[("canonical/raft", 250)]),
+        of_membership("restarts-with-first-voters", Safety, Unsaid)
+            .seen_in(&[("deventlab/d-engine", 431)]),
+        of_membership("wiped-member-returns", Safety, Unsaid).seen_in(&[
+            ("databendlabs/openraft", 2002),
+            ("cockroachdb/cockroach", 756),
+        ]),
+        of_membership("reuses-ids", Safety, Unsaid).seen_in(&[("RedisLabs/redisraft", 2)]),
+        of_membership("removes-last-voter", Liveness, Unsaid)
+            .seen_in(&[("lni/dragonboat", 75), ("databendlabs/databend", 9780)]),
+        of_membership("stays-joint", Liveness, Reading).seen_in(&[("etcd-io/etcd", 12136)]),
+        of_membership("drops-outgoing-votes", Liveness, Test)
+            .seen_in(&[("scylladb/scylladb", 10618)]),
+        of_membership("promotes-at-once", Liveness, Test)
+            .seen_in(&[("f-rustrated/EastGuard", 150)]),
+        of_membership("retires-early", Liveness, Unsaid)
+            .seen_in(&[("baidu/braft", 432), ("cowsql/raft", 150)]),
+        of_membership("never-retires", Liveness, Unsaid).seen_in(&[("logcabin/logcabin", 205)]),
+        of_membership("never-resigns", Liveness, Unsaid)
+            .seen_in(&[("etcd-io/etcd", 11038), ("canonical/raft", 234)]),
+        of_membership("hears-removed-servers", Liveness, Unsaid)
+            .seen_in(&[("logcabin/logcabin", 56)]),
+        of_membership("learner-never-campaigns", Liveness, Reading)
+            .seen_in(&[("etcd-io/etcd", 12359)])
+            .and_here(),
+        of_model("quorum-registers", "never-hands-off", Liveness, Test).and_here(),
+        of_multi_paxos("promise-omits-compacted", Safety, Unsaid)
+            .seen_in(&[("haraldng/omnipaxos", 58)]),
+        of_multi_paxos("needs-prepare", Liveness, Unsaid).seen_in(&[("haraldng/omnipaxos", 67)]),
+        of_multi_paxos("acknowledges-any-ballot", Safety, Reading)
+            .seen_in(&[("haraldng/omnipaxos", 101)]),
+        of_multi_paxos("merges-at-wrong-offset", Safety, Test).seen_in(&[("Cjen1/OCons", 21)]),
+        of_multi_paxos("counts-earlier-promises", Safety, Unsaid)
+            .seen_in(&[("luohaha/MyPaxos", 18)]),
+        of_multi_paxos("accept-keeps-promise", Safety, Unsaid)
+            .seen_in(&[("scylladb/scylladb", 6139)]),
+        of_multi_paxos("rejoins-wiped", Safety, Test)
+            .seen_in(&[("palantir/atlasdb", 1504), ("palantir/atlasdb", 1508)]),
     ]
 };
 
