@@ -20,6 +20,31 @@ pub(crate) enum Exception {
     },
 }
 
+/// An [`Exception::Moved`] without further flags.
+pub(crate) const fn moved(
+    mutant: &'static str,
+    instance: &'static str,
+    breaks: &'static str,
+) -> Exception {
+    Exception::Moved {
+        mutant,
+        instance,
+        flags: "",
+        breaks,
+    }
+}
+
+impl Exception {
+    /// Sets the flags that modify the instance of a moved mutant.
+    pub const fn with_flags(mut self, added: &'static str) -> Self {
+        match &mut self {
+            Self::Moved { flags, .. } => *flags = added,
+            Self::Buffered(_) => panic!("a skipped mutant has no flags"),
+        }
+        self
+    }
+}
+
 pub(crate) fn actor_mutants(
     mutants: Vec<MutantSummary>,
     exceptions: &[Exception],

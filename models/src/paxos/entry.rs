@@ -16,7 +16,7 @@ use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{Added, INSTANCES, Parameters};
 use super::properties::{AGREEMENT, CHOSEN_ONCE, PROMISES_GROW, VALIDITY};
 use super::{bounded_liveness, liveness, model, promises, properties, settling, unbounded_model};
-use crate::actor_mutants::Exception;
+use crate::actor_mutants::{Exception, moved};
 use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{
     find, in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, summaries,
@@ -46,36 +46,12 @@ impl Declaration for PaxosEntry {
     const IN_ACTOR_MODEL: Option<&'static [Exception]> = Some(&[
         Exception::Buffered("promise-not-forced"),
         Exception::Buffered("acceptance-not-forced"),
-        Exception::Moved {
-            mutant: "never-resends",
-            instance: "actor-progress-ordered",
-            flags: "",
-            breaks: ALL_LEARN,
-        },
-        Exception::Moved {
-            mutant: "never-campaigns-again",
-            instance: "actor-progress-ordered",
-            flags: "",
-            breaks: ALL_LEARN,
-        },
-        Exception::Moved {
-            mutant: "never-inquires",
-            instance: "actor-progress-ordered",
-            flags: "",
-            breaks: ALL_LEARN,
-        },
-        Exception::Moved {
-            mutant: "counts-earlier-promises",
-            instance: "two",
-            flags: "--crashes 0 --forgets-spent false",
-            breaks: CHOSEN_ONCE,
-        },
-        Exception::Moved {
-            mutant: "accepting-is-no-promise",
-            instance: "default",
-            flags: "",
-            breaks: PROMISES_GROW,
-        },
+        moved("never-resends", "actor-progress-ordered", ALL_LEARN),
+        moved("never-campaigns-again", "actor-progress-ordered", ALL_LEARN),
+        moved("never-inquires", "actor-progress-ordered", ALL_LEARN),
+        moved("counts-earlier-promises", "two", CHOSEN_ONCE)
+            .with_flags("--crashes 0 --forgets-spent false"),
+        moved("accepting-is-no-promise", "default", PROMISES_GROW),
     ]);
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {

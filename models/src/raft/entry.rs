@@ -18,7 +18,7 @@ use super::properties::{
 use super::sole_candidate::ELECTED;
 use super::transfers::SUCCEEDS;
 use super::{batches, model, settling, ties, unbounded_model};
-use crate::actor_mutants::Exception;
+use crate::actor_mutants::{Exception, moved};
 use crate::actors;
 use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{
@@ -70,90 +70,32 @@ impl Declaration for RaftEntry {
         Exception::Buffered("entries-not-forced"),
         Exception::Buffered("counts-itself-at-once"),
         Exception::Buffered("pre-vote-term-not-forced"),
-        Exception::Moved {
-            mutant: "transfer-compares-length",
-            instance: "transfer",
-            flags: "--servers 2 --commands 0 --snapshots 1 --drops 0",
-            breaks: SUCCEEDS,
-        },
-        Exception::Moved {
-            mutant: "does-not-count-itself",
-            instance: "actor-progress-ordered",
-            flags: "",
-            breaks: ELECTED,
-        },
-        Exception::Moved {
-            mutant: "wants-a-longer-log",
-            instance: "actor-progress-ordered",
-            flags: "",
-            breaks: ELECTED,
-        },
-        Exception::Moved {
-            mutant: "votes-in-odd-terms",
-            instance: "actor-progress-ordered",
-            flags: "",
-            breaks: ELECTED,
-        },
-        Exception::Moved {
-            mutant: "keeps-its-vote",
-            instance: "actor-crash",
-            flags: "",
-            breaks: LEADERSHIP_PASSES,
-        },
-        Exception::Moved {
-            mutant: "pre-candidates-refuse",
-            instance: "catches-up",
-            flags: "--pre-vote --commands 0 --drops 0 --terms 1 --terms-left 2",
-            breaks: LEADS_FOR_GOOD,
-        },
-        Exception::Moved {
-            mutant: "never-refuses",
-            instance: "catches-up",
-            flags: "--terms 1 --terms-left 2",
-            breaks: CATCHES_UP,
-        },
-        Exception::Moved {
-            mutant: "heartbeat-without-commit",
-            instance: "catches-up",
-            flags: "--terms 1 --terms-left 2",
-            breaks: CATCHES_UP,
-        },
-        Exception::Moved {
-            mutant: "never-sends-snapshots",
-            instance: "catches-up-by-snapshot",
-            flags: "--terms 1 --terms-left 2",
-            breaks: CATCHES_UP,
-        },
-        Exception::Moved {
-            mutant: "jams-window",
-            instance: "catches-up",
-            flags: "--terms 1 --terms-left 2 --commands 2 --in-flight-max 2",
-            breaks: CATCHES_UP,
-        },
-        Exception::Moved {
-            mutant: "never-probes",
-            instance: "catches-up-by-snapshot",
-            flags: "--terms 1 --terms-left 2 --drops 1 --in-flight-max 1",
-            breaks: CATCHES_UP,
-        },
-        Exception::Moved {
-            mutant: "counts-earlier-votes",
-            instance: "election",
-            flags: "--terms 2 --forgets-spent false",
-            breaks: ELECTION_SAFETY,
-        },
-        Exception::Moved {
-            mutant: "counts-refusals",
-            instance: "election",
-            flags: "--terms 2 --forgets-spent false",
-            breaks: ELECTION_SAFETY,
-        },
-        Exception::Moved {
-            mutant: "conflict-stays-behind-snapshot",
-            instance: "snapshot",
-            flags: "--drops 0",
-            breaks: LOG_TERMS_GROW,
-        },
+        moved("transfer-compares-length", "transfer", SUCCEEDS)
+            .with_flags("--servers 2 --commands 0 --snapshots 1 --drops 0"),
+        moved("does-not-count-itself", "actor-progress-ordered", ELECTED),
+        moved("wants-a-longer-log", "actor-progress-ordered", ELECTED),
+        moved("votes-in-odd-terms", "actor-progress-ordered", ELECTED),
+        moved("keeps-its-vote", "actor-crash", LEADERSHIP_PASSES),
+        moved("pre-candidates-refuse", "catches-up", LEADS_FOR_GOOD)
+            .with_flags("--pre-vote --commands 0 --drops 0 --terms 1 --terms-left 2"),
+        moved("never-refuses", "catches-up", CATCHES_UP).with_flags("--terms 1 --terms-left 2"),
+        moved("heartbeat-without-commit", "catches-up", CATCHES_UP)
+            .with_flags("--terms 1 --terms-left 2"),
+        moved(
+            "never-sends-snapshots",
+            "catches-up-by-snapshot",
+            CATCHES_UP,
+        )
+        .with_flags("--terms 1 --terms-left 2"),
+        moved("jams-window", "catches-up", CATCHES_UP)
+            .with_flags("--terms 1 --terms-left 2 --commands 2 --in-flight-max 2"),
+        moved("never-probes", "catches-up-by-snapshot", CATCHES_UP)
+            .with_flags("--terms 1 --terms-left 2 --drops 1 --in-flight-max 1"),
+        moved("counts-earlier-votes", "election", ELECTION_SAFETY)
+            .with_flags("--terms 2 --forgets-spent false"),
+        moved("counts-refusals", "election", ELECTION_SAFETY)
+            .with_flags("--terms 2 --forgets-spent false"),
+        moved("conflict-stays-behind-snapshot", "snapshot", LOG_TERMS_GROW).with_flags("--drops 0"),
     ]);
 
     fn validate(parameters: &All<Self>) -> Result<(), String> {
