@@ -34,6 +34,51 @@ impl<R: Copy, P: Protocol> Mutant<R, P> {
     }
 }
 
+/// A [`Mutant`] that does not have its bug yet. [`named`] creates one.
+pub(crate) struct Draft {
+    name: &'static str,
+    summary: &'static str,
+    breaks: &'static str,
+    instance: &'static str,
+}
+
+/// Begins the declaration of a mutant, which [`Draft::bug`] completes.
+pub(crate) const fn named(name: &'static str) -> Draft {
+    Draft {
+        name,
+        summary: "",
+        breaks: "",
+        instance: "",
+    }
+}
+
+impl Draft {
+    /// Describes the bug in a sentence.
+    pub const fn summary(self, summary: &'static str) -> Self {
+        Self { summary, ..self }
+    }
+
+    /// Names the property that the mutant must violate, and the instance that shows the violation.
+    pub const fn violates(mut self, property: &'static str, instance: &'static str) -> Self {
+        self.breaks = property;
+        self.instance = instance;
+        self
+    }
+
+    /// Completes the mutant. In a constant, an incomplete declaration is a compile error.
+    pub const fn bug<R: Copy, P: Protocol>(self, bug: Bug<R, P>) -> Mutant<R, P> {
+        assert!(!self.summary.is_empty(), "a mutant needs a summary");
+        assert!(!self.breaks.is_empty(), "a mutant must violate a property");
+        Mutant {
+            name: self.name,
+            summary: self.summary,
+            breaks: self.breaks,
+            instance: self.instance,
+            bug,
+        }
+    }
+}
+
 /// Defines a unit struct that implements `Rules` with one method replaced by a buggy version. The
 /// struct's constant `BUG` injects that bug. The protocol's `Rules` and `Bug` must be in scope.
 macro_rules! wrong_rule {

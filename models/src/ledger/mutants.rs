@@ -74,53 +74,32 @@ fn omits_a_shard(_: &State, _: &State, mut effects: Effects) -> Effects {
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "work-not-written",
-        summary: "a shard does not log its pending changes",
-        breaks: ATOMIC,
-        instance: "default",
-        bug: Bug::Effects(without_work),
-    },
-    Mutant {
-        name: "applied-not-written",
-        summary: "a shard does not log that it applied a transfer",
-        breaks: HAS_WORK,
-        instance: "default",
-        bug: Bug::Effects(without_applied),
-    },
-    Mutant {
-        name: "balance-in-doubt-told",
-        summary: "a shard reports the balance of a locked account",
-        breaks: UP_TO_DATE,
-        instance: "read",
-        bug: Bug::Effects(tells_what_is_in_doubt),
-    },
-    Mutant {
-        name: "told-before-decided",
-        summary: "a client is answered before the decision is durable",
-        breaks: ATOMIC,
-        instance: "buffered",
-        bug: Bug::Effects(tells_early),
-    },
-    Mutant {
-        name: "abandons-while-voting",
-        summary: "the coordinator sends Abandon after it requests a commit",
-        breaks: AGREEMENT,
-        instance: "default",
-        bug: Bug::Effects(abandons_while_voting),
-    },
-    Mutant {
-        name: "commit-record-omits-shard",
-        summary: "the commit record omits one shard of the transaction",
-        breaks: AGREEMENT,
-        instance: "default",
-        bug: Bug::Effects(omits_a_shard),
-    },
-    Mutant {
-        name: "never-times-out",
-        summary: "no timer is set, so a lost message leaves an account locked",
-        breaks: UNLOCKS,
-        instance: "unlocks",
-        bug: Bug::Forgotten(|_| true),
-    },
+    mutant::named("work-not-written")
+        .summary("a shard does not log its pending changes")
+        .violates(ATOMIC, "default")
+        .bug(Bug::Effects(without_work)),
+    mutant::named("applied-not-written")
+        .summary("a shard does not log that it applied a transfer")
+        .violates(HAS_WORK, "default")
+        .bug(Bug::Effects(without_applied)),
+    mutant::named("balance-in-doubt-told")
+        .summary("a shard reports the balance of a locked account")
+        .violates(UP_TO_DATE, "read")
+        .bug(Bug::Effects(tells_what_is_in_doubt)),
+    mutant::named("told-before-decided")
+        .summary("a client is answered before the decision is durable")
+        .violates(ATOMIC, "buffered")
+        .bug(Bug::Effects(tells_early)),
+    mutant::named("abandons-while-voting")
+        .summary("the coordinator sends Abandon after it requests a commit")
+        .violates(AGREEMENT, "default")
+        .bug(Bug::Effects(abandons_while_voting)),
+    mutant::named("commit-record-omits-shard")
+        .summary("the commit record omits one shard of the transaction")
+        .violates(AGREEMENT, "default")
+        .bug(Bug::Effects(omits_a_shard)),
+    mutant::named("never-times-out")
+        .summary("no timer is set, so a lost message leaves an account locked")
+        .violates(UNLOCKS, "unlocks")
+        .bug(Bug::Forgotten(|_| true)),
 ];

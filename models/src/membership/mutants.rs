@@ -211,158 +211,92 @@ fn keeps_minimum_timeout_running(
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "learner-never-campaigns",
-        summary: "a learner never campaigns, although its log blocks all other candidates",
-        breaks: CAN_ELECT,
-        instance: "replace",
-        bug: LearnerNeverCampaigns::BUG,
-    },
-    Mutant {
-        name: "skips-joint",
-        summary: "the new voters replace the old ones in one step",
-        breaks: LEADER_COMPLETENESS,
-        instance: "three-to-one",
-        bug: SkipsJoint::BUG,
-    },
-    Mutant {
-        name: "single-server-change",
-        summary: "a new leader changes a single server directly, before its no-op is committed",
-        breaks: ELECTABLE,
-        instance: "competing-changes",
-        bug: SingleServerChange::BUG,
-    },
-    Mutant {
-        name: "leaves-joint-early",
-        summary: "a new leader leaves a joint configuration that is not committed",
-        breaks: ELECTABLE,
-        instance: "three-to-one",
-        bug: LeavesJointEarly::BUG,
-    },
-    Mutant {
-        name: "stays-joint",
-        summary: "a new leader does not leave the joint configuration",
-        breaks: ENDS,
-        instance: "move-live",
-        bug: StaysJoint::BUG,
-    },
-    Mutant {
-        name: "old-majority-commits",
-        summary: "the old voters alone commit a joint entry",
-        breaks: TWO_MAJORITIES,
-        instance: "one-to-two",
-        bug: OldMajoritySuffices::BUG,
-    },
-    Mutant {
-        name: "new-majority-reads",
-        summary: "the new voters alone confirm a read in a joint configuration",
-        breaks: LINEARIZABLE,
-        instance: "reads",
-        bug: NewMajorityReads::BUG,
-    },
-    Mutant {
-        name: "learners-count",
-        summary: "a learner's acknowledgement counts towards a quorum",
-        breaks: ELECTABLE,
-        instance: "replace",
-        bug: LearnersCount::BUG,
-    },
-    Mutant {
-        name: "drops-outgoing-votes",
-        summary: "an outgoing voter's vote does not count in a joint configuration",
-        breaks: FOLLOW_ONE,
-        instance: "move-live",
-        bug: DropsOutgoingVotes::BUG,
-    },
-    Mutant {
-        name: "effective-when-committed",
-        summary: "a server uses the last configuration that it knows to be committed",
-        breaks: LEADER_COMPLETENESS,
-        instance: "three-to-one",
-        bug: EffectiveWhenCommitted::BUG,
-    },
-    Mutant {
-        name: "promotes-at-once",
-        summary: "a server that has never responded becomes a voter",
-        breaks: HAS_RESPONDED,
-        instance: "one-to-two",
-        bug: PromotesAtOnce::BUG,
-    },
-    Mutant {
-        name: "accepts-outdated-change",
-        summary: "a leader accepts a change that was derived from another configuration",
-        breaks: THROUGH_JOINT,
-        instance: "careless",
-        bug: AcceptsOutdatedChange::BUG,
-    },
-    Mutant {
-        name: "removes-last-voter",
-        summary: "a leader accepts the removal of the last voter",
-        breaks: HAS_VOTERS,
-        instance: "careless",
-        bug: RemovesLastVoter::BUG,
-    },
-    Mutant {
-        name: "reuses-ids",
-        summary: "a leader adds a server under the id of a former member",
-        breaks: NEW_IDS,
-        instance: "careless",
-        bug: ReusesIds::BUG,
-    },
-    Mutant {
-        name: "wiped-member-returns",
-        summary: "a removed server returns under its old id with an empty disk",
-        breaks: LEADER_COMPLETENESS,
-        instance: "move",
-        bug: Bug::Recovered(wipes_removed_server),
-    },
-    Mutant {
-        name: "retires-early",
-        summary: "a server stops campaigning before its removal is committed",
-        breaks: FOLLOW_ONE,
-        instance: "move-live",
-        bug: RetiresEarly::BUG,
-    },
-    Mutant {
-        name: "never-retires",
-        summary: "a server campaigns although it knows that it is removed",
-        breaks: RETIRES,
-        instance: "two-to-one",
-        bug: NeverRetires::BUG,
-    },
-    Mutant {
-        name: "never-resigns",
-        summary: "a leader stays in office after its removal is committed",
-        breaks: FOLLOW_ONE,
-        instance: "move-live",
-        bug: NeverResigns::BUG,
-    },
-    Mutant {
-        name: "hears-removed-servers",
-        summary: "a removed server's campaign deposes the leader",
-        breaks: UNDISTURBED,
-        instance: "two-to-one",
-        bug: HearsRemovedServers::BUG,
-    },
-    Mutant {
-        name: "snapshot-has-uncommitted",
-        summary: "a snapshot stores a configuration that is not committed",
-        breaks: REPLICAS_AGREE,
-        instance: "move",
-        bug: Bug::Effects(stores_latest_in_snapshot),
-    },
-    Mutant {
-        name: "restarts-with-first-voters",
-        summary: "a server that restarts from a snapshot uses the first voters",
-        breaks: ELECTABLE,
-        instance: "move",
-        bug: Bug::Recovered(forgets_snapshot_membership),
-    },
-    Mutant {
-        name: "minimum-timeout-runs-on",
-        summary: "the leader's messages do not restart the minimum election timeout",
-        breaks: MINIMUM_RESTARTS,
-        instance: "minimum-timeout",
-        bug: Bug::Effects(keeps_minimum_timeout_running),
-    },
+    mutant::named("learner-never-campaigns")
+        .summary("a learner never campaigns, although its log blocks all other candidates")
+        .violates(CAN_ELECT, "replace")
+        .bug(LearnerNeverCampaigns::BUG),
+    mutant::named("skips-joint")
+        .summary("the new voters replace the old ones in one step")
+        .violates(LEADER_COMPLETENESS, "three-to-one")
+        .bug(SkipsJoint::BUG),
+    mutant::named("single-server-change")
+        .summary("a new leader changes a single server directly, before its no-op is committed")
+        .violates(ELECTABLE, "competing-changes")
+        .bug(SingleServerChange::BUG),
+    mutant::named("leaves-joint-early")
+        .summary("a new leader leaves a joint configuration that is not committed")
+        .violates(ELECTABLE, "three-to-one")
+        .bug(LeavesJointEarly::BUG),
+    mutant::named("stays-joint")
+        .summary("a new leader does not leave the joint configuration")
+        .violates(ENDS, "move-live")
+        .bug(StaysJoint::BUG),
+    mutant::named("old-majority-commits")
+        .summary("the old voters alone commit a joint entry")
+        .violates(TWO_MAJORITIES, "one-to-two")
+        .bug(OldMajoritySuffices::BUG),
+    mutant::named("new-majority-reads")
+        .summary("the new voters alone confirm a read in a joint configuration")
+        .violates(LINEARIZABLE, "reads")
+        .bug(NewMajorityReads::BUG),
+    mutant::named("learners-count")
+        .summary("a learner's acknowledgement counts towards a quorum")
+        .violates(ELECTABLE, "replace")
+        .bug(LearnersCount::BUG),
+    mutant::named("drops-outgoing-votes")
+        .summary("an outgoing voter's vote does not count in a joint configuration")
+        .violates(FOLLOW_ONE, "move-live")
+        .bug(DropsOutgoingVotes::BUG),
+    mutant::named("effective-when-committed")
+        .summary("a server uses the last configuration that it knows to be committed")
+        .violates(LEADER_COMPLETENESS, "three-to-one")
+        .bug(EffectiveWhenCommitted::BUG),
+    mutant::named("promotes-at-once")
+        .summary("a server that has never responded becomes a voter")
+        .violates(HAS_RESPONDED, "one-to-two")
+        .bug(PromotesAtOnce::BUG),
+    mutant::named("accepts-outdated-change")
+        .summary("a leader accepts a change that was derived from another configuration")
+        .violates(THROUGH_JOINT, "careless")
+        .bug(AcceptsOutdatedChange::BUG),
+    mutant::named("removes-last-voter")
+        .summary("a leader accepts the removal of the last voter")
+        .violates(HAS_VOTERS, "careless")
+        .bug(RemovesLastVoter::BUG),
+    mutant::named("reuses-ids")
+        .summary("a leader adds a server under the id of a former member")
+        .violates(NEW_IDS, "careless")
+        .bug(ReusesIds::BUG),
+    mutant::named("wiped-member-returns")
+        .summary("a removed server returns under its old id with an empty disk")
+        .violates(LEADER_COMPLETENESS, "move")
+        .bug(Bug::Recovered(wipes_removed_server)),
+    mutant::named("retires-early")
+        .summary("a server stops campaigning before its removal is committed")
+        .violates(FOLLOW_ONE, "move-live")
+        .bug(RetiresEarly::BUG),
+    mutant::named("never-retires")
+        .summary("a server campaigns although it knows that it is removed")
+        .violates(RETIRES, "two-to-one")
+        .bug(NeverRetires::BUG),
+    mutant::named("never-resigns")
+        .summary("a leader stays in office after its removal is committed")
+        .violates(FOLLOW_ONE, "move-live")
+        .bug(NeverResigns::BUG),
+    mutant::named("hears-removed-servers")
+        .summary("a removed server's campaign deposes the leader")
+        .violates(UNDISTURBED, "two-to-one")
+        .bug(HearsRemovedServers::BUG),
+    mutant::named("snapshot-has-uncommitted")
+        .summary("a snapshot stores a configuration that is not committed")
+        .violates(REPLICAS_AGREE, "move")
+        .bug(Bug::Effects(stores_latest_in_snapshot)),
+    mutant::named("restarts-with-first-voters")
+        .summary("a server that restarts from a snapshot uses the first voters")
+        .violates(ELECTABLE, "move")
+        .bug(Bug::Recovered(forgets_snapshot_membership)),
+    mutant::named("minimum-timeout-runs-on")
+        .summary("the leader's messages do not restart the minimum election timeout")
+        .violates(MINIMUM_RESTARTS, "minimum-timeout")
+        .bug(Bug::Effects(keeps_minimum_timeout_running)),
 ];

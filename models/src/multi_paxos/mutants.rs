@@ -38,20 +38,6 @@ macro_rules! rule {
     }};
 }
 
-const fn mutant(
-    (name, summary): (&'static str, &'static str),
-    (breaks, instance): (&'static str, &'static str),
-    bug: Bug,
-) -> Mutant {
-    Mutant {
-        name,
-        summary,
-        breaks,
-        instance,
-        bug,
-    }
-}
-
 /// Bug: an acceptor that has compacted the requested slots reports that it has no votes.
 fn reports_nothing_compacted(_: &State<Register>, _: &State<Register>, all: Effects) -> Effects {
     instead(all, |message| match *message {
@@ -192,58 +178,42 @@ fn rejection_restarts_timer(
 }
 
 pub(super) const MUTANTS: &[Mutant] = &[
-    mutant(
-        ("shared-ballots", "all servers use the same ballot numbers"),
-        (AGREEMENT, "two-commands"),
-        rule!(
+    mutant::named("shared-ballots")
+        .summary("all servers use the same ballot numbers")
+        .violates(AGREEMENT, "two-commands")
+        .bug(rule!(
             fn ballot(&self, promised: Ballot, _: ProcessId, _: u64) -> Ballot {
                 promised + 1
             }
-        ),
-    ),
-    mutant(
-        (
-            "promises-once",
-            "an acceptor rejects the Prepare for a promise's next chunk",
-        ),
-        (FETCHES, "snapshot"),
-        rule!(
+        )),
+    mutant::named("promises-once")
+        .summary("an acceptor rejects the Prepare for a promise's next chunk")
+        .violates(FETCHES, "snapshot")
+        .bug(rule!(
             fn promises(&self, promised: Ballot, ballot: Ballot) -> bool {
                 promised < ballot
             }
-        ),
-    ),
-    mutant(
-        (
-            "accepts-below-promise",
-            "an acceptor accepts in a lower ballot than it has promised",
-        ),
-        (AGREEMENT, "two-commands"),
-        rule!(
+        )),
+    mutant::named("accepts-below-promise")
+        .summary("an acceptor accepts in a lower ballot than it has promised")
+        .violates(AGREEMENT, "two-commands")
+        .bug(rule!(
             fn accepts(&self, _: Ballot, _: Ballot) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "needs-prepare",
-            "an acceptor that has missed Prepare never follows the leader",
-        ),
-        (SETTLES, "two-commands"),
-        rule!(
+        )),
+    mutant::named("needs-prepare")
+        .summary("an acceptor that has missed Prepare never follows the leader")
+        .violates(SETTLES, "two-commands")
+        .bug(rule!(
             fn accepts(&self, promised: Ballot, ballot: Ballot) -> bool {
                 promised == ballot
             }
-        ),
-    ),
-    mutant(
-        (
-            "accept-keeps-promise",
-            "accepting does not raise the promise",
-        ),
-        (REFINES, "refinement"),
-        rule!(
+        )),
+    mutant::named("accept-keeps-promise")
+        .summary("accepting does not raise the promise")
+        .violates(REFINES, "refinement")
+        .bug(rule!(
             fn promised(&self, phase: Phase, before: Ballot, ballot: Ballot) -> Ballot {
                 if phase == Phase::One {
                     before.max(ballot)
@@ -251,488 +221,320 @@ pub(super) const MUTANTS: &[Mutant] = &[
                     before
                 }
             }
-        ),
-    ),
-    mutant(
-        (
-            "counts-earlier-promises",
-            "a candidate counts the promises of its earlier ballots",
-        ),
-        (LATER_LEADERS, "second-ballot"),
-        rule!(
+        )),
+    mutant::named("counts-earlier-promises")
+        .summary("a candidate counts the promises of its earlier ballots")
+        .violates(LATER_LEADERS, "second-ballot")
+        .bug(rule!(
             fn counts_promise(&self, _: Ballot, _: Ballot) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "first-chunk-suffices",
-            "a promise counts before all its chunks have arrived",
-        ),
-        (LATER_LEADERS, "chunks"),
-        rule!(
+        )),
+    mutant::named("first-chunk-suffices")
+        .summary("a promise counts before all its chunks have arrived")
+        .violates(LATER_LEADERS, "chunks")
+        .bug(rule!(
             fn is_complete(&self, _: Slot, _: Slot) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "keeps-own-votes",
-            "a candidate adopts votes only for the slots that it lacks",
-        ),
-        (LATER_LEADERS, "four-ballots"),
-        rule!(
+        )),
+    mutant::named("keeps-own-votes")
+        .summary("a candidate adopts votes only for the slots that it lacks")
+        .violates(LATER_LEADERS, "four-ballots")
+        .bug(rule!(
             fn adopts(&self, _: Ballot, _: Ballot) -> bool {
                 false
             }
-        ),
-    ),
-    mutant(
-        (
-            "ignores-own-ballots",
-            "a reported vote replaces the candidate's own, even a higher one",
-        ),
-        (LATER_LEADERS, "three-ballots"),
-        rule!(
+        )),
+    mutant::named("ignores-own-ballots")
+        .summary("a reported vote replaces the candidate's own, even a higher one")
+        .violates(LATER_LEADERS, "three-ballots")
+        .bug(rule!(
             fn adopts(&self, _: Ballot, _: Ballot) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "records-adopted-ballot",
-            "a new leader records the adopted ballot instead of its own",
-        ),
-        (REFINES, "refinement"),
-        rule!(
+        )),
+    mutant::named("records-adopted-ballot")
+        .summary("a new leader records the adopted ballot instead of its own")
+        .violates(REFINES, "refinement")
+        .bug(rule!(
             fn ballot_of_vote(&self, _: Ballot, adopted: Ballot) -> Ballot {
                 adopted
             }
-        ),
-    ),
-    mutant(
-        (
-            "skips-phase-1",
-            "a candidate leads without any promise but its own",
-        ),
-        (AGREEMENT, "two-commands"),
-        rule!(
+        )),
+    mutant::named("skips-phase-1")
+        .summary("a candidate leads without any promise but its own")
+        .violates(AGREEMENT, "two-commands")
+        .bug(rule!(
             fn is_quorum(&self, phase: Phase, count: usize, servers: usize) -> bool {
                 phase == Phase::One || Published.is_quorum(phase, count, servers)
             }
-        ),
-    ),
-    mutant(
-        (
-            "acknowledges-any-ballot",
-            "a follower acknowledges its votes of earlier ballots",
-        ),
-        (AGREEMENT, "two-commands"),
-        rule!(
+        )),
+    mutant::named("acknowledges-any-ballot")
+        .summary("a follower acknowledges its votes of earlier ballots")
+        .violates(AGREEMENT, "two-commands")
+        .bug(rule!(
             fn acknowledges(&self, _: Ballot, _: Ballot) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "counts-earlier-responses",
-            "a leader counts acknowledgements of its earlier ballots",
-        ),
-        (SPENT, "leads-again"),
-        rule!(
+        )),
+    mutant::named("counts-earlier-responses")
+        .summary("a leader counts acknowledgements of its earlier ballots")
+        .violates(SPENT, "leads-again")
+        .bug(rule!(
             fn counts_response(&self, _: Ballot, _: Ballot) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "commits-old-votes",
-            "a follower commits slots that it accepted in an earlier ballot",
-        ),
-        (AGREEMENT, "two-commands"),
-        rule!(
+        )),
+    mutant::named("commits-old-votes")
+        .summary("a follower commits slots that it accepted in an earlier ballot")
+        .violates(AGREEMENT, "two-commands")
+        .bug(rule!(
             fn commits_to(&self, leader: Slot, _: Slot) -> Slot {
                 leader
             }
-        ),
-    ),
-    mutant(
-        (
-            "reads-before-recovery",
-            "a new leader reads before the recovered slots are applied",
-        ),
-        (LINEARIZABLE, "reads"),
-        rule!(
+        )),
+    mutant::named("reads-before-recovery")
+        .summary("a new leader reads before the recovered slots are applied")
+        .violates(LINEARIZABLE, "reads")
+        .bug(rule!(
             fn read_slot(&self, commit: Slot, _: Slot) -> Slot {
                 commit
             }
-        ),
-    ),
-    mutant(
-        (
-            "reads-without-quorum",
-            "a leader reads without confirming its ballot",
-        ),
-        (LINEARIZABLE, "reads"),
-        rule!(
+        )),
+    mutant::named("reads-without-quorum")
+        .summary("a leader reads without confirming its ballot")
+        .violates(LINEARIZABLE, "reads")
+        .bug(rule!(
             fn is_confirmed(&self, _: u64, _: u64) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "grants-any-pre-vote",
-            "a server with a live leader grants pre-votes",
-        ),
-        (STAYS, "returns"),
-        rule!(
+        )),
+    mutant::named("grants-any-pre-vote")
+        .summary("a server with a live leader grants pre-votes")
+        .violates(STAYS, "returns")
+        .bug(rule!(
             fn grants_pre_vote(&self, _: bool) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "forgets-responses",
-            "a quorum must respond within one heartbeat interval",
-        ),
-        (KEEPS_LEADER, "quorum-of-five"),
-        rule!(
+        )),
+    mutant::named("forgets-responses")
+        .summary("a quorum must respond within one heartbeat interval")
+        .violates(KEEPS_LEADER, "quorum-of-five")
+        .bug(rule!(
             fn forgets_responses(&self, _: bool) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "downloads-own-votes",
-            "a server gets a snapshot of votes that it has",
-        ),
-        (SPARES, "snapshot-spans"),
-        rule!(
+        )),
+    mutant::named("downloads-own-votes")
+        .summary("a server gets a snapshot of votes that it has")
+        .violates(SPARES, "snapshot-spans")
+        .bug(rule!(
             fn vouches_for(&self, _: Ballot, _: Ballot) -> bool {
                 false
             }
-        ),
-    ),
-    mutant(
-        (
-            "vouches-for-any-vote",
-            "a snapshot stands in for votes of any ballot",
-        ),
-        (REPORTS, "snapshot-spans-rivals"),
-        rule!(
+        )),
+    mutant::named("vouches-for-any-vote")
+        .summary("a snapshot stands in for votes of any ballot")
+        .violates(REPORTS, "snapshot-spans-rivals")
+        .bug(rule!(
             fn vouches_for(&self, _: Ballot, _: Ballot) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "snapshot-delays-heartbeats",
-            "a leader's heartbeats wait for its snapshot",
-        ),
-        (NEVER_WAITS, "snapshot-buffered"),
-        rule!(
+        )),
+    mutant::named("snapshot-delays-heartbeats")
+        .summary("a leader's heartbeats wait for its snapshot")
+        .violates(NEVER_WAITS, "snapshot-buffered")
+        .bug(rule!(
             fn forces_snapshot(&self, _: bool) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "snapshot-not-forced",
-            "an acceptor can send a snapshot that is not durable",
-        ),
-        (FORCES, "snapshot-buffered"),
-        rule!(
+        )),
+    mutant::named("snapshot-not-forced")
+        .summary("an acceptor can send a snapshot that is not durable")
+        .violates(FORCES, "snapshot-buffered")
+        .bug(rule!(
             fn forces_snapshot(&self, _: bool) -> bool {
                 false
             }
-        ),
-    ),
-    mutant(
-        ("leads-on", "a leader without a quorum never steps down"),
-        (SETTLES, "unheard"),
-        rule!(
+        )),
+    mutant::named("leads-on")
+        .summary("a leader without a quorum never steps down")
+        .violates(SETTLES, "unheard")
+        .bug(rule!(
             fn leads_on(&self, _: u16, _: u16) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "installs-old-snapshots",
-            "a server installs an outdated snapshot",
-        ),
-        (GROWS, "two-snapshots"),
-        rule!(
+        )),
+    mutant::named("installs-old-snapshots")
+        .summary("a server installs an outdated snapshot")
+        .violates(GROWS, "two-snapshots")
+        .bug(rule!(
             fn is_old_snapshot(&self, _: Slot, _: Slot) -> bool {
                 false
             }
-        ),
-    ),
-    mutant(
-        (
-            "mixes-snapshot-chunks",
-            "a server mixes the chunks of two snapshots",
-        ),
-        (REPLICAS_AGREE, "two-snapshots"),
-        rule!(
+        )),
+    mutant::named("mixes-snapshot-chunks")
+        .summary("a server mixes the chunks of two snapshots")
+        .violates(REPLICAS_AGREE, "two-snapshots")
+        .bug(rule!(
             fn continues_snapshot(&self, _: Position, _: Position) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "lets-strangers-in",
-            "any client can use a session that it guesses",
-        ),
-        (NOT_FORGED, "stranger"),
-        rule!(
+        )),
+    mutant::named("lets-strangers-in")
+        .summary("any client can use a session that it guesses")
+        .violates(NOT_FORGED, "stranger")
+        .bug(rule!(
             fn may_use(&self, _: ClientId, _: ClientId) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        ("applies-again", "a retried command is applied again"),
-        (APPLIED_ONCE, "sessions"),
-        rule!(
+        )),
+    mutant::named("applies-again")
+        .summary("a retried command is applied again")
+        .violates(APPLIED_ONCE, "sessions")
+        .bug(rule!(
             fn is_repeated(&self, _: u64, _: u64) -> bool {
                 false
             }
-        ),
-    ),
-    mutant(
-        (
-            "promise-omits-compacted",
-            "a promise omits the slots that a snapshot has replaced",
-        ),
-        (LATER_LEADERS, "snapshot"),
-        Bug::Effects(reports_nothing_compacted),
-    ),
-    mutant(
-        (
-            "merges-at-wrong-offset",
-            "a promise's votes are merged at the wrong slots",
-        ),
-        (LATER_LEADERS, "two-commands"),
-        Bug::Effects(reports_from_the_start),
-    ),
-    mutant(
-        (
-            "acknowledges-gaps",
-            "a follower is synchronised from beyond the end of its log",
-        ),
-        (LATER_LEADERS, "two-commands"),
-        Bug::Effects(acknowledges_gaps),
-    ),
-    mutant(
-        (
-            "sends-no-ops",
-            "a leader sends no-ops in place of its entries",
-        ),
-        (VALIDITY, "two-commands"),
-        Bug::Effects(sends_no_ops),
-    ),
-    mutant(
-        (
-            "promise-not-forced",
-            "a server responds before its promise is durable",
-        ),
-        (LATER_LEADERS, "buffered"),
-        Bug::Effects(|_, _, all| unforced(all, |it| matches!(it, Record::Promised { .. }))),
-    ),
-    mutant(
-        (
-            "votes-not-forced",
-            "a follower acknowledges votes before they are durable",
-        ),
-        (LATER_LEADERS, "buffered"),
-        Bug::Effects(|_, _, all| unforced(all, |it| matches!(it, Record::Accepted { .. }))),
-    ),
-    mutant(
-        (
-            "counts-itself-at-once",
-            "a leader counts its own vote before it is durable",
-        ),
-        (LATER_LEADERS, "buffered"),
-        Bug::Effects(|_, _, mut all| {
+        )),
+    mutant::named("promise-omits-compacted")
+        .summary("a promise omits the slots that a snapshot has replaced")
+        .violates(LATER_LEADERS, "snapshot")
+        .bug(Bug::Effects(reports_nothing_compacted)),
+    mutant::named("merges-at-wrong-offset")
+        .summary("a promise's votes are merged at the wrong slots")
+        .violates(LATER_LEADERS, "two-commands")
+        .bug(Bug::Effects(reports_from_the_start)),
+    mutant::named("acknowledges-gaps")
+        .summary("a follower is synchronised from beyond the end of its log")
+        .violates(LATER_LEADERS, "two-commands")
+        .bug(Bug::Effects(acknowledges_gaps)),
+    mutant::named("sends-no-ops")
+        .summary("a leader sends no-ops in place of its entries")
+        .violates(VALIDITY, "two-commands")
+        .bug(Bug::Effects(sends_no_ops)),
+    mutant::named("promise-not-forced")
+        .summary("a server responds before its promise is durable")
+        .violates(LATER_LEADERS, "buffered")
+        .bug(Bug::Effects(|_, _, all| {
+            unforced(all, |it| matches!(it, Record::Promised { .. }))
+        })),
+    mutant::named("votes-not-forced")
+        .summary("a follower acknowledges votes before they are durable")
+        .violates(LATER_LEADERS, "buffered")
+        .bug(Bug::Effects(|_, _, all| {
+            unforced(all, |it| matches!(it, Record::Accepted { .. }))
+        })),
+    mutant::named("counts-itself-at-once")
+        .summary("a leader counts its own vote before it is durable")
+        .violates(LATER_LEADERS, "buffered")
+        .bug(Bug::Effects(|_, _, mut all| {
             all.sort_by_key(|effect| !matches!(effect, Effect::ReportDurable(_)));
             all
-        }),
-    ),
-    mutant(
-        ("rejoins-wiped", "an acceptor rejoins with an empty disk"),
-        (AGREEMENT, "two-commands"),
-        Bug::Recovered(|_, disk| *disk = Durable::default()),
-    ),
-    mutant(
-        (
-            "snapshot-forgets-promise",
-            "compaction forgets the promised ballot",
-        ),
-        (GROWS, "snapshot"),
-        Bug::Recovered(|_, disk| disk.promised *= u64::from(disk.snapshot.is_none())),
-    ),
-    mutant(
-        (
-            "truncates",
-            "in recovery, a batch of votes erases the later slots, as in Raft",
-        ),
-        (LATER_LEADERS, "three-ballots-chunks"),
-        Bug::Recovered(truncates),
-    ),
-    mutant(
-        (
-            "shares-any-vote",
-            "votes of different ballots count as the same vote",
-        ),
-        (AGREEMENT, "three-ballots"),
-        rule!(
+        })),
+    mutant::named("rejoins-wiped")
+        .summary("an acceptor rejoins with an empty disk")
+        .violates(AGREEMENT, "two-commands")
+        .bug(Bug::Recovered(|_, disk| *disk = Durable::default())),
+    mutant::named("snapshot-forgets-promise")
+        .summary("compaction forgets the promised ballot")
+        .violates(GROWS, "snapshot")
+        .bug(Bug::Recovered(|_, disk| {
+            disk.promised *= u64::from(disk.snapshot.is_none())
+        })),
+    mutant::named("truncates")
+        .summary("in recovery, a batch of votes erases the later slots, as in Raft")
+        .violates(LATER_LEADERS, "three-ballots-chunks")
+        .bug(Bug::Recovered(truncates)),
+    mutant::named("shares-any-vote")
+        .summary("votes of different ballots count as the same vote")
+        .violates(AGREEMENT, "three-ballots")
+        .bug(rule!(
             fn is_same_vote(&self, _: Ballot, _: Ballot) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "learning-not-forced",
-            "a follower acknowledges inherited slots before it has marked them on disk",
-        ),
-        (SETTLES, "buffered"),
-        Bug::Effects(|_, _, all| unforced(all, |it| matches!(it, Record::Committed(_)))),
-    ),
-    mutant(
-        (
-            "supports-any-candidate",
-            "a server supports a candidate that must download its snapshot",
-        ),
-        (DEFERS, "lagging-candidate"),
-        rule!(
+        )),
+    mutant::named("learning-not-forced")
+        .summary("a follower acknowledges inherited slots before it has marked them on disk")
+        .violates(SETTLES, "buffered")
+        .bug(Bug::Effects(|_, _, all| {
+            unforced(all, |it| matches!(it, Record::Committed(_)))
+        })),
+    mutant::named("supports-any-candidate")
+        .summary("a server supports a candidate that must download its snapshot")
+        .violates(DEFERS, "lagging-candidate")
+        .bug(rule!(
             fn supports(&self, _: bool, _: bool) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "supports-no-lagging-candidate",
-            "a candidate that must download never gets a pre-vote",
-        ),
-        (SETTLES, "star-defers"),
-        rule!(
+        )),
+    mutant::named("supports-no-lagging-candidate")
+        .summary("a candidate that must download never gets a pre-vote")
+        .violates(SETTLES, "star-defers")
+        .bug(rule!(
             fn supports(&self, is_long_download: bool, _: bool) -> bool {
                 !is_long_download
             }
-        ),
-    ),
-    mutant(
-        (
-            "hands-over-early",
-            "a leader hands over to a server that lacks entries",
-        ),
-        (WHOLE_LOG, "transfer"),
-        rule!(
+        )),
+    mutant::named("hands-over-early")
+        .summary("a leader hands over to a server that lacks entries")
+        .violates(WHOLE_LOG, "transfer")
+        .bug(rule!(
             fn may_take_over(&self, _: Slot, _: Slot) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "obeys-late-transfers",
-            "a server obeys the TimeoutNow of an earlier ballot",
-        ),
-        (NO_LATE_TRANSFER, "transfer-late"),
-        rule!(
+        )),
+    mutant::named("obeys-late-transfers")
+        .summary("a server obeys the TimeoutNow of an earlier ballot")
+        .violates(NO_LATE_TRANSFER, "transfer-late")
+        .bug(rule!(
             fn takes_over(&self, _: Ballot, _: Ballot) -> bool {
                 true
             }
-        ),
-    ),
-    mutant(
-        (
-            "never-aborts-transfers",
-            "a leader waits forever for the target of a transfer",
-        ),
-        (ENDS, "transfer"),
-        rule!(
+        )),
+    mutant::named("never-aborts-transfers")
+        .summary("a leader waits forever for the target of a transfer")
+        .violates(ENDS, "transfer")
+        .bug(rule!(
             fn gives_up_transfer(&self, _: u16, _: u16) -> bool {
                 false
             }
-        ),
-    ),
-    mutant(
-        (
-            "resends-without-asking",
-            "a leader resends a chunk at each heartbeat, in place of a probe",
-        ),
-        (ASKS, "two-snapshots"),
-        Bug::Effects(resends_without_asking),
-    ),
-    mutant(
-        (
-            "never-probes",
-            "a leader never asks whether a chunk was lost",
-        ),
-        (SETTLES, "snapshot"),
-        Bug::Effects(never_probes),
-    ),
-    mutant(
-        (
-            "jams-window",
-            "a lost acknowledgement takes a slot of the leader's window forever",
-        ),
-        (SERVES, "two-commands"),
-        rule!(
+        )),
+    mutant::named("resends-without-asking")
+        .summary("a leader resends a chunk at each heartbeat, in place of a probe")
+        .violates(ASKS, "two-snapshots")
+        .bug(Bug::Effects(resends_without_asking)),
+    mutant::named("never-probes")
+        .summary("a leader never asks whether a chunk was lost")
+        .violates(SETTLES, "snapshot")
+        .bug(Bug::Effects(never_probes)),
+    mutant::named("jams-window")
+        .summary("a lost acknowledgement takes a slot of the leader's window forever")
+        .violates(SERVES, "two-commands")
+        .bug(rule!(
             fn frees_window(&self, last: Slot, acknowledged: Slot) -> bool {
                 last == acknowledged
             }
-        ),
-    ),
-    mutant(
-        (
-            "snapshot-drops-later-votes",
-            "in recovery, a snapshot erases the votes behind it",
-        ),
-        (KEEPS_VOTES, "snapshot-votes-restart"),
-        Bug::Recovered(drops_later_votes),
-    ),
-    mutant(
-        (
-            "compacts-the-whole-log",
-            "a server also discards the votes that its snapshot does not cover",
-        ),
-        (KEEPS_VOTES, "snapshot-keeps-votes"),
-        rule!(
+        )),
+    mutant::named("snapshot-drops-later-votes")
+        .summary("in recovery, a snapshot erases the votes behind it")
+        .violates(KEEPS_VOTES, "snapshot-votes-restart")
+        .bug(Bug::Recovered(drops_later_votes)),
+    mutant::named("compacts-the-whole-log")
+        .summary("a server also discards the votes that its snapshot does not cover")
+        .violates(KEEPS_VOTES, "snapshot-keeps-votes")
+        .bug(rule!(
             fn discards_through(&self, _: Slot, last: Slot) -> Slot {
                 last
             }
-        ),
-    ),
-    mutant(
-        (
-            "names-one-vote-more",
-            "a candidate claims a vote that it lacks",
-        ),
-        (NAMES, "default"),
-        Bug::Effects(names_one_vote_more),
-    ),
-    mutant(
-        (
-            "rejection-restarts-timer",
-            "a rejected message postpones the receiver's campaign",
-        ),
-        (RESTARTS_TIMER, "three-ballots"),
-        Bug::Effects(rejection_restarts_timer),
-    ),
+        )),
+    mutant::named("names-one-vote-more")
+        .summary("a candidate claims a vote that it lacks")
+        .violates(NAMES, "default")
+        .bug(Bug::Effects(names_one_vote_more)),
+    mutant::named("rejection-restarts-timer")
+        .summary("a rejected message postpones the receiver's campaign")
+        .violates(RESTARTS_TIMER, "three-ballots")
+        .bug(Bug::Effects(rejection_restarts_timer)),
 ];

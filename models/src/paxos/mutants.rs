@@ -155,194 +155,117 @@ wrong_rule!(
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "rejects-its-promise",
-        summary: "an acceptor rejects the ballot it promised",
-        breaks: properties::CHOSEN,
-        instance: "two-ballots",
-        bug: RejectsItsPromise::BUG,
-    },
-    Mutant {
-        name: "compares-with-accepted",
-        summary: "an acceptor checks its last accepted ballot instead of its promise",
-        breaks: properties::CHOSEN_ONCE,
-        instance: "two-ballots",
-        bug: ComparesWithAccepted::BUG,
-    },
-    Mutant {
-        name: "accepts-anything",
-        summary: "an acceptor accepts every proposal",
-        breaks: properties::CHOSEN_ONCE,
-        instance: "two-ballots",
-        bug: AcceptsAnything::BUG,
-    },
-    Mutant {
-        name: "promises-once",
-        summary: "an acceptor makes only one promise",
-        breaks: properties::ADOPTS,
-        instance: "two-ballots",
-        bug: PromisesOnce::BUG,
-    },
-    Mutant {
-        name: "promise-not-recorded",
-        summary: "an acceptor does not record its promise",
-        breaks: properties::CHOSEN_ONCE,
-        instance: "two-ballots",
-        bug: ForgetsPromise::BUG,
-    },
-    Mutant {
-        name: "accepting-is-no-promise",
-        summary: "accepting does not raise the promised ballot",
-        breaks: properties::CHOSEN_ONCE,
-        instance: "default",
-        bug: AcceptingIsNoPromise::BUG,
-    },
-    Mutant {
-        name: "promise-omits-accepted",
-        summary: "a promise omits the accepted value",
-        breaks: properties::CHOSEN_ONCE,
-        instance: "two-ballots",
-        bug: ReportsNothing::BUG,
-    },
-    Mutant {
-        name: "counts-earlier-promises",
-        summary: "a proposer counts promises for earlier ballots",
-        breaks: SPENT,
-        instance: "two",
-        bug: CountsAnyPromise::BUG,
-    },
-    Mutant {
-        name: "gives-up-for-earlier-ballots",
-        summary: "a stale rejection makes a proposer abandon its current ballot",
-        breaks: SPENT,
-        instance: "two",
-        bug: GivesUpForAny::BUG,
-    },
-    Mutant {
-        name: "adopts-first",
-        summary: "a proposer adopts the first reported value",
-        breaks: properties::CHOSEN_ONCE,
-        instance: "default",
-        bug: AdoptsFirst::BUG,
-    },
-    Mutant {
-        name: "adopts-lowest",
-        summary: "a proposer adopts the lowest ballot's value",
-        breaks: properties::CHOSEN_ONCE,
-        instance: "default",
-        bug: AdoptsLowest::BUG,
-    },
-    Mutant {
-        name: "adopts-if-all-accepted",
-        summary: "a proposer adopts a value only if the first promise reports one",
-        breaks: properties::CHOSEN_ONCE,
-        instance: "three-two-ballots",
-        bug: AdoptsIfAllAccepted::BUG,
-    },
-    Mutant {
-        name: "skips-phase-1",
-        summary: "a proposer skips phase 1",
-        breaks: properties::CHOSEN_ONCE,
-        instance: "two-ballots",
-        bug: SkipsPhaseOne::BUG,
-    },
-    Mutant {
-        name: "two-values-in-one-ballot",
-        summary: "proposers share ballot numbers",
-        breaks: properties::ONE_VALUE_A_BALLOT,
-        instance: "two-ballots",
-        bug: SharedBallots::BUG,
-    },
-    Mutant {
-        name: "half-is-a-quorum",
-        summary: "half of the acceptors count as a quorum",
-        breaks: properties::AGREEMENT,
-        instance: "two-learners",
-        bug: HalfIsEnough::BUG,
-    },
-    Mutant {
-        name: "one-is-a-quorum",
-        summary: "one acceptor counts as a quorum",
-        breaks: properties::AGREEMENT,
-        instance: "two-learners",
-        bug: OneIsEnough::BUG,
-    },
-    Mutant {
-        name: "quorums-need-not-intersect",
-        summary: "quorums need not intersect: 2 of 4 acceptors in each phase",
-        breaks: properties::CHOSEN_ONCE,
-        instance: "flexible",
-        bug: TwoAndTwoOfFour::BUG,
-    },
-    Mutant {
-        name: "restart-loses-promise",
-        summary: "a restart loses an acceptor's promise",
-        breaks: properties::CHOSEN_ONCE,
-        instance: "crash",
-        bug: Bug::Recovered(|_, durable| durable.promised = None),
-    },
-    Mutant {
-        name: "restart-loses-accepted",
-        summary: "a restart loses an acceptor's accepted value",
-        breaks: properties::CHOSEN_ONCE,
-        instance: "crash",
-        bug: Bug::Recovered(|_, durable| durable.accepted = None),
-    },
-    Mutant {
-        name: "restart-loses-both",
-        summary: "a restart loses an acceptor's whole state",
-        breaks: properties::CHOSEN_ONCE,
-        instance: "crash",
-        bug: Bug::Recovered(|_, durable| {
+    mutant::named("rejects-its-promise")
+        .summary("an acceptor rejects the ballot it promised")
+        .violates(properties::CHOSEN, "two-ballots")
+        .bug(RejectsItsPromise::BUG),
+    mutant::named("compares-with-accepted")
+        .summary("an acceptor checks its last accepted ballot instead of its promise")
+        .violates(properties::CHOSEN_ONCE, "two-ballots")
+        .bug(ComparesWithAccepted::BUG),
+    mutant::named("accepts-anything")
+        .summary("an acceptor accepts every proposal")
+        .violates(properties::CHOSEN_ONCE, "two-ballots")
+        .bug(AcceptsAnything::BUG),
+    mutant::named("promises-once")
+        .summary("an acceptor makes only one promise")
+        .violates(properties::ADOPTS, "two-ballots")
+        .bug(PromisesOnce::BUG),
+    mutant::named("promise-not-recorded")
+        .summary("an acceptor does not record its promise")
+        .violates(properties::CHOSEN_ONCE, "two-ballots")
+        .bug(ForgetsPromise::BUG),
+    mutant::named("accepting-is-no-promise")
+        .summary("accepting does not raise the promised ballot")
+        .violates(properties::CHOSEN_ONCE, "default")
+        .bug(AcceptingIsNoPromise::BUG),
+    mutant::named("promise-omits-accepted")
+        .summary("a promise omits the accepted value")
+        .violates(properties::CHOSEN_ONCE, "two-ballots")
+        .bug(ReportsNothing::BUG),
+    mutant::named("counts-earlier-promises")
+        .summary("a proposer counts promises for earlier ballots")
+        .violates(SPENT, "two")
+        .bug(CountsAnyPromise::BUG),
+    mutant::named("gives-up-for-earlier-ballots")
+        .summary("a stale rejection makes a proposer abandon its current ballot")
+        .violates(SPENT, "two")
+        .bug(GivesUpForAny::BUG),
+    mutant::named("adopts-first")
+        .summary("a proposer adopts the first reported value")
+        .violates(properties::CHOSEN_ONCE, "default")
+        .bug(AdoptsFirst::BUG),
+    mutant::named("adopts-lowest")
+        .summary("a proposer adopts the lowest ballot's value")
+        .violates(properties::CHOSEN_ONCE, "default")
+        .bug(AdoptsLowest::BUG),
+    mutant::named("adopts-if-all-accepted")
+        .summary("a proposer adopts a value only if the first promise reports one")
+        .violates(properties::CHOSEN_ONCE, "three-two-ballots")
+        .bug(AdoptsIfAllAccepted::BUG),
+    mutant::named("skips-phase-1")
+        .summary("a proposer skips phase 1")
+        .violates(properties::CHOSEN_ONCE, "two-ballots")
+        .bug(SkipsPhaseOne::BUG),
+    mutant::named("two-values-in-one-ballot")
+        .summary("proposers share ballot numbers")
+        .violates(properties::ONE_VALUE_A_BALLOT, "two-ballots")
+        .bug(SharedBallots::BUG),
+    mutant::named("half-is-a-quorum")
+        .summary("half of the acceptors count as a quorum")
+        .violates(properties::AGREEMENT, "two-learners")
+        .bug(HalfIsEnough::BUG),
+    mutant::named("one-is-a-quorum")
+        .summary("one acceptor counts as a quorum")
+        .violates(properties::AGREEMENT, "two-learners")
+        .bug(OneIsEnough::BUG),
+    mutant::named("quorums-need-not-intersect")
+        .summary("quorums need not intersect: 2 of 4 acceptors in each phase")
+        .violates(properties::CHOSEN_ONCE, "flexible")
+        .bug(TwoAndTwoOfFour::BUG),
+    mutant::named("restart-loses-promise")
+        .summary("a restart loses an acceptor's promise")
+        .violates(properties::CHOSEN_ONCE, "crash")
+        .bug(Bug::Recovered(|_, durable| durable.promised = None)),
+    mutant::named("restart-loses-accepted")
+        .summary("a restart loses an acceptor's accepted value")
+        .violates(properties::CHOSEN_ONCE, "crash")
+        .bug(Bug::Recovered(|_, durable| durable.accepted = None)),
+    mutant::named("restart-loses-both")
+        .summary("a restart loses an acceptor's whole state")
+        .violates(properties::CHOSEN_ONCE, "crash")
+        .bug(Bug::Recovered(|_, durable| {
             durable.promised = None;
             durable.accepted = None;
-        }),
-    },
-    Mutant {
-        name: "restart-reuses-ballot",
-        summary: "a restarted proposer reuses a ballot",
-        breaks: properties::ONE_VALUE_A_BALLOT,
-        instance: "crash-any",
-        bug: Bug::Recovered(|_, durable| durable.campaign = None),
-    },
-    Mutant {
-        name: "promise-not-forced",
-        summary: "a promise is sent before it is durable",
-        breaks: properties::ANSWERS_ARE_DURABLE,
-        instance: "buffered",
-        bug: Bug::Effects(|_, _, effects| {
+        })),
+    mutant::named("restart-reuses-ballot")
+        .summary("a restarted proposer reuses a ballot")
+        .violates(properties::ONE_VALUE_A_BALLOT, "crash-any")
+        .bug(Bug::Recovered(|_, durable| durable.campaign = None)),
+    mutant::named("promise-not-forced")
+        .summary("a promise is sent before it is durable")
+        .violates(properties::ANSWERS_ARE_DURABLE, "buffered")
+        .bug(Bug::Effects(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Promised { .. }))
-        }),
-    },
-    Mutant {
-        name: "acceptance-not-forced",
-        summary: "an acceptance is sent before it is durable",
-        breaks: properties::ANSWERS_ARE_DURABLE,
-        instance: "buffered",
-        bug: Bug::Effects(|_, _, effects| {
+        })),
+    mutant::named("acceptance-not-forced")
+        .summary("an acceptance is sent before it is durable")
+        .violates(properties::ANSWERS_ARE_DURABLE, "buffered")
+        .bug(Bug::Effects(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Accepted { .. }))
-        }),
-    },
-    Mutant {
-        name: "counts-across-ballots",
-        summary: "a learner adds up votes from different ballots",
-        breaks: properties::LEARNED_IS_CHOSEN,
-        instance: "three-two-ballots",
-        bug: CountsAcrossBallots::BUG,
-    },
-    Mutant {
-        name: "learns-from-one",
-        summary: "reads return a value that only one acceptor has accepted",
-        breaks: properties::LINEARIZABLE,
-        instance: "register",
-        bug: OneIsEnough::BUG,
-    },
-    Mutant {
-        name: "proposes-empty-value",
-        summary: "a proposer sends an empty value in phase 2",
-        breaks: properties::VALIDITY,
-        instance: "two-ballots",
-        bug: Bug::Effects(|_, _, mut effects| {
+        })),
+    mutant::named("counts-across-ballots")
+        .summary("a learner adds up votes from different ballots")
+        .violates(properties::LEARNED_IS_CHOSEN, "three-two-ballots")
+        .bug(CountsAcrossBallots::BUG),
+    mutant::named("learns-from-one")
+        .summary("reads return a value that only one acceptor has accepted")
+        .violates(properties::LINEARIZABLE, "register")
+        .bug(OneIsEnough::BUG),
+    mutant::named("proposes-empty-value")
+        .summary("a proposer sends an empty value in phase 2")
+        .violates(properties::VALIDITY, "two-ballots")
+        .bug(Bug::Effects(|_, _, mut effects| {
             for effect in &mut effects {
                 if let Effect::Send {
                     message: Message::Accept { value, .. },
@@ -353,27 +276,17 @@ pub const MUTANTS: &[Mutant] = &[
                 }
             }
             effects
-        }),
-    },
-    Mutant {
-        name: "never-resends",
-        summary: "a proposer never resends lost messages",
-        breaks: liveness::PROGRESS,
-        instance: "back-off-asynchronous",
-        bug: Bug::Forgotten(|timer| *timer == Timer::Resend),
-    },
-    Mutant {
-        name: "never-campaigns-again",
-        summary: "a rejected proposer never tries again",
-        breaks: liveness::PROGRESS,
-        instance: "back-off-asynchronous",
-        bug: Bug::Forgotten(|timer| *timer == Timer::Campaign),
-    },
-    Mutant {
-        name: "never-inquires",
-        summary: "a learner never asks for a missed decision",
-        breaks: liveness::PROGRESS_OF_LEADER,
-        instance: "leader-recovering",
-        bug: Bug::Forgotten(|timer| *timer == Timer::Inquire),
-    },
+        })),
+    mutant::named("never-resends")
+        .summary("a proposer never resends lost messages")
+        .violates(liveness::PROGRESS, "back-off-asynchronous")
+        .bug(Bug::Forgotten(|timer| *timer == Timer::Resend)),
+    mutant::named("never-campaigns-again")
+        .summary("a rejected proposer never tries again")
+        .violates(liveness::PROGRESS, "back-off-asynchronous")
+        .bug(Bug::Forgotten(|timer| *timer == Timer::Campaign)),
+    mutant::named("never-inquires")
+        .summary("a learner never asks for a missed decision")
+        .violates(liveness::PROGRESS_OF_LEADER, "leader-recovering")
+        .bug(Bug::Forgotten(|timer| *timer == Timer::Inquire)),
 ];

@@ -570,337 +570,203 @@ fn heartbeats_without_commit(
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "never-adopts-term",
-        summary: "a server never adopts a higher term",
-        breaks: properties::LEADS,
-        instance: "election",
-        bug: Bug::Rule("term", &NeverAdoptsTerm),
-    },
-    Mutant {
-        name: "adopts-any-term",
-        summary: "a server adopts any term, even a lower one",
-        breaks: properties::TERMS_GROW,
-        instance: "election",
-        bug: AdoptsAnyTerm::BUG,
-    },
-    Mutant {
-        name: "ignores-voted-for",
-        summary: "a server ignores votedFor when it votes",
-        breaks: properties::ELECTION_SAFETY,
-        instance: "election",
-        bug: IgnoresVotedFor::BUG,
-    },
-    Mutant {
-        name: "counts-earlier-votes",
-        summary: "a candidate counts votes from earlier terms",
-        breaks: SPENT,
-        instance: "overlap-two",
-        bug: CountsEarlierVotes::BUG,
-    },
-    Mutant {
-        name: "counts-refusals",
-        summary: "a candidate counts rejections as votes",
-        breaks: SPENT,
-        instance: "overlap-two",
-        bug: CountsRefusals::BUG,
-    },
-    Mutant {
-        name: "counts-earlier-answers",
-        summary: "a leader counts acknowledgements from earlier terms",
-        breaks: SPENT,
-        instance: "crash",
-        bug: CountsAnyAnswer::BUG,
-    },
-    Mutant {
-        name: "half-is-a-quorum",
-        summary: "half of the servers count as a quorum",
-        breaks: properties::ELECTION_SAFETY,
-        instance: "election-two",
-        bug: HalfIsEnough::BUG,
-    },
-    Mutant {
-        name: "counts-peers-only",
-        summary: "the quorum size ignores the server itself",
-        breaks: properties::ELECTION_SAFETY,
-        instance: "election-four",
-        bug: CountsPeersOnly::BUG,
-    },
-    Mutant {
-        name: "restart-loses-vote",
-        summary: "a restart loses votedFor",
-        breaks: properties::ELECTION_SAFETY,
-        instance: "election-crash",
-        bug: Bug::Recovered(|_, durable| durable.voted_for = None),
-    },
-    Mutant {
-        name: "restart-loses-term",
-        summary: "a restart loses currentTerm and votedFor",
-        breaks: properties::ELECTION_SAFETY,
-        instance: "election-crash",
-        bug: Bug::Recovered(|_, durable| {
+    mutant::named("never-adopts-term")
+        .summary("a server never adopts a higher term")
+        .violates(properties::LEADS, "election")
+        .bug(Bug::Rule("term", &NeverAdoptsTerm)),
+    mutant::named("adopts-any-term")
+        .summary("a server adopts any term, even a lower one")
+        .violates(properties::TERMS_GROW, "election")
+        .bug(AdoptsAnyTerm::BUG),
+    mutant::named("ignores-voted-for")
+        .summary("a server ignores votedFor when it votes")
+        .violates(properties::ELECTION_SAFETY, "election")
+        .bug(IgnoresVotedFor::BUG),
+    mutant::named("counts-earlier-votes")
+        .summary("a candidate counts votes from earlier terms")
+        .violates(SPENT, "overlap-two")
+        .bug(CountsEarlierVotes::BUG),
+    mutant::named("counts-refusals")
+        .summary("a candidate counts rejections as votes")
+        .violates(SPENT, "overlap-two")
+        .bug(CountsRefusals::BUG),
+    mutant::named("counts-earlier-answers")
+        .summary("a leader counts acknowledgements from earlier terms")
+        .violates(SPENT, "crash")
+        .bug(CountsAnyAnswer::BUG),
+    mutant::named("half-is-a-quorum")
+        .summary("half of the servers count as a quorum")
+        .violates(properties::ELECTION_SAFETY, "election-two")
+        .bug(HalfIsEnough::BUG),
+    mutant::named("counts-peers-only")
+        .summary("the quorum size ignores the server itself")
+        .violates(properties::ELECTION_SAFETY, "election-four")
+        .bug(CountsPeersOnly::BUG),
+    mutant::named("restart-loses-vote")
+        .summary("a restart loses votedFor")
+        .violates(properties::ELECTION_SAFETY, "election-crash")
+        .bug(Bug::Recovered(|_, durable| durable.voted_for = None)),
+    mutant::named("restart-loses-term")
+        .summary("a restart loses currentTerm and votedFor")
+        .violates(properties::ELECTION_SAFETY, "election-crash")
+        .bug(Bug::Recovered(|_, durable| {
             durable.term = 0;
             durable.voted_for = None;
-        }),
-    },
-    Mutant {
-        name: "vote-not-forced",
-        summary: "a server sends its vote before it is durable",
-        breaks: properties::ELECTION_SAFETY,
-        instance: "election-crash",
-        bug: Bug::Effects(|_, _, effects| {
+        })),
+    mutant::named("vote-not-forced")
+        .summary("a server sends its vote before it is durable")
+        .violates(properties::ELECTION_SAFETY, "election-crash")
+        .bug(Bug::Effects(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Term { .. }))
-        }),
-    },
-    Mutant {
-        name: "restart-loses-log",
-        summary: "a restart loses the log",
-        breaks: properties::LEADER_COMPLETENESS,
-        instance: "crash",
-        bug: Bug::Recovered(|_, durable| durable.log.truncate(0)),
-    },
-    Mutant {
-        name: "restart-loses-last-entry",
-        summary: "a restart loses the last log entry",
-        breaks: properties::LEADER_COMPLETENESS,
-        instance: "crash",
-        bug: Bug::Recovered(|_, durable| {
+        })),
+    mutant::named("restart-loses-log")
+        .summary("a restart loses the log")
+        .violates(properties::LEADER_COMPLETENESS, "crash")
+        .bug(Bug::Recovered(|_, durable| durable.log.truncate(0))),
+    mutant::named("restart-loses-last-entry")
+        .summary("a restart loses the last log entry")
+        .violates(properties::LEADER_COMPLETENESS, "crash")
+        .bug(Bug::Recovered(|_, durable| {
             let last = durable.log.last().index;
             durable.log.truncate(last.saturating_sub(1));
-        }),
-    },
-    Mutant {
-        name: "entries-not-forced",
-        summary: "a follower acknowledges entries before they are durable",
-        breaks: properties::ANSWERS_ARE_DURABLE,
-        instance: "overlap",
-        bug: Bug::Effects(|_, _, effects| {
+        })),
+    mutant::named("entries-not-forced")
+        .summary("a follower acknowledges entries before they are durable")
+        .violates(properties::ANSWERS_ARE_DURABLE, "overlap")
+        .bug(Bug::Effects(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Append { .. }))
-        }),
-    },
-    Mutant {
-        name: "counts-itself-at-once",
-        summary: "a leader counts itself before its entries are durable",
-        breaks: properties::STATE_MACHINE_SAFETY,
-        instance: "overlap-crash",
-        bug: Bug::Effects(counts_itself_at_once),
-    },
-    Mutant {
-        name: "commits-with-two",
-        summary: "two replicas commit an entry, in a cluster of any size",
-        breaks: properties::LEADER_COMPLETENESS,
-        instance: "five",
-        bug: CommitsWithTwo::BUG,
-    },
-    Mutant {
-        name: "any-log-will-do",
-        summary: "a voter skips the up-to-date check of the candidate's log",
-        breaks: properties::LEADER_COMPLETENESS,
-        instance: "replication",
-        bug: AnyLogWillDo::BUG,
-    },
-    Mutant {
-        name: "longer-log-wins",
-        summary: "the up-to-date check compares only log lengths",
-        breaks: properties::LEADER_COMPLETENESS,
-        instance: "figure-8",
-        bug: LongerLogWins::BUG,
-    },
-    Mutant {
-        name: "length-before-term",
-        summary: "the up-to-date check puts length before term",
-        breaks: properties::LEADER_COMPLETENESS,
-        instance: "commands",
-        bug: LengthBeforeTerm::BUG,
-    },
-    Mutant {
-        name: "replaces-all",
-        summary: "a follower truncates its log without a conflict",
-        breaks: properties::LEADER_COMPLETENESS,
-        instance: "replication",
-        bug: ReplacesAll::BUG,
-    },
-    Mutant {
-        name: "never-replaces",
-        summary: "a follower never replaces conflicting entries",
-        breaks: properties::LEADER_COMPLETENESS,
-        instance: "figure-8",
-        bug: NeverReplaces::BUG,
-    },
-    Mutant {
-        name: "checks-no-term",
-        summary: "a follower does not check prevLogTerm",
-        breaks: properties::LOG_MATCHING,
-        instance: "commands",
-        bug: ChecksNoTerm::BUG,
-    },
-    Mutant {
-        name: "commits-what-is-there",
-        summary: "a follower commits unchecked entries",
-        breaks: properties::STATE_MACHINE_SAFETY,
-        instance: "heartbeats",
-        bug: CommitsWhatIsThere::BUG,
-    },
-    Mutant {
-        name: "nacks-are-acks",
-        summary: "a follower acknowledges entries it rejects",
-        breaks: properties::LEADER_COMPLETENESS,
-        instance: "heartbeats",
-        bug: Bug::Effects(nacks_are_acks),
-    },
-    Mutant {
-        name: "commits-alone",
-        summary: "a leader commits without replicating",
-        breaks: properties::LEADER_COMPLETENESS,
-        instance: "replication",
-        bug: CommitsAlone::BUG,
-    },
-    Mutant {
-        name: "figure-8",
-        summary: "a leader commits an old term's entry by counting replicas",
-        breaks: properties::LEADER_COMPLETENESS,
-        instance: "figure-8",
-        bug: CommitsAnyTerm::BUG,
-    },
-    Mutant {
-        name: "conflict-stays-behind-snapshot",
-        summary: "a conflicting log survives a snapshot",
-        breaks: properties::LOG_TERMS_GROW,
-        instance: "snapshot",
-        bug: KeepsAnySuffix::BUG,
-    },
-    Mutant {
-        name: "installs-old-snapshots",
-        summary: "a follower installs an outdated snapshot",
-        breaks: properties::COMMITS_GROW,
-        instance: "snapshot-late",
-        bug: InstallsOldSnapshots::BUG,
-    },
-    Mutant {
-        name: "sends-no-sessions",
-        summary: "a leader sends snapshots without client sessions",
-        breaks: properties::REPLICAS_AGREE,
-        instance: "snapshot-sessions",
-        bug: Bug::Effects(sends_no_sessions),
-    },
-    Mutant {
-        name: "restores-no-sessions",
-        summary: "a restart loses the snapshot's client sessions",
-        breaks: properties::REPLICAS_AGREE,
-        instance: "snapshot-sessions-crash",
-        bug: Bug::Recovered(restores_no_sessions),
-    },
-    Mutant {
-        name: "counts-earlier-rounds",
-        summary: "responses from an earlier term confirm a read",
-        breaks: properties::CONFIRMED_IN_TERM,
-        instance: "leads-again",
-        bug: CountsEarlierRounds::BUG,
-    },
-    Mutant {
-        name: "confirms-earlier-rounds",
-        summary: "a server treats an old term's request as current",
-        breaks: properties::ROUNDS_BEGUN,
-        instance: "reads-late",
-        bug: Bug::Effects(confirms_earlier_rounds),
-    },
-    Mutant {
-        name: "reads-without-quorum",
-        summary: "a leader serves reads without a quorum check",
-        breaks: properties::LINEARIZABLE,
-        instance: "reads",
-        bug: NeedsNoQuorumToRead::BUG,
-    },
-    Mutant {
-        name: "reads-before-own-entry",
-        summary: "a new leader serves reads before its first commit",
-        breaks: properties::LINEARIZABLE,
-        instance: "reads",
-        bug: ReadsWhatItKnows::BUG,
-    },
-    Mutant {
-        name: "marks-all",
-        summary: "a server marks uncommitted entries as committed",
-        breaks: properties::STATE_MACHINE_SAFETY,
-        instance: "crash-marked",
-        bug: MarksAll::BUG,
-    },
-    Mutant {
-        name: "lets-strangers-in",
-        summary: "any client can use a session that it guesses",
-        breaks: properties::NOT_FORGED,
-        instance: "stranger",
-        bug: LetsStrangersIn::BUG,
-    },
-    Mutant {
-        name: "applies-again",
-        summary: "a retried command is applied again",
-        breaks: properties::APPLIED_ONCE,
-        instance: "sessions",
-        bug: AppliesAgain::BUG,
-    },
-    Mutant {
-        name: "does-not-count-itself",
-        summary: "a candidate does not count its own vote",
-        breaks: liveness::ELECTED,
-        instance: "elected-without-one",
-        bug: DoesNotVoteForItself::BUG,
-    },
-    Mutant {
-        name: "keeps-its-vote",
-        summary: "a server keeps votedFor in a new term",
-        breaks: liveness::ELECTED,
-        instance: "elected-without-one",
-        bug: KeepsItsVote::BUG,
-    },
-    Mutant {
-        name: "wants-a-longer-log",
-        summary: "a voter rejects an equally up-to-date log",
-        breaks: liveness::ELECTED,
-        instance: "elected",
-        bug: WantsMoreThanItHas::BUG,
-    },
-    Mutant {
-        name: "votes-in-odd-terms",
-        summary: "a server votes only in odd terms",
-        breaks: SAME_STEPS,
-        instance: "split-votes",
-        bug: VotesInOddTerms::BUG,
-    },
-    Mutant {
-        name: "pre-votes-are-votes",
-        summary: "a candidate counts pre-votes as votes",
-        breaks: properties::ELECTION_SAFETY,
-        instance: "pre-vote",
-        bug: PreVotesAreVotes::BUG,
-    },
-    Mutant {
-        name: "pre-candidates-refuse",
-        summary: "pre-candidates deny each other pre-votes",
-        breaks: liveness::ELECTED,
-        instance: "elected-pre-vote",
-        bug: Bug::Effects(refuses_pre_votes),
-    },
-    Mutant {
-        name: "ignores-heartbeats",
-        summary: "a leader's messages do not restart the election timer",
-        breaks: election_timer::RESTARTS,
-        instance: "steady",
-        bug: Bug::Effects(|before, after, mut effects| {
+        })),
+    mutant::named("counts-itself-at-once")
+        .summary("a leader counts itself before its entries are durable")
+        .violates(properties::STATE_MACHINE_SAFETY, "overlap-crash")
+        .bug(Bug::Effects(counts_itself_at_once)),
+    mutant::named("commits-with-two")
+        .summary("two replicas commit an entry, in a cluster of any size")
+        .violates(properties::LEADER_COMPLETENESS, "five")
+        .bug(CommitsWithTwo::BUG),
+    mutant::named("any-log-will-do")
+        .summary("a voter skips the up-to-date check of the candidate's log")
+        .violates(properties::LEADER_COMPLETENESS, "replication")
+        .bug(AnyLogWillDo::BUG),
+    mutant::named("longer-log-wins")
+        .summary("the up-to-date check compares only log lengths")
+        .violates(properties::LEADER_COMPLETENESS, "figure-8")
+        .bug(LongerLogWins::BUG),
+    mutant::named("length-before-term")
+        .summary("the up-to-date check puts length before term")
+        .violates(properties::LEADER_COMPLETENESS, "commands")
+        .bug(LengthBeforeTerm::BUG),
+    mutant::named("replaces-all")
+        .summary("a follower truncates its log without a conflict")
+        .violates(properties::LEADER_COMPLETENESS, "replication")
+        .bug(ReplacesAll::BUG),
+    mutant::named("never-replaces")
+        .summary("a follower never replaces conflicting entries")
+        .violates(properties::LEADER_COMPLETENESS, "figure-8")
+        .bug(NeverReplaces::BUG),
+    mutant::named("checks-no-term")
+        .summary("a follower does not check prevLogTerm")
+        .violates(properties::LOG_MATCHING, "commands")
+        .bug(ChecksNoTerm::BUG),
+    mutant::named("commits-what-is-there")
+        .summary("a follower commits unchecked entries")
+        .violates(properties::STATE_MACHINE_SAFETY, "heartbeats")
+        .bug(CommitsWhatIsThere::BUG),
+    mutant::named("nacks-are-acks")
+        .summary("a follower acknowledges entries it rejects")
+        .violates(properties::LEADER_COMPLETENESS, "heartbeats")
+        .bug(Bug::Effects(nacks_are_acks)),
+    mutant::named("commits-alone")
+        .summary("a leader commits without replicating")
+        .violates(properties::LEADER_COMPLETENESS, "replication")
+        .bug(CommitsAlone::BUG),
+    mutant::named("figure-8")
+        .summary("a leader commits an old term's entry by counting replicas")
+        .violates(properties::LEADER_COMPLETENESS, "figure-8")
+        .bug(CommitsAnyTerm::BUG),
+    mutant::named("conflict-stays-behind-snapshot")
+        .summary("a conflicting log survives a snapshot")
+        .violates(properties::LOG_TERMS_GROW, "snapshot")
+        .bug(KeepsAnySuffix::BUG),
+    mutant::named("installs-old-snapshots")
+        .summary("a follower installs an outdated snapshot")
+        .violates(properties::COMMITS_GROW, "snapshot-late")
+        .bug(InstallsOldSnapshots::BUG),
+    mutant::named("sends-no-sessions")
+        .summary("a leader sends snapshots without client sessions")
+        .violates(properties::REPLICAS_AGREE, "snapshot-sessions")
+        .bug(Bug::Effects(sends_no_sessions)),
+    mutant::named("restores-no-sessions")
+        .summary("a restart loses the snapshot's client sessions")
+        .violates(properties::REPLICAS_AGREE, "snapshot-sessions-crash")
+        .bug(Bug::Recovered(restores_no_sessions)),
+    mutant::named("counts-earlier-rounds")
+        .summary("responses from an earlier term confirm a read")
+        .violates(properties::CONFIRMED_IN_TERM, "leads-again")
+        .bug(CountsEarlierRounds::BUG),
+    mutant::named("confirms-earlier-rounds")
+        .summary("a server treats an old term's request as current")
+        .violates(properties::ROUNDS_BEGUN, "reads-late")
+        .bug(Bug::Effects(confirms_earlier_rounds)),
+    mutant::named("reads-without-quorum")
+        .summary("a leader serves reads without a quorum check")
+        .violates(properties::LINEARIZABLE, "reads")
+        .bug(NeedsNoQuorumToRead::BUG),
+    mutant::named("reads-before-own-entry")
+        .summary("a new leader serves reads before its first commit")
+        .violates(properties::LINEARIZABLE, "reads")
+        .bug(ReadsWhatItKnows::BUG),
+    mutant::named("marks-all")
+        .summary("a server marks uncommitted entries as committed")
+        .violates(properties::STATE_MACHINE_SAFETY, "crash-marked")
+        .bug(MarksAll::BUG),
+    mutant::named("lets-strangers-in")
+        .summary("any client can use a session that it guesses")
+        .violates(properties::NOT_FORGED, "stranger")
+        .bug(LetsStrangersIn::BUG),
+    mutant::named("applies-again")
+        .summary("a retried command is applied again")
+        .violates(properties::APPLIED_ONCE, "sessions")
+        .bug(AppliesAgain::BUG),
+    mutant::named("does-not-count-itself")
+        .summary("a candidate does not count its own vote")
+        .violates(liveness::ELECTED, "elected-without-one")
+        .bug(DoesNotVoteForItself::BUG),
+    mutant::named("keeps-its-vote")
+        .summary("a server keeps votedFor in a new term")
+        .violates(liveness::ELECTED, "elected-without-one")
+        .bug(KeepsItsVote::BUG),
+    mutant::named("wants-a-longer-log")
+        .summary("a voter rejects an equally up-to-date log")
+        .violates(liveness::ELECTED, "elected")
+        .bug(WantsMoreThanItHas::BUG),
+    mutant::named("votes-in-odd-terms")
+        .summary("a server votes only in odd terms")
+        .violates(SAME_STEPS, "split-votes")
+        .bug(VotesInOddTerms::BUG),
+    mutant::named("pre-votes-are-votes")
+        .summary("a candidate counts pre-votes as votes")
+        .violates(properties::ELECTION_SAFETY, "pre-vote")
+        .bug(PreVotesAreVotes::BUG),
+    mutant::named("pre-candidates-refuse")
+        .summary("pre-candidates deny each other pre-votes")
+        .violates(liveness::ELECTED, "elected-pre-vote")
+        .bug(Bug::Effects(refuses_pre_votes)),
+    mutant::named("ignores-heartbeats")
+        .summary("a leader's messages do not restart the election timer")
+        .violates(election_timer::RESTARTS, "steady")
+        .bug(Bug::Effects(|before, after, mut effects| {
             let follows =
                 matches!(&after.role, Role::Follower(follower) if follower.leader.is_some());
             if follows && before.role == after.role {
                 effects.retain(|effect| *effect != Effect::SetTimer(Timer::Election));
             }
             effects
-        }),
-    },
-    Mutant {
-        name: "refusal-restarts-timer",
-        summary: "a server restarts its election timer when it rejects a candidate",
-        breaks: election_timer::RESTARTS,
-        instance: "steady",
-        bug: Bug::Effects(|_, after, mut effects| {
+        })),
+    mutant::named("refusal-restarts-timer")
+        .summary("a server restarts its election timer when it rejects a candidate")
+        .violates(election_timer::RESTARTS, "steady")
+        .bug(Bug::Effects(|_, after, mut effects| {
             let rejects = effects.iter().any(|effect| {
                 matches!(
                     effect,
@@ -914,173 +780,106 @@ pub const MUTANTS: &[Mutant] = &[
                 effects.push(Effect::SetTimer(Timer::Election));
             }
             effects
-        }),
-    },
-    Mutant {
-        name: "hears-candidates",
-        summary: "a server with a live leader supports other candidates",
-        breaks: steadiness::STAYS,
-        instance: "returns",
-        bug: HearsCandidates::BUG,
-    },
-    Mutant {
-        name: "leads-on",
-        summary: "a leader without a quorum never steps down",
-        breaks: steadiness::LED_DESPITE_CUT,
-        instance: "one-way",
-        bug: LeadsOn::BUG,
-    },
-    Mutant {
-        name: "hands-over-early",
-        summary: "a leader transfers to a lagging server",
-        breaks: transfers::SUCCEEDS,
-        instance: "transfer",
-        bug: HandsOverEarly::BUG,
-    },
-    Mutant {
-        name: "hands-over-once",
-        summary: "a leader never resends a lost TimeoutNow",
-        breaks: transfers::SUCCEEDS,
-        instance: "transfer",
-        bug: Bug::Effects(tells_once),
-    },
-    Mutant {
-        name: "no-vote-in-transfer",
-        summary: "followers deny votes to the target of a transfer",
-        breaks: transfers::SUCCEEDS,
-        instance: "transfer",
-        bug: Bug::Effects(asks_as_others_do),
-    },
-    Mutant {
-        name: "never-gives-up",
-        summary: "a leader never aborts a failed leadership transfer",
-        breaks: transfers::ENDS,
-        instance: "transfer-crash",
-        bug: NeverGivesUp::BUG,
-    },
-    Mutant {
-        name: "never-refuses",
-        summary: "a follower never reports a log mismatch",
-        breaks: bounded_liveness::CATCHES_UP,
-        instance: "catches-up",
-        bug: Bug::Effects(|_, _, effects| {
+        })),
+    mutant::named("hears-candidates")
+        .summary("a server with a live leader supports other candidates")
+        .violates(steadiness::STAYS, "returns")
+        .bug(HearsCandidates::BUG),
+    mutant::named("leads-on")
+        .summary("a leader without a quorum never steps down")
+        .violates(steadiness::LED_DESPITE_CUT, "one-way")
+        .bug(LeadsOn::BUG),
+    mutant::named("hands-over-early")
+        .summary("a leader transfers to a lagging server")
+        .violates(transfers::SUCCEEDS, "transfer")
+        .bug(HandsOverEarly::BUG),
+    mutant::named("hands-over-once")
+        .summary("a leader never resends a lost TimeoutNow")
+        .violates(transfers::SUCCEEDS, "transfer")
+        .bug(Bug::Effects(tells_once)),
+    mutant::named("no-vote-in-transfer")
+        .summary("followers deny votes to the target of a transfer")
+        .violates(transfers::SUCCEEDS, "transfer")
+        .bug(Bug::Effects(asks_as_others_do)),
+    mutant::named("never-gives-up")
+        .summary("a leader never aborts a failed leadership transfer")
+        .violates(transfers::ENDS, "transfer-crash")
+        .bug(NeverGivesUp::BUG),
+    mutant::named("never-refuses")
+        .summary("a follower never reports a log mismatch")
+        .violates(bounded_liveness::CATCHES_UP, "catches-up")
+        .bug(Bug::Effects(|_, _, effects| {
             unsent(effects, |message| {
                 matches!(message, Message::NotAppended { .. })
             })
-        }),
-    },
-    Mutant {
-        name: "heartbeat-without-commit",
-        summary: "a follower takes no commit index from a heartbeat",
-        breaks: SETTLES,
-        instance: "two-commands",
-        bug: Bug::Effects(heartbeats_without_commit),
-    },
-    Mutant {
-        name: "snapshot-covers-all",
-        summary: "a restart assumes that the snapshot covers the whole log",
-        breaks: properties::REPLICAS_AGREE,
-        instance: "snapshot-first",
-        bug: Bug::Recovered(restores_snapshot_alone),
-    },
-    Mutant {
-        name: "never-sends-snapshots",
-        summary: "a leader never sends snapshots",
-        breaks: bounded_liveness::CATCHES_UP,
-        instance: "catches-up-by-snapshot",
-        bug: Bug::Effects(|_, _, effects| {
+        })),
+    mutant::named("heartbeat-without-commit")
+        .summary("a follower takes no commit index from a heartbeat")
+        .violates(SETTLES, "two-commands")
+        .bug(Bug::Effects(heartbeats_without_commit)),
+    mutant::named("snapshot-covers-all")
+        .summary("a restart assumes that the snapshot covers the whole log")
+        .violates(properties::REPLICAS_AGREE, "snapshot-first")
+        .bug(Bug::Recovered(restores_snapshot_alone)),
+    mutant::named("never-sends-snapshots")
+        .summary("a leader never sends snapshots")
+        .violates(bounded_liveness::CATCHES_UP, "catches-up-by-snapshot")
+        .bug(Bug::Effects(|_, _, effects| {
             unsent(effects, |message| {
                 matches!(message, Message::InstallSnapshot { .. })
             })
-        }),
-    },
-    Mutant {
-        name: "resends-without-asking",
-        summary: "a leader resends a chunk at each heartbeat, in place of a probe",
-        breaks: super::promises::ASKS,
-        instance: "snapshot",
-        bug: Bug::Effects(resends_without_asking),
-    },
-    Mutant {
-        name: "jams-window",
-        summary: "a lost acknowledgement takes a slot of the leader's window forever",
-        breaks: SERVES,
-        instance: "two-commands",
-        bug: JamsWindow::BUG,
-    },
-    Mutant {
-        name: "never-probes",
-        summary: "a leader never asks whether a chunk was lost",
-        breaks: SETTLES,
-        instance: "snapshot-restart",
-        bug: Bug::Effects(|_, _, effects| {
+        })),
+    mutant::named("resends-without-asking")
+        .summary("a leader resends a chunk at each heartbeat, in place of a probe")
+        .violates(super::promises::ASKS, "snapshot")
+        .bug(Bug::Effects(resends_without_asking)),
+    mutant::named("jams-window")
+        .summary("a lost acknowledgement takes a slot of the leader's window forever")
+        .violates(SERVES, "two-commands")
+        .bug(JamsWindow::BUG),
+    mutant::named("never-probes")
+        .summary("a leader never asks whether a chunk was lost")
+        .violates(SETTLES, "snapshot-restart")
+        .bug(Bug::Effects(|_, _, effects| {
             unsent(
                 effects,
                 |message| matches!(message, Message::AppendEntries { previous, .. } if is_probe(previous.index)),
             )
-        }),
-    },
-    Mutant {
-        name: "pre-vote-term-not-forced",
-        summary: "after a pre-vote, the new term and vote are not forced",
-        breaks: properties::ANSWERS_ARE_DURABLE,
-        instance: "mix-12",
-        bug: Bug::Effects(campaigns_lazily),
-    },
-    Mutant {
-        name: "transfer-skips-log-check",
-        summary: "votes in a leadership transfer skip the log comparison",
-        breaks: local_rules::ELECTION_RESTRICTION,
-        instance: "mix-78",
-        bug: TrustsTransfers::BUG,
-    },
-    Mutant {
-        name: "transfer-compares-length",
-        summary: "a transfer compares the match index with the log's length",
-        breaks: transfers::SUCCEEDS,
-        instance: "mix-37",
-        bug: Bug::Effects(compares_with_length),
-    },
-    Mutant {
-        name: "marks-leaders-commit",
-        summary: "a follower persists the leader's commit index, beyond what matches",
-        breaks: local_rules::MARKS_COMMITTED,
-        instance: "mix-9",
-        bug: PersistsLeadersCommit::BUG,
-    },
-    Mutant {
-        name: "mixes-snapshot-chunks",
-        summary: "a follower mixes the chunks of two snapshots",
-        breaks: local_rules::APPLIES_THE_LOG,
-        instance: "mix-31",
-        bug: MixesChunks::BUG,
-    },
-    Mutant {
-        name: "repeats-first-reply",
-        summary: "a session answers every command with its first reply",
-        breaks: properties::LINEARIZABLE,
-        instance: "mix-29",
-        bug: Bug::Effects(repeats_first_reply),
-    },
-    Mutant {
-        name: "forgets-responses",
-        summary: "a quorum must respond within one heartbeat interval",
-        breaks: KEEPS_LEADER,
-        instance: "quorum-of-five",
-        bug: ForgetsResponses::BUG,
-    },
-    Mutant {
-        name: "never-defers",
-        summary: "a pre-candidate campaigns against a better rival",
-        breaks: ties::DEFERS,
-        instance: "ties",
-        bug: NeverDefers::BUG,
-    },
-    Mutant {
-        name: "gives-up-for-rival",
-        summary: "a pre-candidate that has deferred discards its pre-votes",
-        breaks: ties::RESUMES,
-        instance: "ties",
-        bug: GivesUpForRival::BUG,
-    },
+        })),
+    mutant::named("pre-vote-term-not-forced")
+        .summary("after a pre-vote, the new term and vote are not forced")
+        .violates(properties::ANSWERS_ARE_DURABLE, "mix-12")
+        .bug(Bug::Effects(campaigns_lazily)),
+    mutant::named("transfer-skips-log-check")
+        .summary("votes in a leadership transfer skip the log comparison")
+        .violates(local_rules::ELECTION_RESTRICTION, "mix-78")
+        .bug(TrustsTransfers::BUG),
+    mutant::named("transfer-compares-length")
+        .summary("a transfer compares the match index with the log's length")
+        .violates(transfers::SUCCEEDS, "mix-37")
+        .bug(Bug::Effects(compares_with_length)),
+    mutant::named("marks-leaders-commit")
+        .summary("a follower persists the leader's commit index, beyond what matches")
+        .violates(local_rules::MARKS_COMMITTED, "mix-9")
+        .bug(PersistsLeadersCommit::BUG),
+    mutant::named("mixes-snapshot-chunks")
+        .summary("a follower mixes the chunks of two snapshots")
+        .violates(local_rules::APPLIES_THE_LOG, "mix-31")
+        .bug(MixesChunks::BUG),
+    mutant::named("repeats-first-reply")
+        .summary("a session answers every command with its first reply")
+        .violates(properties::LINEARIZABLE, "mix-29")
+        .bug(Bug::Effects(repeats_first_reply)),
+    mutant::named("forgets-responses")
+        .summary("a quorum must respond within one heartbeat interval")
+        .violates(KEEPS_LEADER, "quorum-of-five")
+        .bug(ForgetsResponses::BUG),
+    mutant::named("never-defers")
+        .summary("a pre-candidate campaigns against a better rival")
+        .violates(ties::DEFERS, "ties")
+        .bug(NeverDefers::BUG),
+    mutant::named("gives-up-for-rival")
+        .summary("a pre-candidate that has deferred discards its pre-votes")
+        .violates(ties::RESUMES, "ties")
+        .bug(GivesUpForRival::BUG),
 ];

@@ -69,38 +69,26 @@ fn promises_lazily(_: &State, _: &State, effects: Effects) -> Effects {
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "accepted-hidden",
-        summary: "a node hides its accepted value from readers",
-        breaks: LINEARIZABLE,
-        instance: "read",
-        bug: Bug::Effects(hides_accepted),
-    },
-    Mutant {
-        name: "own-acceptance-not-awaited",
-        summary: "a node sends Accept before its own acceptance is durable",
-        breaks: LINEARIZABLE,
-        instance: "buffered",
-        bug: Bug::Effects(accepts_lazily),
-    },
+    mutant::named("accepted-hidden")
+        .summary("a node hides its accepted value from readers")
+        .violates(LINEARIZABLE, "read")
+        .bug(Bug::Effects(hides_accepted)),
+    mutant::named("own-acceptance-not-awaited")
+        .summary("a node sends Accept before its own acceptance is durable")
+        .violates(LINEARIZABLE, "buffered")
+        .bug(Bug::Effects(accepts_lazily)),
     // This mutant lets nodes learn two different values, which violates agreement. Linearizability
     // still holds, because no client sees the second value: the node that learns that value has
     // lost its client's request in a crash.
-    Mutant {
-        name: "own-promise-not-awaited",
-        summary: "a node sends Prepare before its own promise is durable",
-        breaks: AGREEMENT,
-        instance: "buffered",
-        bug: Bug::Effects(promises_lazily),
-    },
-    Mutant {
-        name: "chosen-forgotten",
-        summary: "a restart loses the chosen value",
-        breaks: LINEARIZABLE,
-        instance: "read-crash",
-        bug: Bug::Recovered(|_, durable: &mut Durable<Key, Value>| {
+    mutant::named("own-promise-not-awaited")
+        .summary("a node sends Prepare before its own promise is durable")
+        .violates(AGREEMENT, "buffered")
+        .bug(Bug::Effects(promises_lazily)),
+    mutant::named("chosen-forgotten")
+        .summary("a restart loses the chosen value")
+        .violates(LINEARIZABLE, "read-crash")
+        .bug(Bug::Recovered(|_, durable: &mut Durable<Key, Value>| {
             let is_open = |kept: &Kept<Value>| matches!(kept, Kept::Decree(_));
             durable.0.retain(|_, kept| is_open(kept));
-        }),
-    },
+        })),
 ];

@@ -141,136 +141,86 @@ fn acknowledges_once(before: &State, after: &State, mut effects: Effects) -> Eff
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "timeouts-alone",
-        summary: "participants decide alone, without the termination protocol",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "default",
-        bug: TimeoutsAlone::BUG,
-    },
-    Mutant {
-        name: "recovering-aborts",
-        summary: "a participant in doubt aborts when it recovers",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "recovering",
-        bug: RecoveringAborts::BUG,
-    },
-    Mutant {
-        name: "commits-without-acknowledgements",
-        summary: "the coordinator commits before PreCommit is acknowledged by all",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "default",
-        bug: CommitsAtOnce::BUG,
-    },
-    Mutant {
-        name: "epoch-reused",
-        summary: "the coordinator reuses transaction ids after a restart",
-        breaks: atomic_commit::NAMES_ARE_UNIQUE,
-        instance: "successive",
-        bug: SameEpoch::BUG,
-    },
-    Mutant {
-        name: "yes-without-work",
-        summary: "a participant votes Yes on an unknown transaction",
-        breaks: atomic_commit::PROMISE_NEEDS_WORK,
-        instance: "recovering",
-        bug: YesWithoutWork::BUG,
-    },
-    Mutant {
-        name: "yes-after-abort",
-        summary: "a participant votes Yes after it has aborted",
-        breaks: atomic_commit::STABILITY,
-        instance: "recovering",
-        bug: YesAfterAbort::BUG,
-    },
-    Mutant {
-        name: "promise-not-forced",
-        summary: "a Yes vote is sent before the prepare record is durable",
-        breaks: properties::NON_BLOCKING,
-        instance: "recovering-buffered",
-        bug: Bug::Effects(|_, _, effects| {
+    mutant::named("timeouts-alone")
+        .summary("participants decide alone, without the termination protocol")
+        .violates(atomic_commit::AGREEMENT, "default")
+        .bug(TimeoutsAlone::BUG),
+    mutant::named("recovering-aborts")
+        .summary("a participant in doubt aborts when it recovers")
+        .violates(atomic_commit::AGREEMENT, "recovering")
+        .bug(RecoveringAborts::BUG),
+    mutant::named("commits-without-acknowledgements")
+        .summary("the coordinator commits before PreCommit is acknowledged by all")
+        .violates(atomic_commit::AGREEMENT, "default")
+        .bug(CommitsAtOnce::BUG),
+    mutant::named("epoch-reused")
+        .summary("the coordinator reuses transaction ids after a restart")
+        .violates(atomic_commit::NAMES_ARE_UNIQUE, "successive")
+        .bug(SameEpoch::BUG),
+    mutant::named("yes-without-work")
+        .summary("a participant votes Yes on an unknown transaction")
+        .violates(atomic_commit::PROMISE_NEEDS_WORK, "recovering")
+        .bug(YesWithoutWork::BUG),
+    mutant::named("yes-after-abort")
+        .summary("a participant votes Yes after it has aborted")
+        .violates(atomic_commit::STABILITY, "recovering")
+        .bug(YesAfterAbort::BUG),
+    mutant::named("promise-not-forced")
+        .summary("a Yes vote is sent before the prepare record is durable")
+        .violates(properties::NON_BLOCKING, "recovering-buffered")
+        .bug(Bug::Effects(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Prepared { .. }))
-        }),
-    },
-    Mutant {
-        name: "own-abort-not-forced",
-        summary: "a unilateral abort is reported before it is durable",
-        breaks: atomic_commit::STABILITY,
-        instance: "duplicating",
-        bug: Bug::Effects(|_, _, effects| {
+        })),
+    mutant::named("own-abort-not-forced")
+        .summary("a unilateral abort is reported before it is durable")
+        .violates(atomic_commit::STABILITY, "duplicating")
+        .bug(Bug::Effects(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Aborted { .. }))
-        }),
-    },
-    Mutant {
-        name: "epoch-not-forced",
-        summary: "the coordinator uses an epoch before it is durable",
-        breaks: atomic_commit::NAMES_ARE_UNIQUE,
-        instance: "successive-buffered",
-        bug: Bug::Effects(|_, _, effects| {
+        })),
+    mutant::named("epoch-not-forced")
+        .summary("the coordinator uses an epoch before it is durable")
+        .violates(atomic_commit::NAMES_ARE_UNIQUE, "successive-buffered")
+        .bug(Bug::Effects(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Started { .. }))
-        }),
-    },
-    Mutant {
-        name: "acknowledges-once",
-        summary: "a resent PreCommit is not acknowledged",
-        breaks: properties::NON_BLOCKING,
-        instance: "lossy",
-        bug: Bug::Effects(acknowledges_once),
-    },
-    Mutant {
-        name: "never-resends",
-        summary: "lost messages are never resent",
-        breaks: properties::NON_BLOCKING,
-        instance: "lossy",
-        bug: Bug::Forgotten(|timer| matches!(timer, Timer::Resend { .. })),
-    },
-    Mutant {
-        name: "never-suspects",
-        summary: "no process suspects a failed coordinator",
-        breaks: properties::NON_BLOCKING,
-        instance: "three",
-        bug: Bug::Forgotten(|timer| matches!(timer, Timer::Suspect { .. })),
-    },
-    Mutant {
-        name: "any-yes-pre-commits",
-        summary: "the coordinator pre-commits on the first Yes vote",
-        breaks: atomic_commit::VALIDITY,
-        instance: "default",
-        bug: AnyYes::BUG,
-    },
-    Mutant {
-        name: "deadline-commits",
-        summary: "the coordinator commits when the vote times out",
-        breaks: atomic_commit::VALIDITY,
-        instance: "default",
-        bug: CommitsLate::BUG,
-    },
-    Mutant {
-        name: "failed-coordinators-obeyed",
-        summary: "a process obeys a coordinator that it suspects",
-        breaks: properties::NON_BLOCKING,
-        instance: "recovering",
-        bug: FollowsTheFailed::BUG,
-    },
-    Mutant {
-        name: "committable-aborts",
-        summary: "termination aborts despite a committable process (breaks TR4)",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "default",
-        bug: AbortsCommittable::BUG,
-    },
-    Mutant {
-        name: "commits-over-uncertain",
-        summary: "termination commits without a PreCommit round (breaks TR4)",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "three",
-        bug: CommitsUncertain::BUG,
-    },
-    Mutant {
-        name: "uncertain-answers-abort",
-        summary: "an uncertain participant answers an inquiry with Abort",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "recovering",
-        bug: UncertainAnswersAbort::BUG,
-    },
+        })),
+    mutant::named("acknowledges-once")
+        .summary("a resent PreCommit is not acknowledged")
+        .violates(properties::NON_BLOCKING, "lossy")
+        .bug(Bug::Effects(acknowledges_once)),
+    mutant::named("never-resends")
+        .summary("lost messages are never resent")
+        .violates(properties::NON_BLOCKING, "lossy")
+        .bug(Bug::Forgotten(|timer| {
+            matches!(timer, Timer::Resend { .. })
+        })),
+    mutant::named("never-suspects")
+        .summary("no process suspects a failed coordinator")
+        .violates(properties::NON_BLOCKING, "three")
+        .bug(Bug::Forgotten(|timer| {
+            matches!(timer, Timer::Suspect { .. })
+        })),
+    mutant::named("any-yes-pre-commits")
+        .summary("the coordinator pre-commits on the first Yes vote")
+        .violates(atomic_commit::VALIDITY, "default")
+        .bug(AnyYes::BUG),
+    mutant::named("deadline-commits")
+        .summary("the coordinator commits when the vote times out")
+        .violates(atomic_commit::VALIDITY, "default")
+        .bug(CommitsLate::BUG),
+    mutant::named("failed-coordinators-obeyed")
+        .summary("a process obeys a coordinator that it suspects")
+        .violates(properties::NON_BLOCKING, "recovering")
+        .bug(FollowsTheFailed::BUG),
+    mutant::named("committable-aborts")
+        .summary("termination aborts despite a committable process (breaks TR4)")
+        .violates(atomic_commit::AGREEMENT, "default")
+        .bug(AbortsCommittable::BUG),
+    mutant::named("commits-over-uncertain")
+        .summary("termination commits without a PreCommit round (breaks TR4)")
+        .violates(atomic_commit::AGREEMENT, "three")
+        .bug(CommitsUncertain::BUG),
+    mutant::named("uncertain-answers-abort")
+        .summary("an uncertain participant answers an inquiry with Abort")
+        .violates(atomic_commit::AGREEMENT, "recovering")
+        .bug(UncertainAnswersAbort::BUG),
 ];

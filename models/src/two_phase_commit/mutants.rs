@@ -188,201 +188,120 @@ fn participant_without_outcomes(me: ProcessId, durable: &mut Durable) {
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "coordinator-keeps-no-log",
-        summary: "the coordinator loses its commit records in a crash",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "small",
-        bug: Bug::Recovered(coordinator_without_log),
-    },
-    Mutant {
-        name: "commit-sent-before-logged",
-        summary: "the coordinator sends Commit before logging it",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "small-buffered",
-        bug: Bug::Effects(|_, _, effects| logged_last(effects)),
-    },
-    Mutant {
-        name: "forgets-before-all-acknowledge",
-        summary: "the coordinator forgets a commit after one acknowledgement",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "no-crash",
-        bug: ForgetsAtOnce::BUG,
-    },
-    Mutant {
-        name: "own-abort-not-forced",
-        summary: "a unilateral abort is reported before it is durable",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "small-buffered",
-        bug: Bug::Effects(|_, _, effects| {
+    mutant::named("coordinator-keeps-no-log")
+        .summary("the coordinator loses its commit records in a crash")
+        .violates(atomic_commit::AGREEMENT, "small")
+        .bug(Bug::Recovered(coordinator_without_log)),
+    mutant::named("commit-sent-before-logged")
+        .summary("the coordinator sends Commit before logging it")
+        .violates(atomic_commit::AGREEMENT, "small-buffered")
+        .bug(Bug::Effects(|_, _, effects| logged_last(effects))),
+    mutant::named("forgets-before-all-acknowledge")
+        .summary("the coordinator forgets a commit after one acknowledgement")
+        .violates(atomic_commit::AGREEMENT, "no-crash")
+        .bug(ForgetsAtOnce::BUG),
+    mutant::named("own-abort-not-forced")
+        .summary("a unilateral abort is reported before it is durable")
+        .violates(atomic_commit::AGREEMENT, "small-buffered")
+        .bug(Bug::Effects(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Aborted { .. }))
-        }),
-    },
-    Mutant {
-        name: "outcome-forgotten-too-early",
-        summary: "a late Prepare is accepted after the outcome was forgotten",
-        breaks: atomic_commit::STABILITY,
-        instance: "successive",
-        bug: NothingRetired::BUG,
-    },
-    Mutant {
-        name: "retires-despite-peers",
-        summary: "a participant forgets a commit about which a peer may still inquire",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "cooperative-retiring",
-        bug: RetiresDespitePeers::BUG,
-    },
-    Mutant {
-        name: "in-doubt-aborts",
-        summary: "a prepared participant aborts on a timeout",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "no-crash",
-        bug: AbortsInDoubt::BUG,
-    },
-    Mutant {
-        name: "in-doubt-commits",
-        summary: "a prepared participant commits on a timeout",
-        breaks: atomic_commit::VALIDITY,
-        instance: "no-crash",
-        bug: CommitsInDoubt::BUG,
-    },
-    Mutant {
-        name: "any-yes-commits",
-        summary: "the coordinator commits on the first Yes vote",
-        breaks: atomic_commit::VALIDITY,
-        instance: "no-crash",
-        bug: AnyYesCommits::BUG,
-    },
-    Mutant {
-        name: "majority-commits",
-        summary: "the coordinator commits on a majority of Yes votes",
-        breaks: atomic_commit::VALIDITY,
-        instance: "no-crash-3",
-        bug: MajorityCommits::BUG,
-    },
-    Mutant {
-        name: "missing-vote-is-yes",
-        summary: "a vote that times out counts as Yes",
-        breaks: atomic_commit::VALIDITY,
-        instance: "no-crash",
-        bug: MissingVoteIsYes::BUG,
-    },
-    Mutant {
-        name: "yes-after-abort",
-        summary: "a participant votes Yes after it has aborted",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "no-crash",
-        bug: YesAfterAbort::BUG,
-    },
-    Mutant {
-        name: "prepared-peers-decide",
-        summary: "a lone prepared participant commits without the coordinator",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "lone-participant",
-        bug: PreparedPeersDecide::BUG,
-    },
-    Mutant {
-        name: "epoch-reused",
-        summary: "the coordinator reuses transaction ids after a restart",
-        breaks: atomic_commit::NAMES_ARE_UNIQUE,
-        instance: "successive-crash",
-        bug: SameEpoch::BUG,
-    },
-    Mutant {
-        name: "epoch-not-forced",
-        summary: "the coordinator uses an epoch before it is durable",
-        breaks: atomic_commit::NAMES_ARE_UNIQUE,
-        instance: "successive-crash",
-        bug: Bug::Effects(|_, _, effects| {
+        })),
+    mutant::named("outcome-forgotten-too-early")
+        .summary("a late Prepare is accepted after the outcome was forgotten")
+        .violates(atomic_commit::STABILITY, "successive")
+        .bug(NothingRetired::BUG),
+    mutant::named("retires-despite-peers")
+        .summary("a participant forgets a commit about which a peer may still inquire")
+        .violates(atomic_commit::AGREEMENT, "cooperative-retiring")
+        .bug(RetiresDespitePeers::BUG),
+    mutant::named("in-doubt-aborts")
+        .summary("a prepared participant aborts on a timeout")
+        .violates(atomic_commit::AGREEMENT, "no-crash")
+        .bug(AbortsInDoubt::BUG),
+    mutant::named("in-doubt-commits")
+        .summary("a prepared participant commits on a timeout")
+        .violates(atomic_commit::VALIDITY, "no-crash")
+        .bug(CommitsInDoubt::BUG),
+    mutant::named("any-yes-commits")
+        .summary("the coordinator commits on the first Yes vote")
+        .violates(atomic_commit::VALIDITY, "no-crash")
+        .bug(AnyYesCommits::BUG),
+    mutant::named("majority-commits")
+        .summary("the coordinator commits on a majority of Yes votes")
+        .violates(atomic_commit::VALIDITY, "no-crash-3")
+        .bug(MajorityCommits::BUG),
+    mutant::named("missing-vote-is-yes")
+        .summary("a vote that times out counts as Yes")
+        .violates(atomic_commit::VALIDITY, "no-crash")
+        .bug(MissingVoteIsYes::BUG),
+    mutant::named("yes-after-abort")
+        .summary("a participant votes Yes after it has aborted")
+        .violates(atomic_commit::AGREEMENT, "no-crash")
+        .bug(YesAfterAbort::BUG),
+    mutant::named("prepared-peers-decide")
+        .summary("a lone prepared participant commits without the coordinator")
+        .violates(atomic_commit::AGREEMENT, "lone-participant")
+        .bug(PreparedPeersDecide::BUG),
+    mutant::named("epoch-reused")
+        .summary("the coordinator reuses transaction ids after a restart")
+        .violates(atomic_commit::NAMES_ARE_UNIQUE, "successive-crash")
+        .bug(SameEpoch::BUG),
+    mutant::named("epoch-not-forced")
+        .summary("the coordinator uses an epoch before it is durable")
+        .violates(atomic_commit::NAMES_ARE_UNIQUE, "successive-crash")
+        .bug(Bug::Effects(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Started { .. }))
-        }),
-    },
-    Mutant {
-        name: "yes-without-work",
-        summary: "a participant votes Yes after losing its work in a crash",
-        breaks: atomic_commit::PROMISE_NEEDS_WORK,
-        instance: "small",
-        bug: YesWithoutWork::BUG,
-    },
-    Mutant {
-        name: "no-with-work",
-        summary: "a participant votes No although it could commit",
-        breaks: properties::NO_ABORT_WITHOUT_CAUSE,
-        instance: "failure-free",
-        bug: NoWithWork::BUG,
-    },
-    Mutant {
-        name: "abort-while-voting",
-        summary: "an inquiry is answered with Abort during the vote",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "no-crash",
-        bug: AbortWhileVoting::BUG,
-    },
-    Mutant {
-        name: "presumed-commit",
-        summary: "the coordinator presumes Commit for unknown transactions",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "no-crash",
-        bug: PresumedCommit::BUG,
-    },
-    Mutant {
-        name: "uncertain-peer-commits",
-        summary: "a peer in doubt answers an inquiry with Commit",
-        breaks: atomic_commit::VALIDITY,
-        instance: "cooperative-3",
-        bug: UncertainPeerCommits::BUG,
-    },
-    Mutant {
-        name: "uncertain-peer-aborts",
-        summary: "a peer in doubt answers an inquiry with Abort",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "cooperative-2",
-        bug: UncertainPeerAborts::BUG,
-    },
-    Mutant {
-        name: "promise-not-forced",
-        summary: "a Yes vote is sent before the prepare record is durable",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "small-buffered",
-        bug: Bug::Effects(|_, _, effects| {
+        })),
+    mutant::named("yes-without-work")
+        .summary("a participant votes Yes after losing its work in a crash")
+        .violates(atomic_commit::PROMISE_NEEDS_WORK, "small")
+        .bug(YesWithoutWork::BUG),
+    mutant::named("no-with-work")
+        .summary("a participant votes No although it could commit")
+        .violates(properties::NO_ABORT_WITHOUT_CAUSE, "failure-free")
+        .bug(NoWithWork::BUG),
+    mutant::named("abort-while-voting")
+        .summary("an inquiry is answered with Abort during the vote")
+        .violates(atomic_commit::AGREEMENT, "no-crash")
+        .bug(AbortWhileVoting::BUG),
+    mutant::named("presumed-commit")
+        .summary("the coordinator presumes Commit for unknown transactions")
+        .violates(atomic_commit::AGREEMENT, "no-crash")
+        .bug(PresumedCommit::BUG),
+    mutant::named("uncertain-peer-commits")
+        .summary("a peer in doubt answers an inquiry with Commit")
+        .violates(atomic_commit::VALIDITY, "cooperative-3")
+        .bug(UncertainPeerCommits::BUG),
+    mutant::named("uncertain-peer-aborts")
+        .summary("a peer in doubt answers an inquiry with Abort")
+        .violates(atomic_commit::AGREEMENT, "cooperative-2")
+        .bug(UncertainPeerAborts::BUG),
+    mutant::named("promise-not-forced")
+        .summary("a Yes vote is sent before the prepare record is durable")
+        .violates(atomic_commit::AGREEMENT, "small-buffered")
+        .bug(Bug::Effects(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Prepared { .. }))
-        }),
-    },
-    Mutant {
-        name: "commit-not-forced",
-        summary: "a commit is acknowledged before it is durable",
-        breaks: atomic_commit::STABILITY,
-        instance: "small-buffered",
-        bug: Bug::Effects(|_, _, effects| {
+        })),
+    mutant::named("commit-not-forced")
+        .summary("a commit is acknowledged before it is durable")
+        .violates(atomic_commit::STABILITY, "small-buffered")
+        .bug(Bug::Effects(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Committed { .. }))
-        }),
-    },
-    Mutant {
-        name: "promise-forgotten",
-        summary: "a participant loses its prepare records in a crash",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "small",
-        bug: Bug::Recovered(participant_without_promises),
-    },
-    Mutant {
-        name: "outcome-forgotten",
-        summary: "a participant loses its outcome records in a crash",
-        breaks: atomic_commit::AGREEMENT,
-        instance: "small",
-        bug: Bug::Recovered(participant_without_outcomes),
-    },
-    Mutant {
-        name: "commit-sent-once",
-        summary: "the coordinator never resends an unacknowledged Commit",
-        breaks: liveness::COMMIT_FORGOTTEN,
-        instance: "lossy",
-        bug: Bug::Forgotten(|timer| matches!(timer, Timer::Resend(_))),
-    },
-    Mutant {
-        name: "no-inquiry",
-        summary: "a participant in doubt never asks for the outcome",
-        breaks: liveness::IN_DOUBT_DECIDES,
-        instance: "lossy",
-        bug: Bug::Forgotten(|timer| matches!(timer, Timer::Inquire(_))),
-    },
+        })),
+    mutant::named("promise-forgotten")
+        .summary("a participant loses its prepare records in a crash")
+        .violates(atomic_commit::AGREEMENT, "small")
+        .bug(Bug::Recovered(participant_without_promises)),
+    mutant::named("outcome-forgotten")
+        .summary("a participant loses its outcome records in a crash")
+        .violates(atomic_commit::AGREEMENT, "small")
+        .bug(Bug::Recovered(participant_without_outcomes)),
+    mutant::named("commit-sent-once")
+        .summary("the coordinator never resends an unacknowledged Commit")
+        .violates(liveness::COMMIT_FORGOTTEN, "lossy")
+        .bug(Bug::Forgotten(|timer| matches!(timer, Timer::Resend(_)))),
+    mutant::named("no-inquiry")
+        .summary("a participant in doubt never asks for the outcome")
+        .violates(liveness::IN_DOUBT_DECIDES, "lossy")
+        .bug(Bug::Forgotten(|timer| matches!(timer, Timer::Inquire(_)))),
 ];

@@ -33,39 +33,24 @@ wrong_rule!(
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "repeated-write-proposed",
-        summary: "the leader proposes a resent write twice",
-        breaks: "linearizable",
-        instance: "lossy",
-        bug: ProposesRepeated::BUG,
-    },
-    Mutant {
-        name: "replica-lags-behind-read",
-        summary: "a replica serves a read before it reaches the read index",
-        breaks: "linearizable",
-        instance: "lossy",
-        bug: AnswersEarly::BUG,
-    },
-    Mutant {
-        name: "restarted-replica-read",
-        summary: "a restarted replica serves reads before it has caught up",
-        breaks: "sequential",
-        instance: "local-reads-crash",
-        bug: AnswersAtOnce::BUG,
-    },
-    Mutant {
-        name: "forwards-once",
-        summary: "a process never resends a forwarded request",
-        breaks: "available",
-        instance: "lossy",
-        bug: Bug::Forgotten(|timer| matches!(timer, Timer::Forward(_))),
-    },
-    Mutant {
-        name: "server-forgets",
-        summary: "a process restarts with an empty disk",
-        breaks: "linearizable",
-        instance: "crash",
-        bug: Bug::Recovered(|_, durable| *durable = Durable::default()),
-    },
+    mutant::named("repeated-write-proposed")
+        .summary("the leader proposes a resent write twice")
+        .violates("linearizable", "lossy")
+        .bug(ProposesRepeated::BUG),
+    mutant::named("replica-lags-behind-read")
+        .summary("a replica serves a read before it reaches the read index")
+        .violates("linearizable", "lossy")
+        .bug(AnswersEarly::BUG),
+    mutant::named("restarted-replica-read")
+        .summary("a restarted replica serves reads before it has caught up")
+        .violates("sequential", "local-reads-crash")
+        .bug(AnswersAtOnce::BUG),
+    mutant::named("forwards-once")
+        .summary("a process never resends a forwarded request")
+        .violates("available", "lossy")
+        .bug(Bug::Forgotten(|timer| matches!(timer, Timer::Forward(_)))),
+    mutant::named("server-forgets")
+        .summary("a process restarts with an empty disk")
+        .violates("linearizable", "crash")
+        .bug(Bug::Recovered(|_, durable| *durable = Durable::default())),
 ];

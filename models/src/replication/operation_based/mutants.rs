@@ -38,55 +38,36 @@ wrong_rule!(
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "delivered-twice",
-        summary: "a process applies a duplicate update twice",
-        breaks: "convergent",
-        instance: "default",
-        bug: DeliversAgain::BUG,
-    },
-    Mutant {
-        name: "delivered-before-its-causes",
-        summary: "a process applies an update before its causal dependencies",
-        breaks: "causal",
-        instance: "memory",
-        bug: DeliversAtOnce::BUG,
-    },
-    Mutant {
-        name: "set-without-causal-delivery",
-        summary: "set updates are applied out of order, and earlier ones are skipped",
-        breaks: "convergent",
-        instance: "default",
-        bug: DeliversAtOnce::BUG,
-    },
-    Mutant {
-        name: "equal-tags",
-        summary: "two adds share a tag, so removing one removes both",
-        breaks: "convergent",
-        instance: "default",
-        bug: ReusesTheNumber::BUG,
-    },
-    Mutant {
-        name: "writes-lazily",
-        summary: "a process responds and sends an update before it is durable",
-        breaks: "sequential",
-        instance: "crash",
-        bug: Bug::Effects(|_, _, effects| {
+    mutant::named("delivered-twice")
+        .summary("a process applies a duplicate update twice")
+        .violates("convergent", "default")
+        .bug(DeliversAgain::BUG),
+    mutant::named("delivered-before-its-causes")
+        .summary("a process applies an update before its causal dependencies")
+        .violates("causal", "memory")
+        .bug(DeliversAtOnce::BUG),
+    mutant::named("set-without-causal-delivery")
+        .summary("set updates are applied out of order, and earlier ones are skipped")
+        .violates("convergent", "default")
+        .bug(DeliversAtOnce::BUG),
+    mutant::named("equal-tags")
+        .summary("two adds share a tag, so removing one removes both")
+        .violates("convergent", "default")
+        .bug(ReusesTheNumber::BUG),
+    mutant::named("writes-lazily")
+        .summary("a process responds and sends an update before it is durable")
+        .violates("sequential", "crash")
+        .bug(Bug::Effects(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Written { .. }))
-        }),
-    },
-    Mutant {
-        name: "replica-forgets",
-        summary: "a process restarts with an empty disk",
-        breaks: "sequential",
-        instance: "crash",
-        bug: Bug::Recovered(|_, durable: &mut Durable<_, _>| *durable = Durable::default()),
-    },
-    Mutant {
-        name: "sends-once",
-        summary: "a process never resends an update",
-        breaks: "convergent",
-        instance: "lossy",
-        bug: Bug::Forgotten(|Timer::Resend| true),
-    },
+        })),
+    mutant::named("replica-forgets")
+        .summary("a process restarts with an empty disk")
+        .violates("sequential", "crash")
+        .bug(Bug::Recovered(|_, durable: &mut Durable<_, _>| {
+            *durable = Durable::default()
+        })),
+    mutant::named("sends-once")
+        .summary("a process never resends an update")
+        .violates("convergent", "lossy")
+        .bug(Bug::Forgotten(|Timer::Resend| true)),
 ];

@@ -51,76 +51,48 @@ wrong_rule!(
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "repeated-write-applied",
-        summary: "the primary applies a resent write twice",
-        breaks: "linearizable",
-        instance: "default",
-        bug: AppliesRepeated::BUG,
-    },
-    Mutant {
-        name: "late-write-applied",
-        summary: "the primary reapplies a late duplicate of a completed write",
-        breaks: SPENT,
-        instance: "lossy",
-        bug: AppliesLate::BUG,
-    },
-    Mutant {
-        name: "backup-not-awaited",
-        summary: "the primary responds before its backup has the write",
-        breaks: "regular-strong",
-        instance: "reads-anywhere",
-        bug: AcknowledgesAtOnce::BUG,
-    },
-    Mutant {
-        name: "gaps-skipped",
-        summary: "a backup applies a write despite missing earlier ones",
-        breaks: "regular-strong",
-        instance: "reads-anywhere",
-        bug: SkipsWrites::BUG,
-    },
-    Mutant {
-        name: "backup-goes-back",
-        summary: "a backup reapplies old writes",
-        breaks: "convergent",
-        instance: "lossy",
-        bug: GoesBack::BUG,
-    },
-    Mutant {
-        name: "read-while-catching-up",
-        summary: "a backup serves reads while it is catching up",
-        breaks: "sequential",
-        instance: "catching-up",
-        bug: ReadsBetween::BUG,
-    },
-    Mutant {
-        name: "primary-writes-lazily",
-        summary: "the primary sends and acknowledges writes before they are durable",
-        breaks: "linearizable",
-        instance: "buffered",
-        bug: Bug::Effects(|_, _, effects| {
+    mutant::named("repeated-write-applied")
+        .summary("the primary applies a resent write twice")
+        .violates("linearizable", "default")
+        .bug(AppliesRepeated::BUG),
+    mutant::named("late-write-applied")
+        .summary("the primary reapplies a late duplicate of a completed write")
+        .violates(SPENT, "lossy")
+        .bug(AppliesLate::BUG),
+    mutant::named("backup-not-awaited")
+        .summary("the primary responds before its backup has the write")
+        .violates("regular-strong", "reads-anywhere")
+        .bug(AcknowledgesAtOnce::BUG),
+    mutant::named("gaps-skipped")
+        .summary("a backup applies a write despite missing earlier ones")
+        .violates("regular-strong", "reads-anywhere")
+        .bug(SkipsWrites::BUG),
+    mutant::named("backup-goes-back")
+        .summary("a backup reapplies old writes")
+        .violates("convergent", "lossy")
+        .bug(GoesBack::BUG),
+    mutant::named("read-while-catching-up")
+        .summary("a backup serves reads while it is catching up")
+        .violates("sequential", "catching-up")
+        .bug(ReadsBetween::BUG),
+    mutant::named("primary-writes-lazily")
+        .summary("the primary sends and acknowledges writes before they are durable")
+        .violates("linearizable", "buffered")
+        .bug(Bug::Effects(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Write { .. }))
-        }),
-    },
-    Mutant {
-        name: "primary-forgets",
-        summary: "a process restarts with an empty disk",
-        breaks: "linearizable",
-        instance: "crash",
-        bug: Bug::Recovered(|_, durable: &mut Durable<_, _>| *durable = Durable::default()),
-    },
-    Mutant {
-        name: "forwards-once",
-        summary: "a process never resends a forwarded request",
-        breaks: "available",
-        instance: "lossy",
-        bug: Bug::Forgotten(|timer| matches!(timer, Timer::Forward(_))),
-    },
-    Mutant {
-        name: "replicates-once",
-        summary: "the primary never resends writes to a backup",
-        breaks: "convergent",
-        instance: "lossy",
-        bug: Bug::Forgotten(|timer| *timer == Timer::Replicate),
-    },
+        })),
+    mutant::named("primary-forgets")
+        .summary("a process restarts with an empty disk")
+        .violates("linearizable", "crash")
+        .bug(Bug::Recovered(|_, durable: &mut Durable<_, _>| {
+            *durable = Durable::default()
+        })),
+    mutant::named("forwards-once")
+        .summary("a process never resends a forwarded request")
+        .violates("available", "lossy")
+        .bug(Bug::Forgotten(|timer| matches!(timer, Timer::Forward(_)))),
+    mutant::named("replicates-once")
+        .summary("the primary never resends writes to a backup")
+        .violates("convergent", "lossy")
+        .bug(Bug::Forgotten(|timer| *timer == Timer::Replicate)),
 ];

@@ -58,81 +58,50 @@ wrong_rule!(
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "number-reused",
-        summary: "a write does not increment the highest tag number",
-        breaks: "linearizable",
-        instance: "default",
-        bug: ReusesTheNumber::BUG,
-    },
-    Mutant {
-        name: "tags-without-writer",
-        summary: "tags omit the writer, so the last version to arrive wins a tie",
-        breaks: "linearizable",
-        instance: "default",
-        bug: ComparesNumbersOnly::BUG,
-    },
-    Mutant {
-        name: "tags-without-ticket",
-        summary: "two writes of one coordinator may get equal tags",
-        breaks: "linearizable",
-        instance: "two-clients",
-        bug: ComparesNoTickets::BUG,
-    },
-    Mutant {
-        name: "answer-counted-twice",
-        summary: "a coordinator counts one response twice",
-        breaks: "linearizable",
-        instance: "default",
-        bug: CountsOneTwice::BUG,
-    },
-    Mutant {
-        name: "no-write-back",
-        summary: "a read returns a value without writing it back",
-        breaks: "linearizable",
-        instance: "default",
-        bug: ReadsOnly::BUG,
-    },
-    Mutant {
-        name: "stores-lazily",
-        summary: "a replica acknowledges a version before it is durable",
-        breaks: "linearizable",
-        instance: "buffered",
-        bug: Bug::Effects(|_, _, effects| unforced(effects, |_| true)),
-    },
-    Mutant {
-        name: "replica-forgets",
-        summary: "a replica restarts with an empty disk",
-        breaks: "linearizable",
-        instance: "crash",
-        bug: Bug::Recovered(|_, durable: &mut Durable<_, _>| durable.0.clear()),
-    },
-    Mutant {
-        name: "asks-once",
-        summary: "a coordinator never resends a message",
-        breaks: "available",
-        instance: "lossy",
-        bug: Bug::Forgotten(|timer| matches!(timer, Timer::Resend(_))),
-    },
-    Mutant {
-        name: "never-hands-off",
-        summary: "a coordinator never performs hinted handoff",
-        breaks: "convergent",
-        instance: "handed-off",
-        bug: Bug::Forgotten(|timer| *timer == Timer::HandOff),
-    },
-    Mutant {
-        name: "hands-off-once",
-        summary: "a restarted coordinator does not resume hinted handoff",
-        breaks: "convergent",
-        instance: "handed-off-crash",
-        bug: HandsOffOnce::BUG,
-    },
-    Mutant {
-        name: "late-acknowledgement-clears-hint",
-        summary: "an acknowledgement of an older version clears a newer hint",
-        breaks: "convergent",
-        instance: "mix-19",
-        bug: ClearsAnyHint::BUG,
-    },
+    mutant::named("number-reused")
+        .summary("a write does not increment the highest tag number")
+        .violates("linearizable", "default")
+        .bug(ReusesTheNumber::BUG),
+    mutant::named("tags-without-writer")
+        .summary("tags omit the writer, so the last version to arrive wins a tie")
+        .violates("linearizable", "default")
+        .bug(ComparesNumbersOnly::BUG),
+    mutant::named("tags-without-ticket")
+        .summary("two writes of one coordinator may get equal tags")
+        .violates("linearizable", "two-clients")
+        .bug(ComparesNoTickets::BUG),
+    mutant::named("answer-counted-twice")
+        .summary("a coordinator counts one response twice")
+        .violates("linearizable", "default")
+        .bug(CountsOneTwice::BUG),
+    mutant::named("no-write-back")
+        .summary("a read returns a value without writing it back")
+        .violates("linearizable", "default")
+        .bug(ReadsOnly::BUG),
+    mutant::named("stores-lazily")
+        .summary("a replica acknowledges a version before it is durable")
+        .violates("linearizable", "buffered")
+        .bug(Bug::Effects(|_, _, effects| unforced(effects, |_| true))),
+    mutant::named("replica-forgets")
+        .summary("a replica restarts with an empty disk")
+        .violates("linearizable", "crash")
+        .bug(Bug::Recovered(|_, durable: &mut Durable<_, _>| {
+            durable.0.clear()
+        })),
+    mutant::named("asks-once")
+        .summary("a coordinator never resends a message")
+        .violates("available", "lossy")
+        .bug(Bug::Forgotten(|timer| matches!(timer, Timer::Resend(_)))),
+    mutant::named("never-hands-off")
+        .summary("a coordinator never performs hinted handoff")
+        .violates("convergent", "handed-off")
+        .bug(Bug::Forgotten(|timer| *timer == Timer::HandOff)),
+    mutant::named("hands-off-once")
+        .summary("a restarted coordinator does not resume hinted handoff")
+        .violates("convergent", "handed-off-crash")
+        .bug(HandsOffOnce::BUG),
+    mutant::named("late-acknowledgement-clears-hint")
+        .summary("an acknowledgement of an older version clears a newer hint")
+        .violates("convergent", "mix-19")
+        .bug(ClearsAnyHint::BUG),
 ];

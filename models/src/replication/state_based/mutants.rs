@@ -49,60 +49,38 @@ wrong_rule!(
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "old-version-counted",
-        summary: "a stale acknowledgement counts for the current version",
-        breaks: SPENT,
-        instance: "lossy",
-        bug: CountsAnyVersion::BUG,
-    },
-    Mutant {
-        name: "sum-overwritten",
-        summary: "a merge overwrites a counter's sums instead of taking the maximum",
-        breaks: "pram",
-        instance: "one-counter",
-        bug: TakesTheOther::BUG,
-    },
-    Mutant {
-        name: "tags-without-writer",
-        summary: "tags omit the writer, so each replica keeps its own value in a tie",
-        breaks: "convergent",
-        instance: "register",
-        bug: ComparesNumbersOnly::BUG,
-    },
-    Mutant {
-        name: "removal-forgotten",
-        summary: "a merge restores removed elements",
-        breaks: "convergent",
-        instance: "three-processes",
-        bug: KeepsAll::BUG,
-    },
-    Mutant {
-        name: "concurrent-addition-lost",
-        summary: "a merge drops a concurrent add as if it had been removed",
-        breaks: "sequential",
-        instance: "concurrent-removal",
-        bug: KeepsNone::BUG,
-    },
-    Mutant {
-        name: "writes-lazily",
-        summary: "a process responds and sends its state before it is durable",
-        breaks: "sequential",
-        instance: "crash",
-        bug: Bug::Effects(|_, _, effects| unforced(effects, |_| true)),
-    },
-    Mutant {
-        name: "replica-forgets",
-        summary: "a process restarts with an empty disk",
-        breaks: "sequential",
-        instance: "crash",
-        bug: Bug::Recovered(|_, durable: &mut Durable<_, _>| durable.0.clear()),
-    },
-    Mutant {
-        name: "sends-once",
-        summary: "a process never resends its state",
-        breaks: "convergent",
-        instance: "lossy",
-        bug: Bug::Forgotten(|Timer::Resend| true),
-    },
+    mutant::named("old-version-counted")
+        .summary("a stale acknowledgement counts for the current version")
+        .violates(SPENT, "lossy")
+        .bug(CountsAnyVersion::BUG),
+    mutant::named("sum-overwritten")
+        .summary("a merge overwrites a counter's sums instead of taking the maximum")
+        .violates("pram", "one-counter")
+        .bug(TakesTheOther::BUG),
+    mutant::named("tags-without-writer")
+        .summary("tags omit the writer, so each replica keeps its own value in a tie")
+        .violates("convergent", "register")
+        .bug(ComparesNumbersOnly::BUG),
+    mutant::named("removal-forgotten")
+        .summary("a merge restores removed elements")
+        .violates("convergent", "three-processes")
+        .bug(KeepsAll::BUG),
+    mutant::named("concurrent-addition-lost")
+        .summary("a merge drops a concurrent add as if it had been removed")
+        .violates("sequential", "concurrent-removal")
+        .bug(KeepsNone::BUG),
+    mutant::named("writes-lazily")
+        .summary("a process responds and sends its state before it is durable")
+        .violates("sequential", "crash")
+        .bug(Bug::Effects(|_, _, effects| unforced(effects, |_| true))),
+    mutant::named("replica-forgets")
+        .summary("a process restarts with an empty disk")
+        .violates("sequential", "crash")
+        .bug(Bug::Recovered(|_, durable: &mut Durable<_, _>| {
+            durable.0.clear()
+        })),
+    mutant::named("sends-once")
+        .summary("a process never resends its state")
+        .violates("convergent", "lossy")
+        .bug(Bug::Forgotten(|Timer::Resend| true)),
 ];

@@ -34,53 +34,34 @@ wrong_rule!(
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "repeated-own-write-applied",
-        summary: "the central node applies a resent write twice",
-        breaks: SPENT,
-        instance: "healed",
-        bug: AppliesAgain::BUG,
-    },
-    Mutant {
-        name: "copy-goes-back",
-        summary: "a process replaces its copy with an older version",
-        breaks: SPENT,
-        instance: "one-register",
-        bug: GoesBack::BUG,
-    },
-    Mutant {
-        name: "own-write-forgotten",
-        summary: "a process drops its own write on receiving a version without it",
-        breaks: "sequential",
-        instance: "healed",
-        bug: ForgetsOwn::BUG,
-    },
-    Mutant {
-        name: "registers-written-lazily",
-        summary: "processes send and acknowledge writes before they are durable",
-        breaks: "sequential",
-        instance: "buffered",
-        bug: Bug::Effects(|_, _, effects| unforced(effects, |_| true)),
-    },
-    Mutant {
-        name: "registers-forgotten",
-        summary: "a process restarts with an empty disk",
-        breaks: "sequential",
-        instance: "crash",
-        bug: Bug::Recovered(|_, durable: &mut Durable<_, _>| *durable = Durable::default()),
-    },
-    Mutant {
-        name: "waits-for-centre",
-        summary: "a process waits forever for the central node",
-        breaks: "available",
-        instance: "cut",
-        bug: Bug::Forgotten(|timer| matches!(timer, Timer::Request(_))),
-    },
-    Mutant {
-        name: "sends-once",
-        summary: "lost messages are never resent",
-        breaks: "convergent",
-        instance: "lossy",
-        bug: Bug::Forgotten(|timer| *timer == Timer::Resend),
-    },
+    mutant::named("repeated-own-write-applied")
+        .summary("the central node applies a resent write twice")
+        .violates(SPENT, "healed")
+        .bug(AppliesAgain::BUG),
+    mutant::named("copy-goes-back")
+        .summary("a process replaces its copy with an older version")
+        .violates(SPENT, "one-register")
+        .bug(GoesBack::BUG),
+    mutant::named("own-write-forgotten")
+        .summary("a process drops its own write on receiving a version without it")
+        .violates("sequential", "healed")
+        .bug(ForgetsOwn::BUG),
+    mutant::named("registers-written-lazily")
+        .summary("processes send and acknowledge writes before they are durable")
+        .violates("sequential", "buffered")
+        .bug(Bug::Effects(|_, _, effects| unforced(effects, |_| true))),
+    mutant::named("registers-forgotten")
+        .summary("a process restarts with an empty disk")
+        .violates("sequential", "crash")
+        .bug(Bug::Recovered(|_, durable: &mut Durable<_, _>| {
+            *durable = Durable::default()
+        })),
+    mutant::named("waits-for-centre")
+        .summary("a process waits forever for the central node")
+        .violates("available", "cut")
+        .bug(Bug::Forgotten(|timer| matches!(timer, Timer::Request(_)))),
+    mutant::named("sends-once")
+        .summary("lost messages are never resent")
+        .violates("convergent", "lossy")
+        .bug(Bug::Forgotten(|timer| *timer == Timer::Resend)),
 ];

@@ -15,25 +15,16 @@ pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
-    Mutant {
-        name: "each-node-alone",
-        summary: "a single acceptor counts as a quorum",
-        breaks: "linearizable",
-        instance: "default",
-        bug: Bug::Rule("is_quorum", &OneIsEnough),
-    },
-    Mutant {
-        name: "node-forgets",
-        summary: "a node restarts with an empty disk",
-        breaks: "linearizable",
-        instance: "crash",
-        bug: Bug::Recovered(|_, durable| *durable = Durable::default()),
-    },
-    Mutant {
-        name: "reads-once",
-        summary: "a read never completes a partial write, but waits for other nodes",
-        breaks: "available",
-        instance: "lossy",
-        bug: Bug::Forgotten(|timer| matches!(timer, Timer::Read(_))),
-    },
+    mutant::named("each-node-alone")
+        .summary("a single acceptor counts as a quorum")
+        .violates("linearizable", "default")
+        .bug(Bug::Rule("is_quorum", &OneIsEnough)),
+    mutant::named("node-forgets")
+        .summary("a node restarts with an empty disk")
+        .violates("linearizable", "crash")
+        .bug(Bug::Recovered(|_, durable| *durable = Durable::default())),
+    mutant::named("reads-once")
+        .summary("a read never completes a partial write, but waits for other nodes")
+        .violates("available", "lossy")
+        .bug(Bug::Forgotten(|timer| matches!(timer, Timer::Read(_)))),
 ];
