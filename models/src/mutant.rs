@@ -79,6 +79,19 @@ impl Draft {
     }
 }
 
+/// Builds a bug that overrides one method of `Rules`. The protocol's `Rules` and `Bug` must be in
+/// scope.
+macro_rules! rule {
+    (fn $rule:ident $($rest:tt)*) => {{
+        struct Wrong;
+        impl Rules for Wrong {
+            fn $rule $($rest)*
+        }
+        Bug::Rule(stringify!($rule), &Wrong)
+    }};
+}
+pub(crate) use rule;
+
 /// Defines a unit struct that implements `Rules` with one method replaced by a buggy version. The
 /// struct's constant `BUG` injects that bug. The protocol's `Rules` and `Bug` must be in scope.
 macro_rules! wrong_rule {

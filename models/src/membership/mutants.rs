@@ -14,7 +14,7 @@ use super::properties::{
     CAN_ELECT, ELECTABLE, HAS_RESPONDED, HAS_VOTERS, MINIMUM_RESTARTS, NEW_IDS, RETIRES,
     THROUGH_JOINT, TWO_MAJORITIES, UNDISTURBED, memberships,
 };
-use crate::mutant::{self, wrong_rule};
+use crate::mutant::{self, rule};
 use crate::raft::properties::{LEADER_COMPLETENESS, LINEARIZABLE, REPLICAS_AGREE};
 
 type Protocol = Raft<Machine, &'static dyn Rules>;
@@ -28,136 +28,6 @@ pub type Bug = mutant::Bug<&'static dyn Rules, Protocol>;
 fn is_majority(voters: ProcessSet, purpose: Purpose, servers: ProcessSet) -> bool {
     Published.has_quorum(Membership::new(voters), purpose, servers)
 }
-
-wrong_rule!(
-    EffectiveWhenCommitted,
-    fn in_effect(&self, members: &Members) -> Membership {
-        members.committed
-    }
-);
-wrong_rule!(
-    OldMajoritySuffices,
-    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
-        match purpose {
-            Purpose::Commitment => is_majority(membership.voters, purpose, servers),
-            _ => Published.has_quorum(membership, purpose, servers),
-        }
-    }
-);
-wrong_rule!(
-    NewMajorityReads,
-    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
-        match (purpose, membership.stage) {
-            (Purpose::Reading, Stage::Joint) => is_majority(membership.next, purpose, servers),
-            _ => Published.has_quorum(membership, purpose, servers),
-        }
-    }
-);
-wrong_rule!(
-    LearnersCount,
-    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
-        match (purpose, membership.stage) {
-            (Purpose::Commitment, Stage::CatchingUp) => servers.len() > membership.voters.len() / 2,
-            _ => Published.has_quorum(membership, purpose, servers),
-        }
-    }
-);
-wrong_rule!(
-    DropsOutgoingVotes,
-    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
-        let counted = match (purpose, membership.stage) {
-            (Purpose::Election, Stage::Joint) => servers.both(membership.next),
-            _ => servers,
-        };
-        Published.has_quorum(membership, purpose, counted)
-    }
-);
-wrong_rule!(
-    AcceptsOutdatedChange,
-    fn may_change(&self, members: &Members, _: Membership) -> bool {
-        members.is_committed
-    }
-);
-wrong_rule!(
-    RemovesLastVoter,
-    fn may_change(&self, members: &Members, proposed: Membership) -> bool {
-        Published.may_change(members, proposed)
-            || proposed.next.is_empty() && proposed.voters == members.latest.next
-    }
-);
-wrong_rule!(
-    ReusesIds,
-    fn may_change(&self, members: &Members, mut proposed: Membership) -> bool {
-        let mut members = *members;
-        members.latest.used = members.latest.servers();
-        proposed.used = members.latest.used.either(proposed.next);
-        Published.may_change(&members, proposed)
-    }
-);
-wrong_rule!(
-    PromotesAtOnce,
-    fn is_caught_up(&self, _: Index, _: Index, _: u64) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    SkipsJoint,
-    fn after_catch_up(&self, membership: Membership) -> Membership {
-        membership.finished()
-    }
-);
-wrong_rule!(
-    SingleServerChange,
-    fn after_catch_up(&self, membership: Membership) -> Membership {
-        let staying = membership.voters.both(membership.next);
-        match membership.servers().without(staying).len() {
-            1 => membership.finished(),
-            _ => Published.after_catch_up(membership),
-        }
-    }
-);
-wrong_rule!(
-    LeavesJointEarly,
-    fn continues_change(&self, members: &Members, is_new_leader: bool) -> bool {
-        members.is_committed || is_new_leader && members.latest.stage == Stage::Joint
-    }
-);
-wrong_rule!(
-    StaysJoint,
-    fn continues_change(&self, members: &Members, is_new_leader: bool) -> bool {
-        members.is_committed && !(is_new_leader && members.latest.stage == Stage::Joint)
-    }
-);
-wrong_rule!(
-    LearnerNeverCampaigns,
-    fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
-        members.latest.voting().contains(server) || members.previous.voting().contains(server)
-    }
-);
-wrong_rule!(
-    RetiresEarly,
-    fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
-        members.latest.servers().contains(server)
-    }
-);
-wrong_rule!(
-    NeverRetires,
-    fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
-        members.latest.used.contains(server)
-    }
-);
-wrong_rule!(
-    NeverResigns,
-    fn resigns(&self, _: ProcessId, _: &Members) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    HearsRemovedServers,
-    fn hears_candidates(&self, _: bool) -> bool {
-        true
-    }
-);
 
 fn set_membership(snapshot: &mut Arc<Snapshot<Machine>>, membership: Option<Membership>) {
     let chunks = &mut Arc::make_mut(snapshot).chunks;
@@ -214,59 +84,161 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("learner-never-campaigns")
         .summary("a learner never campaigns, although its log blocks all other candidates")
         .violates(CAN_ELECT, "replace")
-        .bug(LearnerNeverCampaigns::BUG),
+        .bug(rule!(
+            fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
+                members.latest.voting().contains(server)
+                    || members.previous.voting().contains(server)
+            }
+        )),
     mutant::named("skips-joint")
         .summary("the new voters replace the old ones in one step")
         .violates(LEADER_COMPLETENESS, "three-to-one")
-        .bug(SkipsJoint::BUG),
+        .bug(rule!(
+            fn after_catch_up(&self, membership: Membership) -> Membership {
+                membership.finished()
+            }
+        )),
     mutant::named("single-server-change")
         .summary("a new leader changes a single server directly, before its no-op is committed")
         .violates(ELECTABLE, "competing-changes")
-        .bug(SingleServerChange::BUG),
+        .bug(rule!(
+            fn after_catch_up(&self, membership: Membership) -> Membership {
+                let staying = membership.voters.both(membership.next);
+                match membership.servers().without(staying).len() {
+                    1 => membership.finished(),
+                    _ => Published.after_catch_up(membership),
+                }
+            }
+        )),
     mutant::named("leaves-joint-early")
         .summary("a new leader leaves a joint configuration that is not committed")
         .violates(ELECTABLE, "three-to-one")
-        .bug(LeavesJointEarly::BUG),
+        .bug(rule!(
+            fn continues_change(&self, members: &Members, is_new_leader: bool) -> bool {
+                members.is_committed || is_new_leader && members.latest.stage == Stage::Joint
+            }
+        )),
     mutant::named("stays-joint")
         .summary("a new leader does not leave the joint configuration")
         .violates(ENDS, "move-live")
-        .bug(StaysJoint::BUG),
+        .bug(rule!(
+            fn continues_change(&self, members: &Members, is_new_leader: bool) -> bool {
+                members.is_committed && !(is_new_leader && members.latest.stage == Stage::Joint)
+            }
+        )),
     mutant::named("old-majority-commits")
         .summary("the old voters alone commit a joint entry")
         .violates(TWO_MAJORITIES, "one-to-two")
-        .bug(OldMajoritySuffices::BUG),
+        .bug(rule!(
+            fn has_quorum(
+                &self,
+                membership: Membership,
+                purpose: Purpose,
+                servers: ProcessSet,
+            ) -> bool {
+                match purpose {
+                    Purpose::Commitment => is_majority(membership.voters, purpose, servers),
+                    _ => Published.has_quorum(membership, purpose, servers),
+                }
+            }
+        )),
     mutant::named("new-majority-reads")
         .summary("the new voters alone confirm a read in a joint configuration")
         .violates(LINEARIZABLE, "reads")
-        .bug(NewMajorityReads::BUG),
+        .bug(rule!(
+            fn has_quorum(
+                &self,
+                membership: Membership,
+                purpose: Purpose,
+                servers: ProcessSet,
+            ) -> bool {
+                match (purpose, membership.stage) {
+                    (Purpose::Reading, Stage::Joint) => {
+                        is_majority(membership.next, purpose, servers)
+                    }
+                    _ => Published.has_quorum(membership, purpose, servers),
+                }
+            }
+        )),
     mutant::named("learners-count")
         .summary("a learner's acknowledgement counts towards a quorum")
         .violates(ELECTABLE, "replace")
-        .bug(LearnersCount::BUG),
+        .bug(rule!(
+            fn has_quorum(
+                &self,
+                membership: Membership,
+                purpose: Purpose,
+                servers: ProcessSet,
+            ) -> bool {
+                match (purpose, membership.stage) {
+                    (Purpose::Commitment, Stage::CatchingUp) => {
+                        servers.len() > membership.voters.len() / 2
+                    }
+                    _ => Published.has_quorum(membership, purpose, servers),
+                }
+            }
+        )),
     mutant::named("drops-outgoing-votes")
         .summary("an outgoing voter's vote does not count in a joint configuration")
         .violates(FOLLOW_ONE, "move-live")
-        .bug(DropsOutgoingVotes::BUG),
+        .bug(rule!(
+            fn has_quorum(
+                &self,
+                membership: Membership,
+                purpose: Purpose,
+                servers: ProcessSet,
+            ) -> bool {
+                let counted = match (purpose, membership.stage) {
+                    (Purpose::Election, Stage::Joint) => servers.both(membership.next),
+                    _ => servers,
+                };
+                Published.has_quorum(membership, purpose, counted)
+            }
+        )),
     mutant::named("effective-when-committed")
         .summary("a server uses the last configuration that it knows to be committed")
         .violates(LEADER_COMPLETENESS, "three-to-one")
-        .bug(EffectiveWhenCommitted::BUG),
+        .bug(rule!(
+            fn in_effect(&self, members: &Members) -> Membership {
+                members.committed
+            }
+        )),
     mutant::named("promotes-at-once")
         .summary("a server that has never responded becomes a voter")
         .violates(HAS_RESPONDED, "one-to-two")
-        .bug(PromotesAtOnce::BUG),
+        .bug(rule!(
+            fn is_caught_up(&self, _: Index, _: Index, _: u64) -> bool {
+                true
+            }
+        )),
     mutant::named("accepts-outdated-change")
         .summary("a leader accepts a change that was derived from another configuration")
         .violates(THROUGH_JOINT, "careless")
-        .bug(AcceptsOutdatedChange::BUG),
+        .bug(rule!(
+            fn may_change(&self, members: &Members, _: Membership) -> bool {
+                members.is_committed
+            }
+        )),
     mutant::named("removes-last-voter")
         .summary("a leader accepts the removal of the last voter")
         .violates(HAS_VOTERS, "careless")
-        .bug(RemovesLastVoter::BUG),
+        .bug(rule!(
+            fn may_change(&self, members: &Members, proposed: Membership) -> bool {
+                Published.may_change(members, proposed)
+                    || proposed.next.is_empty() && proposed.voters == members.latest.next
+            }
+        )),
     mutant::named("reuses-ids")
         .summary("a leader adds a server under the id of a former member")
         .violates(NEW_IDS, "careless")
-        .bug(ReusesIds::BUG),
+        .bug(rule!(
+            fn may_change(&self, members: &Members, mut proposed: Membership) -> bool {
+                let mut members = *members;
+                members.latest.used = members.latest.servers();
+                proposed.used = members.latest.used.either(proposed.next);
+                Published.may_change(&members, proposed)
+            }
+        )),
     mutant::named("wiped-member-returns")
         .summary("a removed server returns under its old id with an empty disk")
         .violates(LEADER_COMPLETENESS, "move")
@@ -274,19 +246,35 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("retires-early")
         .summary("a server stops campaigning before its removal is committed")
         .violates(FOLLOW_ONE, "move-live")
-        .bug(RetiresEarly::BUG),
+        .bug(rule!(
+            fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
+                members.latest.servers().contains(server)
+            }
+        )),
     mutant::named("never-retires")
         .summary("a server campaigns although it knows that it is removed")
         .violates(RETIRES, "two-to-one")
-        .bug(NeverRetires::BUG),
+        .bug(rule!(
+            fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
+                members.latest.used.contains(server)
+            }
+        )),
     mutant::named("never-resigns")
         .summary("a leader stays in office after its removal is committed")
         .violates(FOLLOW_ONE, "move-live")
-        .bug(NeverResigns::BUG),
+        .bug(rule!(
+            fn resigns(&self, _: ProcessId, _: &Members) -> bool {
+                false
+            }
+        )),
     mutant::named("hears-removed-servers")
         .summary("a removed server's campaign deposes the leader")
         .violates(UNDISTURBED, "two-to-one")
-        .bug(HearsRemovedServers::BUG),
+        .bug(rule!(
+            fn hears_candidates(&self, _: bool) -> bool {
+                true
+            }
+        )),
     mutant::named("snapshot-has-uncommitted")
         .summary("a snapshot stores a configuration that is not committed")
         .violates(REPLICAS_AGREE, "move")

@@ -18,7 +18,7 @@ use super::properties::{
 };
 use crate::logs::check_quorum::KEEPS_LEADER;
 use crate::logs::goals::{SERVES, SETTLES};
-use crate::mutant::{self, instead, unforced};
+use crate::mutant::{self, instead, rule, unforced};
 use crate::reduction::SPENT;
 use crate::system::refinement::REFINES;
 
@@ -26,17 +26,6 @@ type Protocol = MultiPaxos<Register, &'static dyn Rules>;
 type Mutant = mutant::Mutant<&'static dyn Rules, Protocol>;
 type Bug = mutant::Bug<&'static dyn Rules, Protocol>;
 type Effects = Vec<Effect<Protocol>>;
-
-/// Builds a bug that overrides one method of `Rules`.
-macro_rules! rule {
-    (fn $rule:ident $($rest:tt)*) => {{
-        struct Wrong;
-        impl Rules for Wrong {
-            fn $rule $($rest)*
-        }
-        Bug::Rule(stringify!($rule), &Wrong)
-    }};
-}
 
 /// Bug: an acceptor that has compacted the requested slots reports that it has no votes.
 fn reports_nothing_compacted(_: &State<Register>, _: &State<Register>, all: Effects) -> Effects {

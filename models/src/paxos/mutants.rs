@@ -6,7 +6,7 @@ use quorate::protocol::{Effect, ProcessId, ProcessSet};
 use super::application::Value;
 use super::parameters::Parameters;
 use super::{liveness, properties, protocol};
-use crate::mutant::{self, Mutated, unforced, wrong_rule};
+use crate::mutant::{self, Mutated, rule, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
@@ -32,124 +32,10 @@ impl Mutant {
 }
 
 wrong_rule!(
-    SharedBallots,
-    fn ballot(&self, last: Option<Ballot>, heard: Option<Ballot>, proposer: ProcessId) -> Ballot {
-        Ballot {
-            proposer: ProcessId(0),
-            ..Published.ballot(last, heard, proposer)
-        }
-    }
-);
-wrong_rule!(
-    PromisesOnce,
-    fn promises(&self, promised: Option<Ballot>, _: Ballot) -> bool {
-        promised.is_none()
-    }
-);
-wrong_rule!(
-    RejectsItsPromise,
-    fn accepts(&self, promised: Option<Ballot>, _: Option<Ballot>, ballot: Ballot) -> bool {
-        promised < Some(ballot)
-    }
-);
-wrong_rule!(
-    ComparesWithAccepted,
-    fn accepts(&self, _: Option<Ballot>, accepted: Option<Ballot>, ballot: Ballot) -> bool {
-        accepted <= Some(ballot)
-    }
-);
-wrong_rule!(
-    AcceptsAnything,
-    fn accepts(&self, _: Option<Ballot>, _: Option<Ballot>, _: Ballot) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    ForgetsPromise,
-    fn promised(&self, phase: Phase, before: Option<Ballot>, ballot: Ballot) -> Option<Ballot> {
-        match phase {
-            Phase::One => before,
-            Phase::Two => Published.promised(phase, before, ballot),
-        }
-    }
-);
-wrong_rule!(
-    AcceptingIsNoPromise,
-    fn promised(&self, phase: Phase, before: Option<Ballot>, ballot: Ballot) -> Option<Ballot> {
-        match phase {
-            Phase::One => Published.promised(phase, before, ballot),
-            Phase::Two => before,
-        }
-    }
-);
-wrong_rule!(
-    ReportsNothing,
-    fn reports(&self, _: Ballot) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    CountsAnyPromise,
-    fn counts_promise(&self, _: Option<Ballot>, _: Ballot) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    GivesUpForAny,
-    fn gives_up(&self, _: Option<Ballot>, _: Ballot) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    AdoptsFirst,
-    fn adopts(&self, held: Option<Ballot>, _: Ballot, _: usize) -> bool {
-        held.is_none()
-    }
-);
-wrong_rule!(
-    AdoptsLowest,
-    fn adopts(&self, held: Option<Ballot>, offered: Ballot, _: usize) -> bool {
-        held.is_none_or(|held| offered < held)
-    }
-);
-wrong_rule!(
-    AdoptsIfAllAccepted,
-    fn adopts(&self, held: Option<Ballot>, offered: Ballot, earlier: usize) -> bool {
-        match held {
-            None => earlier == 0,
-            Some(_) => Published.adopts(held, offered, earlier),
-        }
-    }
-);
-wrong_rule!(
-    SkipsPhaseOne,
-    fn is_quorum(&self, quorums: &Quorums, phase: Phase, acceptors: ProcessSet) -> bool {
-        phase == Phase::One || Published.is_quorum(quorums, phase, acceptors)
-    }
-);
-wrong_rule!(
-    HalfIsEnough,
-    fn is_quorum(&self, quorums: &Quorums, _: Phase, acceptors: ProcessSet) -> bool {
-        acceptors.len() >= quorums.acceptors() / 2
-    }
-);
-wrong_rule!(
     /// One acceptor is a quorum.
     pub(crate) OneIsEnough,
     fn is_quorum(&self, _: &Quorums, _: Phase, acceptors: ProcessSet) -> bool {
         !acceptors.is_empty()
-    }
-);
-wrong_rule!(
-    TwoAndTwoOfFour,
-    fn is_quorum(&self, _: &Quorums, _: Phase, acceptors: ProcessSet) -> bool {
-        acceptors.len() >= 2
-    }
-);
-wrong_rule!(
-    CountsAcrossBallots,
-    fn counts(&self, _: Ballot, _: Ballot) -> bool {
-        true
     }
 );
 
@@ -158,63 +44,150 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("rejects-its-promise")
         .summary("an acceptor rejects the ballot it promised")
         .violates(properties::CHOSEN, "two-ballots")
-        .bug(RejectsItsPromise::BUG),
+        .bug(rule!(
+            fn accepts(&self, promised: Option<Ballot>, _: Option<Ballot>, ballot: Ballot) -> bool {
+                promised < Some(ballot)
+            }
+        )),
     mutant::named("compares-with-accepted")
         .summary("an acceptor checks its last accepted ballot instead of its promise")
         .violates(properties::CHOSEN_ONCE, "two-ballots")
-        .bug(ComparesWithAccepted::BUG),
+        .bug(rule!(
+            fn accepts(&self, _: Option<Ballot>, accepted: Option<Ballot>, ballot: Ballot) -> bool {
+                accepted <= Some(ballot)
+            }
+        )),
     mutant::named("accepts-anything")
         .summary("an acceptor accepts every proposal")
         .violates(properties::CHOSEN_ONCE, "two-ballots")
-        .bug(AcceptsAnything::BUG),
+        .bug(rule!(
+            fn accepts(&self, _: Option<Ballot>, _: Option<Ballot>, _: Ballot) -> bool {
+                true
+            }
+        )),
     mutant::named("promises-once")
         .summary("an acceptor makes only one promise")
         .violates(properties::ADOPTS, "two-ballots")
-        .bug(PromisesOnce::BUG),
+        .bug(rule!(
+            fn promises(&self, promised: Option<Ballot>, _: Ballot) -> bool {
+                promised.is_none()
+            }
+        )),
     mutant::named("promise-not-recorded")
         .summary("an acceptor does not record its promise")
         .violates(properties::CHOSEN_ONCE, "two-ballots")
-        .bug(ForgetsPromise::BUG),
+        .bug(rule!(
+            fn promised(
+                &self,
+                phase: Phase,
+                before: Option<Ballot>,
+                ballot: Ballot,
+            ) -> Option<Ballot> {
+                match phase {
+                    Phase::One => before,
+                    Phase::Two => Published.promised(phase, before, ballot),
+                }
+            }
+        )),
     mutant::named("accepting-is-no-promise")
         .summary("accepting does not raise the promised ballot")
         .violates(properties::CHOSEN_ONCE, "default")
-        .bug(AcceptingIsNoPromise::BUG),
+        .bug(rule!(
+            fn promised(
+                &self,
+                phase: Phase,
+                before: Option<Ballot>,
+                ballot: Ballot,
+            ) -> Option<Ballot> {
+                match phase {
+                    Phase::One => Published.promised(phase, before, ballot),
+                    Phase::Two => before,
+                }
+            }
+        )),
     mutant::named("promise-omits-accepted")
         .summary("a promise omits the accepted value")
         .violates(properties::CHOSEN_ONCE, "two-ballots")
-        .bug(ReportsNothing::BUG),
+        .bug(rule!(
+            fn reports(&self, _: Ballot) -> bool {
+                false
+            }
+        )),
     mutant::named("counts-earlier-promises")
         .summary("a proposer counts promises for earlier ballots")
         .violates(SPENT, "two")
-        .bug(CountsAnyPromise::BUG),
+        .bug(rule!(
+            fn counts_promise(&self, _: Option<Ballot>, _: Ballot) -> bool {
+                true
+            }
+        )),
     mutant::named("gives-up-for-earlier-ballots")
         .summary("a stale rejection makes a proposer abandon its current ballot")
         .violates(SPENT, "two")
-        .bug(GivesUpForAny::BUG),
+        .bug(rule!(
+            fn gives_up(&self, _: Option<Ballot>, _: Ballot) -> bool {
+                true
+            }
+        )),
     mutant::named("adopts-first")
         .summary("a proposer adopts the first reported value")
         .violates(properties::CHOSEN_ONCE, "default")
-        .bug(AdoptsFirst::BUG),
+        .bug(rule!(
+            fn adopts(&self, held: Option<Ballot>, _: Ballot, _: usize) -> bool {
+                held.is_none()
+            }
+        )),
     mutant::named("adopts-lowest")
         .summary("a proposer adopts the lowest ballot's value")
         .violates(properties::CHOSEN_ONCE, "default")
-        .bug(AdoptsLowest::BUG),
+        .bug(rule!(
+            fn adopts(&self, held: Option<Ballot>, offered: Ballot, _: usize) -> bool {
+                held.is_none_or(|held| offered < held)
+            }
+        )),
     mutant::named("adopts-if-all-accepted")
         .summary("a proposer adopts a value only if the first promise reports one")
         .violates(properties::CHOSEN_ONCE, "three-two-ballots")
-        .bug(AdoptsIfAllAccepted::BUG),
+        .bug(rule!(
+            fn adopts(&self, held: Option<Ballot>, offered: Ballot, earlier: usize) -> bool {
+                match held {
+                    None => earlier == 0,
+                    Some(_) => Published.adopts(held, offered, earlier),
+                }
+            }
+        )),
     mutant::named("skips-phase-1")
         .summary("a proposer skips phase 1")
         .violates(properties::CHOSEN_ONCE, "two-ballots")
-        .bug(SkipsPhaseOne::BUG),
+        .bug(rule!(
+            fn is_quorum(&self, quorums: &Quorums, phase: Phase, acceptors: ProcessSet) -> bool {
+                phase == Phase::One || Published.is_quorum(quorums, phase, acceptors)
+            }
+        )),
     mutant::named("two-values-in-one-ballot")
         .summary("proposers share ballot numbers")
         .violates(properties::ONE_VALUE_A_BALLOT, "two-ballots")
-        .bug(SharedBallots::BUG),
+        .bug(rule!(
+            fn ballot(
+                &self,
+                last: Option<Ballot>,
+                heard: Option<Ballot>,
+                proposer: ProcessId,
+            ) -> Ballot {
+                Ballot {
+                    proposer: ProcessId(0),
+                    ..Published.ballot(last, heard, proposer)
+                }
+            }
+        )),
     mutant::named("half-is-a-quorum")
         .summary("half of the acceptors count as a quorum")
         .violates(properties::AGREEMENT, "two-learners")
-        .bug(HalfIsEnough::BUG),
+        .bug(rule!(
+            fn is_quorum(&self, quorums: &Quorums, _: Phase, acceptors: ProcessSet) -> bool {
+                acceptors.len() >= quorums.acceptors() / 2
+            }
+        )),
     mutant::named("one-is-a-quorum")
         .summary("one acceptor counts as a quorum")
         .violates(properties::AGREEMENT, "two-learners")
@@ -222,7 +195,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("quorums-need-not-intersect")
         .summary("quorums need not intersect: 2 of 4 acceptors in each phase")
         .violates(properties::CHOSEN_ONCE, "flexible")
-        .bug(TwoAndTwoOfFour::BUG),
+        .bug(rule!(
+            fn is_quorum(&self, _: &Quorums, _: Phase, acceptors: ProcessSet) -> bool {
+                acceptors.len() >= 2
+            }
+        )),
     mutant::named("restart-loses-promise")
         .summary("a restart loses an acceptor's promise")
         .violates(properties::CHOSEN_ONCE, "crash")
@@ -257,7 +234,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("counts-across-ballots")
         .summary("a learner adds up votes from different ballots")
         .violates(properties::LEARNED_IS_CHOSEN, "three-two-ballots")
-        .bug(CountsAcrossBallots::BUG),
+        .bug(rule!(
+            fn counts(&self, _: Ballot, _: Ballot) -> bool {
+                true
+            }
+        )),
     mutant::named("learns-from-one")
         .summary("reads return a value that only one acceptor has accepted")
         .violates(properties::LINEARIZABLE, "register")

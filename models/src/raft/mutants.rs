@@ -18,7 +18,7 @@ use super::{
 };
 use crate::logs::check_quorum::KEEPS_LEADER;
 use crate::logs::goals::{SERVES, SETTLES};
-use crate::mutant::{self, Mutated, instead, unforced, wrong_rule};
+use crate::mutant::{self, Mutated, instead, rule, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or uses
@@ -43,79 +43,6 @@ impl Mutant {
     }
 }
 
-wrong_rule! {
-    JamsWindow,
-    fn frees_window(&self, last: Index, acknowledged: Index) -> bool {
-        last == acknowledged
-    }
-}
-
-wrong_rule!(
-    AdoptsAnyTerm,
-    fn term(&self, _: Term, heard: Term) -> Term {
-        heard
-    }
-);
-wrong_rule!(
-    IgnoresVotedFor,
-    fn may_vote(&self, current: Term, asked: Term, _: Option<ProcessId>, _: ProcessId) -> bool {
-        asked == current
-    }
-);
-wrong_rule!(
-    VotesInOddTerms,
-    fn may_vote(
-        &self,
-        current: Term,
-        asked: Term,
-        voted_for: Option<ProcessId>,
-        candidate: ProcessId,
-    ) -> bool {
-        asked % 2 == 1 && Published.may_vote(current, asked, voted_for, candidate)
-    }
-);
-wrong_rule!(
-    CountsEarlierVotes,
-    fn counts_vote(&self, _: Term, _: Term, granted: bool) -> bool {
-        granted
-    }
-);
-wrong_rule!(
-    CountsRefusals,
-    fn counts_vote(&self, current: Term, answered: Term, _: bool) -> bool {
-        answered == current
-    }
-);
-wrong_rule!(
-    CountsAnyAnswer,
-    fn counts_answer(&self, _: Term, _: Term) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    HalfIsEnough,
-    fn is_quorum(&self, configuration: &Configuration, _: Purpose, servers: ProcessSet) -> bool {
-        servers.len() >= configuration.voters.len() / 2
-    }
-);
-wrong_rule!(
-    CountsPeersOnly,
-    fn is_quorum(&self, configuration: &Configuration, _: Purpose, servers: ProcessSet) -> bool {
-        let peers = configuration.voters.len() - 1;
-        servers.len() > peers / 2
-    }
-);
-wrong_rule!(
-    CommitsAlone,
-    fn is_quorum(
-        &self,
-        configuration: &Configuration,
-        purpose: Purpose,
-        servers: ProcessSet,
-    ) -> bool {
-        purpose == Purpose::Commitment || Published.is_quorum(configuration, purpose, servers)
-    }
-);
 wrong_rule!(
     /// A leader commits a log entry once two servers store it. With five or more servers, an
     /// election quorum can exclude both of those servers.
@@ -132,187 +59,6 @@ wrong_rule!(
                 Published.is_quorum(configuration, purpose, servers)
             }
         }
-    }
-);
-wrong_rule!(
-    AnyLogWillDo,
-    fn is_up_to_date(&self, _: Position, _: Position) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    LongerLogWins,
-    fn is_up_to_date(&self, candidate: Position, own: Position) -> bool {
-        candidate.index >= own.index
-    }
-);
-wrong_rule!(
-    LengthBeforeTerm,
-    fn is_up_to_date(&self, candidate: Position, own: Position) -> bool {
-        (candidate.index, candidate.term) >= (own.index, own.term)
-    }
-);
-wrong_rule!(
-    ReplacesAll,
-    fn replaces_from(&self, previous: Index, _: Option<Index>) -> Option<Index> {
-        Some(previous + 1)
-    }
-);
-wrong_rule!(
-    NeverReplaces,
-    fn replaces_from(&self, _: Index, _: Option<Index>) -> Option<Index> {
-        None
-    }
-);
-wrong_rule!(
-    ChecksNoTerm,
-    fn matches(&self, here: Option<Term>, _: Term) -> bool {
-        here.is_some()
-    }
-);
-wrong_rule!(
-    CommitsWhatIsThere,
-    fn commits_to(&self, leader: Index, _: Index) -> Index {
-        leader
-    }
-);
-wrong_rule!(
-    CommitsAnyTerm,
-    fn commits(&self, _: Term, _: Term) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    KeepsAnySuffix,
-    fn keeps_suffix(&self, _: Option<Term>, _: Term) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    InstallsOldSnapshots,
-    fn is_old_snapshot(&self, _: Index, _: Index) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    DoesNotVoteForItself,
-    fn first_votes(&self, _: ProcessId, _: ProcessSet) -> ProcessSet {
-        ProcessSet::default()
-    }
-);
-wrong_rule!(
-    KeepsItsVote,
-    fn vote_in_new_term(&self, voted_for: Option<ProcessId>) -> Option<ProcessId> {
-        voted_for
-    }
-);
-wrong_rule!(
-    WantsMoreThanItHas,
-    fn is_up_to_date(&self, candidate: Position, own: Position) -> bool {
-        candidate > own
-    }
-);
-
-wrong_rule!(
-    NeedsNoQuorumToRead,
-    fn is_confirmed(&self, _: u64, _: u64) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    ReadsWhatItKnows,
-    fn read_index(&self, commit: Index, _: Index) -> Index {
-        commit
-    }
-);
-wrong_rule!(
-    CountsEarlierRounds,
-    fn confirms(&self, _: Term, _: Term) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    PreVotesAreVotes,
-    fn first_votes(&self, _: ProcessId, pre_votes: ProcessSet) -> ProcessSet {
-        pre_votes
-    }
-);
-wrong_rule!(
-    HearsCandidates,
-    fn hears_candidates(&self, _: bool) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    LeadsOn,
-    fn leads_on(&self, _: u16, _: u16) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    ForgetsResponses,
-    fn forgets_responses(&self, _: bool) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    NeverDefers,
-    fn defers_to(&self, _: (Position, ProcessId), _: (Position, ProcessId)) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    GivesUpForRival,
-    fn campaigns_after_deferring(&self, _: bool) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    HandsOverEarly,
-    fn may_take_over(&self, _: Index, _: Index) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    NeverGivesUp,
-    fn gives_up_transfer(&self, _: u16, _: u16) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    MarksAll,
-    fn marks(&self, _: Index, last: Index) -> Index {
-        last
-    }
-);
-wrong_rule!(
-    LetsStrangersIn,
-    fn may_use(&self, _: ClientId, _: ClientId) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    AppliesAgain,
-    fn is_repeated(&self, _: u64, _: u64) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    TrustsTransfers,
-    fn compares_logs_in_transfer(&self) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    PersistsLeadersCommit,
-    fn persists_commit(&self, _: Index, leader: Index) -> Index {
-        leader
-    }
-);
-wrong_rule!(
-    MixesChunks,
-    fn continues_snapshot(&self, _: Position, _: Position) -> bool {
-        true
     }
 );
 
@@ -577,31 +323,60 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("adopts-any-term")
         .summary("a server adopts any term, even a lower one")
         .violates(properties::TERMS_GROW, "election")
-        .bug(AdoptsAnyTerm::BUG),
+        .bug(rule!(
+            fn term(&self, _: Term, heard: Term) -> Term {
+                heard
+            }
+        )),
     mutant::named("ignores-voted-for")
         .summary("a server ignores votedFor when it votes")
         .violates(properties::ELECTION_SAFETY, "election")
-        .bug(IgnoresVotedFor::BUG),
+        .bug(rule!(
+            fn may_vote(&self, current: Term, asked: Term, _: Option<ProcessId>, _: ProcessId) -> bool {
+                asked == current
+            }
+        )),
     mutant::named("counts-earlier-votes")
         .summary("a candidate counts votes from earlier terms")
         .violates(SPENT, "overlap-two")
-        .bug(CountsEarlierVotes::BUG),
+        .bug(rule!(
+            fn counts_vote(&self, _: Term, _: Term, granted: bool) -> bool {
+                granted
+            }
+        )),
     mutant::named("counts-refusals")
         .summary("a candidate counts rejections as votes")
         .violates(SPENT, "overlap-two")
-        .bug(CountsRefusals::BUG),
+        .bug(rule!(
+            fn counts_vote(&self, current: Term, answered: Term, _: bool) -> bool {
+                answered == current
+            }
+        )),
     mutant::named("counts-earlier-answers")
         .summary("a leader counts acknowledgements from earlier terms")
         .violates(SPENT, "crash")
-        .bug(CountsAnyAnswer::BUG),
+        .bug(rule!(
+            fn counts_answer(&self, _: Term, _: Term) -> bool {
+                true
+            }
+        )),
     mutant::named("half-is-a-quorum")
         .summary("half of the servers count as a quorum")
         .violates(properties::ELECTION_SAFETY, "election-two")
-        .bug(HalfIsEnough::BUG),
+        .bug(rule!(
+            fn is_quorum(&self, configuration: &Configuration, _: Purpose, servers: ProcessSet) -> bool {
+                servers.len() >= configuration.voters.len() / 2
+            }
+        )),
     mutant::named("counts-peers-only")
         .summary("the quorum size ignores the server itself")
         .violates(properties::ELECTION_SAFETY, "election-four")
-        .bug(CountsPeersOnly::BUG),
+        .bug(rule!(
+            fn is_quorum(&self, configuration: &Configuration, _: Purpose, servers: ProcessSet) -> bool {
+                let peers = configuration.voters.len() - 1;
+                servers.len() > peers / 2
+            }
+        )),
     mutant::named("restart-loses-vote")
         .summary("a restart loses votedFor")
         .violates(properties::ELECTION_SAFETY, "election-crash")
@@ -647,31 +422,59 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("any-log-will-do")
         .summary("a voter skips the up-to-date check of the candidate's log")
         .violates(properties::LEADER_COMPLETENESS, "replication")
-        .bug(AnyLogWillDo::BUG),
+        .bug(rule!(
+            fn is_up_to_date(&self, _: Position, _: Position) -> bool {
+                true
+            }
+        )),
     mutant::named("longer-log-wins")
         .summary("the up-to-date check compares only log lengths")
         .violates(properties::LEADER_COMPLETENESS, "figure-8")
-        .bug(LongerLogWins::BUG),
+        .bug(rule!(
+            fn is_up_to_date(&self, candidate: Position, own: Position) -> bool {
+                candidate.index >= own.index
+            }
+        )),
     mutant::named("length-before-term")
         .summary("the up-to-date check puts length before term")
         .violates(properties::LEADER_COMPLETENESS, "commands")
-        .bug(LengthBeforeTerm::BUG),
+        .bug(rule!(
+            fn is_up_to_date(&self, candidate: Position, own: Position) -> bool {
+                (candidate.index, candidate.term) >= (own.index, own.term)
+            }
+        )),
     mutant::named("replaces-all")
         .summary("a follower truncates its log without a conflict")
         .violates(properties::LEADER_COMPLETENESS, "replication")
-        .bug(ReplacesAll::BUG),
+        .bug(rule!(
+            fn replaces_from(&self, previous: Index, _: Option<Index>) -> Option<Index> {
+                Some(previous + 1)
+            }
+        )),
     mutant::named("never-replaces")
         .summary("a follower never replaces conflicting entries")
         .violates(properties::LEADER_COMPLETENESS, "figure-8")
-        .bug(NeverReplaces::BUG),
+        .bug(rule!(
+            fn replaces_from(&self, _: Index, _: Option<Index>) -> Option<Index> {
+                None
+            }
+        )),
     mutant::named("checks-no-term")
         .summary("a follower does not check prevLogTerm")
         .violates(properties::LOG_MATCHING, "commands")
-        .bug(ChecksNoTerm::BUG),
+        .bug(rule!(
+            fn matches(&self, here: Option<Term>, _: Term) -> bool {
+                here.is_some()
+            }
+        )),
     mutant::named("commits-what-is-there")
         .summary("a follower commits unchecked entries")
         .violates(properties::STATE_MACHINE_SAFETY, "heartbeats")
-        .bug(CommitsWhatIsThere::BUG),
+        .bug(rule!(
+            fn commits_to(&self, leader: Index, _: Index) -> Index {
+                leader
+            }
+        )),
     mutant::named("nacks-are-acks")
         .summary("a follower acknowledges entries it rejects")
         .violates(properties::LEADER_COMPLETENESS, "heartbeats")
@@ -679,19 +482,40 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("commits-alone")
         .summary("a leader commits without replicating")
         .violates(properties::LEADER_COMPLETENESS, "replication")
-        .bug(CommitsAlone::BUG),
+        .bug(rule!(
+            fn is_quorum(
+                &self,
+                configuration: &Configuration,
+                purpose: Purpose,
+                servers: ProcessSet,
+            ) -> bool {
+                purpose == Purpose::Commitment || Published.is_quorum(configuration, purpose, servers)
+            }
+        )),
     mutant::named("figure-8")
         .summary("a leader commits an old term's entry by counting replicas")
         .violates(properties::LEADER_COMPLETENESS, "figure-8")
-        .bug(CommitsAnyTerm::BUG),
+        .bug(rule!(
+            fn commits(&self, _: Term, _: Term) -> bool {
+                true
+            }
+        )),
     mutant::named("conflict-stays-behind-snapshot")
         .summary("a conflicting log survives a snapshot")
         .violates(properties::LOG_TERMS_GROW, "snapshot")
-        .bug(KeepsAnySuffix::BUG),
+        .bug(rule!(
+            fn keeps_suffix(&self, _: Option<Term>, _: Term) -> bool {
+                true
+            }
+        )),
     mutant::named("installs-old-snapshots")
         .summary("a follower installs an outdated snapshot")
         .violates(properties::COMMITS_GROW, "snapshot-late")
-        .bug(InstallsOldSnapshots::BUG),
+        .bug(rule!(
+            fn is_old_snapshot(&self, _: Index, _: Index) -> bool {
+                false
+            }
+        )),
     mutant::named("sends-no-sessions")
         .summary("a leader sends snapshots without client sessions")
         .violates(properties::REPLICAS_AGREE, "snapshot-sessions")
@@ -703,7 +527,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("counts-earlier-rounds")
         .summary("responses from an earlier term confirm a read")
         .violates(properties::CONFIRMED_IN_TERM, "leads-again")
-        .bug(CountsEarlierRounds::BUG),
+        .bug(rule!(
+            fn confirms(&self, _: Term, _: Term) -> bool {
+                true
+            }
+        )),
     mutant::named("confirms-earlier-rounds")
         .summary("a server treats an old term's request as current")
         .violates(properties::ROUNDS_BEGUN, "reads-late")
@@ -711,43 +539,89 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("reads-without-quorum")
         .summary("a leader serves reads without a quorum check")
         .violates(properties::LINEARIZABLE, "reads")
-        .bug(NeedsNoQuorumToRead::BUG),
+        .bug(rule!(
+            fn is_confirmed(&self, _: u64, _: u64) -> bool {
+                true
+            }
+        )),
     mutant::named("reads-before-own-entry")
         .summary("a new leader serves reads before its first commit")
         .violates(properties::LINEARIZABLE, "reads")
-        .bug(ReadsWhatItKnows::BUG),
+        .bug(rule!(
+            fn read_index(&self, commit: Index, _: Index) -> Index {
+                commit
+            }
+        )),
     mutant::named("marks-all")
         .summary("a server marks uncommitted entries as committed")
         .violates(properties::STATE_MACHINE_SAFETY, "crash-marked")
-        .bug(MarksAll::BUG),
+        .bug(rule!(
+            fn marks(&self, _: Index, last: Index) -> Index {
+                last
+            }
+        )),
     mutant::named("lets-strangers-in")
         .summary("any client can use a session that it guesses")
         .violates(properties::NOT_FORGED, "stranger")
-        .bug(LetsStrangersIn::BUG),
+        .bug(rule!(
+            fn may_use(&self, _: ClientId, _: ClientId) -> bool {
+                true
+            }
+        )),
     mutant::named("applies-again")
         .summary("a retried command is applied again")
         .violates(properties::APPLIED_ONCE, "sessions")
-        .bug(AppliesAgain::BUG),
+        .bug(rule!(
+            fn is_repeated(&self, _: u64, _: u64) -> bool {
+                false
+            }
+        )),
     mutant::named("does-not-count-itself")
         .summary("a candidate does not count its own vote")
         .violates(liveness::ELECTED, "elected-without-one")
-        .bug(DoesNotVoteForItself::BUG),
+        .bug(rule!(
+            fn first_votes(&self, _: ProcessId, _: ProcessSet) -> ProcessSet {
+                ProcessSet::default()
+            }
+        )),
     mutant::named("keeps-its-vote")
         .summary("a server keeps votedFor in a new term")
         .violates(liveness::ELECTED, "elected-without-one")
-        .bug(KeepsItsVote::BUG),
+        .bug(rule!(
+            fn vote_in_new_term(&self, voted_for: Option<ProcessId>) -> Option<ProcessId> {
+                voted_for
+            }
+        )),
     mutant::named("wants-a-longer-log")
         .summary("a voter rejects an equally up-to-date log")
         .violates(liveness::ELECTED, "elected")
-        .bug(WantsMoreThanItHas::BUG),
+        .bug(rule!(
+            fn is_up_to_date(&self, candidate: Position, own: Position) -> bool {
+                candidate > own
+            }
+        )),
     mutant::named("votes-in-odd-terms")
         .summary("a server votes only in odd terms")
         .violates(SAME_STEPS, "split-votes")
-        .bug(VotesInOddTerms::BUG),
+        .bug(rule!(
+            fn may_vote(
+                &self,
+                current: Term,
+                asked: Term,
+                voted_for: Option<ProcessId>,
+                candidate: ProcessId,
+            ) -> bool {
+                asked % 2 == 1 && Published.may_vote(current, asked, voted_for, candidate)
+            }
+        )),
     mutant::named("pre-votes-are-votes")
         .summary("a candidate counts pre-votes as votes")
         .violates(properties::ELECTION_SAFETY, "pre-vote")
-        .bug(PreVotesAreVotes::BUG),
+        .bug(rule!(
+            fn first_votes(&self, _: ProcessId, pre_votes: ProcessSet) -> ProcessSet {
+                pre_votes
+            }
+        )),
     mutant::named("pre-candidates-refuse")
         .summary("pre-candidates deny each other pre-votes")
         .violates(liveness::ELECTED, "elected-pre-vote")
@@ -784,15 +658,27 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("hears-candidates")
         .summary("a server with a live leader supports other candidates")
         .violates(steadiness::STAYS, "returns")
-        .bug(HearsCandidates::BUG),
+        .bug(rule!(
+            fn hears_candidates(&self, _: bool) -> bool {
+                true
+            }
+        )),
     mutant::named("leads-on")
         .summary("a leader without a quorum never steps down")
         .violates(steadiness::LED_DESPITE_CUT, "one-way")
-        .bug(LeadsOn::BUG),
+        .bug(rule!(
+            fn leads_on(&self, _: u16, _: u16) -> bool {
+                true
+            }
+        )),
     mutant::named("hands-over-early")
         .summary("a leader transfers to a lagging server")
         .violates(transfers::SUCCEEDS, "transfer")
-        .bug(HandsOverEarly::BUG),
+        .bug(rule!(
+            fn may_take_over(&self, _: Index, _: Index) -> bool {
+                true
+            }
+        )),
     mutant::named("hands-over-once")
         .summary("a leader never resends a lost TimeoutNow")
         .violates(transfers::SUCCEEDS, "transfer")
@@ -804,7 +690,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("never-gives-up")
         .summary("a leader never aborts a failed leadership transfer")
         .violates(transfers::ENDS, "transfer-crash")
-        .bug(NeverGivesUp::BUG),
+        .bug(rule!(
+            fn gives_up_transfer(&self, _: u16, _: u16) -> bool {
+                false
+            }
+        )),
     mutant::named("never-refuses")
         .summary("a follower never reports a log mismatch")
         .violates(bounded_liveness::CATCHES_UP, "catches-up")
@@ -836,7 +726,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("jams-window")
         .summary("a lost acknowledgement takes a slot of the leader's window forever")
         .violates(SERVES, "two-commands")
-        .bug(JamsWindow::BUG),
+        .bug(rule!(
+            fn frees_window(&self, last: Index, acknowledged: Index) -> bool {
+                last == acknowledged
+            }
+        )),
     mutant::named("never-probes")
         .summary("a leader never asks whether a chunk was lost")
         .violates(SETTLES, "snapshot-restart")
@@ -853,7 +747,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("transfer-skips-log-check")
         .summary("votes in a leadership transfer skip the log comparison")
         .violates(local_rules::ELECTION_RESTRICTION, "mix-78")
-        .bug(TrustsTransfers::BUG),
+        .bug(rule!(
+            fn compares_logs_in_transfer(&self) -> bool {
+                false
+            }
+        )),
     mutant::named("transfer-compares-length")
         .summary("a transfer compares the match index with the log's length")
         .violates(transfers::SUCCEEDS, "mix-37")
@@ -861,11 +759,19 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("marks-leaders-commit")
         .summary("a follower persists the leader's commit index, beyond what matches")
         .violates(local_rules::MARKS_COMMITTED, "mix-9")
-        .bug(PersistsLeadersCommit::BUG),
+        .bug(rule!(
+            fn persists_commit(&self, _: Index, leader: Index) -> Index {
+                leader
+            }
+        )),
     mutant::named("mixes-snapshot-chunks")
         .summary("a follower mixes the chunks of two snapshots")
         .violates(local_rules::APPLIES_THE_LOG, "mix-31")
-        .bug(MixesChunks::BUG),
+        .bug(rule!(
+            fn continues_snapshot(&self, _: Position, _: Position) -> bool {
+                true
+            }
+        )),
     mutant::named("repeats-first-reply")
         .summary("a session answers every command with its first reply")
         .violates(properties::LINEARIZABLE, "mix-29")
@@ -873,13 +779,25 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("forgets-responses")
         .summary("a quorum must respond within one heartbeat interval")
         .violates(KEEPS_LEADER, "quorum-of-five")
-        .bug(ForgetsResponses::BUG),
+        .bug(rule!(
+            fn forgets_responses(&self, _: bool) -> bool {
+                true
+            }
+        )),
     mutant::named("never-defers")
         .summary("a pre-candidate campaigns against a better rival")
         .violates(ties::DEFERS, "ties")
-        .bug(NeverDefers::BUG),
+        .bug(rule!(
+            fn defers_to(&self, _: (Position, ProcessId), _: (Position, ProcessId)) -> bool {
+                false
+            }
+        )),
     mutant::named("gives-up-for-rival")
         .summary("a pre-candidate that has deferred discards its pre-votes")
         .violates(ties::RESUMES, "ties")
-        .bug(GivesUpForRival::BUG),
+        .bug(rule!(
+            fn campaigns_after_deferring(&self, _: bool) -> bool {
+                false
+            }
+        )),
 ];

@@ -9,7 +9,7 @@ use quorate::three_phase_commit::{
 use super::parameters::Parameters;
 use super::{properties, protocol};
 use crate::atomic_commit;
-use crate::mutant::{self, Mutated, unforced, wrong_rule};
+use crate::mutant::{self, Mutated, rule, unforced, wrong_rule};
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
 /// injects its bug through the `Mutated` wrapper.
@@ -31,48 +31,6 @@ impl Mutant {
 type Effects = Vec<Effect<ThreePhaseCommit<&'static dyn Rules>>>;
 
 wrong_rule!(
-    SameEpoch,
-    fn epoch(&self, recovered: u64) -> u64 {
-        recovered.max(1)
-    }
-);
-wrong_rule!(
-    YesWithoutWork,
-    fn vote(&self, standing: Standing) -> Option<Vote> {
-        match standing {
-            Standing::Unknown => Some(Vote::Yes),
-            _ => Published.vote(standing),
-        }
-    }
-);
-wrong_rule!(
-    YesAfterAbort,
-    fn vote(&self, standing: Standing) -> Option<Vote> {
-        match standing {
-            Standing::Aborted => Some(Vote::Yes),
-            _ => Published.vote(standing),
-        }
-    }
-);
-wrong_rule!(
-    AnyYes,
-    fn pre_commits(&self, yes: usize, _: usize) -> bool {
-        yes > 0
-    }
-);
-wrong_rule!(
-    CommitsLate,
-    fn deadline(&self, _: usize, _: usize) -> Decision {
-        Decision::Commit
-    }
-);
-wrong_rule!(
-    CommitsAtOnce,
-    fn commits(&self, _: usize, _: usize) -> bool {
-        true
-    }
-);
-wrong_rule!(
     /// Runs the three phases without the termination protocol, as many textbooks do.
     pub TimeoutsAlone,
     fn coordinator_failed(&self, standing: Standing) -> Option<Decision> {
@@ -80,45 +38,6 @@ wrong_rule!(
             Standing::Committable => Decision::Commit,
             _ => Decision::Abort,
         })
-    }
-);
-wrong_rule!(
-    FollowsTheFailed,
-    fn follows(&self, _: bool) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    AbortsCommittable,
-    fn terminates(&self, aborted: usize, committed: usize, committable: usize) -> Termination {
-        match Published.terminates(aborted, committed, committable) {
-            Termination::PreCommit => Termination::Decide(Decision::Abort),
-            decide @ Termination::Decide(_) => decide,
-        }
-    }
-);
-wrong_rule!(
-    CommitsUncertain,
-    fn terminates(&self, aborted: usize, committed: usize, committable: usize) -> Termination {
-        match Published.terminates(aborted, committed, committable) {
-            Termination::PreCommit => Termination::Decide(Decision::Commit),
-            decide @ Termination::Decide(_) => decide,
-        }
-    }
-);
-wrong_rule!(
-    UncertainAnswersAbort,
-    fn answer(&self, standing: Standing) -> Option<Decision> {
-        match standing {
-            Standing::Uncertain => Some(Decision::Abort),
-            _ => Published.answer(standing),
-        }
-    }
-);
-wrong_rule!(
-    RecoveringAborts,
-    fn recovering(&self) -> Option<Decision> {
-        Some(Decision::Abort)
     }
 );
 
@@ -148,23 +67,49 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("recovering-aborts")
         .summary("a participant in doubt aborts when it recovers")
         .violates(atomic_commit::AGREEMENT, "recovering")
-        .bug(RecoveringAborts::BUG),
+        .bug(rule!(
+            fn recovering(&self) -> Option<Decision> {
+                Some(Decision::Abort)
+            }
+        )),
     mutant::named("commits-without-acknowledgements")
         .summary("the coordinator commits before PreCommit is acknowledged by all")
         .violates(atomic_commit::AGREEMENT, "default")
-        .bug(CommitsAtOnce::BUG),
+        .bug(rule!(
+            fn commits(&self, _: usize, _: usize) -> bool {
+                true
+            }
+        )),
     mutant::named("epoch-reused")
         .summary("the coordinator reuses transaction ids after a restart")
         .violates(atomic_commit::NAMES_ARE_UNIQUE, "successive")
-        .bug(SameEpoch::BUG),
+        .bug(rule!(
+            fn epoch(&self, recovered: u64) -> u64 {
+                recovered.max(1)
+            }
+        )),
     mutant::named("yes-without-work")
         .summary("a participant votes Yes on an unknown transaction")
         .violates(atomic_commit::PROMISE_NEEDS_WORK, "recovering")
-        .bug(YesWithoutWork::BUG),
+        .bug(rule!(
+            fn vote(&self, standing: Standing) -> Option<Vote> {
+                match standing {
+                    Standing::Unknown => Some(Vote::Yes),
+                    _ => Published.vote(standing),
+                }
+            }
+        )),
     mutant::named("yes-after-abort")
         .summary("a participant votes Yes after it has aborted")
         .violates(atomic_commit::STABILITY, "recovering")
-        .bug(YesAfterAbort::BUG),
+        .bug(rule!(
+            fn vote(&self, standing: Standing) -> Option<Vote> {
+                match standing {
+                    Standing::Aborted => Some(Vote::Yes),
+                    _ => Published.vote(standing),
+                }
+            }
+        )),
     mutant::named("promise-not-forced")
         .summary("a Yes vote is sent before the prepare record is durable")
         .violates(properties::NON_BLOCKING, "recovering-buffered")
@@ -202,25 +147,68 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("any-yes-pre-commits")
         .summary("the coordinator pre-commits on the first Yes vote")
         .violates(atomic_commit::VALIDITY, "default")
-        .bug(AnyYes::BUG),
+        .bug(rule!(
+            fn pre_commits(&self, yes: usize, _: usize) -> bool {
+                yes > 0
+            }
+        )),
     mutant::named("deadline-commits")
         .summary("the coordinator commits when the vote times out")
         .violates(atomic_commit::VALIDITY, "default")
-        .bug(CommitsLate::BUG),
+        .bug(rule!(
+            fn deadline(&self, _: usize, _: usize) -> Decision {
+                Decision::Commit
+            }
+        )),
     mutant::named("failed-coordinators-obeyed")
         .summary("a process obeys a coordinator that it suspects")
         .violates(properties::NON_BLOCKING, "recovering")
-        .bug(FollowsTheFailed::BUG),
+        .bug(rule!(
+            fn follows(&self, _: bool) -> bool {
+                true
+            }
+        )),
     mutant::named("committable-aborts")
         .summary("termination aborts despite a committable process (breaks TR4)")
         .violates(atomic_commit::AGREEMENT, "default")
-        .bug(AbortsCommittable::BUG),
+        .bug(rule!(
+            fn terminates(
+                &self,
+                aborted: usize,
+                committed: usize,
+                committable: usize,
+            ) -> Termination {
+                match Published.terminates(aborted, committed, committable) {
+                    Termination::PreCommit => Termination::Decide(Decision::Abort),
+                    decide @ Termination::Decide(_) => decide,
+                }
+            }
+        )),
     mutant::named("commits-over-uncertain")
         .summary("termination commits without a PreCommit round (breaks TR4)")
         .violates(atomic_commit::AGREEMENT, "three")
-        .bug(CommitsUncertain::BUG),
+        .bug(rule!(
+            fn terminates(
+                &self,
+                aborted: usize,
+                committed: usize,
+                committable: usize,
+            ) -> Termination {
+                match Published.terminates(aborted, committed, committable) {
+                    Termination::PreCommit => Termination::Decide(Decision::Commit),
+                    decide @ Termination::Decide(_) => decide,
+                }
+            }
+        )),
     mutant::named("uncertain-answers-abort")
         .summary("an uncertain participant answers an inquiry with Abort")
         .violates(atomic_commit::AGREEMENT, "recovering")
-        .bug(UncertainAnswersAbort::BUG),
+        .bug(rule!(
+            fn answer(&self, standing: Standing) -> Option<Decision> {
+                match standing {
+                    Standing::Uncertain => Some(Decision::Abort),
+                    _ => Published.answer(standing),
+                }
+            }
+        )),
 ];

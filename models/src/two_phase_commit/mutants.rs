@@ -9,7 +9,7 @@ use quorate::two_phase_commit::{
 use super::parameters::Parameters;
 use super::{liveness, properties, protocol};
 use crate::atomic_commit;
-use crate::mutant::{self, Mutated, unforced, wrong_rule};
+use crate::mutant::{self, Mutated, rule, unforced};
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
 /// injects its bug through the `Mutated` wrapper.
@@ -32,132 +32,6 @@ impl Mutant {
             .put_into(|wrong| protocol(parameters, wrong.unwrap_or(&Published)))
     }
 }
-
-wrong_rule!(
-    SameEpoch,
-    fn epoch(&self, recovered: u64) -> u64 {
-        recovered.max(1)
-    }
-);
-wrong_rule!(
-    YesAfterAbort,
-    fn vote(&self, standing: Standing) -> Option<Vote> {
-        match standing {
-            Standing::Aborted => Some(Vote::Yes),
-            _ => Published.vote(standing),
-        }
-    }
-);
-wrong_rule!(
-    YesWithoutWork,
-    fn vote(&self, standing: Standing) -> Option<Vote> {
-        match standing {
-            Standing::Unknown => Some(Vote::Yes),
-            _ => Published.vote(standing),
-        }
-    }
-);
-wrong_rule!(
-    NoWithWork,
-    fn vote(&self, standing: Standing) -> Option<Vote> {
-        match standing {
-            Standing::Working => Some(Vote::No),
-            _ => Published.vote(standing),
-        }
-    }
-);
-wrong_rule!(
-    AnyYesCommits,
-    fn commits(&self, yes: usize, _: usize) -> bool {
-        yes > 0
-    }
-);
-wrong_rule!(
-    MajorityCommits,
-    fn commits(&self, yes: usize, participants: usize) -> bool {
-        yes > participants / 2
-    }
-);
-wrong_rule!(
-    MissingVoteIsYes,
-    fn deadline(&self, _: usize, _: usize) -> Decision {
-        Decision::Commit
-    }
-);
-wrong_rule!(
-    AbortWhileVoting,
-    fn answer(&self, phase: Option<Phase>) -> Option<Decision> {
-        match phase {
-            Some(Phase::Voting) => Some(Decision::Abort),
-            _ => Published.answer(phase),
-        }
-    }
-);
-wrong_rule!(
-    PresumedCommit,
-    fn answer(&self, phase: Option<Phase>) -> Option<Decision> {
-        match phase {
-            None => Some(Decision::Commit),
-            _ => Published.answer(phase),
-        }
-    }
-);
-wrong_rule!(
-    ForgetsAtOnce,
-    fn forgets(&self, _: usize) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    AbortsInDoubt,
-    fn in_doubt(&self, _: usize) -> Option<Decision> {
-        Some(Decision::Abort)
-    }
-);
-wrong_rule!(
-    CommitsInDoubt,
-    fn in_doubt(&self, _: usize) -> Option<Decision> {
-        Some(Decision::Commit)
-    }
-);
-wrong_rule!(
-    PreparedPeersDecide,
-    fn in_doubt(&self, peers: usize) -> Option<Decision> {
-        // The bug: a prepared participant commits on its own if it is the only participant. All
-        // votes are then Yes, but the coordinator may still have aborted.
-        (peers == 0).then_some(Decision::Commit)
-    }
-);
-wrong_rule!(
-    UncertainPeerCommits,
-    fn answer_peer(&self, standing: Standing) -> Option<Decision> {
-        match standing {
-            Standing::Prepared => Some(Decision::Commit),
-            _ => Published.answer_peer(standing),
-        }
-    }
-);
-wrong_rule!(
-    UncertainPeerAborts,
-    fn answer_peer(&self, standing: Standing) -> Option<Decision> {
-        match standing {
-            Standing::Prepared => Some(Decision::Abort),
-            _ => Published.answer_peer(standing),
-        }
-    }
-);
-wrong_rule!(
-    RetiresDespitePeers,
-    fn keeps_for_peers(&self, _: bool) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    NothingRetired,
-    fn retired(&self, _: TransactionId, _: TransactionId) -> bool {
-        false
-    }
-);
 
 type Effects = Vec<Effect<TwoPhaseCommit<&'static dyn Rules>>>;
 
@@ -199,7 +73,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("forgets-before-all-acknowledge")
         .summary("the coordinator forgets a commit after one acknowledgement")
         .violates(atomic_commit::AGREEMENT, "no-crash")
-        .bug(ForgetsAtOnce::BUG),
+        .bug(rule!(
+            fn forgets(&self, _: usize) -> bool {
+                true
+            }
+        )),
     mutant::named("own-abort-not-forced")
         .summary("a unilateral abort is reported before it is durable")
         .violates(atomic_commit::AGREEMENT, "small-buffered")
@@ -209,43 +87,88 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("outcome-forgotten-too-early")
         .summary("a late Prepare is accepted after the outcome was forgotten")
         .violates(atomic_commit::STABILITY, "successive")
-        .bug(NothingRetired::BUG),
+        .bug(rule!(
+            fn retired(&self, _: TransactionId, _: TransactionId) -> bool {
+                false
+            }
+        )),
     mutant::named("retires-despite-peers")
         .summary("a participant forgets a commit about which a peer may still inquire")
         .violates(atomic_commit::AGREEMENT, "cooperative-retiring")
-        .bug(RetiresDespitePeers::BUG),
+        .bug(rule!(
+            fn keeps_for_peers(&self, _: bool) -> bool {
+                false
+            }
+        )),
     mutant::named("in-doubt-aborts")
         .summary("a prepared participant aborts on a timeout")
         .violates(atomic_commit::AGREEMENT, "no-crash")
-        .bug(AbortsInDoubt::BUG),
+        .bug(rule!(
+            fn in_doubt(&self, _: usize) -> Option<Decision> {
+                Some(Decision::Abort)
+            }
+        )),
     mutant::named("in-doubt-commits")
         .summary("a prepared participant commits on a timeout")
         .violates(atomic_commit::VALIDITY, "no-crash")
-        .bug(CommitsInDoubt::BUG),
+        .bug(rule!(
+            fn in_doubt(&self, _: usize) -> Option<Decision> {
+                Some(Decision::Commit)
+            }
+        )),
     mutant::named("any-yes-commits")
         .summary("the coordinator commits on the first Yes vote")
         .violates(atomic_commit::VALIDITY, "no-crash")
-        .bug(AnyYesCommits::BUG),
+        .bug(rule!(
+            fn commits(&self, yes: usize, _: usize) -> bool {
+                yes > 0
+            }
+        )),
     mutant::named("majority-commits")
         .summary("the coordinator commits on a majority of Yes votes")
         .violates(atomic_commit::VALIDITY, "no-crash-3")
-        .bug(MajorityCommits::BUG),
+        .bug(rule!(
+            fn commits(&self, yes: usize, participants: usize) -> bool {
+                yes > participants / 2
+            }
+        )),
     mutant::named("missing-vote-is-yes")
         .summary("a vote that times out counts as Yes")
         .violates(atomic_commit::VALIDITY, "no-crash")
-        .bug(MissingVoteIsYes::BUG),
+        .bug(rule!(
+            fn deadline(&self, _: usize, _: usize) -> Decision {
+                Decision::Commit
+            }
+        )),
     mutant::named("yes-after-abort")
         .summary("a participant votes Yes after it has aborted")
         .violates(atomic_commit::AGREEMENT, "no-crash")
-        .bug(YesAfterAbort::BUG),
+        .bug(rule!(
+            fn vote(&self, standing: Standing) -> Option<Vote> {
+                match standing {
+                    Standing::Aborted => Some(Vote::Yes),
+                    _ => Published.vote(standing),
+                }
+            }
+        )),
     mutant::named("prepared-peers-decide")
         .summary("a lone prepared participant commits without the coordinator")
         .violates(atomic_commit::AGREEMENT, "lone-participant")
-        .bug(PreparedPeersDecide::BUG),
+        .bug(rule!(
+            fn in_doubt(&self, peers: usize) -> Option<Decision> {
+                // The bug: a prepared participant commits on its own if it is the only participant.
+                // All votes are then Yes, but the coordinator may still have aborted.
+                (peers == 0).then_some(Decision::Commit)
+            }
+        )),
     mutant::named("epoch-reused")
         .summary("the coordinator reuses transaction ids after a restart")
         .violates(atomic_commit::NAMES_ARE_UNIQUE, "successive-crash")
-        .bug(SameEpoch::BUG),
+        .bug(rule!(
+            fn epoch(&self, recovered: u64) -> u64 {
+                recovered.max(1)
+            }
+        )),
     mutant::named("epoch-not-forced")
         .summary("the coordinator uses an epoch before it is durable")
         .violates(atomic_commit::NAMES_ARE_UNIQUE, "successive-crash")
@@ -255,27 +178,69 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("yes-without-work")
         .summary("a participant votes Yes after losing its work in a crash")
         .violates(atomic_commit::PROMISE_NEEDS_WORK, "small")
-        .bug(YesWithoutWork::BUG),
+        .bug(rule!(
+            fn vote(&self, standing: Standing) -> Option<Vote> {
+                match standing {
+                    Standing::Unknown => Some(Vote::Yes),
+                    _ => Published.vote(standing),
+                }
+            }
+        )),
     mutant::named("no-with-work")
         .summary("a participant votes No although it could commit")
         .violates(properties::NO_ABORT_WITHOUT_CAUSE, "failure-free")
-        .bug(NoWithWork::BUG),
+        .bug(rule!(
+            fn vote(&self, standing: Standing) -> Option<Vote> {
+                match standing {
+                    Standing::Working => Some(Vote::No),
+                    _ => Published.vote(standing),
+                }
+            }
+        )),
     mutant::named("abort-while-voting")
         .summary("an inquiry is answered with Abort during the vote")
         .violates(atomic_commit::AGREEMENT, "no-crash")
-        .bug(AbortWhileVoting::BUG),
+        .bug(rule!(
+            fn answer(&self, phase: Option<Phase>) -> Option<Decision> {
+                match phase {
+                    Some(Phase::Voting) => Some(Decision::Abort),
+                    _ => Published.answer(phase),
+                }
+            }
+        )),
     mutant::named("presumed-commit")
         .summary("the coordinator presumes Commit for unknown transactions")
         .violates(atomic_commit::AGREEMENT, "no-crash")
-        .bug(PresumedCommit::BUG),
+        .bug(rule!(
+            fn answer(&self, phase: Option<Phase>) -> Option<Decision> {
+                match phase {
+                    None => Some(Decision::Commit),
+                    _ => Published.answer(phase),
+                }
+            }
+        )),
     mutant::named("uncertain-peer-commits")
         .summary("a peer in doubt answers an inquiry with Commit")
         .violates(atomic_commit::VALIDITY, "cooperative-3")
-        .bug(UncertainPeerCommits::BUG),
+        .bug(rule!(
+            fn answer_peer(&self, standing: Standing) -> Option<Decision> {
+                match standing {
+                    Standing::Prepared => Some(Decision::Commit),
+                    _ => Published.answer_peer(standing),
+                }
+            }
+        )),
     mutant::named("uncertain-peer-aborts")
         .summary("a peer in doubt answers an inquiry with Abort")
         .violates(atomic_commit::AGREEMENT, "cooperative-2")
-        .bug(UncertainPeerAborts::BUG),
+        .bug(rule!(
+            fn answer_peer(&self, standing: Standing) -> Option<Decision> {
+                match standing {
+                    Standing::Prepared => Some(Decision::Abort),
+                    _ => Published.answer_peer(standing),
+                }
+            }
+        )),
     mutant::named("promise-not-forced")
         .summary("a Yes vote is sent before the prepare record is durable")
         .violates(atomic_commit::AGREEMENT, "small-buffered")

@@ -5,46 +5,39 @@ use quorate::raft::Durable;
 use quorate::replication::log_based::{Rules, Timer};
 
 use super::Registers;
-use crate::mutant::{self, wrong_rule};
+use crate::mutant::{self, rule};
 
 /// A mutant of the log-based register protocol.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
 
-wrong_rule!(
-    ProposesRepeated,
-    fn is_repeated(&self, _: bool, _: bool) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    AnswersEarly,
-    fn may_answer(&self, _: u64, _: u64) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    AnswersAtOnce,
-    fn may_answer_at_once(&self, _: bool) -> bool {
-        true
-    }
-);
-
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
     mutant::named("repeated-write-proposed")
         .summary("the leader proposes a resent write twice")
         .violates("linearizable", "lossy")
-        .bug(ProposesRepeated::BUG),
+        .bug(rule!(
+            fn is_repeated(&self, _: bool, _: bool) -> bool {
+                false
+            }
+        )),
     mutant::named("replica-lags-behind-read")
         .summary("a replica serves a read before it reaches the read index")
         .violates("linearizable", "lossy")
-        .bug(AnswersEarly::BUG),
+        .bug(rule!(
+            fn may_answer(&self, _: u64, _: u64) -> bool {
+                true
+            }
+        )),
     mutant::named("restarted-replica-read")
         .summary("a restarted replica serves reads before it has caught up")
         .violates("sequential", "local-reads-crash")
-        .bug(AnswersAtOnce::BUG),
+        .bug(rule!(
+            fn may_answer_at_once(&self, _: bool) -> bool {
+                true
+            }
+        )),
     mutant::named("forwards-once")
         .summary("a process never resends a forwarded request")
         .violates("available", "lossy")

@@ -5,7 +5,7 @@ use quorate::replication::VectorClock;
 use quorate::replication::operation_based::{Durable, ObservedRemoveSet, Record, Rules, Timer};
 
 use super::Objects;
-use crate::mutant::{self, unforced, wrong_rule};
+use crate::mutant::{self, rule, unforced, wrong_rule};
 
 /// The protocol that replicates observed-remove sets (OR-sets).
 ///
@@ -18,21 +18,9 @@ pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;
 pub type Bug = mutant::Bug<&'static dyn Rules, AnySets>;
 
 wrong_rule!(
-    DeliversAgain,
-    fn is_delivered(&self, _: u64, _: u64) -> bool {
-        false
-    }
-);
-wrong_rule!(
     DeliversAtOnce,
     fn is_ready(&self, _: &VectorClock, _: &VectorClock) -> bool {
         true
-    }
-);
-wrong_rule!(
-    ReusesTheNumber,
-    fn number(&self, _: &VectorClock) -> u64 {
-        1
     }
 );
 
@@ -41,7 +29,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("delivered-twice")
         .summary("a process applies a duplicate update twice")
         .violates("convergent", "default")
-        .bug(DeliversAgain::BUG),
+        .bug(rule!(
+            fn is_delivered(&self, _: u64, _: u64) -> bool {
+                false
+            }
+        )),
     mutant::named("delivered-before-its-causes")
         .summary("a process applies an update before its causal dependencies")
         .violates("causal", "memory")
@@ -53,7 +45,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("equal-tags")
         .summary("two adds share a tag, so removing one removes both")
         .violates("convergent", "default")
-        .bug(ReusesTheNumber::BUG),
+        .bug(rule!(
+            fn number(&self, _: &VectorClock) -> u64 {
+                1
+            }
+        )),
     mutant::named("writes-lazily")
         .summary("a process responds and sends an update before it is durable")
         .violates("sequential", "crash")

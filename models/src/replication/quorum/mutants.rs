@@ -5,79 +5,57 @@ use quorate::replication::Ticket;
 use quorate::replication::quorum::{Durable, Rules, Tag, Timer};
 
 use super::Registers;
-use crate::mutant::{self, unforced, wrong_rule};
+use crate::mutant::{self, rule, unforced};
 
 /// A mutant of the quorum registers.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
 
-wrong_rule!(
-    ReusesTheNumber,
-    fn number(&self, latest: u64) -> u64 {
-        latest.max(1)
-    }
-);
-wrong_rule!(
-    ComparesNumbersOnly,
-    fn is_later(&self, offered: Tag, held: Option<Tag>) -> bool {
-        held.is_none_or(|held| offered.number >= held.number)
-    }
-);
-wrong_rule!(
-    ComparesNoTickets,
-    fn is_later(&self, offered: Tag, held: Option<Tag>) -> bool {
-        held.is_none_or(|held| (offered.number, offered.writer) > (held.number, held.writer))
-    }
-);
-wrong_rule!(
-    CountsOneTwice,
-    fn is_quorum(&self, answered: ProcessSet, size: u16) -> bool {
-        answered.len() + 1 >= usize::from(size)
-    }
-);
-wrong_rule!(
-    ReadsOnly,
-    fn writes_back(&self, _: ProcessSet, _: u16) -> bool {
-        false
-    }
-);
-
-wrong_rule!(
-    HandsOffOnce,
-    fn hands_off_again(&self, _: ProcessId, _: Tag) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    ClearsAnyHint,
-    fn clears_hint(&self, _: Ticket, _: Ticket) -> bool {
-        true
-    }
-);
-
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
     mutant::named("number-reused")
         .summary("a write does not increment the highest tag number")
         .violates("linearizable", "default")
-        .bug(ReusesTheNumber::BUG),
+        .bug(rule!(
+            fn number(&self, latest: u64) -> u64 {
+                latest.max(1)
+            }
+        )),
     mutant::named("tags-without-writer")
         .summary("tags omit the writer, so the last version to arrive wins a tie")
         .violates("linearizable", "default")
-        .bug(ComparesNumbersOnly::BUG),
+        .bug(rule!(
+            fn is_later(&self, offered: Tag, held: Option<Tag>) -> bool {
+                held.is_none_or(|held| offered.number >= held.number)
+            }
+        )),
     mutant::named("tags-without-ticket")
         .summary("two writes of one coordinator may get equal tags")
         .violates("linearizable", "two-clients")
-        .bug(ComparesNoTickets::BUG),
+        .bug(rule!(
+            fn is_later(&self, offered: Tag, held: Option<Tag>) -> bool {
+                held.is_none_or(|held| {
+                    (offered.number, offered.writer) > (held.number, held.writer)
+                })
+            }
+        )),
     mutant::named("answer-counted-twice")
         .summary("a coordinator counts one response twice")
         .violates("linearizable", "default")
-        .bug(CountsOneTwice::BUG),
+        .bug(rule!(
+            fn is_quorum(&self, answered: ProcessSet, size: u16) -> bool {
+                answered.len() + 1 >= usize::from(size)
+            }
+        )),
     mutant::named("no-write-back")
         .summary("a read returns a value without writing it back")
         .violates("linearizable", "default")
-        .bug(ReadsOnly::BUG),
+        .bug(rule!(
+            fn writes_back(&self, _: ProcessSet, _: u16) -> bool {
+                false
+            }
+        )),
     mutant::named("stores-lazily")
         .summary("a replica acknowledges a version before it is durable")
         .violates("linearizable", "buffered")
@@ -99,9 +77,17 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("hands-off-once")
         .summary("a restarted coordinator does not resume hinted handoff")
         .violates("convergent", "handed-off-crash")
-        .bug(HandsOffOnce::BUG),
+        .bug(rule!(
+            fn hands_off_again(&self, _: ProcessId, _: Tag) -> bool {
+                false
+            }
+        )),
     mutant::named("late-acknowledgement-clears-hint")
         .summary("an acknowledgement of an older version clears a newer hint")
         .violates("convergent", "mix-19")
-        .bug(ClearsAnyHint::BUG),
+        .bug(rule!(
+            fn clears_hint(&self, _: Ticket, _: Ticket) -> bool {
+                true
+            }
+        )),
 ];

@@ -5,7 +5,7 @@ use quorate::replication::Tag;
 use quorate::replication::state_based::{ObservedRemoveSet, Rules, Timer};
 
 use super::Objects;
-use crate::mutant::{self, unforced, wrong_rule};
+use crate::mutant::{self, rule, unforced};
 use crate::reduction::SPENT;
 
 /// The protocol that replicates observed-remove sets. A `Bug::Rule` can be injected into any CRDT,
@@ -16,59 +16,48 @@ pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;
 /// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, AnySets>;
 
-wrong_rule!(
-    CountsAnyVersion,
-    fn is_current(&self, _: u64, _: u64) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    TakesTheOther,
-    fn sum(&self, _: i128, other: i128) -> i128 {
-        other
-    }
-);
-wrong_rule!(
-    ComparesNumbersOnly,
-    fn is_later(&self, offered: Tag, held: Tag) -> bool {
-        offered.number > held.number
-    }
-);
-wrong_rule!(
-    KeepsAll,
-    fn keeps(&self, _: bool) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    KeepsNone,
-    fn keeps(&self, _: bool) -> bool {
-        false
-    }
-);
-
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
     mutant::named("old-version-counted")
         .summary("a stale acknowledgement counts for the current version")
         .violates(SPENT, "lossy")
-        .bug(CountsAnyVersion::BUG),
+        .bug(rule!(
+            fn is_current(&self, _: u64, _: u64) -> bool {
+                true
+            }
+        )),
     mutant::named("sum-overwritten")
         .summary("a merge overwrites a counter's sums instead of taking the maximum")
         .violates("pram", "one-counter")
-        .bug(TakesTheOther::BUG),
+        .bug(rule!(
+            fn sum(&self, _: i128, other: i128) -> i128 {
+                other
+            }
+        )),
     mutant::named("tags-without-writer")
         .summary("tags omit the writer, so each replica keeps its own value in a tie")
         .violates("convergent", "register")
-        .bug(ComparesNumbersOnly::BUG),
+        .bug(rule!(
+            fn is_later(&self, offered: Tag, held: Tag) -> bool {
+                offered.number > held.number
+            }
+        )),
     mutant::named("removal-forgotten")
         .summary("a merge restores removed elements")
         .violates("convergent", "three-processes")
-        .bug(KeepsAll::BUG),
+        .bug(rule!(
+            fn keeps(&self, _: bool) -> bool {
+                true
+            }
+        )),
     mutant::named("concurrent-addition-lost")
         .summary("a merge drops a concurrent add as if it had been removed")
         .violates("sequential", "concurrent-removal")
-        .bug(KeepsNone::BUG),
+        .bug(rule!(
+            fn keeps(&self, _: bool) -> bool {
+                false
+            }
+        )),
     mutant::named("writes-lazily")
         .summary("a process responds and sends its state before it is durable")
         .violates("sequential", "crash")

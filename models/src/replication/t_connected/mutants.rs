@@ -5,7 +5,7 @@ use quorate::replication::t_connected::{Rules, Timer};
 use quorate::replication::{Durable, VectorClock};
 
 use super::Registers;
-use crate::mutant::{self, unforced, wrong_rule};
+use crate::mutant::{self, rule, unforced};
 use crate::reduction::SPENT;
 
 /// A mutant of the t-connected registers.
@@ -13,39 +13,32 @@ pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
 
-wrong_rule!(
-    AppliesAgain,
-    fn applies(&self, _: u64, _: u64) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    GoesBack,
-    fn is_newer(&self, held: &VectorClock, version: &VectorClock) -> bool {
-        held != version
-    }
-);
-wrong_rule!(
-    ForgetsOwn,
-    fn is_included(&self, _: u64, _: u64) -> bool {
-        true
-    }
-);
-
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
     mutant::named("repeated-own-write-applied")
         .summary("the central node applies a resent write twice")
         .violates(SPENT, "healed")
-        .bug(AppliesAgain::BUG),
+        .bug(rule!(
+            fn applies(&self, _: u64, _: u64) -> bool {
+                true
+            }
+        )),
     mutant::named("copy-goes-back")
         .summary("a process replaces its copy with an older version")
         .violates(SPENT, "one-register")
-        .bug(GoesBack::BUG),
+        .bug(rule!(
+            fn is_newer(&self, held: &VectorClock, version: &VectorClock) -> bool {
+                held != version
+            }
+        )),
     mutant::named("own-write-forgotten")
         .summary("a process drops its own write on receiving a version without it")
         .violates("sequential", "healed")
-        .bug(ForgetsOwn::BUG),
+        .bug(rule!(
+            fn is_included(&self, _: u64, _: u64) -> bool {
+                true
+            }
+        )),
     mutant::named("registers-written-lazily")
         .summary("processes send and acknowledge writes before they are durable")
         .violates("sequential", "buffered")
