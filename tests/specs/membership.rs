@@ -40,27 +40,18 @@ impl Spec for MembershipSpec {
     const FAIRNESS_MATTERS_IN: &'static [(&'static str, &'static str, &'static str)] = &[];
 
     const CHANGED: &'static [Changed] = &[
-        Changed {
-            without: "the majority of the new voters",
-            rule: r#"/\ c.stage = "joint" => IsMajority(S, c.next)"#,
-            by: "",
-            instance: "move",
-            violates: None,
-        },
-        Changed {
-            without: "the campaigns of learners",
-            rule: r"MayCampaign(i) == i \in Replicas(server[i])",
-            by: r"MayCampaign(i) == i \in Replicas(server[i]) \ Learners(Latest(server[i]))",
-            instance: "move",
-            violates: None,
-        },
-        Changed {
-            without: "ignoring candidates that are no voters",
-            rule: r"isIgnored == HasLeader(s) /\ j \notin Voting(Latest(s))",
-            by: "isIgnored == FALSE",
-            instance: "move",
-            violates: None,
-        },
+        Changed::without("the majority of the new voters")
+            .replaces(r#"/\ c.stage = "joint" => IsMajority(S, c.next)"#)
+            .by("")
+            .differs_in("move"),
+        Changed::without("the campaigns of learners")
+            .replaces(r"MayCampaign(i) == i \in Replicas(server[i])")
+            .by(r"MayCampaign(i) == i \in Replicas(server[i]) \ Learners(Latest(server[i]))")
+            .differs_in("move"),
+        Changed::without("ignoring candidates that are no voters")
+            .replaces(r"isIgnored == HasLeader(s) /\ j \notin Voting(Latest(s))")
+            .by("isIgnored == FALSE")
+            .differs_in("move"),
     ];
 
     type Model = Model;

@@ -61,34 +61,22 @@ impl Spec for QuorumRegistersSpec {
     ];
 
     const CHANGED: &'static [Changed] = &[
-        Changed {
-            without: "a number above the latest",
-            rule: "[num |-> above + 1, writer",
-            by: "[num |-> Max(above, 1), writer",
-            instance: "two",
-            violates: None,
-        },
-        Changed {
-            without: "the writer in tags",
-            rule: "\\/ v.num = w.num /\\ v.writer > w.writer",
-            by: "\\/ v.num = w.num /\\ v # w",
-            instance: "two",
-            violates: None,
-        },
-        Changed {
-            without: "write-back",
-            rule: "\\/ Cardinality(next.holders) >= WriteQuorum",
-            by: "\\/ TRUE",
-            instance: "default",
-            violates: None,
-        },
-        Changed {
-            without: "the coordinator's sending before its disk has the version",
-            rule: "Stores(p, missing, ticket, v),\n              IF keeps",
-            by: "<<>>,\n              IF keeps",
-            instance: "crash",
-            violates: None,
-        },
+        Changed::without("a number above the latest")
+            .replaces("[num |-> above + 1, writer")
+            .by("[num |-> Max(above, 1), writer")
+            .differs_in("two"),
+        Changed::without("the writer in tags")
+            .replaces("\\/ v.num = w.num /\\ v.writer > w.writer")
+            .by("\\/ v.num = w.num /\\ v # w")
+            .differs_in("two"),
+        Changed::without("write-back")
+            .replaces("\\/ Cardinality(next.holders) >= WriteQuorum")
+            .by("\\/ TRUE")
+            .differs_in("default"),
+        Changed::without("the coordinator's sending before its disk has the version")
+            .replaces("Stores(p, missing, ticket, v),\n              IF keeps")
+            .by("<<>>,\n              IF keeps")
+            .differs_in("crash"),
     ];
 
     type Model = Model;

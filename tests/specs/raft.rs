@@ -78,118 +78,72 @@ impl Spec for RaftSpec {
     ];
 
     const CHANGED: &'static [Changed] = &[
-        Changed {
-            without: "a server that two majorities have in common",
-            rule: "IsQuorum(S) == 2 * Cardinality(S) > Cardinality(Servers)",
-            by: "IsQuorum(S) == 2 * Cardinality(S) >= Cardinality(Servers)",
-            instance: "election-two",
-            violates: None,
-        },
-        Changed {
-            without: "one vote a term",
-            rule: r"mayVote == m.term >= currentTerm[i] /\ voted \in {Nobody, m.from}",
-            by: "mayVote == m.term >= currentTerm[i]",
-            instance: "election-two",
-            violates: None,
-        },
-        Changed {
-            without: "voting only for whose log is up to date (5.4.1)",
-            rule: r"grants == mayVote /\ IsUpToDate(m.lastLogTerm, m.lastLogIndex, log[i])",
-            by: "grants == mayVote",
-            instance: "two",
-            violates: None,
-        },
-        Changed {
-            without: "committing entries of its own term only (5.4.2)",
-            rule: r"IsQuorum(has(n)) /\ log'[i][n].term = currentTerm'[i]}",
-            by: "IsQuorum(has(n))}",
-            instance: "two-crash",
-            violates: None,
-        },
-        Changed {
-            without: "keeping entries that do not conflict (5.3)",
-            rule: "after == IF conflicts = {} THEN Len(log[i]) ELSE Min(conflicts) - 1",
-            by: "after == before",
-            instance: "two",
-            violates: None,
-        },
-        Changed {
-            without: "agreeing in the term of the entry before (5.3)",
-            rule: "agrees == HasEntry(i, before, m.prevLogTerm)",
-            by: "agrees == before <= Len(log[i])",
-            instance: "large-three-terms",
-            violates: None,
-        },
-        Changed {
-            without: "committing no further than the log is known to agree",
-            rule: "Max({@, Min({m.leaderCommit, lastNew})})]",
-            by: "Max({@, Min({m.leaderCommit, Len(log'[i])})})]",
-            instance: "heartbeats-three",
-            violates: None,
-        },
-        Changed {
-            without: "looking further back a term at a time",
-            rule: "agreesPerhaps == IF same = {} THEN m.first ELSE Max(same) + 1",
-            by: "agreesPerhaps == m.rejected",
-            instance: "two-crash",
-            violates: None,
-        },
-        Changed {
-            without: "a vote's being durable before it is told",
-            rule: "THEN <<Forced(TermRecord(i))>> ELSE <<>>,",
-            by: "THEN <<Lazy(TermRecord(i))>> ELSE <<>>,",
-            instance: "two-buffered",
-            violates: None,
-        },
-        Changed {
-            without: "an entry's being durable before it is acknowledged",
-            rule: "ELSE <<Forced(AppendRecord(after, new))>>",
-            by: "ELSE <<Lazy(AppendRecord(after, new))>>",
-            instance: "two-overlap",
-            violates: None,
-        },
-        Changed {
-            without: "a leader's counting itself when its own disk has the entry (thesis 10.2.1)",
-            rule: "Leader(Len(log[i]) + 1, IF Buffered THEN 0 ELSE Len(log[i]) + 1, i)",
-            by: "Leader(Len(log[i]) + 1, Len(log[i]) + 1, i)",
-            instance: "two-overlap",
-            violates: None,
-        },
-        Changed {
-            without: "refusing votes while a leader is heard (thesis 9.6)",
-            rule: r#"/\ m.type = "RequestPreVote" \/ IgnoresCandidates"#,
-            by: r#"/\ m.type = "RequestVote" /\ IgnoresCandidates"#,
-            instance: "steady",
-            violates: None,
-        },
-        Changed {
-            without: "stepping down when no quorum answers (thesis 6.2)",
-            rule: r"stepsDown == CheckQuorum > 0 /\ unanswered >= CheckQuorum",
-            by: "stepsDown == FALSE",
-            instance: "steady",
-            violates: None,
-        },
-        Changed {
-            without: "handing over to a server that has the whole log (thesis 3.10)",
-            rule: r"/\ r.matchIndex[j] = Len(log[i])",
-            by: "",
-            instance: "transfer",
-            violates: None,
-        },
-        Changed {
-            without: "voting for whom a leader has told to ask (thesis 4.2.3)",
-            rule: r#"/\ m.type # "RequestVoteInTransfer""#,
-            by: "",
-            instance: "transfer",
-            violates: None,
-        },
-        Changed {
-            without: "telling of a commit whoever lacks nothing",
-            rule: "<<Commit(i, j)>>",
-            by: "<<>>",
-            instance: "two",
-            violates: None,
-        },
+        Changed::without("a server that two majorities have in common")
+            .replaces("IsQuorum(S) == 2 * Cardinality(S) > Cardinality(Servers)")
+            .by("IsQuorum(S) == 2 * Cardinality(S) >= Cardinality(Servers)")
+            .differs_in("election-two"),
+        Changed::without("one vote a term")
+            .replaces(r"mayVote == m.term >= currentTerm[i] /\ voted \in {Nobody, m.from}")
+            .by("mayVote == m.term >= currentTerm[i]")
+            .differs_in("election-two"),
+        Changed::without("voting only for whose log is up to date (5.4.1)")
+            .replaces(r"grants == mayVote /\ IsUpToDate(m.lastLogTerm, m.lastLogIndex, log[i])")
+            .by("grants == mayVote")
+            .differs_in("two"),
+        Changed::without("committing entries of its own term only (5.4.2)")
+            .replaces(r"IsQuorum(has(n)) /\ log'[i][n].term = currentTerm'[i]}")
+            .by("IsQuorum(has(n))}")
+            .differs_in("two-crash"),
+        Changed::without("keeping entries that do not conflict (5.3)")
+            .replaces("after == IF conflicts = {} THEN Len(log[i]) ELSE Min(conflicts) - 1")
+            .by("after == before")
+            .differs_in("two"),
+        Changed::without("agreeing in the term of the entry before (5.3)")
+            .replaces("agrees == HasEntry(i, before, m.prevLogTerm)")
+            .by("agrees == before <= Len(log[i])")
+            .differs_in("large-three-terms"),
+        Changed::without("committing no further than the log is known to agree")
+            .replaces("Max({@, Min({m.leaderCommit, lastNew})})]")
+            .by("Max({@, Min({m.leaderCommit, Len(log'[i])})})]")
+            .differs_in("heartbeats-three"),
+        Changed::without("looking further back a term at a time")
+            .replaces("agreesPerhaps == IF same = {} THEN m.first ELSE Max(same) + 1")
+            .by("agreesPerhaps == m.rejected")
+            .differs_in("two-crash"),
+        Changed::without("a vote's being durable before it is told")
+            .replaces("THEN <<Forced(TermRecord(i))>> ELSE <<>>,")
+            .by("THEN <<Lazy(TermRecord(i))>> ELSE <<>>,")
+            .differs_in("two-buffered"),
+        Changed::without("an entry's being durable before it is acknowledged")
+            .replaces("ELSE <<Forced(AppendRecord(after, new))>>")
+            .by("ELSE <<Lazy(AppendRecord(after, new))>>")
+            .differs_in("two-overlap"),
+        Changed::without(
+            "a leader's counting itself when its own disk has the entry (thesis 10.2.1)",
+        )
+        .replaces("Leader(Len(log[i]) + 1, IF Buffered THEN 0 ELSE Len(log[i]) + 1, i)")
+        .by("Leader(Len(log[i]) + 1, Len(log[i]) + 1, i)")
+        .differs_in("two-overlap"),
+        Changed::without("refusing votes while a leader is heard (thesis 9.6)")
+            .replaces(r#"/\ m.type = "RequestPreVote" \/ IgnoresCandidates"#)
+            .by(r#"/\ m.type = "RequestVote" /\ IgnoresCandidates"#)
+            .differs_in("steady"),
+        Changed::without("stepping down when no quorum answers (thesis 6.2)")
+            .replaces(r"stepsDown == CheckQuorum > 0 /\ unanswered >= CheckQuorum")
+            .by("stepsDown == FALSE")
+            .differs_in("steady"),
+        Changed::without("handing over to a server that has the whole log (thesis 3.10)")
+            .replaces(r"/\ r.matchIndex[j] = Len(log[i])")
+            .by("")
+            .differs_in("transfer"),
+        Changed::without("voting for whom a leader has told to ask (thesis 4.2.3)")
+            .replaces(r#"/\ m.type # "RequestVoteInTransfer""#)
+            .by("")
+            .differs_in("transfer"),
+        Changed::without("telling of a commit whoever lacks nothing")
+            .replaces("<<Commit(i, j)>>")
+            .by("<<>>")
+            .differs_in("two"),
     ];
 
     type Model = Model;

@@ -36,6 +36,35 @@ pub struct Changed {
     pub violates: Option<&'static str>,
 }
 
+impl Changed {
+    pub const fn without(without: &'static str) -> Self {
+        Self {
+            without,
+            rule: "",
+            by: "",
+            instance: "",
+            violates: None,
+        }
+    }
+
+    pub const fn replaces(self, rule: &'static str) -> Self {
+        Self { rule, ..self }
+    }
+
+    pub const fn by(self, by: &'static str) -> Self {
+        Self { by, ..self }
+    }
+
+    pub const fn differs_in(self, instance: &'static str) -> Self {
+        Self { instance, ..self }
+    }
+
+    pub const fn violates(mut self, property: &'static str, instance: &'static str) -> Self {
+        self.violates = Some(property);
+        self.differs_in(instance)
+    }
+}
+
 /// A spec beside a model.
 pub trait Spec: 'static {
     /// The spec's name.
