@@ -79,12 +79,8 @@ where
         let [typed, on_ids] = [build(), build()];
         let typed =
             quorate_checker::explore(&typed.model, &typed.properties, &typed.fairness, &options);
-        let on_ids = explore(
-            &on_ids.model,
-            &on_ids.properties,
-            &on_ids.fairness,
-            &options,
-        );
+        let (model, properties, fairness) = on_ids.parts();
+        let on_ids = explore(model, properties, fairness, &options);
         assert!(
             on_ids.exhausted() && on_ids.progress.unique > 500,
             "{on_ids:?}"

@@ -29,21 +29,13 @@ fn the_steps_before_stabilisation_are_not_stored_and_the_verdicts_stay() {
     let parameters = named.unwrap().parameters;
     let mut checked = paxos::unbounded_model(&parameters, paxos::mutants::unmutated(&parameters));
     let options = Options::default();
-    let without = explore(
-        &checked.model,
-        &checked.properties,
-        &checked.fairness,
-        &options,
-    );
+    let (model, properties, fairness) = checked.parts();
+    let without = explore(model, properties, fairness, &options);
     // This kind of property needs the steps of all states.
     let trivial = Condition::infinitely_often(|_, _| true);
     checked.properties.push(Property::holds("trivial", trivial));
-    let with = explore(
-        &checked.model,
-        &checked.properties,
-        &checked.fairness,
-        &options,
-    );
+    let (model, properties, fairness) = checked.parts();
+    let with = explore(model, properties, fairness, &options);
     assert_eq!(without.progress.unique, with.progress.unique);
     assert!(
         2 * without.steps < with.steps,
@@ -64,12 +56,8 @@ fn a_trigger_before_stabilisation_fails_a_search_that_stores_no_steps_there() {
     let mut checked = two_phase_commit::model(&parameters, protocol);
     checked.model.liveness_begins_at_stabilisation();
     let options = Options::default();
-    let found = explore(
-        &checked.model,
-        &checked.properties,
-        &checked.fairness,
-        &options,
-    );
+    let (model, properties, fairness) = checked.parts();
+    let found = explore(model, properties, fairness, &options);
     assert!(
         found
             .panic

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Command;
 use quorate::protocol::Protocol;
-use quorate_checker::Claimed;
 use quorate_checker::Options;
 use quorate_checker::instances::instance;
 use quorate_checker::report::{Engine, Outcome};
@@ -108,12 +107,9 @@ macro_rules! broken_in {
         let instances = $protocol::parameters::instances();
         let parameters = instance("", $instance, instances).expect("a named instance");
         let parameters = parameters.parameters;
-        let Claimed {
-            model,
-            properties,
-            fairness,
-        } = $protocol::model(&parameters, mutant.protocol(&parameters));
-        let found = explore(&model, &properties, &fairness, &Options::default());
+        let checked = $protocol::model(&parameters, mutant.protocol(&parameters));
+        let (model, properties, fairness) = checked.parts();
+        let found = explore(model, properties, fairness, &Options::default());
         assert!(found.exhausted());
         let broken = found.verdicts.into_iter();
         let broken = broken.filter(|verdict| !verdict.as_expected());

@@ -2,7 +2,7 @@
 //! instances that have names.
 
 use itertools::iproduct;
-use quorate_checker::{Claimed, Options};
+use quorate_checker::Options;
 use quorate_models::framework::RequestOrder;
 use quorate_models::system::{Disk, Environment, NetworkKind, Timers, explore};
 use quorate_models::two_phase_commit::model;
@@ -11,12 +11,9 @@ use quorate_models::two_phase_commit::parameters::Parameters;
 
 fn assert_as_expected(parameters: &Parameters) {
     assert_eq!(parameters.validate(), Ok(()), "{parameters:?}");
-    let Claimed {
-        model,
-        properties,
-        fairness,
-    } = model(parameters, unmutated(parameters));
-    let exploration = explore(&model, &properties, &fairness, &Options::default());
+    let checked = model(parameters, unmutated(parameters));
+    let (model, properties, fairness) = checked.parts();
+    let exploration = explore(model, properties, fairness, &Options::default());
     assert!(exploration.exhausted());
     for verdict in &exploration.verdicts {
         assert!(verdict.as_expected(), "{verdict:?} under {parameters:#?}");

@@ -134,16 +134,13 @@ fn more_proposers_than_two_with_any_number_of_ballots_are_refused() {
 #[test]
 fn the_livelock_of_duelling_proposers_goes_on_for_three_turns_of_the_model_itself() {
     const TURNS: usize = 3;
-    let Claimed {
-        model,
-        properties,
-        fairness,
-    } = claimed(&parameters("duel"));
-    let found = explore(&model, &properties, &fairness, &Options::default());
+    let checked = claimed(&parameters("duel"));
+    let (model, properties, fairness) = checked.parts();
+    let found = explore(model, properties, fairness, &Options::default());
     assert!(found.exhausted());
     let verdict = found.verdict(LIVELOCK).expect("it is claimed");
     let lasso = verdict.counterexample().expect("it fails");
-    let (unrolled, ends) = turns(&model, lasso, TURNS);
+    let (unrolled, ends) = turns(model, lasso, TURNS);
     let mut at = unrolled.initial.clone();
     for (number, (action, next)) in (1..).zip(&unrolled.steps) {
         let (after, events) = model.model.explain(&at, action).expect("a step");

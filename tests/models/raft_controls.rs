@@ -3,19 +3,14 @@
 
 use quorate::protocol::{Effect, ProcessSet};
 use quorate::raft::{Configuration, Purpose, Raft, Record, Register, Rules, State};
-use quorate_checker::Claimed;
 use quorate_checker::Options;
 use quorate_models::raft::mutants::{MUTANTS, unmutated};
-use quorate_models::raft::parameters::{Parameters, instances};
+use quorate_models::raft::parameters::Parameters;
 use quorate_models::raft::properties::{ANSWERS_ARE_DURABLE, AnyRaft};
 use quorate_models::raft::{model, protocol};
 use quorate_models::system::explore;
 
-fn parameters(instance: &str) -> Parameters {
-    let mut instances = instances().into_iter();
-    let instance = instances.find(|known| known.name == instance);
-    instance.expect("a named instance").parameters
-}
+use crate::raft_liveness::parameters;
 
 /// The claims that do not hold, by name; every state has been looked at.
 fn broken<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Vec<&'static str>
@@ -23,12 +18,9 @@ where
     quorate_models::raft::Model<P>: Send + Sync,
 {
     parameters.validate().expect("sensible parameters");
-    let Claimed {
-        model,
-        properties,
-        fairness,
-    } = model(parameters, protocol);
-    let found = explore(&model, &properties, &fairness, &Options::default());
+    let checked = model(parameters, protocol);
+    let (model, properties, fairness) = checked.parts();
+    let found = explore(model, properties, fairness, &Options::default());
     assert!(found.exhausted());
     let broken = found
         .verdicts

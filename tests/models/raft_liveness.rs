@@ -21,7 +21,7 @@ use crate::quotients::{assert_commutes, assert_commutes_everywhere, turns, walks
 type Protocol = MutatedRaft;
 type ModelState = SystemState<Protocol, Clients>;
 
-fn parameters(instance: &str) -> Parameters {
+pub fn parameters(instance: &str) -> Parameters {
     let mut instances = instances().into_iter();
     let instance = instances.find(|known| known.name == instance);
     instance.expect("a named instance").parameters
@@ -88,16 +88,13 @@ fn without_gaps_canonical_form_does_not_commute() {
 #[test]
 fn split_votes_go_on_for_three_turns_of_the_model_itself() {
     const TURNS: usize = 3;
-    let Claimed {
-        model,
-        properties,
-        fairness,
-    } = claimed(&parameters("split-votes"));
-    let found = explore(&model, &properties, &fairness, &Options::default());
+    let checked = claimed(&parameters("split-votes"));
+    let (model, properties, fairness) = checked.parts();
+    let found = explore(model, properties, fairness, &Options::default());
     assert!(found.exhausted());
     let verdict = found.verdict(SPLIT_VOTES).expect("it is claimed");
     let lasso = verdict.counterexample().expect("it fails");
-    let (unrolled, ends) = turns(&model, lasso, TURNS);
+    let (unrolled, ends) = turns(model, lasso, TURNS);
     let mut at = unrolled.initial.clone();
     for (number, (action, next)) in (1..).zip(&unrolled.steps) {
         let (after, _) = model.model.explain(&at, action).expect("a step");
@@ -191,12 +188,9 @@ fn elections_of_small_size_come_out_as_expected() {
         if parameters.validate().is_err() {
             continue;
         }
-        let Claimed {
-            model,
-            properties,
-            fairness,
-        } = claimed(&parameters);
-        let found = explore(&model, &properties, &fairness, &Options::default());
+        let checked = claimed(&parameters);
+        let (model, properties, fairness) = checked.parts();
+        let found = explore(model, properties, fairness, &Options::default());
         assert!(found.exhausted(), "{parameters:?}");
         for verdict in &found.verdicts {
             assert!(verdict.as_expected(), "{verdict:?}: {parameters:?}");

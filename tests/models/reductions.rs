@@ -432,13 +432,10 @@ where
     SystemState<P, A>: Clone + std::hash::Hash + PartialEq + Send + Sync,
     Action<P>: Clone + Send,
 {
-    let Claimed {
-        model,
-        properties,
-        fairness,
-    } = build();
+    let checked = build();
+    let (model, properties, fairness) = checked.parts();
     let options = Options::default();
-    let exploration = explore(&model, &properties, &fairness, &options);
+    let exploration = explore(model, properties, fairness, &options);
     if let End::Panicked = exploration.end {
         return vec!["the protocol's own code panics"];
     }
@@ -447,7 +444,7 @@ where
     let broken = verdicts.filter(|verdict| !verdict.as_expected());
     let mut found: Vec<_> = broken.map(|verdict| verdict.property.name).collect();
     let whole = || build().model.whole();
-    let finding = reduction::check(&model, &exploration, whole, &options);
+    let finding = reduction::check(model, &exploration, whole, &options);
     if finding.is_some_and(|finding| finding.holds == Some(false)) {
         found.push(SPENT);
     }

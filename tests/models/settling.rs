@@ -200,12 +200,8 @@ where
     ];
     let fallible = (0..fallible).map(ProcessId);
     settle(&mut checked, Settling::default().tolerating(1, fallible));
-    let found = explore(
-        &checked.model,
-        &checked.properties,
-        &checked.fairness,
-        &Options::default(),
-    );
+    let (model, properties, fairness) = checked.parts();
+    let found = explore(model, properties, fairness, &Options::default());
     assert!(found.verdicts.iter().all(|it| it.holds()));
     &*tuples.lock().unwrap() & &*stable.lock().unwrap()
 }
@@ -297,12 +293,8 @@ fn a_jammed_window_lets_all_servers_commit_one_log_until_a_new_client_writes() {
         });
     checked.properties = vec![Property::holds("goal", all_commit)];
     settle(&mut checked, Settling::default());
-    let found = explore(
-        &checked.model,
-        &checked.properties,
-        &checked.fairness,
-        &Options::default(),
-    );
+    let (model, properties, fairness) = checked.parts();
+    let found = explore(model, properties, fairness, &Options::default());
     assert!(found.verdicts[0].holds());
 
     let place = ("two-commands", "--servers 2 --terms 1");

@@ -18,12 +18,8 @@ fn assert_as_expected(parameters: &Parameters, rules: &'static dyn Rules) {
     assert_eq!(parameters.validate(), Ok(()), "{parameters:?}");
     let claimed = model(parameters, Mutated::of(protocol(parameters, rules)));
     let options = Options::default();
-    let exploration = explore(
-        &claimed.model,
-        &claimed.properties,
-        &claimed.fairness,
-        &options,
-    );
+    let (model, properties, fairness) = claimed.parts();
+    let exploration = explore(model, properties, fairness, &options);
     assert!(exploration.exhausted());
     for verdict in &exploration.verdicts {
         assert!(verdict.as_expected(), "{verdict:?} under {parameters:#?}");
