@@ -5,9 +5,11 @@ use std::net::SocketAddr;
 
 use quorate::protocol::{ProcessId, Protocol, RecordOf};
 use quorate_node::runtime::{Node, NodeSettings, Service, Trace};
-use quorate_node::storage::{Disks, Identity, Store};
+use quorate_node::storage::{Disks, Store};
 use quorate_node::transport::{Hello, Speaker, bind};
 use tokio_util::sync::CancellationToken;
+
+use crate::storage::identity_of;
 
 pub const ME: ProcessId = ProcessId(0);
 
@@ -20,11 +22,7 @@ pub async fn run_alone<P: Protocol>(
     stop: CancellationToken,
 ) -> Vec<RecordOf<P>> {
     let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory");
-    let identity = Identity {
-        cluster: "alone".to_owned(),
-        node: 0,
-        protocol: "any".to_owned(),
-    };
+    let identity = identity_of("alone", 0, "any");
     let listener = bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into(), false).await;
     let node = Node {
         protocol,

@@ -4,7 +4,9 @@ use bytes::Bytes;
 use quorate::protocol::{DiskState, ProcessId};
 use quorate::raft::{Durable, StateMachine};
 use quorate_node::key_value::{Backup, BackupError, Command, Map, Protocol, Summary};
-use quorate_node::storage::{ForgetfulDisk, Identity, Store, Survives};
+use quorate_node::storage::{ForgetfulDisk, Store, Survives};
+
+use crate::storage::identity_of;
 
 fn backup(keys: u32) -> (Map, Backup) {
     let mut map = Map::default();
@@ -64,11 +66,7 @@ fn a_backup_whose_parts_are_not_those_of_its_summary_is_not_written() {
 #[test]
 fn a_new_store_that_is_made_of_a_backup_holds_the_same_map() {
     let (map, backup) = backup(10_000);
-    let identity = Identity {
-        cluster: "other".to_owned(),
-        node: 1,
-        protocol: "any".to_owned(),
-    };
+    let identity = identity_of("other", 1, "any");
     let (disk, me) = (ForgetfulDisk::new(), ProcessId(1));
     let mut store = Store::create_on(disk.clone(), &identity, 0).unwrap();
     backup.restore(&mut store, me).unwrap();

@@ -14,6 +14,7 @@ use serde::ser::SerializeTuple;
 use serde::{Deserialize, Serialize, Serializer};
 
 use crate::drive::{Drive, in_both_formats};
+use crate::storage::identity_of;
 use crate::storage_format::RECORDS;
 
 const ME: ProcessId = ProcessId(0);
@@ -26,11 +27,7 @@ const BLOBS: TableDefinition<(u64, u32), &[u8]> = TableDefinition::new("blobs");
 const LARGE: usize = 600_000;
 
 fn identity() -> Identity {
-    Identity {
-        cluster: "test".to_owned(),
-        node: 0,
-        protocol: "paxos".to_owned(),
-    }
+    identity_of("test", 0, "paxos")
 }
 
 fn accepted<V>(value: V) -> Record<V> {

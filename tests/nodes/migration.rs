@@ -15,6 +15,7 @@ use quorate_node::runtime::Service;
 use quorate_node::storage::{Error, ForgetfulDisk, Identity, Store, Survives};
 use serde::Serialize;
 
+use crate::storage::identity_of;
 use crate::storage_format::RECORDS;
 
 const NODE: ProcessId = ProcessId(1);
@@ -30,11 +31,7 @@ fn fixture(sample: &str, protocol: &str) -> (Vec<u8>, Identity) {
         output.unwrap().stdout
     };
     let file = String::from_utf8(extract("cluster.toml")).unwrap();
-    let identity = Identity {
-        cluster: file.split('"').nth(1).unwrap().to_owned(),
-        node: 1,
-        protocol: protocol.to_owned(),
-    };
+    let identity = identity_of(file.split('"').nth(1).unwrap(), 1, protocol);
     (extract("node-1/quorate.redb"), identity)
 }
 

@@ -8,20 +8,18 @@ use quorate::raft::Limits;
 use quorate::timing::LogTimeouts;
 use quorate_node::key_value::{Client, KeyValue, PROTOCOL, Protocol};
 use quorate_node::runtime::Node;
-use quorate_node::storage::{Identity, Store};
+use quorate_node::storage::Store;
 use quorate_node::transport::{Address, Hello, Speaker, bind};
 use quorate_test_support::free_address;
 use tokio_util::sync::CancellationToken;
+
+use crate::storage::identity_of;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_majority_reads_what_the_previous_one_wrote_before_it_stopped() {
     let addresses: [Address; 3] = [(); 3].map(|()| free_address().to_string().parse().unwrap());
     let disks = [(); 3].map(|()| tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap());
-    let identity = |node| Identity {
-        cluster: "real".to_owned(),
-        node,
-        protocol: PROTOCOL.to_owned(),
-    };
+    let identity = |node| identity_of("real", node, PROTOCOL);
     for (node, disk) in (0..).zip(&disks) {
         Store::create(disk.path(), &identity(node), 0).unwrap();
     }

@@ -20,10 +20,14 @@ pub const ONE: ProcessId = ProcessId(0);
 pub const TWO: ProcessId = ProcessId(7);
 
 pub fn identity() -> Identity {
+    identity_of("test", 3, "two-phase-commit")
+}
+
+pub fn identity_of(cluster: &str, node: u64, protocol: &str) -> Identity {
     Identity {
-        cluster: "test".to_owned(),
-        node: 3,
-        protocol: "two-phase-commit".to_owned(),
+        cluster: cluster.to_owned(),
+        node,
+        protocol: protocol.to_owned(),
     }
 }
 

@@ -20,6 +20,8 @@ use redb::{
     Builder, Database, ReadableDatabase, ReadableTable, ReadableTableMetadata, TableDefinition,
 };
 
+use crate::storage::identity_of;
+
 const IDENTITY: TableDefinition<&str, &[u8]> = TableDefinition::new("identity");
 /// How many bytes a piece of a record has.
 const PIECE: usize = (1 << 15) - (1 << 6);
@@ -54,11 +56,7 @@ impl StateMachine for Byte {
 }
 
 fn identity() -> Identity {
-    Identity {
-        cluster: "golden".to_owned(),
-        node: 1,
-        protocol: "any".to_owned(),
-    }
+    identity_of("golden", 1, "any")
 }
 
 /// A store with these records, that is closed.

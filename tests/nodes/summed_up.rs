@@ -7,7 +7,9 @@ use quorate::protocol::{DiskState, Effect, Input, ProcessId};
 use quorate::raft::{Durable, Index, Limits, Message, Output, Proposal, Record, Request, Timer};
 use quorate_node::key_value::{Command, Map, Protocol};
 use quorate_node::runtime::{Host, Process};
-use quorate_node::storage::{Batch, ForgetfulDisk, Identity, Store};
+use quorate_node::storage::{Batch, ForgetfulDisk, Store};
+
+use crate::storage::identity_of;
 
 const ME: ProcessId = ProcessId(0);
 
@@ -46,11 +48,7 @@ struct Server {
 impl Server {
     /// It leads.
     fn leads() -> Self {
-        let identity = Identity {
-            cluster: "alone".to_owned(),
-            node: 0,
-            protocol: "raft".to_owned(),
-        };
+        let identity = identity_of("alone", 0, "raft");
         let store = Store::create_on(ForgetfulDisk::new(), &identity, 0).expect("an empty disk");
         let raft = Protocol::new(1, Limits::default()).expect("a sensible number");
         let (now, mut told) = (Instant::now(), Told::default());

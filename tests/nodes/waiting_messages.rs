@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use quorate::protocol::{Effects, Input, ProcessId, Protocol, TimerKind};
 use quorate_node::runtime::{Readiness, Service, Site};
-use quorate_node::storage::{Identity, Store};
+use quorate_node::storage::Store;
 use quorate_node::transport::{Address, Outbox};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
+
+use crate::storage::identity_of;
 
 /// Each process sends the other a greeting whenever its timer expires, and outputs those it receives.
 struct Greetings;
@@ -92,11 +94,7 @@ async fn a_message_that_may_wait_is_sent_although_no_urgent_one_follows() {
     let stop = CancellationToken::new();
     let run = async |me: u16, listener: TcpListener| {
         let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-        let identity = Identity {
-            cluster: "pair".to_owned(),
-            node: me.into(),
-            protocol: "any".to_owned(),
-        };
+        let identity = identity_of("pair", me.into(), "any");
         let store = Store::create(directory.path(), &identity, 0).unwrap();
         let site = Site::new(
             "pair",
