@@ -123,6 +123,25 @@ pub fn position(term: Term, index: Index) -> Position {
     Position { term, index }
 }
 
+/// What a leader of this term, which has committed to `commit`, sends.
+pub fn append(term: Term, previous: (Term, u64), terms: &[Term], commit: u64) -> Message {
+    Message::AppendEntries {
+        term,
+        previous: position(previous.0, previous.1),
+        entries: entries(previous.1 + 1, terms),
+        commit,
+        round: 0,
+    }
+}
+
+pub fn appended(term: Term, matched: u64) -> Message {
+    Message::Appended {
+        term,
+        matched,
+        round: 0,
+    }
+}
+
 impl Cluster {
     /// So many servers by the published rules, all up, with empty disks.
     pub fn new(servers: usize) -> Self {

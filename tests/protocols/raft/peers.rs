@@ -4,7 +4,8 @@ use quorate::protocol::{Input, NUMBER_MAX, ProcessId};
 use quorate::raft::{Chunk, Register, Sending, Sessions};
 
 use super::cluster::{
-    Cluster, Message, ONE, Output, THREE, TWO, command, disk, entries, position, sent, told,
+    Cluster, Message, ONE, Output, THREE, TWO, append, appended, command, disk, position, sent,
+    told,
 };
 
 /// A chunk from the leader of term 9.
@@ -36,18 +37,8 @@ fn nothing_counts_that_a_stranger_says_nor_what_a_server_seems_to_say_to_itself(
                     term,
                     last: position(9, 9),
                 },
-                Message::AppendEntries {
-                    term,
-                    previous: position(0, 0),
-                    entries: entries(1, &[2]),
-                    commit: 9,
-                    round: 0,
-                },
-                Message::Appended {
-                    term,
-                    matched: 1,
-                    round: 0,
-                },
+                append(term, (0, 0), &[2], 9),
+                appended(term, 1),
             ] {
                 let message = Input::Receive { from, message };
                 assert_eq!(cluster.step(ONE, message), []);
@@ -93,12 +84,7 @@ fn an_acknowledgement_of_what_was_never_sent_changes_nothing() {
     for matched in [2, 3, NUMBER_MAX] {
         let mut cluster = Cluster::led(3);
         let before = cluster.state(ONE).clone();
-        let appended = Message::Appended {
-            term: 1,
-            matched,
-            round: 0,
-        };
-        assert_eq!(cluster.receive(TWO, ONE, appended), []);
+        assert_eq!(cluster.receive(TWO, ONE, appended(1, matched)), []);
         assert_eq!(*cluster.state(ONE), before);
     }
 }

@@ -2,7 +2,7 @@
 
 use quorate::raft::{Chunk, Entries, Role, Sessions, Term, Timer};
 
-use super::cluster::{Cluster, Message, ONE, THREE, TWO, command, disk, entries, position, sent};
+use super::cluster::{Cluster, Message, ONE, THREE, TWO, append, command, disk, position, sent};
 
 /// A request of each kind, of this term.
 fn requests(term: Term) -> Vec<Message> {
@@ -11,13 +11,7 @@ fn requests(term: Term) -> Vec<Message> {
             term,
             last: position(7, 7),
         },
-        Message::AppendEntries {
-            term,
-            previous: position(0, 0),
-            entries: entries(1, &[1]),
-            commit: 1,
-            round: 0,
-        },
+        append(term, (0, 0), &[1], 1),
         Message::Commit {
             term,
             last: position(7, 7),

@@ -3,20 +3,9 @@
 use quorate::raft::{ENTRY_BYTES, Limits, Sending, Term};
 
 use super::cluster::{
-    Cluster, FIVE, FOUR, Message, ONE, Output, Record, THREE, TWO, command, disk, entries, forced,
-    log, position, sent, told,
+    Cluster, FIVE, FOUR, Message, ONE, Output, Record, THREE, TWO, append, appended, command, disk,
+    entries, forced, log, position, sent, told,
 };
-
-/// What a leader of this term, which has committed to `commit`, sends.
-fn append(term: Term, previous: (Term, u64), terms: &[Term], commit: u64) -> Message {
-    Message::AppendEntries {
-        term,
-        previous: position(previous.0, previous.1),
-        entries: entries(previous.1 + 1, terms),
-        commit,
-        round: 0,
-    }
-}
 
 /// What the leader of term 9 sends that has committed to `commit`, to who lacks nothing.
 fn commit(last: (Term, u64), commit: u64) -> Message {
@@ -24,14 +13,6 @@ fn commit(last: (Term, u64), commit: u64) -> Message {
         term: 9,
         last: position(last.0, last.1),
         commit,
-    }
-}
-
-fn appended(term: Term, matched: u64) -> Message {
-    Message::Appended {
-        term,
-        matched,
-        round: 0,
     }
 }
 

@@ -3,8 +3,8 @@
 use quorate::raft::{ENTRY_BYTES, Limits, Raft, Term};
 
 use super::cluster::{
-    Cluster, Durable, FIVE, FOUR, Message, ONE, Output, THREE, TWO, command, disk, position, sent,
-    sets,
+    Cluster, Durable, FIVE, FOUR, Message, ONE, Output, THREE, TWO, appended, command, disk,
+    position, sent, sets,
 };
 use quorate::raft::Timer;
 
@@ -65,12 +65,7 @@ fn a_leader_commits_by_counting_only_entries_of_its_own_term() {
         let mut cluster = Cluster::on(vec![disk(2, terms); 3]);
         cluster.elect(ONE);
         cluster.lose_all();
-        let appended = Message::Appended {
-            term: 3,
-            matched,
-            round: 0,
-        };
-        cluster.receive(TWO, ONE, appended);
+        cluster.receive(TWO, ONE, appended(3, matched));
         assert_eq!(cluster.state(ONE).commit, commit, "up to {matched}");
     }
 }

@@ -9,8 +9,8 @@ use quorate::raft::{
 };
 
 use super::cluster::{
-    Cluster, Durable, Message, ONE, Output, Record, Request, THREE, TWO, command, disk, entries,
-    forced, log, logged, position, sent, told, without_tail,
+    Cluster, Durable, Message, ONE, Output, Record, Request, THREE, TWO, append, appended, command,
+    disk, forced, log, logged, position, sent, told, without_tail,
 };
 
 /// What a snapshot consists of whose state machine has applied these commands.
@@ -38,14 +38,6 @@ fn received(last: (Term, u64), next: u64) -> Message {
         term: 9,
         last: position(last.0, last.1),
         next,
-        round: 0,
-    }
-}
-
-fn appended(matched: u64) -> Message {
-    Message::Appended {
-        term: 9,
-        matched,
         round: 0,
     }
 }
@@ -239,7 +231,7 @@ fn a_snapshot_is_installed_with_its_last_chunk_and_on_disk_before_that_is_said()
     );
     assert_eq!(cluster.in_flight, []);
     cluster.flush(ONE, 1);
-    assert_eq!(cluster.in_flight(ONE, TWO), [appended(40)]);
+    assert_eq!(cluster.in_flight(ONE, TWO), [appended(9, 40)]);
     assert_eq!(cluster.applied(ONE), [1, 2]);
     assert_eq!(cluster.state(ONE).commit, 40);
     let committed = Output::Committed {
@@ -266,7 +258,7 @@ fn a_log_that_conflicts_with_a_snapshot_goes_and_one_that_has_its_last_entry_kee
     ] {
         let mut cluster = Cluster::on(vec![disk(9, own); 3]);
         let answer = install_all(&mut cluster, last, &[5]);
-        assert_eq!(answer, appended(3));
+        assert_eq!(answer, appended(9, 3));
         assert_eq!(cluster.terms(ONE), rest, "{own:?} under {last:?}");
         assert_eq!(cluster.state(ONE).log.before(), position(last.0, last.1));
         assert_eq!(cluster.durable(ONE).log, cluster.state(ONE).log);
@@ -280,22 +272,11 @@ fn a_log_that_conflicts_with_a_snapshot_goes_and_one_that_has_its_last_entry_kee
 #[test]
 fn a_snapshot_that_is_behind_what_was_applied_changes_nothing() {
     let mut cluster = Cluster::on(vec![disk(9, &[1, 1, 1, 1]); 3]);
-    let entries = entries(5, &[9]);
-    cluster.receive(
-        TWO,
-        ONE,
-        Message::AppendEntries {
-            term: 9,
-            previous: position(1, 4),
-            entries,
-            commit: 4,
-            round: 0,
-        },
-    );
+    cluster.receive(TWO, ONE, append(9, (1, 4), &[9], 4));
     let before = cluster.state(ONE).clone();
     for last in [3, 4] {
         let effects = cluster.receive(TWO, ONE, install((1, last), &[5], 0));
-        assert_eq!(sent(&effects), [(TWO, appended(4))]);
+        assert_eq!(sent(&effects), [(TWO, appended(9, 4))]);
         assert_eq!(*cluster.state(ONE), before);
     }
 }
@@ -342,11 +323,7 @@ fn a_response_about_another_snapshot_or_about_more_chunks_than_there_are_changes
         assert_eq!(received_chunks(&cluster), Some(1));
     }
     // Nor does a late one about entries that the log does not have any more.
-    let late = Message::Appended {
-        term: cluster.state(ONE).term,
-        matched: 1,
-        round: 0,
-    };
+    let late = appended(cluster.state(ONE).term, 1);
     cluster.receive(THREE, ONE, late);
     assert_eq!(received_chunks(&cluster), Some(1));
 }
@@ -517,32 +494,12 @@ fn entries_that_a_snapshot_covers_are_passed_over() {
     let mut cluster = Cluster::on(vec![disk(9, &[]); 3]);
     install_all(&mut cluster, (1, 3), &[5]);
     let terms: &[Term] = &[1, 1, 1, 2];
-    let effects = cluster.receive(
-        TWO,
-        ONE,
-        Message::AppendEntries {
-            term: 9,
-            previous: position(0, 0),
-            entries: entries(1, terms),
-            commit: 0,
-            round: 0,
-        },
-    );
-    assert_eq!(sent(&effects), [(TWO, appended(4))]);
+    let effects = cluster.receive(TWO, ONE, append(9, (0, 0), terms, 0));
+    assert_eq!(sent(&effects), [(TWO, appended(9, 4))]);
     assert_eq!(cluster.terms(ONE), [2]);
     // All of them: it has more than that.
-    let effects = cluster.receive(
-        TWO,
-        ONE,
-        Message::AppendEntries {
-            term: 9,
-            previous: position(0, 0),
-            entries: entries(1, &[1, 1]),
-            commit: 0,
-            round: 0,
-        },
-    );
-    assert_eq!(sent(&effects), [(TWO, appended(3))]);
+    let effects = cluster.receive(TWO, ONE, append(9, (0, 0), &[1, 1], 0));
+    assert_eq!(sent(&effects), [(TWO, appended(9, 3))]);
     assert_eq!(cluster.terms(ONE), [2]);
 }
 
@@ -691,7 +648,10 @@ fn a_snapshot_that_was_taken_is_dropped_when_the_leader_sends_a_later_one() {
     cluster.settle();
     cluster.submit(ONE, Request::TakeSnapshot);
     assert!(cluster.state(ONE).taken.is_some());
-    assert_eq!(install_all(&mut cluster, (9, 7), &[1, 2, 3]), appended(7));
+    assert_eq!(
+        install_all(&mut cluster, (9, 7), &[1, 2, 3]),
+        appended(9, 7)
+    );
     assert_eq!(cluster.state(ONE).taken, None);
     assert_eq!(cluster.compact(ONE), []);
 }
