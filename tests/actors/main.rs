@@ -78,6 +78,7 @@ fn bad_arguments_are_refused_with_their_cause() {
         ),
         ("check paxos --stateright", "--engine stateright-bfs"),
         ("check raft --deaf 4", "--deaf exceeds --servers"),
+        ("check raft --deaf 1 --servers 2", "needs three servers"),
         ("check raft --any-terms", "--entries"),
         (
             "check raft --any-terms --entries 1 --terms 2",

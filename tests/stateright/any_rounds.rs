@@ -13,11 +13,14 @@ use stateright::actor::{Actor, ActorModel, Id, Network, Out, model_timeout};
 
 use crate::assert_contains;
 
+const TRUE: &str = "there are two phases";
+
 /// A state or a message: a round, an earlier round that it remembers, and a phase or a kind.
 type Value = (u64, u64, u8);
 /// The lowest round in which a message of kind 2 was sent, and the senders of kind 1 in each round.
 type History = (Option<u64>, PerRound<Id>);
 type Model = ActorModel<Random, (), History>;
+type Check = ModelCheck<PartialSynchrony<Random, (), History>>;
 
 /// An actor whose reaction is a random function of its phase, the message's kind and the order of
 /// their rounds. An old message may therefore matter in only one order.
@@ -25,6 +28,8 @@ type Model = ActorModel<Random, (), History>;
 struct Random {
     seed: u64,
     period: u64,
+    /// The highest kind of message.
+    kinds: u8,
     /// Breaks a condition after a timeout.
     quirk: fn(&mut Value),
 }
@@ -65,10 +70,10 @@ impl Actor for Random {
             .fold(self.seed, |all, it| 3 * all + u64::from(it));
         let (mut random, own) = (fastrand::Rng::with_seed(case), own.to_mut());
         own.0 = own.0.max(round);
-        match random.u8(..if round < own.0 { 40 } else { 8 }) {
-            0 => own.2 = (own.2 + 1) % 3,
+        match random.u8(..if round < own.0 { 16 } else { 6 }) {
+            0 => own.2 = 1 - own.2,
             1 => own.1 = own.0,
-            2 | 3 => out.send(src, (own.0, own.1, random.u8(1..3))),
+            2 | 3 => out.send(src, (own.0, own.1, random.u8(1..=self.kinds))),
             4 if round == own.0 => own.1 = old,
             _ => {}
         }
@@ -79,6 +84,7 @@ fn model(seed: u64, quirk: fn(&mut Value)) -> Model {
     let actor = Random {
         seed: seed << 16,
         period: 1 + seed % 2,
+        kinds: 1 + u8::from(seed % 3 == 2),
         quirk,
     };
     let model = Model::new((), History::default()).actors([actor.clone(), actor]);
@@ -94,15 +100,16 @@ fn model(seed: u64, quirk: fn(&mut Value)) -> Model {
     })
 }
 
-fn check(model: Model) -> ModelCheck<PartialSynchrony<Random, (), History>> {
+fn check(model: Model) -> ModelCheck<Model> {
     let mut check = ModelCheck::erased(model)
+        .invariant(TRUE, |it| it.each_actor(|own| own.2, |phase, _| *phase < 2))
         .invariant("one sender", |it| {
             it.each_round(|all| &all.1, |it| it.len() < 2)
         })
         .invariant("none", |it| {
             it.each_actor(|own| own.1, |old, all| Some(*old) != all.0)
         });
-    for case @ (one, other, is_less) in iproduct!(0..3, 0..3, [false, true]) {
+    for case @ (one, other, is_less) in iproduct!(0..2, 0..2, [false, true]) {
         let holds =
             move |a: &(u64, u8), b: &(u64, u8)| (a.1, b.1, a.0 < b.0) != (one, other, is_less);
         check = check.invariant(format!("{case:?}").leak(), |it| {
@@ -110,57 +117,70 @@ fn check(model: Model) -> ModelCheck<PartialSynchrony<Random, (), History>> {
         });
     }
     check
-        .partial_synchrony()
-        .rounds(|own| own.0, |own| (own.1, own.2))
 }
 
-fn for_any_rounds(model: Model, compared_rounds: u64) -> CheckReport {
+fn for_any_rounds(model: Model, compared_rounds: u64) -> Check {
     let mut settings = AnyRounds::with_period(model.actors[0].period);
     settings.compared_rounds = compared_rounds;
+    renumbering(check(model), settings)
+}
+
+fn renumbering(check: ModelCheck<Model>, settings: AnyRounds) -> Check {
+    let check = check
+        .partial_synchrony()
+        .rounds(|own| own.0, |own| (own.1, own.2));
     let value = |it: &Value, to: &quorate_checker::RoundMap| (to.of(it.0), to.of(it.1), it.2);
-    let check = check(model).any_rounds(settings, |it| {
+    let check = check.any_rounds(settings, |it| {
         (it.state(value).message(value))
             .history(|it, to| (it.0.map(|it| to.of(it)), it.1.renumbered(to)))
     });
-    check.thread_limit(1).check()
+    check.thread_limit(1)
 }
 
+/// Leaves out the invariants that hold in a few rounds, because refuting a false alarm is slow. The
+/// limit on states also shortens the comparison of starts.
 fn compare_random(seeds: std::ops::Range<u64>) {
-    let mut verdicts = BTreeSet::new();
+    let mut counts = BTreeSet::new();
     for seed in seeds {
-        let any = for_any_rounds(model(seed, |_| ()), 6);
-        let bounded = check(model(seed, |_| ())).bound(|own| own.0 <= 4).check();
-        for (own, theirs) in any
+        let bounded = check(model(seed, |_| ()))
+            .partial_synchrony()
+            .bound(|own| own.0 <= 3)
+            .check();
+        let holding = bounded
             .properties
             .iter()
-            .zip(&bounded.properties)
-            .filter(|it| it.0.kind == "always")
-        {
-            assert!(
-                own.holds != Some(true) || theirs.holds == Some(true),
-                "seed {seed}: {}",
-                own.name
+            .filter(|it| it.kind == "always" && it.holds == Some(true));
+        let skipped = holding.map(|it| it.name).filter(|it| *it != TRUE);
+        let any = for_any_rounds(model(seed, |_| ()), 6)
+            .skip(skipped)
+            .state_limit(20_000)
+            .check();
+        for it in any.properties.iter().filter(|it| it.kind == "always") {
+            assert_eq!(
+                it.holds == Some(true),
+                it.name == TRUE && any.stopped.is_none(),
+                "seed {seed}: {it:?}"
             );
-            assert!(
-                !own.reason.concat().contains("for all rounds"),
-                "seed {seed}: {:?}",
-                own.reason
-            );
-            verdicts.insert(own.holds);
         }
+        counts.insert(
+            any.properties
+                .iter()
+                .filter(|it| it.holds == Some(false))
+                .count(),
+        );
     }
-    assert!(verdicts.contains(&Some(true)) && verdicts.contains(&Some(false)));
+    assert!(counts.len() > 2, "{counts:?}");
 }
 
 #[test]
 fn random_models_lose_no_start_and_get_no_wrong_verdict() {
-    compare_random(0..12);
+    compare_random(0..10);
 }
 
 #[test]
 #[ignore = "slow: .ci/nightly runs it"]
 fn many_random_models_lose_no_start_and_get_no_wrong_verdict() {
-    compare_random(12..300);
+    compare_random(10..300);
 }
 
 fn short_raft(rules: &'static dyn Rules) -> quorate_actors::Check<raft::Raft, raft::History> {
@@ -220,9 +240,10 @@ fn code_that_does_more_than_compare_terms_does_not_pass() {
         short_raft(&Quirk(|_, _| true)).check().properties[0].holds,
         Some(true)
     );
-    let quirks: [&'static Quirk; 3] = [
+    let quirks: [&'static Quirk; 4] = [
         &Quirk(|term, _| term % 2 == 0),
         &Quirk(|term, own| own == 0 || term != own + 1),
+        &Quirk(|term, own| own == 0 || term < own + 1000),
         &Quirk(|term, own| term as u32 >= own as u32),
     ];
     quirks
@@ -271,13 +292,36 @@ fn a_value_that_breaks_a_condition_is_blamed() {
     ];
     cases
         .into_iter()
-        .for_each(|(model, blame)| assert_blames(&for_any_rounds(model, 0), blame));
+        .for_each(|(model, blame)| assert_blames(&for_any_rounds(model, 0).check(), blame));
+    let reading = plain().record_msg_out(|_, all, it| {
+        let mut next = ((all.1 != PerRound::default()).then_some(0), all.1.clone());
+        next.1.insert(it.msg.0, it.src);
+        Some(next)
+    });
+    assert_blames(&for_any_rounds(reading, 0).check(), "that a record reads");
     let early = plain().record_msg_out(|_, all, it| {
         let mut next = all.clone();
         next.1.insert(it.msg.1, it.src);
         Some(next)
     });
-    assert_blames(&for_any_rounds(early, 0), "a fact about another round");
+    assert_blames(
+        &for_any_rounds(early, 0).check(),
+        "a fact about another round",
+    );
+}
+
+#[test]
+fn a_rule_for_three_consecutive_rounds_does_not_pass() {
+    let is_chain = |own: &(u64, u64), all: &History| {
+        own.1 > 0 && own.0 == own.1 + 1 && all.0 == Some(own.0 + 1)
+    };
+    let holds = move |own: &_, all: &_| !is_chain(own, all);
+    let check = ModelCheck::erased(model(2, |_| ()))
+        .invariant("no chain", |it| it.each_actor(|own| (own.0, own.1), holds));
+    assert_blames(
+        &renumbering(check, AnyRounds::with_period(1)).check(),
+        "is judged differently",
+    );
 }
 
 #[test]

@@ -325,6 +325,9 @@ impl Model {
             if faults.deaf > Some(servers) {
                 return refuse("--deaf exceeds --servers");
             }
+            if faults.deaf.is_some() && servers < 3 {
+                return refuse("--deaf needs three servers, so that a majority hears");
+            }
         }
         let name = self.mutant()?.map(|it| it.mutant);
         let chosen = mutants

@@ -370,7 +370,8 @@ where
     /// Makes `actor` keep running and sending after stabilisation, but receive no message.
     ///
     /// This fault takes the place of the actor's crash. Liveness goals do not see the actor, and it
-    /// counts among the actors that a property [tolerates](Liveness::tolerating).
+    /// counts among the actors that a property [tolerates](Liveness::tolerating). A property that
+    /// does not tolerate this actor keeps all its crashes.
     ///
     /// # Panics
     ///

@@ -86,7 +86,7 @@ where
 
     /// Like [`by_rounds`](Self::by_rounds), but covers any number of rounds. The model must not bound
     /// its rounds. It must bound everything else, such as the length of its logs, and begin in round
-    /// 0.
+    /// 0. Its rounds must have 64 bits.
     ///
     /// `renumber` says how to replace every round in the model's values, for example
     /// `|it| it.state(|own, to| State { term: to.of(own.term), ..*own })`. Use a
@@ -99,7 +99,8 @@ where
     ///
     /// # Panics
     ///
-    /// If [`rounds`](Self::rounds) has not been called, or if the period is not from 1 to 64.
+    /// If [`rounds`](Self::rounds) has not been called, if the period is not from 1 to 64, or if
+    /// `jump_max` is below 2²⁴.
     #[track_caller]
     pub fn any_rounds(
         mut self,
@@ -110,6 +111,7 @@ where
             (1..=64).contains(&settings.period),
             "the period must be from 1 to 64"
         );
+        assert!(settings.jump_max >= 1 << 24, "the tests need larger jumps");
         let hints = self.check.scopes.rounds.as_mut().expect(NEEDS_HINTS);
         hints.renumbering = Some(Renumbering::new(settings, renumber));
         self.by_rounds()

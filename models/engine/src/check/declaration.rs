@@ -195,7 +195,12 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
                 .fairness
                 .iter()
                 .map(|own| erased::erased_fairness(&it.model, own));
-            let representative = it.representative.clone().map(erased::phased_representative);
+            // A representative would drop the state of a wrapper.
+            let representative = it
+                .representative
+                .clone()
+                .filter(|_| it.model.wrapper.is_none());
+            let representative = representative.map(erased::phased_representative);
             of_phases(
                 it.model.erased(&it.scopes),
                 fairness.collect(),

@@ -1,7 +1,7 @@
 //! Checks the limits of one search, and reports the search's progress.
 
 use std::sync::Mutex;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use super::distinct::lock;
@@ -17,6 +17,9 @@ pub(crate) const REPORT_EVERY: Duration = Duration::from_millis(200);
 pub struct Monitor<'a> {
     pub settings: &'a Settings<'a>,
     memory: MemoryLimit,
+    /// Once the memory is used up, every later call says so. `memory` alone does not, because it
+    /// measures only at intervals, and a caller may already have skipped work.
+    is_out_of_memory: AtomicBool,
     start: Instant,
     status: Mutex<Status>,
 }
@@ -35,6 +38,7 @@ impl<'a> Monitor<'a> {
         Self {
             settings,
             memory: MemoryLimit::starting_now(settings.options.memory_max),
+            is_out_of_memory: AtomicBool::new(false),
             start: Instant::now(),
             status: Mutex::default(),
         }
@@ -85,7 +89,12 @@ impl<'a> Monitor<'a> {
             }
             Some(End::Memory)
         } else {
-            self.memory.is_exceeded(bytes).then_some(End::Memory)
+            let is_out =
+                self.is_out_of_memory.load(Ordering::Relaxed) || self.memory.is_exceeded(bytes);
+            if is_out && bytes == 0 {
+                self.is_out_of_memory.store(true, Ordering::Relaxed);
+            }
+            is_out.then_some(End::Memory)
         }
     }
 
@@ -93,5 +102,21 @@ impl<'a> Monitor<'a> {
     pub fn report(&mut self, progress: &mut Progress) {
         progress.elapsed = self.elapsed();
         self.enter(*progress, String::new());
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_monitor_that_has_run_out_of_memory_keeps_saying_so() {
+        let mut settings = Settings::default();
+        settings.options.memory_max = 1;
+        let (monitor, mut used) = (Monitor::start(&settings), Vec::new());
+        while monitor.limit(0, 0).is_none() {
+            used.push(vec![1_u8; 1 << 20]);
+        }
+        assert_eq!(monitor.limit(0, 0), Some(End::Memory));
     }
 }

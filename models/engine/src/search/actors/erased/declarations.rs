@@ -93,6 +93,9 @@ impl Synchrony {
         };
         for it in &mut self.liveness {
             (it.goal, it.trigger) = (hearing(it.goal.clone()), it.trigger.take().map(hearing));
+            if !it.down.iter().flatten().contains(&deaf) {
+                continue;
+            }
             let others = it.down.iter().filter(|set| set.contains(&deaf));
             let others = others.map(|set| set.iter().copied().filter(|id| *id != deaf).collect());
             it.down = [Vec::new()].into_iter().chain(others).unique().collect();

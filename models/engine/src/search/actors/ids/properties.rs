@@ -180,7 +180,7 @@ impl Cache {
         })
     }
 
-    pub(super) fn witnessed_by_pair(&mut self, one: Class, other: Class) -> Mask {
+    pub fn witnessed_by_pair(&mut self, one: Class, other: Class) -> Mask {
         let key = (one.min(other), one.max(other));
         self.views.pairs.get(&key).copied().unwrap_or_else(|| {
             let witnessed = self.invariantly(&|Self { views, .. }, by| {

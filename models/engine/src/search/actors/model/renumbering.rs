@@ -60,7 +60,8 @@ impl RoundMap {
 /// A part of a history that keeps facts for each round, such as its leaders.
 ///
 /// Only [`Invariant::each_round`] can read the facts, and only those of one round at a time. A search
-/// for any number of rounds can therefore forget the facts of finished rounds.
+/// for any number of rounds can therefore forget the facts of finished rounds. That search assumes
+/// that no property reads them by other means, such as `==` or `Debug`.
 #[derive_where::derive_where(Default)]
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub struct PerRound<T>(BTreeSet<(Round, T)>);

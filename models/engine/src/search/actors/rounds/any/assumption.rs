@@ -157,6 +157,18 @@ pub fn test_record(cache: &mut Cache, ranks: &mut Ranks, history: Id, record: Re
         |cache, ranks, [before, envelope], ranked| {
             let after = cache.model.recorded(before, Record { envelope, ..record });
             changes |= after != before;
+            let carried = ranks.carried(cache, before);
+            if carried != before {
+                let theirs = cache.model.recorded(carried, Record { envelope, ..record });
+                if ranks.carried(cache, theirs) != ranks.carried(cache, after) {
+                    ranks.blame(
+                        cache,
+                        (Part::History, before),
+                        "has facts about a round that a record reads",
+                    );
+                }
+                return;
+            }
             if ranks
                 .rounds(cache, (Part::History, after))
                 .iter()
@@ -219,12 +231,17 @@ pub fn test_properties(
                         Tuple::from_slice(&[cache.model.initial().0[HISTORY], NONE, first, second])
                     }
                 };
-                cache.witnessed_by_members(&tuple)
+                // The initial history may fail another clause of a property, and hide one about pairs.
+                let pair =
+                    (one.0 == Part::Local).then(|| [first, second].map(|it| cache.class(it)));
+                let of_pair = pair.map_or(0, |[one, other]| cache.witnessed_by_pair(one, other));
+                [cache.witnessed_by_members(&tuple), of_pair]
             };
             let own = evaluate(ranked);
-            let differing = numberings
+            let all = numberings
                 .iter()
-                .fold(0, |all, it| all | own ^ evaluate(it));
+                .flat_map(|it| evaluate(it).into_iter().zip(own));
+            let differing = all.fold(0, |all, (theirs, own)| all | theirs ^ own);
             if let Some(name) = each(differing).next().map(|it| cache.properties.names[it]) {
                 ranks.blame(
                     cache,

@@ -313,11 +313,8 @@ impl Closure<'_> {
     fn test_records(&mut self) {
         let (cache, ranks) = (&mut self.own.cache, &mut self.tables.ranks);
         let (initial, monitor) = (cache.model.initial().0[HISTORY], self.context.1);
-        let all = itertools::iproduct!(
-            &self.found.envelopes,
-            [false, true],
-            &self.found.histories[1]
-        );
+        let histories = self.found.histories.concat();
+        let all = itertools::iproduct!(&self.found.envelopes, [false, true], &histories);
         for (&envelope, is_received, &history) in all.take_while(|_| monitor.limit(0, 0).is_none())
         {
             let record = Record {
@@ -432,7 +429,8 @@ impl Closure<'_> {
                     visit.suspected & self.results.open,
                     (depth + 1) * period + 1,
                 )?;
-                let is_found = plan.is_ended_by(self.results.witnessed, monitor.settings);
+                let is_found = self.results.open == 0
+                    || plan.is_ended_by(self.results.witnessed, monitor.settings);
                 if let end @ Some(_) = is_found
                     .then_some(End::Found)
                     .or(visit.limit)
@@ -486,8 +484,9 @@ impl Closure<'_> {
     fn confirm(&mut self, suspected: Mask, last: Round) -> Result<(), Declined> {
         if suspected != 0 {
             self.with_true_numbers(suspected, last)?;
-            let why =
-                format!("Some round may decide it, but no real run was found up to round {last}.");
+            let why = format!(
+                "Some round may decide it, but a search of at most {last} rounds found no run."
+            );
             self.results
                 .decide(suspected & self.results.open, &Finding::Open(why, None));
         }

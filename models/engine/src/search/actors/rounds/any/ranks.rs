@@ -23,6 +23,9 @@ pub const NOW: Round = 1_000_000;
 /// The orders of two values' rounds multiply, so one value may mention only this many.
 const ROUNDS_MAX: usize = 8;
 
+/// The widest gap that a test uses.
+const WIDE: Round = 1 << 20;
+
 pub fn grid(count: usize) -> Rounds {
     (1..=count as Round).map(|it| it * GAP).collect()
 }
@@ -201,7 +204,8 @@ impl Ranks {
     }
 
     /// Other numbers for `count` ranked rounds. Each gap takes each width from 1 to the period plus 1,
-    /// while the other gaps stay wide. If `is_high`, that gap begins just below 2³².
+    /// while the other gaps stay wide. If `is_high`, that gap begins just below 2³². Then all gaps are 1,
+    /// and then all are very wide.
     pub fn numberings(&self, count: usize, is_high: bool) -> Vec<Rounds> {
         let edge = if is_high {
             u32::MAX.into()
@@ -218,8 +222,15 @@ impl Ranks {
             };
             (0..count as Round).map(number).collect()
         };
-        gaps.cartesian_product(1..=self.hint.settings.period + 1)
+        let widths = 1..=self.hint.settings.period + 1;
+        let even = [(1, 1), (edge - 1, 1), (WIDE, WIDE)]
+            .into_iter()
+            .filter(|_| count > 1);
+        let even =
+            even.map(|(first, width)| (0..count as Round).map(|at| first + at * width).collect());
+        gaps.cartesian_product(widths)
             .map(numbering)
+            .chain(even)
             .collect()
     }
 }
