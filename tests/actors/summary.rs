@@ -138,3 +138,15 @@ fn json_has_the_lines_of_the_table_and_begins_with_one_of_each_model() {
     }
     assert_eq!(BTreeSet::from_iter(lines), expected);
 }
+
+#[test]
+fn the_readme_has_the_counterexample_of_its_bug() {
+    let (_, rest) = include_str!("../../README.md")
+        .split_once("```text\n")
+        .unwrap();
+    let printed = crate::run("check raft --mutant votes-twice").1;
+    let mut lines = printed.lines();
+    for line in rest.lines().take_while(|it| *it != "```") {
+        assert!(lines.any(|it| it == line), "{line:?} is not in:\n{printed}");
+    }
+}

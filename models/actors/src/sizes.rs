@@ -32,6 +32,8 @@ pub const RAFT: Sizes = [
         "--rounds --early-timers",
         "--rounds --terms=3",
         "--rounds --terms=4 --commands=0 --single-entries",
+        "--any-terms --entries=2 --early-timers",
+        "--any-terms --entries=3",
     ],
 ];
 pub const DEPLOYED: &str = "--deployed --commands=0";
