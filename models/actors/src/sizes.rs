@@ -33,6 +33,7 @@ pub const RAFT: Sizes = [
         "--rounds --terms=3",
         "--rounds --terms=4 --commands=0 --single-entries",
         "--any-terms --entries=2 --early-timers",
+        "--any-terms --entries=2 --deployed",
         "--any-terms --entries=3",
     ],
 ];
