@@ -3,12 +3,13 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use clap::{Args, ValueEnum};
+use clap::Args;
 use quorate::protocol::Protocol;
 use quorate_checker::CheckableActor;
 use serde::Serialize;
 
 use crate::Check;
+pub use crate::adapter::disk::LostWrites;
 use crate::adapter::{MessageOf, Node, disk};
 
 /// The flags that add faults.
@@ -23,18 +24,6 @@ pub struct Faults {
     #[arg(long, value_name = "SERVER", value_parser = clap::value_parser!(u8).range(1..))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deaf: Option<u8>,
-}
-
-/// The writes that can be unsynced at a crash.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum LostWrites {
-    /// Every write
-    All,
-    /// Those that no message waits for: a forced write is synced at once, unless its step has
-    /// already sent a message
-    Lazy,
 }
 
 impl Faults {

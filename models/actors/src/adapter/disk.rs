@@ -7,18 +7,31 @@ use std::borrow::Cow;
 use std::fmt::{self, Debug};
 use std::time::Duration;
 
+use clap::ValueEnum;
 use derive_where::derive_where;
 use quorate::protocol::{Driver, HoldBack, Input, Protocol};
 use quorate_checker::Host;
+use serde::Serialize;
 use stateright::actor::{ActorModelAction, Command, Out};
 
 use super::code::Stepped;
 use super::{MessageOf, Node};
-use crate::faults::LostWrites;
 
 const SYNC: &str = "sync";
 
 type Action<P> = ActorModelAction<MessageOf<P>, <P as Protocol>::Timer, ()>;
+
+/// The writes that can be unsynced at a crash.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum LostWrites {
+    /// Every write
+    All,
+    /// Those that no message waits for: a forced write is synced at once, unless its step has
+    /// already sent a message
+    Lazy,
+}
 
 #[derive_where(Clone, Default, Hash, PartialEq)]
 pub struct Disk<P: Protocol> {

@@ -4,12 +4,12 @@
 //! and print as the typed values do, so both models have the same runs and the same reports. Only
 //! the conversions in this folder are compiled for each model.
 
+use std::any::Any;
 use std::borrow::Cow;
 use std::sync::Arc;
 
 use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState, Envelope, Id, Out};
 
-use super::model::scopes::Split;
 use super::model::types::{self, CheckableActor, History, Wrapper};
 use super::model::{self, PartialSynchrony};
 use crate::search::erased::{ErasedState, Key};
@@ -167,7 +167,8 @@ impl Actor for ErasedActor {
     }
 }
 
-pub fn split(state: &ActorsState) -> Split<'_> {
+/// The actors' states and the history.
+pub fn split(state: &ActorsState) -> (Vec<&dyn Any>, &dyn Any) {
     let states = state.actor_states.iter().map(|it| it.as_any());
     (states.collect(), state.history.as_any())
 }

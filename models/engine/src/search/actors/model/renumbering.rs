@@ -4,10 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
 
-use itertools::Itertools;
-
 use super::renaming::Renaming;
-use super::scopes::{Invariant, Round};
 use super::types::{CheckableActor, History};
 use crate::search::actors::erased::{ErasedActor, erased_renaming};
 use crate::search::erased::ErasedState;
@@ -40,13 +37,13 @@ impl AnyRounds {
 /// A renumbering of rounds, which preserves their order and maps 0 to itself.
 #[derive(Debug, Default)]
 pub struct RoundMap {
-    pub(crate) pairs: Vec<(Round, Round)>,
+    pub(crate) pairs: Vec<(u64, u64)>,
     /// Whether to empty each [`PerRound`].
     pub(crate) forgets: bool,
     /// The rounds that the map has been applied to.
-    pub(crate) seen: RefCell<Vec<Round>>,
+    pub(crate) seen: RefCell<Vec<u64>>,
     /// Those of them that a [`PerRound`] has facts about.
-    pub(crate) of_facts: RefCell<Vec<Round>>,
+    pub(crate) of_facts: RefCell<Vec<u64>>,
 }
 
 impl RoundMap {
@@ -59,12 +56,12 @@ impl RoundMap {
 
 /// A part of a history that keeps facts for each round, such as its leaders.
 ///
-/// Only [`Invariant::each_round`] can read the facts, and only those of one round at a time. A search
+/// Only `Invariant::each_round` can read the facts, and only those of one round at a time. A search
 /// for any number of rounds can therefore forget the facts of finished rounds. That search assumes
 /// that no property reads them by other means, such as `==` or `Debug`.
 #[derive_where::derive_where(Default)]
 #[derive(Clone, Eq, Hash, PartialEq)]
-pub struct PerRound<T>(BTreeSet<(Round, T)>);
+pub struct PerRound<T>(pub(super) BTreeSet<(u64, T)>);
 
 impl<T: Clone + Ord> PerRound<T> {
     /// Adds a fact, which mentions no round itself. `round` must be the round in which the step
@@ -91,20 +88,6 @@ impl<T: Clone + Ord> PerRound<T> {
 impl<T: Debug> Debug for PerRound<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
-    }
-}
-
-impl<S: 'static, H: 'static> Invariant<S, H> {
-    /// Adds a condition on the facts of each round that has any. `part` selects them in the history.
-    pub fn each_round<T: 'static>(
-        self,
-        part: fn(&H) -> &PerRound<T>,
-        holds: impl Fn(&[&T]) -> bool + Send + Sync + 'static,
-    ) -> Self {
-        self.history(move |history| {
-            let rounds = part(history).0.iter().chunk_by(|it| it.0);
-            (rounds.into_iter()).all(|(_, facts)| holds(&facts.map(|it| &it.1).collect_vec()))
-        })
     }
 }
 

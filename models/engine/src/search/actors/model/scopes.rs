@@ -9,7 +9,7 @@ use std::sync::Arc;
 use itertools::Itertools;
 use stateright::Model;
 
-use super::renumbering::Renumbering;
+use super::renumbering::{PerRound, Renumbering};
 use crate::properties::Property;
 use crate::search::erased::ErasedState;
 
@@ -107,6 +107,18 @@ impl<S: 'static, H: 'static> Invariant<S, H> {
     pub fn history(mut self, holds: impl Fn(&H) -> bool + Send + Sync + 'static) -> Self {
         self.0.push(Clause::History(reader(move |it| !holds(it))));
         self
+    }
+
+    /// Adds a condition on the facts of each round that has any. `part` selects them in the history.
+    pub fn each_round<T: 'static>(
+        self,
+        part: fn(&H) -> &PerRound<T>,
+        holds: impl Fn(&[&T]) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.history(move |history| {
+            let rounds = part(history).0.iter().chunk_by(|it| it.0);
+            (rounds.into_iter()).all(|(_, facts)| holds(&facts.map(|it| &it.1).collect_vec()))
+        })
     }
 
     /// Requires `holds(view(state), history)` for every actor's state.
