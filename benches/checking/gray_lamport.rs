@@ -113,6 +113,15 @@ impl Model for TwoPhase {
         }
         Some(next)
     }
+
+    fn properties(&self) -> Vec<stateright::Property<Self>> {
+        vec![stateright::Property::always("consistent", consistent)]
+    }
+}
+
+fn consistent(_: &TwoPhase, state: &State) -> bool {
+    let has = |wanted| state.resource_managers.contains(&wanted);
+    !(has(ResourceManager::Committed) && has(ResourceManager::Aborted))
 }
 
 /// Nobody commits what another aborts; both outcomes happen; and all decide some time.
@@ -120,10 +129,6 @@ pub fn claims() -> Vec<Property<TwoPhase>> {
     fn all(state: &State, wanted: ResourceManager) -> bool {
         state.resource_managers.iter().all(|&rm| rm == wanted)
     }
-    let consistent = |_: &TwoPhase, state: &State| {
-        let has = |wanted| state.resource_managers.contains(&wanted);
-        !(has(ResourceManager::Committed) && has(ResourceManager::Aborted))
-    };
     let decided = |_: &TwoPhase, state: &State| {
         let undecided = [ResourceManager::Working, ResourceManager::Prepared];
         let mut all = state.resource_managers.iter();

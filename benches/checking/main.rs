@@ -9,6 +9,7 @@
 //!
 //! One group compares the full search, subsumption and Stateright on one instance of Raft, one
 //! compares the two searches for liveness, and two compare the searches of an `ActorModel`.
+//! The group `switch` compares `quorate()` with `checker()`.
 //!
 //! All searches share one allocator: the system's.
 
@@ -35,7 +36,7 @@ use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{no_flags, parsed_flags};
 use quorate_checker::report::{Engine, Outcome};
 use quorate_checker::{
-    Claimed, Condition, Exploration, Fairness, Options, Property, Search, Settings,
+    Claimed, Condition, Exploration, Fairness, Options, Property, Quorate, Search, Settings,
     StaterightSearch, check_with_stateright, explore,
 };
 use quorate_models::atomic_commit::actor_model::{Actors, actor_model};
@@ -43,7 +44,7 @@ use quorate_models::framework::{Framework, RequestOrder};
 use quorate_models::two_phase_commit::parameters::{Parameters, instances};
 use quorate_models::two_phase_commit::{self as model_of, Model};
 use quorate_models::{catalogue, system};
-use stateright::Model as StaterightModel;
+use stateright::{Checker, Model as StaterightModel};
 
 mod actors;
 mod gray_lamport;
@@ -303,6 +304,31 @@ fn liveness(criterion: &mut Criterion) {
     group.finish();
 }
 
+/// A plain model whose states live on the heap, as a Stateright user's test checks it.
+fn switch(criterion: &mut Criterion) {
+    const MODEL: TwoPhase = TwoPhase {
+        resource_managers: 7,
+    };
+    fn states(checker: impl Checker<TwoPhase>) -> usize {
+        checker.join().unique_state_count()
+    }
+    let mut group = group(criterion, "switch");
+    for threads in [1, 2] {
+        let mut bench = |name: &str, search: &dyn Fn() -> usize| {
+            group.bench_function(BenchmarkId::new(name, threads), |bencher| {
+                bencher.iter(|| assert_eq!(search(), 296_448));
+            });
+        };
+        let ours = || MODEL.quorate().threads(threads);
+        bench("checker", &|| {
+            states(MODEL.checker().threads(threads).spawn_bfs())
+        });
+        bench("quorate", &|| states(ours().spawn_bfs()));
+        bench("compare_all", &|| states(ours().compare_all().spawn_bfs()));
+    }
+    group.finish();
+}
+
 fn actor_model_of_a_user(criterion: &mut Criterion) {
     let (mut group, mut states) = (group(criterion, "paxos register"), None);
     for (name, search) in actors::SEARCHES {
@@ -350,6 +376,7 @@ criterion_group!(
     large,
     subsumption,
     liveness,
+    switch,
     actor_model_of_a_user,
     raft_actors
 );

@@ -77,6 +77,7 @@ fn before(it: ModelCheck<Scripts>, call: &str) -> Option<ModelCheck<Scripts>> {
             with(Condition::always(|_: &Scripts, it| it.network.len() < 2)).ignore_network()
         }
         "deadlock_free" => it.deadlock_free(|_, _| false),
+        "stays_reachable" => it.stays_reachable("demand", |_, it| *it.actor_states[1] == 1),
         "heads" => it.leads_to(GOAL, |_, _| true, |_, it| *it.actor_states[2] == 1),
         "fairness" => it.fairness(heads()),
         "with_strong_fairness" => it.with_strong_fairness(),
@@ -200,6 +201,7 @@ fn cell(search: &str, [_, case, status, effect, names]: [&str; 5]) -> char {
         }
         _ if has_effect && (status == "*" || status == own.to_string()) => 'H',
         2 | 3 => 'R',
+        101 if text.contains("cannot check that") => 'R',
         _ => {
             println!("{search} {case} exits with {own}:\n{text}");
             '?'

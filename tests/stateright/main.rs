@@ -33,6 +33,7 @@ mod settling_random;
 mod stuck_transfer;
 mod stuttering;
 mod subsumption;
+mod switch;
 mod symmetry;
 mod synchrony;
 mod tabled;

@@ -71,6 +71,7 @@
 //! | safety | *always*, *every step* | no reachable state or step violates it |
 //! | reachability | *sometimes*, *some step* | some run reaches it; the witness is a shortest one |
 //! | liveness | *eventually*, *leads to*, *infinitely often*, *eventually always* | every fair run satisfies it |
+//! | possibility | *stays reachable* | some run from each reachable state reaches the goal |
 //!
 //! * **Fairness** has TLA+'s meaning (see [`Fairness`]). An assumption applies to a set of actions,
 //!   which counts as enabled if one of the actions leads to a *different* state.
@@ -125,6 +126,8 @@ pub use properties::{
     Answer, Checkable, Claimed, ClassOf, Condition, End, Exploration, Fairness, Memory, OnCase,
     OnState, OnStep, Panic, Progress, Property, Run, Strength, Verdict,
 };
+#[doc(inline)]
+pub use quorate_engine::{Quorate, QuorateBuilder, QuorateChecker};
 pub use reports::samples::{Distribution, Observation, SampleReport, Sampling};
 pub use reports::{presentation, report, shown, svg, tours, words};
 #[doc(inline)]

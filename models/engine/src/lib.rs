@@ -1,5 +1,7 @@
 //! The searches of Quorate's model checker, for any [`stateright::Model`].
 //!
+//! In a Stateright test, import [`Quorate`] and replace `checker()` by `quorate()`.
+//!
 //! [`check()`] decides a model's properties. Unlike Stateright, it refutes an `eventually` property
 //! by a run that ends in a cycle:
 //!
@@ -55,7 +57,7 @@ pub use stateright;
 
 #[doc(inline)]
 pub use {
-    check::check,
+    check::{Quorate, QuorateBuilder, QuorateChecker, check},
     properties::validate::validate,
     properties::{
         Answer, Checkable, Claimed, ClassOf, Condition, End, Exploration, Fairness, Memory, OnCase,

@@ -178,13 +178,7 @@ impl<M: Checkable> ModelCheck<M> {
             !self.is_phased,
             "add {name:?} before the call of `partial_synchrony`"
         );
-        let is_new = self
-            .check
-            .properties
-            .iter()
-            .all(|p| p.name != property.name);
-        assert!(is_new, "two properties are named {:?}", property.name);
-        self.check.properties.push(property);
+        self.check.add(property);
         self
     }
 
@@ -207,6 +201,21 @@ impl<M: Checkable> ModelCheck<M> {
             move |model, state, _| goal(model, state),
         );
         self.property(Property::holds(name, condition))
+    }
+
+    /// Adds the property that [some run](Condition::stays_reachable) from each reachable state
+    /// reaches `goal`.
+    ///
+    /// # Panics
+    ///
+    /// If another property has the same name. A later call of `partial_synchrony` also panics.
+    #[track_caller]
+    pub fn stays_reachable(
+        self,
+        name: &'static str,
+        goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.property(Property::holds(name, Condition::stays_reachable(goal)))
     }
 
     /// Adds the invariant "no deadlock": each state satisfies `is_final` or has a step to another

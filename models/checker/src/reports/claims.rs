@@ -3,7 +3,9 @@
 use serde::Serialize;
 use stateright::Model;
 
-use crate::properties::validate::{Treated, steps, treated, validate};
+use crate::properties::validate::{
+    OUTLOOK_MAX, Outlook, Treated, outlook, steps, treated, validate,
+};
 use crate::properties::{Claimed, Condition, OnStep, Property, Run, Strength};
 
 /// The status of a property at one state of a run.
@@ -55,6 +57,7 @@ where
     let of_claims = claimed.properties.iter().map(|claim| {
         let mut along = of_claim(&claimed.model, claim, run);
         let is_refuted = claim.condition.is_liveness()
+            && !claim.condition.is_stays_reachable()
             && run.cycle.is_some()
             && validate(&claimed.model, claim, &claimed.fairness, run).is_ok();
         if let (true, Some(begins)) = (is_refuted, run.cycle) {
@@ -80,7 +83,7 @@ fn never<M: Model>(condition: &Condition<M>) -> &'static str {
 }
 
 /// The status of one property at each state of the run.
-fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here> {
+fn of_claim<M: Model<State: PartialEq>>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here> {
     let states: Vec<&M::State> = run.states().collect();
     let of_states = |of_state: &dyn Fn(usize, &M::State) -> Here| {
         let states = states.iter().enumerate();
@@ -121,6 +124,18 @@ fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here>
                 None => Here::new(Standing::Pending, "not true yet"),
             })
         }
+        it if it.is_stays_reachable() => of_states(&|_, state| match outlook(model, it, state) {
+            Outlook::Goal(0) => Here::new(Standing::Met, "the goal holds here"),
+            Outlook::Goal(1) => Here::new(Standing::Holds, "the goal is 1 step away"),
+            Outlook::Goal(far) => {
+                Here::new(Standing::Holds, format!("the goal is {far} steps away"))
+            }
+            Outlook::Lost => Here::new(Standing::Violated, "no run from here reaches the goal"),
+            Outlook::Unknown => {
+                let words = format!("no goal was found among up to {OUTLOOK_MAX} nearest states");
+                Here::new(Standing::Pending, words)
+            }
+        }),
         Condition::LeadsTo {
             cases,
             trigger,

@@ -44,6 +44,9 @@ pub(super) fn of<M: Model>(
         Condition::Eventually(_) => "The goal is never reached".to_owned(),
         Condition::EventuallyAlways(_) => "The goal is false infinitely often".to_owned(),
         Condition::InfinitelyOften(_) => "The goal is never reached again".to_owned(),
+        _ if condition.is_stays_reachable() => {
+            return vec!["No run from the last state reaches the goal.".to_owned()];
+        }
         Condition::LeadsTo { cases, .. } => {
             let pending = (0..*cases).filter_map(|case| {
                 let open = (0..states.len()).rev().take_while(|at| !is_goal(*at, case));

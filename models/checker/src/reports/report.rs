@@ -24,6 +24,7 @@ pub(crate) fn is_liveness(kind: &str) -> bool {
         "leads to",
         "infinitely often",
         "eventually always",
+        "stays reachable",
     ]
     .contains(&kind)
 }
@@ -155,7 +156,8 @@ pub struct PropertyReport {
     /// The property's name.
     pub name: &'static str,
     /// One of "always", "sometimes", "every step", "some step", "eventually", "leads to",
-    /// "infinitely often", "eventually always", or "reduction" (a reduction's soundness check).
+    /// "infinitely often", "eventually always", "stays reachable", or "reduction" (a reduction's
+    /// soundness check).
     pub kind: &'static str,
     /// Whether the property was expected to hold.
     pub expected: bool,

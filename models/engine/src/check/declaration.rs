@@ -72,6 +72,14 @@ impl<M: Checkable> Declaration<M> {
         }
     }
 
+    /// Adds a property, or panics if another has the same name.
+    #[track_caller]
+    pub fn add(&mut self, property: Property<M>) {
+        let is_new = self.properties.iter().all(|it| it.name != property.name);
+        assert!(is_new, "two properties are named {:?}", property.name);
+        self.properties.push(property);
+    }
+
     pub fn erase(&self) -> Check {
         let mut check = (self.erase)(self);
         (check.scopes, check.default_strength) = (self.scopes.clone(), self.default_strength);
@@ -126,7 +134,7 @@ impl<M: Checkable> Declaration<M> {
     }
 
     /// Returns the fairness assumptions that the properties need.
-    fn assumptions(&self) -> Vec<Fairness<M>> {
+    pub(super) fn assumptions(&self) -> Vec<Fairness<M>> {
         if !self.properties.iter().any(|p| p.condition.is_liveness()) {
             return Vec::new();
         }
@@ -190,6 +198,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
 
     /// Moves the properties and the fairness assumptions into a partially synchronous model.
     pub fn partial_synchrony(self) -> Declaration<PartialSynchrony<A, C, H>> {
+        (self.properties.iter()).for_each(|it| it.refuse_stays_reachable("`partial_synchrony`"));
         let mut new = Declaration::erased_by(Arc::new(self.phased()), |it| {
             let fairness = it
                 .fairness

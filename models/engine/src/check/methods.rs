@@ -61,7 +61,13 @@ impl Method {
         {
             return vec![only];
         }
-        let reduces = settings.search != Search::Full && !check.is_timed_from_start();
+        let (properties, _) = selected(check.claimed.parts(), &check.names(settings));
+        // A goal that stays reachable with more messages need not stay reachable with fewer.
+        let reduces = settings.search != Search::Full
+            && !check.is_timed_from_start()
+            && !properties
+                .iter()
+                .any(|it| it.condition.is_stays_reachable());
         let all = [
             (Self::Rounds, reduces && check.outside_rounds.is_some()),
             (Self::Subsumption, reduces),

@@ -5,6 +5,8 @@
 //! | `declaration` | collects the typed model and its properties, and erases them into a [`Check`] |
 //! | `methods` | chooses a search, says what it covers, and runs it |
 //! | `verdicts` | turns the search's result into the final verdicts |
+//!
+//! `switch` runs a declaration's full search behind Stateright's `Checker`.
 
 use std::sync::Arc;
 
@@ -21,6 +23,7 @@ mod declaration;
 mod fairness;
 mod methods;
 mod stop;
+mod switch;
 mod symmetry;
 mod verdicts;
 
@@ -28,6 +31,7 @@ pub use declaration::Declaration;
 pub use fairness::Actors;
 pub use methods::{Coverage, Method, NO_PROTOCOL};
 pub use stop::Stop;
+pub use switch::{Quorate, QuorateBuilder, QuorateChecker};
 pub use verdicts::Checked;
 
 /// The name under which a report lists `safety_after_stabilisation` as unchecked.

@@ -1,6 +1,8 @@
 //! Makes the final verdicts. A search reports what it has found or not found, and these rules
 //! decide what that proves. Reports only add words.
 
+use std::io::{Write, stderr};
+
 use stateright::Model;
 
 use super::Task;
@@ -47,6 +49,18 @@ pub(super) fn conclude(task: &Task<'_>, method: Method, result: Reduced<ErasedMo
         checked.apply_restrictions(task);
     }
     checked
+}
+
+/// Writes to standard error directly, because a test harness discards `eprintln!` if the test passes.
+pub(super) fn note(text: &str) {
+    let _ = writeln!(stderr(), "note: {text}");
+}
+
+pub(super) fn note_initial_goal(property: &str) {
+    note(&format!(
+        "{property:?} tests nothing, because its goal holds as soon as a run begins. \
+         Did you mean `eventually_always` or `leads_to`?"
+    ));
 }
 
 fn leave_undecided(verdict: &mut Verdict<ErasedModel>) {
@@ -114,8 +128,12 @@ impl Checked {
         {
             let kind =
                 (task.check.declared_kind(property.name)).unwrap_or(property.condition.kind());
-            *is_vacuous &= property.name != SYMMETRIC
-                && (kind != "eventually" || self.found.progress.unique == 0);
+            let holds_initially = kind == "eventually" && self.found.progress.unique > 0;
+            // Under a depth bound of 0, no state is examined, so every goal looks vacuous.
+            if *is_vacuous && holds_initially && task.settings.depth_max > 0 {
+                note_initial_goal(property.name);
+            }
+            *is_vacuous &= property.name != SYMMETRIC && !holds_initially;
         }
     }
 

@@ -19,6 +19,10 @@ pub const SYMMETRIC: &str =
 /// result. The checker cannot replay the runs of a model that violates this property.
 pub const DETERMINISTIC: &str = "each step has one result";
 
+/// The number of cases that marks a `LeadsTo` as [`Condition::stays_reachable`]. No search could
+/// check so many real cases. The mark survives each conversion of a property to another model.
+const STAYS_REACHABLE: usize = usize::MAX;
+
 /// A predicate over states.
 pub type OnState<M> = Arc<dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync>;
 /// A predicate over steps: state, action, next state.
@@ -126,6 +130,23 @@ impl<M: Model> Condition<M> {
         Self::EventuallyAlways(Arc::new(goal))
     }
 
+    /// From every reachable state, some run reaches `goal` (CTL: `AG EF P`). Fairness has no effect.
+    /// A counterexample is a shortest run to a state from which no run reaches the goal.
+    ///
+    /// This condition counts as liveness, because it needs the whole graph. The searches of a
+    /// `System` and of a partially synchronous model refuse it.
+    ///
+    /// It has no variant of its own: the result is a `LeadsTo` with `usize::MAX` cases.
+    pub fn stays_reachable(goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
+        let goal = move |model: &M, state: &M::State, _| goal(model, state);
+        Self::leads_to(STAYS_REACHABLE, |_, _, _| true, goal)
+    }
+
+    /// Whether [`stays_reachable`](Self::stays_reachable) has made this condition.
+    pub fn is_stays_reachable(&self) -> bool {
+        matches!(self, Self::LeadsTo { cases, .. } if *cases == STAYS_REACHABLE)
+    }
+
     /// The name of this kind of condition in reports, such as "leads to".
     pub fn kind(&self) -> &'static str {
         match self {
@@ -134,6 +155,7 @@ impl<M: Model> Condition<M> {
             Condition::EveryStep(_) => "every step",
             Condition::SomeStep(_) => "some step",
             Condition::Eventually(_) => "eventually",
+            _ if self.is_stays_reachable() => "stays reachable",
             Condition::LeadsTo { .. } => "leads to",
             Condition::InfinitelyOften(_) => "infinitely often",
             Condition::EventuallyAlways(_) => "eventually always",
@@ -188,7 +210,7 @@ impl<M: Model> Condition<M> {
     /// The number of trigger/goal pairs of a leads-to condition, or 1 for any other condition.
     pub(crate) fn cases(&self) -> usize {
         match *self {
-            Condition::LeadsTo { cases, .. } => cases,
+            Condition::LeadsTo { cases, .. } if cases != STAYS_REACHABLE => cases,
             _ => 1,
         }
     }
@@ -315,6 +337,16 @@ impl<M: Model> Property<M> {
             expected: self.expected,
             bound: self.bound.as_ref().map(on_state),
         }
+    }
+
+    /// Panics if the condition is [`Condition::stays_reachable`], which `search` cannot decide.
+    #[doc(hidden)]
+    pub fn refuse_stays_reachable(&self, search: &str) {
+        assert!(
+            !self.condition.is_stays_reachable(),
+            "{search} cannot check that {:?} stays reachable: use the full search of a plain model",
+            self.name
+        );
     }
 
     /// Sets [`bound`](Self::bound): the states in which a bound of the model disables a step.

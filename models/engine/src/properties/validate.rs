@@ -16,7 +16,8 @@ type ClassName = (usize, u64);
 /// Checks that `model` allows `run`, and that `run` is an example or counterexample of `property`.
 ///
 /// For a step property, the last action may be one for which `next_state` returns `None`. Such an
-/// action counts as a stuttering step.
+/// action counts as a stuttering step. For [`Condition::stays_reachable`], only the 256 states
+/// nearest to the run's end are checked for the goal.
 ///
 /// # Errors
 ///
@@ -52,6 +53,7 @@ where
         Condition::SomeStep(condition) => steps(run)
             .last()
             .is_some_and(|(from, action, to)| condition(model, from, action, to)),
+        it if it.is_stays_reachable() => !matches!(outlook(model, it, last), Outlook::Goal(_)),
         Condition::Eventually(_)
         | Condition::LeadsTo { .. }
         | Condition::InfinitelyOften(_)
@@ -61,6 +63,46 @@ where
         true => Ok(()),
         false => Err("the run does not end in an example or a violation".into()),
     }
+}
+
+/// How many states [`outlook`] examines. Its time is quadratic, because it uses no hashes.
+pub const OUTLOOK_MAX: usize = 256;
+
+/// Whether a goal can be reached from a state.
+#[derive(Clone, Copy, Debug)]
+pub enum Outlook {
+    /// The nearest goal is this many steps away.
+    Goal(usize),
+    Lost,
+    /// The search stopped at the model's boundary or at [`OUTLOOK_MAX`].
+    Unknown,
+}
+
+/// Searches breadth-first from `state` for the goal of `condition`.
+pub fn outlook<M: Model<State: PartialEq>>(
+    model: &M,
+    condition: &Condition<M>,
+    state: &M::State,
+) -> Outlook {
+    let (mut seen, mut without_goal) = (Vec::<(M::State, usize)>::new(), Outlook::Lost);
+    for at in 0..OUTLOOK_MAX {
+        let (from, steps) = match at.checked_sub(1).map(|it| seen.get(it)) {
+            None => (state, 0),
+            Some(Some((from, steps))) => (from, *steps),
+            Some(None) => return without_goal,
+        };
+        if condition.is_goal(model, from, 0) {
+            return Outlook::Goal(steps);
+        }
+        for next in model.next_states(from) {
+            if !model.within_boundary(&next) || seen.len() == OUTLOOK_MAX {
+                without_goal = Outlook::Unknown;
+            } else if seen.iter().all(|it| it.0 != next) {
+                seen.push((next, steps + 1));
+            }
+        }
+    }
+    Outlook::Unknown
 }
 
 /// Finds a stuttering step that is an example or a counterexample of `property`. An action stutters

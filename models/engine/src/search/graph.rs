@@ -150,9 +150,45 @@ impl Graph {
         })
     }
 
+    /// Lists the predecessors of each state, in linear time.
+    pub fn reversed(&self) -> Predecessors {
+        let steps = || {
+            let from = |source| self.steps_of(source).map(move |it| (source, it.target));
+            let all = (0..self.states() as Number).flat_map(from);
+            all.filter(|(_, target)| *target != OUTSIDE)
+        };
+        let mut firsts = vec![0; self.states() + 1];
+        steps().for_each(|(_, target)| firsts[target as usize] += 1);
+        (1..firsts.len()).for_each(|at| firsts[at] += firsts[at - 1]);
+        // Each entry now marks the end of its list. Filling the list backwards moves it to the start.
+        let mut sources = vec![0; firsts[self.states()] as usize];
+        for (source, target) in steps() {
+            firsts[target as usize] -= 1;
+            sources[firsts[target as usize] as usize] = source;
+        }
+        Predecessors { firsts, sources }
+    }
+
     /// The bytes allocated for the states and for the steps.
     pub fn bytes(&self) -> (usize, usize) {
         (self.first_steps.bytes(), self.steps.bytes())
+    }
+}
+
+/// The steps of a [`Graph`], indexed by their targets.
+pub struct Predecessors {
+    firsts: Vec<u32>,
+    sources: Vec<Number>,
+}
+
+impl Predecessors {
+    pub fn of(&self, state: Number) -> &[Number] {
+        let state = state as usize;
+        &self.sources[self.firsts[state] as usize..self.firsts[state + 1] as usize]
+    }
+
+    pub fn bytes(&self) -> usize {
+        size_of_val(&self.firsts[..]) + size_of_val(&self.sources[..])
     }
 }
 

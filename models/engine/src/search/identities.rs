@@ -3,7 +3,7 @@
 use std::any::type_name;
 use std::hash::Hash;
 use std::io::{Write, stderr};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Once, OnceLock};
 
 use super::distinct::Distinct;
@@ -13,6 +13,10 @@ use super::{FingerprintBits, Settings};
 
 /// How many states [`Comparison::FirstStates`] compares with `==`.
 const FIRST_STATES: usize = 1 << 14;
+/// [`Comparison::Sampled`] compares this many first states.
+const SAMPLED_FIRST: usize = 1 << 12;
+/// It then compares the states that have one hash in this many.
+const SAMPLED_ONE_IN: u64 = 32;
 /// [`Comparison::WhileMemoryLasts`] may use `1 / MEMORY_DIVISOR` of the memory limit.
 const MEMORY_DIVISOR: usize = 4;
 /// If more states than this share one hash, `Hash` probably omits a field.
@@ -27,12 +31,19 @@ pub enum Comparison {
     Never,
     FirstStates,
     WhileMemoryLasts,
+    Always,
+    /// Identifies states by their hashes, and tests a sample of them for collisions. Colliding
+    /// states have one hash, so the sample has either all of them or none. A collision sets
+    /// `Settings::doubts_hash`.
+    Sampled,
 }
 
 /// Assigns fingerprints to states. A fingerprint is normally the state's hash. If `==` shows that
 /// two states with the same hash differ, they get different fingerprints.
-pub struct Identities<S> {
+pub struct Identities<'a, S> {
+    /// Copies of the states. Sharing them with the frontier costs more than it saves.
     states: Distinct<S>,
+    doubts_hash: Option<&'a AtomicBool>,
     bits: FingerprintBits,
     comparison: Comparison,
     count: AtomicUsize,
@@ -43,11 +54,12 @@ pub struct Identities<S> {
     warning: Once,
 }
 
-impl<S: Clone + Hash + PartialEq> Identities<S> {
-    pub fn new(settings: &Settings<'_>) -> Self {
+impl<'a, S: Clone + Hash + PartialEq> Identities<'a, S> {
+    pub fn new(settings: &Settings<'a>) -> Self {
         let bits = settings.options.fingerprint_bits;
         Self {
             states: Distinct::new(bits),
+            doubts_hash: settings.doubts_hash,
             bits,
             comparison: settings.comparison,
             count: AtomicUsize::new(0),
@@ -56,7 +68,8 @@ impl<S: Clone + Hash + PartialEq> Identities<S> {
                 MEMORY_DIVISOR,
             )),
             trusts_hash: match settings.comparison {
-                Comparison::Never => true.into(),
+                Comparison::Never | Comparison::Sampled => true.into(),
+                Comparison::Always => false.into(),
                 _ if type_name::<S>().contains("::ActorModelState<") => false.into(),
                 _ => OnceLock::new(),
             },
@@ -68,10 +81,27 @@ impl<S: Clone + Hash + PartialEq> Identities<S> {
     pub fn of(&self, state: &S) -> Fingerprint {
         let hash = fingerprint(state, self.bits);
         match self.trusts_hash.get() {
+            Some(true) if matches!(self.comparison, Comparison::Sampled) => {
+                self.sampled(state, hash)
+            }
             Some(true) => hash,
             Some(false) => self.compared(state, hash),
             None => self.on_trial(state, hash),
         }
+    }
+
+    fn sampled(&self, state: &S, hash: Fingerprint) -> Fingerprint {
+        let is_early = self.count.load(Ordering::Relaxed) < SAMPLED_FIRST;
+        if is_early || ((hash >> 64) as u64).is_multiple_of(SAMPLED_ONE_IN) {
+            let identity = self.states.identify(state, hash);
+            if is_early && identity.is_new {
+                self.count.fetch_add(1, Ordering::Relaxed);
+            }
+            if let Some(flag) = self.doubts_hash.filter(|_| identity.rank > 0) {
+                flag.store(true, Ordering::Relaxed);
+            }
+        }
+        hash
     }
 
     fn compared(&self, state: &S, hash: Fingerprint) -> Fingerprint {
@@ -100,7 +130,7 @@ impl<S: Clone + Hash + PartialEq> Identities<S> {
             let count = self.count.fetch_add(1, Ordering::Relaxed);
             let is_over = match self.comparison {
                 Comparison::WhileMemoryLasts => self.memory.is_exceeded(count * size_of::<S>()),
-                Comparison::Never | Comparison::FirstStates => count >= FIRST_STATES,
+                _ => count >= FIRST_STATES,
             };
             if is_over && self.trusts_hash.set(true).is_ok() {
                 self.states.clear();

@@ -10,6 +10,8 @@
 //! | *trigger* leads to *goal* | *trigger* is true | *goal* is false | |
 //! | infinitely often *goal* | every state | *goal* is false | |
 //! | eventually always *goal* | every state | every state | *goal* is false |
+//!
+//! "The goal stays reachable" ignores fairness, and needs only a backward search from the goal.
 
 use std::collections::{HashMap, VecDeque};
 
@@ -35,6 +37,8 @@ pub struct Space<'a> {
     pub classes: &'a [(Strength, usize)],
     /// Whether some step leads to a state that `Model::within_boundary` rejects.
     pub has_boundary: bool,
+    /// See `Settings::ends_at_boundary`.
+    pub ends_at_boundary: bool,
 }
 
 /// A liveness property. Each predicate is given as the set of states that satisfy it. The sets
@@ -54,6 +58,7 @@ pub enum Kind<'a> {
     LeadsTo(&'a BitSet),
     InfinitelyOften,
     EventuallyAlways,
+    StaysReachable,
 }
 
 /// A counterexample to a liveness property: a path from an initial state, and a cycle from the end
@@ -82,6 +87,9 @@ pub enum Finding {
 impl Space<'_> {
     /// Decides a property. Also returns the peak memory use in bytes.
     pub fn decide(&self, property: &LivenessProperty<'_>) -> (Finding, usize) {
+        if matches!(property.kind, Kind::StaysReachable) {
+            return self.decide_reachability(property);
+        }
         let strengths: Vec<Strength> = self.classes.iter().map(|(strength, _)| *strength).collect();
         let mut region = self.region(property);
         let is_vacuous = region.iter().next().is_none();
@@ -102,12 +110,22 @@ impl Space<'_> {
                 property.goal.iter().for_each(|state| states.remove(state));
                 Some(states)
             }
-            Kind::Eventually | Kind::LeadsTo(_) | Kind::InfinitelyOften => None,
+            _ => None,
         };
         let fair = fair_states(self.graph, &strengths, &region, without_goal.as_ref());
         let bytes = fair.bytes_peak;
         if fair.is_empty {
             let finding = match (meets_bound || meets_boundary, is_vacuous) {
+                (true, _) if self.ends_at_boundary && !meets_bound => {
+                    let mut ends = BitSet::new(self.graph.states());
+                    let is_end =
+                        |it: &Number| self.graph.steps_of(*it).all(|it| it.target == OUTSIDE);
+                    region
+                        .iter()
+                        .filter(is_end)
+                        .for_each(|it| _ = ends.insert(it));
+                    Finding::Bound(self.path_to(property, &ends, usize::MAX))
+                }
                 (true, _) => {
                     let bound = property.bound.filter(|_| meets_bound);
                     Finding::Bound(
@@ -143,12 +161,49 @@ impl Space<'_> {
         (Finding::Fails(lasso), bytes.max(self.parents.bytes()))
     }
 
+    /// Decides whether every state has a path to the goal. A counterexample is only a stem.
+    fn decide_reachability(&self, property: &LivenessProperty<'_>) -> (Finding, usize) {
+        let states = 0..self.graph.states() as Number;
+        let (predecessors, mut reaches) = (self.graph.reversed(), BitSet::new(states.len()));
+        // Marks the states that can reach a seed, and returns the shallowest unmarked state.
+        let mut first_without = |is_seed: &dyn Fn(Number) -> bool| {
+            let mut open = Vec::from_iter(states.clone().filter(|it| is_seed(*it)));
+            open.retain(|it| reaches.insert(*it));
+            while let Some(state) = open.pop() {
+                open.extend(
+                    predecessors
+                        .of(state)
+                        .iter()
+                        .filter(|it| reaches.insert(**it)),
+                );
+            }
+            states.clone().find(|it| !reaches.contains(*it))
+        };
+        // The goal may lie beyond such a state.
+        let is_cut = |state| {
+            !self.graph.is_expanded(state)
+                || property.bound.is_some_and(|it| it.contains(state))
+                || self.graph.steps_of(state).any(|it| it.target == OUTSIDE)
+        };
+        let finding = if property.goal.iter().count() == states.len() {
+            Finding::Vacuous
+        } else if first_without(&|it| property.goal.contains(it)).is_none() {
+            Finding::Holds
+        } else {
+            first_without(&is_cut).map_or(Finding::Bound(None), |lost| {
+                let (stem, cycle) = (self.way_from_start(vec![lost]), Vec::new());
+                Finding::Fails(Lasso { stem, cycle })
+            })
+        };
+        (finding, predecessors.bytes())
+    }
+
     fn is_root(&self, property: &LivenessProperty<'_>, state: Number) -> bool {
         self.is_allowed(property, state)
             && match property.kind {
                 Kind::Eventually => (state as usize) < self.levels.get(1).copied().unwrap_or(0),
                 Kind::LeadsTo(trigger) => trigger.contains(state),
-                Kind::InfinitelyOften | Kind::EventuallyAlways => true,
+                Kind::InfinitelyOften | Kind::EventuallyAlways | Kind::StaysReachable => true,
             }
     }
 
@@ -157,7 +212,7 @@ impl Space<'_> {
             Kind::Eventually | Kind::LeadsTo(_) | Kind::InfinitelyOften => {
                 !property.goal.contains(state)
             }
-            Kind::EventuallyAlways => true,
+            Kind::EventuallyAlways | Kind::StaysReachable => true,
         };
         is_allowed && self.graph.is_expanded(state)
     }
@@ -267,6 +322,12 @@ impl Space<'_> {
             at = from.get(at as usize);
             path.push(at);
         }
+        self.way_from_start(path)
+    }
+
+    /// Extends a reversed path back to an initial state, and returns it in forward order.
+    fn way_from_start(&self, mut path: Vec<Number>) -> Vec<Number> {
+        let mut at = *path.last().expect("a way has a state");
         while at as usize >= self.levels[1] {
             at = self.parents.get(at as usize);
             path.push(at);

@@ -11,7 +11,7 @@ use super::fingerprint::{Fingerprint, fingerprint};
 use super::identities::{Comparison, Identities};
 use super::stepper::{Plane, Stepper, Successors, class_of, is_witness, is_witness_step};
 use super::{FingerprintBits, Options, Settings};
-use crate::properties::{Exploration, Fairness, Parts, Property};
+use crate::properties::{Condition, Exploration, Fairness, Parts, Property};
 
 /// Maps a state to a representative of its symmetry class. A class may have several
 /// representatives, although that makes symmetry reduction less effective.
@@ -80,6 +80,7 @@ where
             .clone()
             .map(|it| (it, Distinct::new(FingerprintBits::Bits64))),
         open: Vec::new(),
+        open_steps: Vec::new(),
         actions: Vec::new(),
         candidates: Vec::new(),
     };
@@ -92,9 +93,11 @@ struct ModelStepper<'a, M: Model> {
     model: &'a M,
     properties: &'a [Property<M>],
     fairness: &'a [Fairness<M>],
-    identities: &'a Identities<M::State>,
+    identities: &'a Identities<'a, M::State>,
     symmetry: Option<Symmetry<M::State>>,
     open: Vec<usize>,
+    /// The step properties among `open`.
+    open_steps: Vec<usize>,
     actions: Vec<M::Action>,
     candidates: Vec<Option<M::State>>,
 }
@@ -132,6 +135,11 @@ where
 
     fn look_for(&mut self, properties: &[usize]) {
         self.open = properties.to_vec();
+        self.open_steps = properties.to_vec();
+        self.open_steps.retain(|it| {
+            let condition = &self.properties[*it].condition;
+            matches!(condition, Condition::EveryStep(_) | Condition::SomeStep(_))
+        });
     }
 
     fn fingerprint(&mut self, state: &M::State, _: FingerprintBits) -> Fingerprint {
@@ -165,7 +173,7 @@ where
                 successors.outside(class);
                 continue;
             }
-            for &index in &self.open {
+            for &index in &self.open_steps {
                 if is_witness_step(&self.properties[index], model, (state, &action, &next)) {
                     successors.witness(index, self.identities.of(&next));
                 }

@@ -1,5 +1,6 @@
 //! Defines the settings of a search.
 
+use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
@@ -102,6 +103,16 @@ pub struct Settings<'a> {
     pub(crate) names_nondeterminism: bool,
     #[doc(hidden)]
     pub comparison: Comparison,
+    /// Set if [`Comparison::Sampled`] finds a collision, or cannot replay a run. The search's result
+    /// is then worthless.
+    pub(crate) doubts_hash: Option<&'a AtomicBool>,
+    /// The search stops with `End::Memory` once it has generated this many states.
+    pub(crate) generated_max: usize,
+    /// Whether to stop, given the names of the properties with an example or a counterexample.
+    pub(crate) finishes: Option<Listener<Finishes<'a>>>,
+    /// If true, a liveness property that is undecided because of the model's boundary gets a
+    /// witness if a run can continue only beyond the boundary.
+    pub(crate) ends_at_boundary: bool,
     /// Controls how random walks treat an action for which `Model::next_state` returns `None`. If
     /// true, the action is a stuttering step, and step properties are checked on it.
     pub(crate) judges_stuttering: bool,
@@ -117,6 +128,7 @@ pub struct Settings<'a> {
 }
 
 type Violations<'a> = &'a (dyn Fn(&'static str, bool) + Sync);
+type Finishes<'a> = &'a (dyn Fn(&BTreeSet<&'static str>) -> bool + Sync);
 type Phases<'a> = &'a (dyn Fn(&str) + Sync);
 
 #[derive(Clone, Copy)]
@@ -218,6 +230,10 @@ impl<'a> From<Options<'a>> for Settings<'a> {
             stops_at_growth: false,
             names_nondeterminism: false,
             comparison: Comparison::WhileMemoryLasts,
+            doubts_hash: None,
+            generated_max: usize::MAX,
+            finishes: None,
+            ends_at_boundary: false,
             judges_stuttering: false,
             has_memory_flag: false,
             violations: None,

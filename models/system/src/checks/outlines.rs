@@ -27,6 +27,7 @@ pub(super) fn outlines<M: OfSystem>(
     let step = step.map(|(from, action, to)| (typed(from), system.action(action), typed(&to)));
     let mut outlines = Vec::new();
     for property in properties {
+        property.refuse_stays_reachable("the search of a `System`");
         let name = property.name;
         let purpose = match property.condition {
             Condition::Always(_) | Condition::EveryStep(_) => Some(Purpose::Invariant),

@@ -30,7 +30,7 @@ impl Listed<'_> {
     /// Returns the closest of Stateright's three kinds of property.
     fn expectation(&self) -> &'static str {
         match self.0.kind {
-            "always" | "every step" => "Always",
+            "always" | "every step" | "stays reachable" => "Always",
             "sometimes" | "some step" => "Sometimes",
             _ => "Eventually",
         }
@@ -77,6 +77,7 @@ impl Verdicts<'_> {
             _ if verdict.vacuous => "❓ Holds vacuously",
             ("Sometimes", true) => "✅ Example found",
             ("Sometimes", false) => "⚠️ Example not found",
+            (_, true) if property.kind == "stays reachable" => "✅ The goal stays reachable",
             ("Always", true) => "✅ Safety holds",
             ("Always", false) => "⚠️ Counterexample found",
             (_, true) => "✅ Liveness holds",

@@ -126,6 +126,7 @@ impl Search<'_> {
             parents: &explored.parents,
             classes: &classes,
             has_boundary: matches!(end, End::Boundary(_)),
+            ends_at_boundary: self.settings.ends_at_boundary,
         };
         let properties = self.properties.iter().enumerate();
         let properties = properties.filter(|(_, property)| property.liveness.is_some());
@@ -178,6 +179,7 @@ impl Search<'_> {
             LivenessKind::LeadsTo => Kind::LeadsTo(plane(Plane::Trigger(index, case))?),
             LivenessKind::InfinitelyOften => Kind::InfinitelyOften,
             LivenessKind::EventuallyAlways => Kind::EventuallyAlways,
+            LivenessKind::StaysReachable => Kind::StaysReachable,
         };
         let bound = plane(Plane::Bound(index));
         Some(LivenessProperty { kind, goal, bound })

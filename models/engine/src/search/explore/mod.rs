@@ -19,7 +19,7 @@ use super::monitor::{Monitor, REPORT_EVERY};
 use super::segmented::{BitSet, Segmented};
 use super::stepper::{Fingerprint, Plane, Stepper, Successors};
 use super::visited::{Level, NUMBERS_MAX, Number, Visited};
-use super::{Options, Settings};
+use super::{Listener, Options, Settings};
 use crate::properties::{
     Condition, End, Exploration, Fairness, Progress, Property, SYMMETRIC, Strength,
 };
@@ -118,6 +118,7 @@ enum LivenessKind {
     LeadsTo,
     InfinitelyOften,
     EventuallyAlways,
+    StaysReachable,
 }
 
 impl PropertyMetadata {
@@ -131,6 +132,7 @@ impl PropertyMetadata {
                 | Condition::EveryStep(_)
                 | Condition::SomeStep(_) => None,
                 Condition::Eventually(_) => Some(LivenessKind::Eventually),
+                _ if property.condition.is_stays_reachable() => Some(LivenessKind::StaysReachable),
                 Condition::LeadsTo { .. } => Some(LivenessKind::LeadsTo),
                 Condition::InfinitelyOften(_) => Some(LivenessKind::InfinitelyOften),
                 Condition::EventuallyAlways(_) => Some(LivenessKind::EventuallyAlways),
@@ -363,7 +365,7 @@ impl<'a> Search<'a> {
                     cut => End::Boundary(cut),
                 };
             }
-            if self.settings.stops_when_decided && self.is_decided() {
+            if self.settings.stops_when_decided && self.is_decided() || self.finishes() {
                 return End::Found;
             }
             if self.depth.load(Ordering::Relaxed) > self.settings.depth_max {
@@ -424,6 +426,12 @@ impl<'a> Search<'a> {
         is_over
     }
 
+    fn finishes(&self) -> bool {
+        let all = self.properties.iter().zip(&self.found);
+        let found = all.filter_map(|(it, found)| found.load(Ordering::Relaxed).then_some(it.name));
+        (self.settings.finishes).is_some_and(|Listener(it)| it(&found.collect()))
+    }
+
     /// True if every property has an example or a counterexample.
     ///
     /// The search need not continue just for the built-in property `SYMMETRIC`, which tests the
@@ -480,7 +488,9 @@ impl<'a> Search<'a> {
     fn is_stopped(&self) -> bool {
         let states = self.unique.load(Ordering::Relaxed);
         let limit = self.monitor.limit(states, self.visited.bytes_peak());
-        if let Some(end) = limit.or((states > NUMBERS_MAX / 2).then_some(End::Memory)) {
+        let is_full = states > NUMBERS_MAX / 2
+            || self.generated.load(Ordering::Relaxed) >= self.settings.generated_max;
+        if let Some(end) = limit.or(is_full.then_some(End::Memory)) {
             self.stop(end);
         }
         self.stopped.get().is_some()

@@ -2,6 +2,7 @@
 //! replayed on the model and validated.
 
 use std::hash::Hash;
+use std::sync::atomic::Ordering;
 
 use stateright::Model;
 
@@ -71,7 +72,11 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             let property = self.properties[index].clone();
             if let Some(decision) = &decisions[index] {
                 let lasso = decision.lasso.as_ref();
-                let witness = lasso.map(|lasso| self.replay_lasso(lasso)).transpose()?;
+                let witness = lasso.map(|it| match property.condition.is_stays_reachable() {
+                    true => self.follow_way(&it.stem),
+                    false => self.replay_lasso(it),
+                });
+                let witness = witness.transpose()?;
                 let witness = self.validated(&property, witness)?;
                 let mut verdict =
                     Verdict::new(property, witness, is_exhausted && !decision.is_open);
@@ -177,6 +182,10 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
     ///
     /// If `self.successors` is `None`, or if no nondeterministic step is found.
     fn nondeterministic(&self, Diverged { run, message }: Diverged<M>) -> Vec<Verdict<M>> {
+        if let Some(flag) = self.search.settings.doubts_hash {
+            flag.store(true, Ordering::Relaxed);
+            return Vec::new();
+        }
         let Some(searched) = self.successors else {
             panic!("{message}");
         };

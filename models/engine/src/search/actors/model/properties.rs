@@ -235,6 +235,11 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
                 let (trigger, goal) = (None, on_state(goal));
                 self.obliged(vec![Obligation { trigger, goal }], applies)
             }
+            it if it.is_stays_reachable() => {
+                Condition::stays_reachable(move |model: &Self, state| {
+                    it.is_goal(&model.model, &state.actors, 0)
+                })
+            }
             Condition::LeadsTo {
                 cases,
                 trigger,
