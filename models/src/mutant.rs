@@ -2,7 +2,7 @@
 //! bugs into protocols.
 
 use derive_where::derive_where;
-use quorate::protocol::Protocol;
+use quorate::protocol::{Effect, Protocol};
 use quorate_checker::entry::MutantSummary;
 pub use quorate_system::mutant::*;
 
@@ -108,3 +108,33 @@ macro_rules! wrong_rule {
     };
 }
 pub(crate) use wrong_rule;
+
+/// A rule that ignores its arguments and always returns the same value. With a name, it expands to
+/// [`wrong_rule`], and otherwise to [`rule`].
+macro_rules! constant_rule {
+    (fn $rule:ident($($argument:ty),*) -> $result:ty = $value:expr) => {
+        $crate::mutant::rule!(fn $rule(&self $(, _: $argument)*) -> $result { $value })
+    };
+    ($name:ident, fn $rule:ident($($argument:ty),*) -> $result:ty = $value:expr) => {
+        $crate::mutant::wrong_rule!($name, fn $rule(&self $(, _: $argument)*) -> $result { $value });
+    };
+}
+pub(crate) use constant_rule;
+
+/// Builds a bug that writes the records that match the pattern lazily. See [`unforced`].
+macro_rules! not_forced {
+    ($record:pat) => {
+        Bug::Effects(|_, _, effects| {
+            $crate::mutant::unforced(effects, |record| matches!(record, $record))
+        })
+    };
+}
+pub(crate) use not_forced;
+
+/// The message that `effect` sends, if it sends one.
+pub(crate) fn sent_message<P: Protocol>(effect: &Effect<P>) -> Option<&P::Message> {
+    match effect {
+        Effect::Send { message, .. } => Some(message),
+        _ => None,
+    }
+}

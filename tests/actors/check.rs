@@ -1,9 +1,9 @@
 //! Verdicts and planted bugs.
 
-use quorate_test_support::Running;
+use quorate_test_support::{Running, Text};
 use serde_json::Value;
 
-use crate::{report, run};
+use crate::{exits_with, report, run};
 
 fn properties(report: &Value) -> impl Iterator<Item = &Value> {
     report["properties"].as_array().unwrap().iter()
@@ -11,9 +11,8 @@ fn properties(report: &Value) -> impl Iterator<Item = &Value> {
 
 #[test]
 fn a_check_prints_its_bounds_its_times_and_the_expected_blocking() {
-    let (status, text) = run("check 2pc");
-    assert_eq!(status, 0, "{text}");
-    for part in [
+    let text = exits_with(0, "check 2pc");
+    text.assert_contains_all(&[
         "5 participants, 1 restart of the coordinator",
         "✓ safety    agreement, stability, validity",
         "before and after stabilisation",
@@ -23,9 +22,7 @@ fn a_check_prints_its_bounds_its_times_and_the_expected_blocking() {
         "✗ liveness  nobody blocks if the coordinator stays down (expected)",
         "coordinator crashes",
         "Passed",
-    ] {
-        assert!(text.contains(part), "{part:?} is not in:\n{text}");
-    }
+    ]);
 }
 
 #[test]
@@ -102,31 +99,24 @@ fn deployed_logs_meet_their_deadlines_when_early_heartbeats_add_slower_runs() {
 #[test]
 fn settings_that_a_node_refuses_are_checked() {
     for log in ["raft", "multi-paxos"] {
-        let (status, text) = run(&format!("check {log} --heartbeat-milliseconds 350"));
-        assert!(status == 1 && text.contains("The goal is false"), "{text}");
+        let text = exits_with(1, &format!("check {log} --heartbeat-milliseconds 350"));
+        text.assert_contains("The goal is false");
     }
-    let (status, text) = run("check raft --servers 1 --heartbeat-milliseconds 0");
-    assert!(
-        status == 3 && text.contains("The timer Heartbeat has no positive"),
-        "{text}"
-    );
+    let text = exits_with(3, "check raft --servers 1 --heartbeat-milliseconds 0");
+    text.assert_contains("The timer Heartbeat has no positive");
 }
 
 #[test]
 fn a_verdict_names_who_may_stay_down_and_can_show_its_worst_run() {
     let text = run("check paxos --proposers 2 --acceptors 1 --worst-run").1;
-    for part in [
+    text.assert_contains_all(&[
         "also with a proposer down",
         "The worst run of",
         " ms, proposer ",
-    ] {
-        assert!(text.contains(part), "{part:?} is not in:\n{text}");
-    }
-    assert!(
-        run("check paxos --proposers 1")
-            .1
-            .contains("also with an acceptor down")
-    );
+    ]);
+    run("check paxos --proposers 1")
+        .1
+        .assert_contains("also with an acceptor down");
 }
 
 #[test]
@@ -145,8 +135,7 @@ fn the_smallest_sizes_pass() {
         "multi-paxos --servers 1 --ballots 1 --commands 0",
         "paxos --proposers 3 --acceptors 1",
     ] {
-        let (status, text) = run(&format!("check {size}"));
-        assert_eq!(status, 0, "{text}");
+        exits_with(0, &format!("check {size}"));
     }
 }
 
@@ -173,12 +162,9 @@ fn both_liveness_properties_can_fail_with_five_servers() {
 
 #[test]
 fn a_search_that_reaches_its_limit_is_undecided() {
-    let (status, text) = run("check raft --terms 9 --memory 1");
-    assert_eq!(status, 3, "{text}");
-    assert!(
-        text.contains("UNDECIDED") && !text.contains("✓ safety"),
-        "{text}"
-    );
+    let text = exits_with(3, "check raft --terms 9 --memory 1");
+    text.assert_contains("UNDECIDED");
+    text.assert_lacks("✓ safety");
 }
 
 #[test]
@@ -223,22 +209,17 @@ fn checked(arguments: &str) -> (i32, Vec<String>) {
 fn safety_alone_ignores_a_violation_of_liveness() {
     let raft = "check raft --servers 2 --terms 1 --commands 0 --heartbeat-milliseconds 350";
     assert_eq!(run(raft).0, 1);
-    let (status, text) = run(&format!("{raft} --safety --early-safety --threads 1"));
-    assert!(status == 0 && text.contains("✓ safety"), "{text}");
-    assert!(
-        text.contains("Liveness was not checked") && !text.contains(" liveness "),
-        "{text}"
-    );
+    let text = exits_with(0, &format!("{raft} --safety --early-safety --threads 1"));
+    text.assert_contains("✓ safety");
+    text.assert_contains("Liveness was not checked");
+    text.assert_lacks(" liveness ");
 }
 
 #[test]
 fn safety_after_stabilisation_is_undecided_if_terms_grow_forever() {
     let raft = "check raft --servers 2 --terms 1 --commands 0 --heartbeat-milliseconds 350";
-    let (status, text) = run(&format!("{raft} --property election"));
-    assert!(
-        status == 3 && text.contains("keeps reaching new states"),
-        "{text}"
-    );
+    let text = exits_with(3, &format!("{raft} --property election"));
+    text.assert_contains("keeps reaching new states");
 }
 
 #[test]
@@ -253,8 +234,7 @@ fn a_verdict_on_safety_names_its_runs() {
 
 #[test]
 fn an_expected_violation_passes_on_its_own() {
-    let (status, text) = run("check 2pc --participants 2 --property blocks");
-    assert!(status == 0 && text.contains("(expected)"), "{text}");
+    exits_with(0, "check 2pc --participants 2 --property blocks").assert_contains("(expected)");
 }
 
 #[test]
@@ -282,19 +262,14 @@ fn an_interrupted_check_reports_and_is_undecided() {
 #[test]
 fn a_history_names_its_servers() {
     let text = run("check raft --mutant votes-twice").1;
-    assert!(
-        text.contains("(1, server ") && !text.contains("Id("),
-        "{text}"
-    );
+    text.assert_contains("(1, server ");
+    text.assert_lacks("Id(");
 }
 
 #[test]
 fn a_flag_overrides_the_size_of_a_mutant_and_figure_8_needs_four_terms() {
-    let (status, text) = run("check raft --mutant figure-8 --terms 3");
-    assert!(
-        status == 0 && text.contains("3 terms, logs of 2, 0 commands"),
-        "{text}"
-    );
+    let text = exits_with(0, "check raft --mutant figure-8 --terms 3");
+    text.assert_contains("3 terms, logs of 2, 0 commands");
     assert!(text.contains("finished up to round 3"), "{text}");
 }
 
@@ -310,15 +285,14 @@ fn a_smaller_size_misses_the_bug_of_a_larger_one() {
         "multi-paxos --mutant keeps-the-old-ballot --ballots 4",
         "multi-paxos --mutant tolerates-one-failure --servers 3",
     ] {
-        let (status, text) = run(&format!("check {smaller} --early-safety"));
-        assert_eq!(status, 0, "{text}");
+        exits_with(0, &format!("check {smaller} --early-safety"));
     }
 }
 
 #[test]
 fn rounds_refuse_a_liveness_bug() {
-    let (status, text) = run("check raft --rounds --mutant needs-all-servers");
-    assert!(status == 2 && text.contains("omit --rounds"), "{text}");
+    let text = exits_with(2, "check raft --rounds --mutant needs-all-servers");
+    text.assert_contains("omit --rounds");
 }
 
 #[test]
@@ -334,15 +308,12 @@ fn a_bound_on_the_logs_leaves_liveness_unchecked_and_says_so() {
         "raft --terms 1 --entries 1",
         "multi-paxos --ballots 1 --slots 1",
     ] {
-        let (status, text) = run(&format!("check {size}"));
-        assert_eq!(status, 0, "{text}");
-        for part in [
+        let text = exits_with(0, &format!("check {size}"));
+        text.assert_contains_all(&[
             "all servers apply a full log",
             "not checked all running",
             "deliveries of",
-        ] {
-            assert!(text.contains(part), "{part:?} is not in:\n{text}");
-        }
+        ]);
     }
 }
 
@@ -354,22 +325,16 @@ fn a_deaf_server_disrupts_plain_raft_in_every_search() {
         "check --search full",
         "sample --runs 5 --within-ms 2000",
     ] {
-        let (status, text) = run(&format!("{command} {size}"));
-        assert_eq!(status, 1, "{text}");
+        exits_with(1, &format!("{command} {size}"));
     }
-    let (status, text) = run(&format!("check {size} --deployed"));
-    assert!(
-        status == 0 && text.contains("server 3 receives nothing"),
-        "{text}"
-    );
+    exits_with(0, &format!("check {size} --deployed")).assert_contains("server 3 receives nothing");
 }
 
 #[test]
 fn a_crash_loses_a_write_only_if_the_flag_says_so() {
     let size = "raft --servers 3 --commands 0 --entries 1 --early-safety";
     let bug = "--mutant counts-unsynced-entries";
-    let (status, text) = run(&format!("check {size} {bug}"));
-    assert!(status == 1 && text.contains("unsynced: ["), "{text}");
+    exits_with(1, &format!("check {size} {bug}")).assert_contains("unsynced: [");
     let atomic = quorate_actors::catalogue::Model::all()[2].at(&format!("--commands 0 {bug}"));
     assert!(!crate::summary::detects(&atomic.with_early_safety(true)));
 }

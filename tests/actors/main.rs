@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use quorate_test_support::{Running, documentation, status_and_text};
+use quorate_test_support::{Running, Text, documentation, status_and_text};
 use serde_json::Value;
 
 mod check;
@@ -23,6 +23,14 @@ fn command(arguments: &str) -> std::process::Command {
 /// The exit status, and the standard output followed by the standard error.
 fn run(arguments: &str) -> (i32, String) {
     status_and_text(&mut command(arguments))
+}
+
+/// Asserts the exit status of a command, and returns its output.
+#[track_caller]
+fn exits_with(expected: i32, arguments: &str) -> String {
+    let (status, text) = run(arguments);
+    assert_eq!(status, expected, "{text}");
+    text
 }
 
 /// The exit status and the report of a check.
@@ -122,17 +130,12 @@ fn a_flag_without_an_effect_gets_a_note_and_is_not_in_the_help() {
     ] {
         let name = flag.split(' ').next().unwrap();
         let text = run(&format!("{command} {flag}")).1;
-        assert!(
-            text.contains(&format!("note: {name} has no effect")),
-            "{text}"
-        );
+        text.assert_contains(&format!("note: {name} has no effect"));
         assert!(!run(command).1.contains("note:"), "{command}");
     }
     let help = run("explore raft --help").1;
-    assert!(
-        help.contains("--time") && !help.contains("--engine"),
-        "{help}"
-    );
+    help.assert_contains("--time");
+    help.assert_lacks("--engine");
 }
 
 #[test]

@@ -10,10 +10,10 @@ use quorate::replicated_log::{Proposal, Register, Request, Timer};
 use quorate_actors::adapter::{Message, MessageOf, Node};
 use quorate_actors::mutants::Code;
 use quorate_actors::{multi_paxos, raft};
-use quorate_test_support::{PATIENCE, free_udp_ports};
+use quorate_test_support::{PATIENCE, Text, free_udp_ports};
 use stateright::actor::{Actor, Command, Id, Out};
 
-use crate::{SCRATCH, run, start};
+use crate::{SCRATCH, exits_with, run, start};
 
 /// Starts a model, and repeats the requests that it prints until a response has `wanted` in it.
 fn respond(model: &str, (processes, requests): (usize, usize), wanted: &[&str]) {
@@ -85,10 +85,8 @@ fn a_directory_with_the_records_of_other_ports_is_refused() {
     let (status, text) = run(&format!(
         "spawn raft --servers 1 --port {port} --directory spawn-elsewhere"
     ));
-    assert!(
-        status == 2 && text.contains("the records of 127.0.0.1:1,"),
-        "{text}"
-    );
+    assert_eq!(status, 2, "{text}");
+    text.assert_contains("the records of 127.0.0.1:1,");
 }
 
 #[test]
@@ -99,20 +97,15 @@ fn a_port_in_use_and_a_damaged_file_are_named() {
         "spawn raft --servers 1 --port {0} --directory spawn-{0}",
         address.port()
     );
-    let (status, text) = run(&arguments);
-    assert!(
-        status == 2 && text.contains(&format!("{address}: ")),
-        "{text}"
-    );
+    let text = exits_with(2, &arguments);
+    text.assert_contains(&format!("{address}: "));
 
     let directory = format!("{SCRATCH}/spawn-{}", address.port());
     std::fs::write(format!("{directory}/{address}.storage"), "[{").unwrap();
     let (status, text) = run(&arguments);
     std::fs::remove_dir_all(directory).unwrap();
-    assert!(
-        status == 2 && text.contains(".storage is damaged"),
-        "{text}"
-    );
+    assert_eq!(status, 2, "{text}");
+    text.assert_contains(".storage is damaged");
 }
 
 /// The longest payload of UDP over IPv4, in bytes.

@@ -34,11 +34,10 @@ use quorate_simulation::harness::{Boot, Exit};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
-use crate::Program;
 use crate::failure::{Failure, Violation};
 use crate::place::{CLUSTER, Place};
 use crate::processes::Processes;
-use crate::promises;
+use crate::{Program, promises};
 
 /// How many operations each client makes while a fault comes and goes: so few that every history can be judged.
 const OPERATIONS: u64 = 50;

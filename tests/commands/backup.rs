@@ -17,6 +17,8 @@ use serde_json::Value;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
+use crate::identities::identity_of;
+
 fn restore(backup: &Path, directory: &Path) -> Command {
     let mut command = quorate(["restore", "--room-bytes", "0", "--port", "0", "--from"]);
     command.arg(backup).arg("--directory").arg(directory);
@@ -27,8 +29,7 @@ fn restore(backup: &Path, directory: &Path) -> Command {
 fn run(directory: &Path) -> Running {
     let mut command = quorate(["cluster", "--directory"]);
     command.arg(directory);
-    let mut running = Running::start(command);
-    running.says("3 nodes serve");
+    let mut running = Running::start_until(command, "3 nodes serve");
     running
 }
 
@@ -102,8 +103,7 @@ async fn a_backup_under_load_is_of_one_moment_and_a_new_cluster_holds_the_same()
     is_over.store(true, Ordering::Relaxed);
     writers.join_all().await;
     // It is not overwritten.
-    let again = cluster.ask(["backup", "--to", to]);
-    assert_eq!(again.status.code(), Some(1), "{again:?}");
+    cluster.prints(1, ["backup", "--to", to]);
 
     let new = cluster.data().join("new");
     let restored = restore(&file, &new).output().unwrap();
@@ -154,11 +154,7 @@ fn a_node_that_holds_something_else_is_found_and_one_that_is_down_is_named() {
     backup.summary.index = read(&right).summary.index;
     let text = fs::read_to_string(new.join("cluster.toml")).unwrap();
     let name = text.lines().next().unwrap();
-    let identity = Identity {
-        cluster: name.split('"').nth(1).unwrap().to_owned(),
-        node: 2,
-        protocol: PROTOCOL.to_owned(),
-    };
+    let identity = identity_of(name.split('"').nth(1).unwrap(), 2, PROTOCOL);
     let (mut store, _) = Store::open(&new.join("node-2"), &identity).unwrap();
     backup.restore(&mut store, ProcessId(2)).unwrap();
     store.close().unwrap();

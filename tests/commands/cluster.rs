@@ -15,7 +15,9 @@ use quorate_histories::files::FileError;
 use quorate_histories::{Finding, Reading};
 use quorate_node::key_value::Client;
 use quorate_node::transport::CallError;
-use quorate_test_support::{Cluster, PATIENCE, Running, fails, in_shell, quorate, serve};
+use quorate_test_support::{
+    Cluster, PATIENCE, Running, Text, assert_matches, fails, in_shell, quorate, serve,
+};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
@@ -201,8 +203,7 @@ fn metrics_are_told_though_others_connect_there_and_ask_nothing() {
         .collect();
     let answer = cluster.prometheus(0, "/metrics");
     assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
-    assert!(answer.contains("content-type: text/plain"), "{answer}");
-    assert!(answer.contains("quorate_raft_term"), "{answer}");
+    answer.assert_contains_all(&["content-type: text/plain", "quorate_raft_term"]);
     let answer = cluster.prometheus(0, "/");
     assert!(answer.starts_with("HTTP/1.1 404"), "{answer}");
 }
@@ -258,10 +259,7 @@ fn nodes_tell_prometheus_how_they_are() {
         }
         if answer.contains("quorate_raft_leads 1") {
             leaders += 1;
-            assert!(
-                answer.contains("quorate_request_seconds{quantile"),
-                "{answer}"
-            );
+            answer.assert_contains("quorate_request_seconds{quantile");
         }
     }
     assert_eq!(leaders, 1);
@@ -296,8 +294,7 @@ fn one_node_of_three_may_be_down_and_two_may_not() {
     cluster.prints(0, ["put", "key", "value"]);
     assert_eq!(cluster.prints(0, ["get", "key"]), "value\n");
     drop(running.pop());
-    let output = cluster.ask(["get", "key", "--timeout", "1"]);
-    assert_eq!(output.status.code(), Some(4), "{output:?}");
+    cluster.prints(4, ["get", "key", "--timeout", "1"]);
     drop(running);
     let output = cluster.ask(["put", "key", "other", "--timeout", "0.3"]);
     assert_eq!(output.status.code(), Some(4), "{output:?}");
@@ -318,10 +315,7 @@ async fn a_write_that_was_asked_for_and_not_answered_has_an_unknown_outcome() {
         .iter()
         .for_each(|node| node.child.signal(Signal::STOP));
     let outcome = session.put("key".into(), "after".into()).await;
-    assert!(
-        matches!(outcome, Err(CallError::Unknown { .. })),
-        "{outcome:?}"
-    );
+    assert_matches!(outcome, Err(CallError::Unknown { .. }));
     running
         .iter()
         .for_each(|node| node.child.signal(Signal::CONT));
@@ -356,8 +350,7 @@ fn a_trace_has_each_step_as_a_line_of_json() {
     for value in ["value", "other"] {
         let mut command = cluster.serve(0);
         command.arg("--trace").arg(&trace);
-        let mut traced = Running::start(command);
-        traced.says("serving");
+        let mut traced = Running::start_until(command, "serving");
         cluster.prints(0, ["put", "key", value]);
         traced.stop();
     }
@@ -492,8 +485,7 @@ fn a_node_is_not_started_on_what_is_not_its_own() {
         again,
         "this is not the store that the cluster file lists for node 0",
     );
-    let mut running = Running::start(cluster.serve(0));
-    running.says("serving");
+    let mut running = Running::start_until(cluster.serve(0), "serving");
     fails(cluster.serve(0), "in use");
     running.stop();
     // Another cluster's, at the same addresses.
@@ -583,8 +575,7 @@ fn a_node_is_not_started_on_a_disk_that_replaces_its_own() {
     let mut wiped = Running::start(wiped);
     let _second = Running::start(cluster.serve(1));
     wiped.says("node 0 previously had a different store");
-    let put = cluster.ask(["put", "key", "value", "--timeout", "1"]);
-    assert_eq!(put.status.code(), Some(4), "{put:?}");
+    cluster.prints(4, ["put", "key", "value", "--timeout", "1"]);
     let _third = Running::start(cluster.serve(2));
     cluster.prints(0, ["put", "key", "value"]);
 }
@@ -601,8 +592,7 @@ fn new_nodes_run_once_all_are_up_and_no_disk_is_replaced_afterwards() {
     };
     let (mut first, mut second) = (new(0), new(1));
     first.says("new node: waiting until all peers are up");
-    let put = cluster.ask(["put", "key", "value", "--timeout", "1"]);
-    assert_eq!(put.status.code(), Some(4), "{put:?}");
+    cluster.prints(4, ["put", "key", "value", "--timeout", "1"]);
     let mut third = new(2);
     for node in [&mut first, &mut second, &mut third] {
         node.says("serving");
@@ -613,18 +603,14 @@ fn new_nodes_run_once_all_are_up_and_no_disk_is_replaced_afterwards() {
     fs::remove_dir_all(cluster.data().join("node-0")).unwrap();
     let mut first = new(0);
     first.says("node 0 previously had a different store");
-    let get = cluster.ask(["get", "key", "--timeout", "1"]);
-    assert_eq!(get.status.code(), Some(4), "{get:?}");
+    cluster.prints(4, ["get", "key", "--timeout", "1"]);
     // The others are enough, and need not wait for it.
     let _second = Running::start(cluster.serve(1));
     assert_eq!(cluster.prints(0, ["get", "key"]), "value\n");
     let status = cluster.prints(0, ["status"]);
     // Errors are wrapped to the width of the table.
     let status = status.replace('\n', " ");
-    assert!(
-        status.contains("node 0 previously had a different store"),
-        "{status}"
-    );
+    status.assert_contains("node 0 previously had a different store");
 }
 
 #[test]
@@ -635,8 +621,7 @@ fn a_cluster_does_not_start_a_node_whose_data_is_gone_as_a_new_one() {
     let bytes = fs::metadata(gone.join("quorate.wal")).unwrap().len();
     assert!(bytes < 1 << 20, "{bytes} without room");
     fs::remove_dir_all(&gone).unwrap();
-    let mut running = Running::start(cluster.command());
-    running.says("the directory has no store");
+    let mut running = Running::start_until(cluster.command(), "the directory has no store");
     cluster.prints(0, ["put", "key", "value"]);
     running.stop();
     assert!(!gone.exists());

@@ -14,6 +14,7 @@ mod failed_syncs;
 mod failed_transfers;
 mod fixtures;
 mod founders;
+mod identities;
 mod joining;
 mod latency;
 mod ledger;

@@ -1,6 +1,6 @@
 //! Keys and values of any bytes, from arguments, standard input and files, and results for programs.
 
-use quorate_test_support::{Cluster, output_with_input, quorate};
+use quorate_test_support::{Cluster, Text, output_with_input, quorate};
 use serde_json::{Value, json};
 
 /// Each byte once.
@@ -28,10 +28,7 @@ fn any_bytes_come_back_from_standard_input_from_files_and_as_arguments_with_esca
     let escaped = escaped.trim_end_matches('\n');
     cluster.prints(0, ["put", escaped, escaped, "--escaped"]);
     let range = cluster.prints(0, ["range"]);
-    assert!(
-        range.starts_with(&format!("{escaped}\t{escaped}\n")),
-        "{range}"
-    );
+    range.assert_starts_with(&format!("{escaped}\t{escaped}\n"));
     assert_eq!(range.lines().count(), 3, "{range}");
     let text = r"Ünïcode text, and \x20 as it stands";
     cluster.prints(0, ["put", "text", text]);
@@ -39,8 +36,7 @@ fn any_bytes_come_back_from_standard_input_from_files_and_as_arguments_with_esca
     assert_eq!(escaped, format!("{}\n", text.replace('\\', r"\\")));
     // Longer than any value.
     std::fs::write(&file, vec![0; (1 << 20) + 1]).unwrap();
-    let output = cluster.ask(["put", "long", "--from", path]);
-    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    cluster.prints(1, ["put", "long", "--from", path]);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-use quorate_test_support::{Cluster, Running, quorate, serve};
+use quorate_test_support::{Cluster, Running, Text, quorate, serve};
 
 /// Flips one bit in every copy of this text in a node's store.
 fn flip(directory: &Path, text: &str) {
@@ -60,10 +60,7 @@ fn a_node_refuses_a_list_with_fewer_or_more_nodes_under_every_protocol() {
         for nodes in [fewest, 4] {
             write_file(&cluster, &addresses[..nodes], &settings);
             let error = refusal(&cluster, &cluster.file(), 0);
-            assert!(
-                error.contains(&format!("nodes = 3, not {nodes}")),
-                "{error}"
-            );
+            error.assert_contains(&format!("nodes = 3, not {nodes}"));
         }
     }
 }
@@ -163,13 +160,11 @@ fn a_checkpoint_that_reads_a_damaged_record_stops_the_node() {
     assert!(!(15..60).all(write), "the node has not stopped");
     let (status, error) = node.ends();
     assert_eq!(status.code(), Some(1), "{error}");
-    for expected in [
+    error.assert_contains_all(&[
         "node-0: the data is damaged",
         "of quorate.wal",
         "no way to repair",
-    ] {
-        assert!(error.contains(expected), "{error}");
-    }
+    ]);
 }
 
 #[test]
@@ -183,10 +178,7 @@ fn a_node_whose_directory_is_removed_acknowledges_no_further_write() {
     assert!(matches!(put.status.code(), Some(3 | 4)), "{put:?}");
     let (status, error) = node.ends();
     assert_eq!(status.code(), Some(1), "{error}");
-    assert!(
-        error.contains("node-0: a file of the store was removed"),
-        "{error}"
-    );
+    error.assert_contains("node-0: a file of the store was removed");
 }
 
 #[test]
@@ -249,8 +241,7 @@ fn a_cluster_runs_without_one_lost_node_but_not_without_two() {
     for (protocol, write) in [("raft", "put"), ("paxos", "write")] {
         let cluster = Cluster::made(&["--protocol", protocol]);
         fs::write(cluster.node(0).join("quorate.redb"), "damaged").unwrap();
-        let mut running = Running::start(cluster.command());
-        running.says("nodes serve clients");
+        let mut running = Running::start_until(cluster.command(), "nodes serve clients");
         cluster.prints(0, [write, "key", "value"]);
         running.stop();
         fs::remove_dir_all(cluster.node(1)).unwrap();

@@ -3,7 +3,7 @@
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 
-use quorate_test_support::{Cluster, Running, eventually, fails, quorate};
+use quorate_test_support::{Cluster, Running, Text, eventually, fails, quorate};
 
 /// From the next start on, the disks of a cluster are nearly full. Returns the text of its file as it was.
 pub fn fill_disks(cluster: &Cluster) -> String {
@@ -35,8 +35,7 @@ fn while_the_disk_is_nearly_full_reads_are_answered_and_writes_are_refused() {
     let text = fill_disks(&cluster);
     let nodes: Vec<_> = (0..3)
         .map(|node| {
-            let mut running = Running::start(cluster.serve(node));
-            running.says("the disk is nearly full");
+            let mut running = Running::start_until(cluster.serve(node), "the disk is nearly full");
             running
         })
         .collect();
@@ -88,11 +87,9 @@ fn a_follower_with_a_nearly_full_disk_helps_to_commit_while_the_other_is_frozen(
         });
         cluster.prints(0, ["put", "a", "1"]);
         low.says("falls behind its leader");
-        assert!(
-            cluster
-                .prints(0, ["status"])
-                .contains("node 2 lacks disk space")
-        );
+        cluster
+            .prints(0, ["status"])
+            .assert_contains("node 2 lacks disk space");
         nodes[1].child.signal(rustix::process::Signal::STOP);
         cluster.prints(0, ["delete", "a", "--timeout", "60"]);
         cluster.prints(4, ["put", "b", "1"]);
@@ -114,8 +111,7 @@ fn more_than_the_machine_has_is_refused_at_once() {
     // Another attempt succeeds.
     let mut cluster = quorate(["cluster", "--port", "0", "--room-bytes", "0", "--directory"]);
     cluster.arg(&data);
-    let mut running = Running::start(cluster);
-    running.says("3 nodes serve");
+    let mut running = Running::start_until(cluster, "3 nodes serve");
     running.stop();
 }
 

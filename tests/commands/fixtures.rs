@@ -15,7 +15,7 @@ use quorate_node::key_value::{self, Map, PROTOCOL, Survivor};
 use quorate_node::storage::{self, Identity, LOG_FILE_NAME, Store};
 use quorate_node::transport::Roster;
 use quorate_test_support::{
-    Running, command_of, current_program, eventually, free_address, free_ports, serve_with,
+    Running, Text, command_of, current_program, eventually, free_address, free_ports, serve_with,
 };
 use toml::{Table, Value};
 
@@ -230,8 +230,7 @@ impl Site<'_> {
     fn run(&self, flags: &str) -> Running {
         let mut command = command_of(self.program, ["cluster", "--directory"]);
         command.arg(&self.directory).args(flags.split_whitespace());
-        let mut running = Running::start(command);
-        running.says("Ctrl-C stops");
+        let mut running = Running::start_until(command, "Ctrl-C stops");
         running
     }
 
@@ -311,10 +310,7 @@ async fn write_sample(site: &Site<'_>, sample: &Sample) {
     }
     drop(nodes.pop());
     let in_doubt = String::from_utf8(site.ask("in-doubt").stdout).unwrap();
-    assert!(
-        in_doubt.contains("alice") && in_doubt.contains("bob"),
-        "{in_doubt}"
-    );
+    in_doubt.assert_contains_all(&["alice", "bob"]);
 }
 
 /// Runs the current program on the samples of a release, twice, and restores their backup.
@@ -610,8 +606,7 @@ fn serve_sole_member(site: &Site<'_>) {
     fs::write(file, moved).unwrap();
     let mut serve = serve_with(site.program, &site.file(), 1, &site.node(1));
     serve.args(["--listen", &address]);
-    let mut node = Running::start(serve);
-    node.says("serving");
+    let mut node = Running::start_until(serve, "serving");
     site.succeeds(&format!("member set-address 1 {address}"));
     assert_eq!(site.ask("range").stdout, b"after\t2\nbefore\t1\n");
     let added = site.ask(&format!("member add {} --no-wait", free_address()));

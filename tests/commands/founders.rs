@@ -4,7 +4,9 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Output};
 
-use quorate_test_support::{Cluster, Running, eventually, fails, free_address, quorate, serve};
+use quorate_test_support::{
+    Cluster, Running, Text, eventually, fails, free_address, quorate, serve,
+};
 
 use crate::data_loss::{refusal, write_file};
 
@@ -21,8 +23,7 @@ fn found(cluster: &Cluster, file: &Path) -> Command {
 fn with_wiped_founder() -> (Cluster, [Running; 2]) {
     let cluster = Cluster::new();
     write_file(&cluster, &cluster.addresses()[..1], "");
-    let mut founder = Running::start(found(&cluster, &cluster.file()));
-    founder.says("serving");
+    let mut founder = Running::start_until(found(&cluster, &cluster.file()), "serving");
     cluster.rows("put k old");
     let peers = [1, 2].map(|node| cluster.enlist(&format!("member add {}", free_address()), node));
     cluster.converges();
@@ -139,8 +140,7 @@ fn the_error_of_a_node_that_has_never_run_names_the_flags_that_may_be_wrong() {
         let empty = refusal(&cluster, &cluster.file(), 0);
         for error in [missing, empty] {
             assert!(!error.contains("has run before"), "{error}");
-            assert!(error.contains("--new"), "{error}");
-            assert!(error.contains("--directory"), "{error}");
+            error.assert_contains_all(&["--new", "--directory"]);
             assert!(nodes == 1 || error.contains("member replace"), "{error}");
         }
     }

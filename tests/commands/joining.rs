@@ -6,6 +6,8 @@ use quorate_node::key_value::PROTOCOL;
 use quorate_node::storage::{Identity, Store};
 use quorate_test_support::{Cluster, fails, free_address};
 
+use crate::identities::identity_of;
+
 #[test]
 fn a_node_that_has_joined_and_failed_to_listen_starts_without_the_flag_and_without_a_leader() {
     let cluster = Cluster::made(&["--nodes", "1"]);
@@ -25,11 +27,7 @@ fn a_node_that_was_killed_while_it_joined_completes_that_without_the_flag() {
     let _leader = cluster.start(0);
     cluster.rows(&format!("member add {} --no-wait", free_address()));
     fails(cluster.serve(1), "--join");
-    let identity = Identity {
-        cluster: cluster.name(),
-        node: 1,
-        protocol: PROTOCOL.to_owned(),
-    };
+    let identity = identity_of(&cluster.name(), 1, PROTOCOL);
     drop(Store::create(&cluster.node(1), &identity, 0).unwrap());
     let _added = cluster.start(1);
     cluster.converges();

@@ -13,7 +13,9 @@ use quorate::protocol::ProcessId;
 use quorate_command::links::{Condition, Link};
 use quorate_node::ledger::Client;
 use quorate_node::transport::CallError;
-use quorate_test_support::{Cluster, PATIENCE, Running, cluster_file, fails, mesh, quorate, serve};
+use quorate_test_support::{
+    Cluster, PATIENCE, Running, assert_matches, cluster_file, fails, mesh, quorate, serve,
+};
 use tokio::time::{Instant, sleep};
 
 /// A coordinator and two shards.
@@ -195,10 +197,7 @@ async fn a_payment_moves_money_and_one_of_too_much_does_not() {
         assert_eq!(balances(&client).await, (70, 30));
         let too_much = vec![change("alice", -71), change("bob", 71)];
         let refused = client.transfer(too_much).await;
-        assert!(
-            matches!(refused, Err(CallError::NotDone { .. })),
-            "{refused:?}"
-        );
+        assert_matches!(refused, Err(CallError::NotDone { .. }));
         assert_eq!(balances(&client).await, (70, 30));
         let twice = vec![change("alice", 1), change("alice", 1)];
         let overflow = vec![change("alice", i64::MAX)];
@@ -220,21 +219,7 @@ async fn two_phase_commit_blocks_while_its_coordinator_is_down() {
     let client = begin(&nodes).await;
     let (alice, bob) = nodes.shards();
     // Votes are on their way when the coordinator is killed.
-    nodes.link(alice, 0, Condition::Slow(SLOW));
-    nodes.link(bob, 0, Condition::Slow(SLOW));
-    let paying = {
-        let client = Arc::clone(&client);
-        tokio::spawn(async move { client.transfer(payment()).await })
-    };
-    nodes.is_in_doubt(alice, true).await;
-    nodes.is_in_doubt(bob, true).await;
-    nodes.links_of(0, Condition::Cut);
-    nodes.kill(0);
-    let outcome = paying.await.unwrap();
-    assert!(
-        matches!(outcome, Err(CallError::Unknown { .. })),
-        "{outcome:?}"
-    );
+    kill_coordinator_during_votes(&mut nodes, &client).await;
     // However often they ask.
     nodes
         .traces_more(alice, "{\"Timeout\":{\"Commitment\":{\"Inquire\"", 10)
@@ -248,10 +233,7 @@ async fn two_phase_commit_blocks_while_its_coordinator_is_down() {
     assert!(told.contains("bob") && told.contains("+30"), "{told}");
     let hasty = nodes.client(Duration::from_millis(200));
     let locked = hasty.balance("alice").await;
-    assert!(
-        matches!(locked, Err(CallError::NotDone { .. })),
-        "{locked:?}"
-    );
+    assert_matches!(locked, Err(CallError::NotDone { .. }));
     // Others' accounts are not locked.
     assert_eq!(hasty.balance("carol").await, Ok(0));
     // Nor are these when it is up again: it has not committed.
@@ -282,22 +264,7 @@ async fn what_a_coordinator_has_committed_is_done_though_it_is_killed_before_any
 async fn three_phase_commit_does_not_block_while_its_coordinator_is_down() {
     let mut nodes = Nodes::start("three-phase-commit").await;
     let client = begin(&nodes).await;
-    let (alice, bob) = nodes.shards();
-    nodes.link(alice, 0, Condition::Slow(SLOW));
-    nodes.link(bob, 0, Condition::Slow(SLOW));
-    let paying = {
-        let client = Arc::clone(&client);
-        tokio::spawn(async move { client.transfer(payment()).await })
-    };
-    nodes.is_in_doubt(alice, true).await;
-    nodes.is_in_doubt(bob, true).await;
-    nodes.links_of(0, Condition::Cut);
-    nodes.kill(0);
-    let outcome = paying.await.unwrap();
-    assert!(
-        matches!(outcome, Err(CallError::Unknown { .. })),
-        "{outcome:?}"
-    );
+    kill_coordinator_during_votes(&mut nodes, &client).await;
     // Nobody has committed, and they agree that nobody will.
     assert_eq!(balances(&client).await, (100, 0));
 }
@@ -438,4 +405,21 @@ fn accounts_are_not_asked_of_a_cluster_that_has_keys_nor_keys_of_one_that_has_ac
     )
     .unwrap();
     fails(ask(&["get", "alice"]), "has accounts and no keys");
+}
+
+/// Starts a payment, and kills the coordinator when both shards are in doubt.
+async fn kill_coordinator_during_votes(nodes: &mut Nodes, client: &Arc<Client>) {
+    let (alice, bob) = nodes.shards();
+    nodes.link(alice, 0, Condition::Slow(SLOW));
+    nodes.link(bob, 0, Condition::Slow(SLOW));
+    let paying = {
+        let client = Arc::clone(client);
+        tokio::spawn(async move { client.transfer(payment()).await })
+    };
+    nodes.is_in_doubt(alice, true).await;
+    nodes.is_in_doubt(bob, true).await;
+    nodes.links_of(0, Condition::Cut);
+    nodes.kill(0);
+    let outcome = paying.await.unwrap();
+    assert_matches!(outcome, Err(CallError::Unknown { .. }));
 }

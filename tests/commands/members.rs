@@ -137,8 +137,7 @@ fn unsafe_changes_are_refused_with_the_reason_and_a_stuck_one_can_be_cancelled()
     fails(cluster.join(3), "node 3 is not a member");
 
     let add = format!("member add {}", free_address());
-    let mut stuck = Running::start(cluster.client(&add));
-    stuck.says("node 3 at");
+    let mut stuck = Running::start_until(cluster.client(&add), "node 3 at");
     assert_eq!(cluster.rows(&format!("{add} --no-wait"))[0]["node"], 3);
     let learner = &cluster.rows("member list")[3];
     assert_eq!(
@@ -193,8 +192,7 @@ fn cluster_runs_the_current_members_also_after_a_restart_and_a_backup_forgets_th
     cluster.rows(&format!("member replace 0 --address {}", free_address()));
     running.says("node 0 was removed");
     running.stop();
-    let mut running = Running::start(cluster.command());
-    running.says("2 nodes serve");
+    let mut running = Running::start_until(cluster.command(), "2 nodes serve");
     assert_eq!(cluster.members(), [1, 2]);
     cluster.converges();
 
@@ -236,15 +234,13 @@ fn a_member_moves_to_its_new_address_whether_it_was_up_or_down() {
 #[test]
 fn a_sole_voter_cannot_move_and_cluster_finds_its_replacement_without_the_roster_file() {
     let cluster = Cluster::made(&["--nodes", "1"]);
-    let mut running = Running::start(cluster.command());
-    running.says("nodes serve");
+    let mut running = Running::start_until(cluster.command(), "nodes serve");
     let address = free_address();
     cluster.refuses(&format!("member set-address 0 {address}"), "cannot move");
     cluster.rows(&format!("member replace 0 --address {address}"));
     running.stop();
     fs::remove_file(cluster.roster_file()).unwrap();
-    let mut running = Running::start(cluster.command());
-    running.says("nodes serve");
+    let mut running = Running::start_until(cluster.command(), "nodes serve");
     assert_eq!(cluster.members(), [1]);
 }
 
@@ -256,8 +252,7 @@ fn cluster_starts_without_a_member_that_was_moved_to_a_busy_port() {
     let address = busy.local_addr().unwrap().to_string();
     eventually(|| (cluster.ask(["member", "set-address", "1", &address]).status).success());
     running.stop();
-    let mut running = Running::start(cluster.command());
-    running.says("the cluster runs without it");
+    let mut running = Running::start_until(cluster.command(), "the cluster runs without it");
     cluster.rows(&format!("member set-address 1 {}", free_address()));
 }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use quorate_node::key_value::Client;
 use quorate_test_support::{
-    Cluster, PATIENCE, Running, eventually, fails, quorate, serve, succeeds,
+    Cluster, PATIENCE, Running, Text, eventually, fails, quorate, serve, succeeds,
 };
 use serde_json::{Value, json};
 
@@ -41,10 +41,7 @@ fn a_cluster_with_tls_serves_the_commands_of_keys_and_has_metrics() {
         status.contains("ballot") && status.matches("follower ").count() == 2
     });
     let metrics = cluster.prometheus(0, "/metrics");
-    assert!(
-        metrics.contains("# HELP quorate_multi_paxos_ballot"),
-        "{metrics}"
-    );
+    metrics.assert_contains("# HELP quorate_multi_paxos_ballot");
     assert!(!metrics.contains("quorate_raft_"), "{metrics}");
     for line in ["member list", "member remove 1"] {
         let mut command = quorate(line.split(' '));
@@ -128,8 +125,7 @@ fn the_only_surviving_store_is_backed_up_and_recovered_as_multi_paxos() {
     succeeds(&mut recover(&old.node(1), &new.data()));
     let mut run = quorate(["cluster", FLAGS[0], FLAGS[1], "--directory"]);
     run.arg(new.data());
-    let mut running = Running::start(run);
-    running.says("3 nodes serve");
+    let mut running = Running::start_until(run, "3 nodes serve");
     assert_eq!(new.prints(0, ["range"]), "a\t1\nb\t2\n");
 }
 

@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 use std::process::Output;
 
-use quorate_test_support::{Cluster, command_of, current_program, quorate};
+use quorate_test_support::{Cluster, Text, command_of, current_program, quorate};
 
 /// The standard output of a command that must succeed.
 fn printed(arguments: &[&str]) -> String {
@@ -85,8 +85,7 @@ fn the_help_of_restore_omits_the_flags_of_other_protocols() {
         assert!(cluster.contains(flag), "{cluster}");
         assert!(!restore.contains(flag), "{restore}");
     }
-    assert!(restore.contains("raft or multi-paxos ["), "{restore}");
-    assert!(restore.contains("--nodes"), "{restore}");
+    restore.assert_contains_all(&["raft or multi-paxos [", "--nodes"]);
 }
 
 #[test]
@@ -115,8 +114,7 @@ fn the_status_fits_80_columns_and_explains_each_node_that_is_down() {
     for address in cluster.addresses() {
         assert!(status.contains(&address.to_string()), "{status}");
     }
-    assert!(status.contains("\nnode 1: "), "{status}");
-    assert!(status.contains("\nnode 2: "), "{status}");
+    status.assert_contains_all(&["\nnode 1: ", "\nnode 2: "]);
 }
 
 #[test]

@@ -12,8 +12,10 @@ use quorate::protocol::ProcessId;
 use quorate::raft::{Batch, ClientId, Entry, Origin, Record};
 use quorate_node::key_value::{self, PROTOCOL, Protocol};
 use quorate_node::storage::{self, Identity, Store};
-use quorate_test_support::{Cluster, Running, fails, quorate, serve, succeeds};
+use quorate_test_support::{Cluster, Running, assert_matches, fails, quorate, serve, succeeds};
 use serde_json::Value;
+
+use crate::identities::identity_of;
 
 pub fn recover(from: &Path, to: &Path) -> Command {
     let mut command = quorate(["recover", "--room-bytes", "0", "--port", "0", "--from"]);
@@ -24,8 +26,7 @@ pub fn recover(from: &Path, to: &Path) -> Command {
 fn run(directory: &Path) -> Running {
     let mut command = quorate(["cluster", "--directory"]);
     command.arg(directory);
-    let mut running = Running::start(command);
-    running.says("nodes serve");
+    let mut running = Running::start_until(command, "nodes serve");
     running
 }
 
@@ -91,11 +92,7 @@ fn a_retried_command_in_the_uncommitted_log_is_applied_once() {
     let entries = Batch::new(1, entries).into();
     let mut batch = storage::Batch::new();
     (batch.append::<Protocol>(ProcessId(5), &Record::Append { after: 0, entries })).unwrap();
-    let identity = Identity {
-        cluster: "lost".into(),
-        node: 5,
-        protocol: PROTOCOL.into(),
-    };
+    let identity = identity_of("lost", 5, PROTOCOL);
     let mut store = Store::create(&node, &identity, 0).unwrap();
     store.write(batch).unwrap();
     drop(store);
@@ -123,11 +120,7 @@ fn a_directory_without_the_data_of_a_raft_node_is_refused_and_nothing_is_created
     fails(recover(&paxos.node(0), &new), "not to Raft");
     fails(recover(&paxos.data(), &new), "name a node's own directory");
     fails(recover(&new, &new), "name a node's own directory");
-    let identity = Identity {
-        cluster: "lost".into(),
-        node: 3,
-        protocol: PROTOCOL.into(),
-    };
+    let identity = identity_of("lost", 3, PROTOCOL);
     drop(Store::create(&paxos.node(3), &identity, 0).unwrap());
     fails(recover(&paxos.node(3), &new), "never received any data");
     assert!(!new.exists());
@@ -191,20 +184,13 @@ fn a_read_only_store_refuses_writes_and_excludes_a_node() {
     ] {
         fs::write(directory.join(name), "").unwrap();
     }
-    let identity = Identity {
-        cluster: "lost".into(),
-        node: 0,
-        protocol: PROTOCOL.into(),
-    };
+    let identity = identity_of("lost", 0, PROTOCOL);
     drop(Store::create(directory, &identity, 1 << 20).unwrap());
     let before = fingerprint(directory);
     let (mut store, recovery) = Store::open_read_only(directory, &identity).unwrap();
     assert!(recovery.was_interrupted);
     let written = store.write(storage::Batch::new());
-    assert!(
-        matches!(written, Err(storage::Error::ReadOnly)),
-        "{written:?}"
-    );
+    assert_matches!(written, Err(storage::Error::ReadOnly));
     let opened = Store::open(directory, &identity);
     assert!(matches!(opened, Err(storage::Error::InUse)), "{opened:?}");
     Store::open_read_only(directory, &identity).unwrap();

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use quorate_models::register::{History, Operation, Register, Value};
 use quorate_node::registers::{Client, NAME_MAX};
-use quorate_test_support::{Cluster, PATIENCE, Running, fails, quorate};
+use quorate_test_support::{Cluster, PATIENCE, Running, Text, fails, quorate};
 use tokio::task::JoinSet;
 
 const NODES: usize = 3;
@@ -32,10 +32,7 @@ fn what_is_written_first_stays_though_nodes_are_down_and_started_again() {
     let output = cluster.ask(["write", "greeting", "good day"]);
     assert_eq!(output.status.code(), Some(6));
     let told = String::from_utf8(output.stderr).unwrap();
-    assert!(
-        told.contains("already holds another value: hello"),
-        "{told}"
-    );
+    told.assert_contains("already holds another value: hello");
     assert_eq!(cluster.prints(0, ["read", "greeting"]), "hello\n");
     let status = cluster.prints(0, ["status"]);
     assert_eq!(status.matches("127.0.0.1").count(), 3, "{status}");

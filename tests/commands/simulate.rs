@@ -11,7 +11,7 @@ use quorate_histories::{Finding, Reading};
 use quorate_node::environment::sleep;
 use quorate_simulation::harness::{self, Defects};
 use quorate_simulation::{Outcome, Plan, Protocol, Violation, shrink};
-use quorate_test_support::{Running, quorate};
+use quorate_test_support::{Running, Text, quorate};
 use serde_json::Value;
 
 /// Checks the exit status, and returns standard output and standard error.
@@ -236,8 +236,7 @@ fn the_summary_counts_the_pairs_of_rare_events() {
 #[test]
 fn a_counter_at_zero_fails_a_run_that_requires_coverage() {
     let [report, _] = simulate(6, "--first 1 --seeds 1 --require-coverage");
-    assert!(report.contains("FAILED: 1 seed, 0 failed"), "{report}");
-    assert!(report.contains("Counters at zero"), "{report}");
+    report.assert_contains_all(&["FAILED: 1 seed, 0 failed", "Counters at zero"]);
 }
 
 #[test]

@@ -46,8 +46,7 @@ fn a_follower_whose_disk_is_an_older_copy_is_reported() {
         fs::copy(file.path(), copy.join(file.file_name())).unwrap();
     }
     let start = || {
-        let mut running = Running::start(cluster.serve(2));
-        running.says("serving");
+        let mut running = Running::start_until(cluster.serve(2), "serving");
         running
     };
     let last = start();

@@ -14,7 +14,7 @@ use quorate_node::key_value::{self, Client, MemberSettings, PROTOCOL, Session};
 use quorate_node::storage::{DiskSpace, free_bytes};
 use quorate_simulation::harness::{self, CLUSTER, Defects};
 use quorate_simulation::{Event, Outcome, Violation};
-use quorate_test_support::{Cluster, Running, eventually, quorate};
+use quorate_test_support::{Cluster, Running, Text, eventually, quorate};
 
 fn key(number: u8) -> Bytes {
     vec![number].into()
@@ -157,10 +157,8 @@ fn a_restored_node_on_a_small_disk_keeps_its_reserve_and_says_how_much_space_it_
     let put = || cluster.ask(["put", "0", "--from", value]).status.code();
     let mut node = cluster.start(0);
     eventually(|| put() == Some(4));
-    assert!(
-        node.says("is postponed until")
-            .contains(" MiB more are free")
-    );
+    node.says("is postponed until")
+        .assert_contains(" MiB more are free");
     assert!(free_bytes(&data).unwrap() >= 16 << 20);
     drop(node);
     let _node = Running::start(cluster.serve(0));

@@ -12,6 +12,7 @@ use quorate_node::key_value::{
 use quorate_node::runtime::Site;
 use quorate_node::storage::DiskSpace;
 use quorate_simulation::harness::{self, CLUSTER, Defects};
+use quorate_test_support::Text;
 
 const RESERVE: u64 = 1 << 20;
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -158,10 +159,7 @@ fn a_leader_without_a_majority_with_space_refuses_values_and_still_commits_delet
                 Err(refusal) => break refusal,
             }
         };
-        assert!(
-            refusal.contains("has no effect: a disk is nearly full"),
-            "{refusal}"
-        );
+        refusal.assert_contains("has no effect: a disk is nearly full");
         for key in 0..key {
             assert!(session.delete(vec![key].into()).await.unwrap());
         }

@@ -7,6 +7,7 @@ use quorate_checker::check::AnyModel;
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::{About, Opened, Site};
 use quorate_models::catalogue::model;
+use quorate_test_support::Text;
 
 use super::browser::Result;
 use super::{Page, Test, TwoPhaseCommit};
@@ -70,10 +71,7 @@ async fn opens_with_verdicts(page: &Page) -> Result {
     let worst = open_run(page, "Liveness holds within 4,000 ms (worst run)")
         .await?
         .concat();
-    assert!(
-        worst.contains("at 4,000 ms, coordinator's timer"),
-        "{worst}"
-    );
+    worst.assert_contains("at 4,000 ms, coordinator's timer");
     let run = open_run(page, "Liveness violated (expected)")
         .await?
         .concat();
@@ -188,10 +186,8 @@ async fn opens_in_words(page: &Page) -> Result {
         let lanes = page.browser.texts(".quorate-name").await?;
         assert!(lanes.iter().any(|lane| lane == third), "{lanes:?}");
         let text = page.browser.texts(".main-flex-right").await?.concat();
-        assert!(
-            text.contains("in flight: nothing") && !text.contains("ActorModelState"),
-            "{text}"
-        );
+        text.assert_contains("in flight: nothing");
+        text.assert_lacks("ActorModelState");
     }
     Ok(())
 }

@@ -2,6 +2,7 @@
 
 use fantoccini::key::Key;
 use quorate_models::catalogue::MODELS;
+use quorate_test_support::Text;
 use serde_json::json;
 
 use super::browser::{Result, Scheme};
@@ -139,10 +140,8 @@ async fn plays(page: &Page) -> Result {
     // If both servers campaign at once, no message is ever delivered.
     let taken = steps.matches("fires").count() + steps.matches("receives").count();
     assert!(taken >= 2, "{steps}");
-    assert!(
-        !steps.contains("crashes") && !steps.contains("loses"),
-        "{steps}"
-    );
+    steps.assert_lacks("crashes");
+    steps.assert_lacks("loses");
     assert!(page.text("#next .faults").await?.contains("crashes"));
     page.browser.click("Lift the bounds in free play.").await?;
     page.browser.see("raft, election, free play").await?;

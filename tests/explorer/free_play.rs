@@ -1,6 +1,7 @@
 //! Free play: the cards that open it, long runs, mutants and limits.
 
 use fantoccini::key::Key;
+use quorate_test_support::Text;
 use serde_json::json;
 
 use super::browser::{Result, Scheme};
@@ -50,9 +51,7 @@ async fn offers_faults(page: &Page) -> Result {
     browser.click("server 1's timer Election fires").await?;
     page.wait_for_step(1, 1).await?;
     let faults = page.text("#next .faults").await?;
-    for fault in ["crashes", "loses", "partitions"] {
-        assert!(faults.contains(fault), "{faults}");
-    }
+    faults.assert_contains_all(&["crashes", "loses", "partitions"]);
     assert_eq!(browser.count("#next .disabled").await?, 0);
     assert!(page.text("#limits").await?.contains("255 commands"));
     assert!(page.text("#claims").await?.contains("Election Safety"));

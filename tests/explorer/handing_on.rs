@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use fantoccini::key::Key;
 use quorate_checker::cli::CommandLine;
 use quorate_models::catalogue::MODELS;
+use quorate_test_support::Text;
 use serde_json::json;
 use url::Url;
 
@@ -151,10 +152,7 @@ async fn centres_the_graph(page: &Page) -> Result {
         browser.see("its nearest successors").await?;
         let current = page.text("#graph .bad[aria-current]").await?;
         assert!(current.contains("server 3 leader, term 4"), "{current}");
-        assert!(
-            current.contains("violates: Leader Completeness"),
-            "{current}"
-        );
+        current.assert_contains("violates: Leader Completeness");
         browser.click("current state").await?;
         let distance = browser.value(OFF_CENTRE).await?;
         assert!(distance.as_f64().is_some_and(|it| it < 5.0), "{distance}");

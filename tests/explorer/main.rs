@@ -14,12 +14,10 @@ use quorate_checker::explorer::{About, Exhibit, Opened, Site, address_of_run};
 use quorate_checker::{Claimed, Condition, Options, Property, Run};
 use quorate_models::atomic_commit::agreement;
 use quorate_models::atomic_commit::application::Clients;
-use quorate_models::catalogue;
 use quorate_models::mutant::Mutated;
 use quorate_models::system::{
     Action, Application, Disk, NetworkKind, Processes, System, SystemState, explore,
 };
-use quorate_models::three_phase_commit;
 use quorate_models::three_phase_commit::mutants::MutatedThreePhaseCommit as ThreePhaseCommit;
 use quorate_models::two_phase_commit::liveness::{self, IN_DOUBT_DECIDES};
 use quorate_models::two_phase_commit::mutants::{
@@ -27,6 +25,7 @@ use quorate_models::two_phase_commit::mutants::{
 };
 use quorate_models::two_phase_commit::parameters::{Parameters, instances};
 use quorate_models::two_phase_commit::{self, Model};
+use quorate_models::{catalogue, three_phase_commit};
 use serde_json::json;
 use stateright::Model as _;
 

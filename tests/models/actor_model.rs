@@ -15,10 +15,12 @@ use quorate_models::atomic_commit::actor_model::{
 };
 use quorate_models::atomic_commit::application::{Clients, View};
 use quorate_models::framework::RequestOrder;
-use quorate_models::system::{Action, Environment, System, SystemState};
+use quorate_models::system::{Action, Application, Environment, System, SystemState};
 use quorate_models::{paxos, raft, three_phase_commit, two_phase_commit};
 use stateright::actor::Network;
 use stateright::{Checker, Model, StateRecorder};
+
+use crate::setters::{PaxosSetters, TwoPhaseCommitSetters};
 
 /// What both have: what each process knows, the messages that may be delivered, and what the application
 /// has asked and been told.
@@ -54,6 +56,28 @@ where
     recorded()
 }
 
+fn in_system_network<P: Protocol, A: Application<P>>(
+    state: &SystemState<P, A>,
+) -> BTreeSet<(ProcessId, ProcessId, P::Message)> {
+    let in_flight = state.network.in_flight();
+    in_flight
+        .map(|e| (e.from, e.to, e.message.clone()))
+        .collect()
+}
+
+fn in_actor_network<M: Clone + Hash + Ord>(
+    network: &Network<M>,
+) -> BTreeSet<(ProcessId, ProcessId, M)> {
+    let Network::UnorderedDuplicating(in_flight, _) = network else {
+        panic!("the network is a set");
+    };
+    let process = |id| ProcessId(u16::try_from(usize::from(id)).expect("few actors"));
+    let network = in_flight.iter();
+    network
+        .map(|e| (process(e.src), process(e.dst), e.msg.clone()))
+        .collect()
+}
+
 fn of_system<P>(protocol: P, clients: Clients) -> HashSet<Common<P>>
 where
     P: AnyAtomicCommit + 'static,
@@ -64,11 +88,7 @@ where
     let system = System::new(protocol, clients, Environment::default());
     let common = |state: &SystemState<P, Clients>| {
         let knows = state.live().map(|(_, knows)| knows.clone()).collect();
-        let in_flight = state.network.in_flight();
-        let network = in_flight
-            .map(|e| (e.from, e.to, e.message.clone()))
-            .collect();
-        (knows, network, (*state.view).clone())
+        (knows, in_system_network(state), (*state.view).clone())
     };
     states(system).iter().map(common).collect()
 }
@@ -80,18 +100,13 @@ where
     ActorsState<P>: Send + Sync,
 {
     let actors = actor_model(protocol, clients, true).model;
-    let process = |id| ProcessId(u16::try_from(usize::from(id)).expect("few actors"));
     let common = |state: &ActorsState<P>| {
         let knows = state.actor_states.iter().map(|actor| actor.process.clone());
-        let Network::UnorderedDuplicating(in_flight, _) = &state.network else {
-            panic!("the network is a set");
-        };
-        let network = in_flight.iter();
-        let network = network.map(|e| (process(e.src), process(e.dst), e.msg.clone()));
+        let network = in_actor_network(&state.network);
         let mut told = view(state);
         told.begins =
             clients.transactions - u8::try_from(requests_left(state)).expect("few transactions");
-        (knows.collect(), network.collect(), told)
+        (knows.collect(), network, told)
     };
     states(actors).iter().map(common).collect()
 }
@@ -107,10 +122,8 @@ fn clients(participants: u16, transactions: u8) -> Clients {
 }
 
 fn two_phase_commit(participants: u16) -> quorate::two_phase_commit::TwoPhaseCommit {
-    let parameters = two_phase_commit::parameters::Parameters {
-        participants,
-        ..Default::default()
-    };
+    let parameters =
+        two_phase_commit::parameters::Parameters::default().with_participants(participants);
     two_phase_commit::protocol(&parameters, quorate::two_phase_commit::Published)
 }
 
@@ -185,27 +198,18 @@ fn paxos_in_system(parameters: &paxos::parameters::Parameters) -> HashSet<Common
     );
     let common = states(system).into_iter().map(|state| {
         let knows = state.live().map(|(_, knows)| knows.clone()).collect();
-        let in_flight = state.network.in_flight();
-        let network = in_flight
-            .map(|e| (e.from, e.to, e.message.clone()))
-            .collect();
-        (knows, network, state.view.chosen.clone())
+        (knows, in_system_network(&state), state.view.chosen.clone())
     });
     common.collect()
 }
 
 fn paxos_in_actor_model(parameters: &paxos::parameters::Parameters) -> HashSet<CommonOfPaxos> {
     let actors = paxos::actor_model::actor_model(parameters).model;
-    let process = |id| ProcessId(u16::try_from(usize::from(id)).expect("few actors"));
     let common = states(actors).into_iter().map(|state| {
         let knows = state.actor_states.iter().map(|actor| actor.process.clone());
-        let Network::UnorderedDuplicating(in_flight, _) = &state.network else {
-            panic!("the network is a set");
-        };
-        let network = in_flight.iter();
-        let network = network.map(|e| (process(e.src), process(e.dst), e.msg.clone()));
+        let network = in_actor_network(&state.network);
         let chosen = paxos::actor_model::view(&state).chosen;
-        (knows.collect(), network.collect(), chosen)
+        (knows.collect(), network, chosen)
     });
     common.collect()
 }
@@ -221,10 +225,10 @@ fn system_and_actor_model_have_the_same_states_of_paxos() {
 
 #[test]
 fn the_comparison_of_paxos_sees_a_difference() {
-    let one_ballot = |inquiries| paxos::parameters::Parameters {
-        acceptors: 1,
-        ballots: 1,
-        ..paxos_parameters(inquiries)
+    let one_ballot = |inquiries| {
+        paxos_parameters(inquiries)
+            .with_acceptors(1)
+            .with_ballots(1)
     };
     let system = paxos_in_system(&one_ballot(false));
     assert!(system == paxos_in_actor_model(&one_ballot(false)));
@@ -244,25 +248,16 @@ fn of_raft(
     );
     let of_system = states(system).into_iter().map(|state| {
         let knows = state.live().map(|(_, knows)| knows.clone()).collect();
-        let in_flight = state.network.in_flight();
-        let network = in_flight
-            .map(|e| (e.from, e.to, e.message.clone()))
-            .collect();
-        (knows, network, (*state.view).clone())
+        (knows, in_system_network(&state), (*state.view).clone())
     });
     let actors = raft::actor_model::actor_model(in_actors).model;
     let clients = raft::clients(in_actors);
-    let process = |id| ProcessId(u16::try_from(usize::from(id)).expect("few actors"));
     let of_actors = states(actors).into_iter().map(|state| {
         let knows = state.actor_states.iter().map(|actor| actor.process.clone());
-        let Network::UnorderedDuplicating(in_flight, _) = &state.network else {
-            panic!("the network is a set");
-        };
-        let network = in_flight.iter();
-        let network = network.map(|e| (process(e.src), process(e.dst), e.msg.clone()));
+        let network = in_actor_network(&state.network);
         let mut view = raft::actor_model::view(&clients, &state);
         view.proposed = raft::actor_model::proposed(&clients, &state);
-        (knows.collect(), network.collect(), view)
+        (knows.collect(), network, view)
     });
     [of_system.collect(), of_actors.collect()]
 }

@@ -12,6 +12,8 @@ use quorate_models::raft::properties::ANSWERS_ARE_DURABLE;
 use quorate_models::system::{ActorSystem, Environment, NetworkKind, OfSystem};
 use quorate_models::two_phase_commit;
 
+use crate::setters::{EnvironmentSetters, TwoPhaseCommitSetters};
+
 const PROTOCOLS: [&str; 4] = ["two-phase-commit", "three-phase-commit", "paxos", "raft"];
 
 fn entry(name: &str) -> &'static dyn Entry {
@@ -176,15 +178,9 @@ fn graph<M: OfSystem<State: Clone>>(model: &M) -> HashSet<String> {
 #[test]
 fn both_frameworks_have_the_same_states_and_steps_across_crashes_on_each_network() {
     for network in [NetworkKind::Set, NetworkKind::Bag, NetworkKind::Fifo] {
-        let parameters = two_phase_commit::parameters::Parameters {
-            participants: 1,
-            environment: Environment {
-                network,
-                crashes: 1,
-                ..Environment::default()
-            },
-            ..Default::default()
-        };
+        let parameters = two_phase_commit::parameters::Parameters::default()
+            .with_participants(1)
+            .with_environment(Environment::default().with_network(network).with_crashes(1));
         let protocol = || two_phase_commit::mutants::unmutated(&parameters);
         let system = || two_phase_commit::model(&parameters, protocol()).model;
         let (ours, actors) = (graph(&system()), graph(&ActorSystem::new(system())));
@@ -210,13 +206,8 @@ fn both_frameworks_allow_a_second_crash_if_restarts_are_unlimited() {
             .try_fold(first, step)
             .is_some()
     }
-    let parameters = two_phase_commit::parameters::Parameters {
-        environment: Environment {
-            crashes: 1,
-            ..Environment::default()
-        },
-        ..Default::default()
-    };
+    let parameters = two_phase_commit::parameters::Parameters::default()
+        .with_environment(Environment::default().with_crashes(1));
     for is_unlimited in [false, true] {
         let system = || {
             let protocol = two_phase_commit::mutants::unmutated(&parameters);
@@ -323,10 +314,8 @@ fn tables_that_differ_from_the_actor_model_fail_the_comparison() {
     let violated = |mutant: &'static str, crashes: u8| {
         let is_first = Cell::new(true);
         let model = in_actor_system(move || {
-            let mut parameters = two_phase_commit::parameters::Parameters {
-                participants: 2,
-                ..Default::default()
-            };
+            let mut parameters =
+                two_phase_commit::parameters::Parameters::default().with_participants(2);
             let is_first = is_first.replace(false);
             parameters.environment.crashes = if is_first { crashes } else { 1 };
             let mut mutants = two_phase_commit::mutants::MUTANTS.iter();

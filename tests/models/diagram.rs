@@ -14,17 +14,20 @@ use quorate_models::system::{
 use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
 use quorate_models::two_phase_commit::parameters::{Parameters, instances};
 use quorate_models::two_phase_commit::{self, Model};
+use quorate_test_support::Text;
 use roxmltree::{Document, Node};
 use stateright::{Model as _, Path};
+
+use crate::setters::{EnvironmentSetters, TwoPhaseCommitSetters};
 
 type Protocol = MutatedTwoPhaseCommit;
 
 fn model(environment: Environment) -> Model<Protocol> {
-    with_parameters(&Parameters {
-        participants: 2,
-        environment,
-        ..Parameters::default()
-    })
+    with_parameters(
+        &Parameters::default()
+            .with_participants(2)
+            .with_environment(environment),
+    )
 }
 
 fn with_parameters(parameters: &Parameters) -> Model<Protocol> {
@@ -131,10 +134,7 @@ fn a_drop_a_crash_a_recovery_a_flush_and_a_timeout_are_each_drawn_and_distinct()
 
 #[test]
 fn stabilisation_is_a_line_across_all_lanes_of_its_own_kind() {
-    let environment = Environment {
-        stabilises: true,
-        ..harsh()
-    };
+    let environment = harsh().with_stabilises(true);
     let path = [&PREPARED[..2], &["the system stabilises"]].concat();
     let diagram = diagram(&model(environment), &path);
     let document = Document::parse(&diagram).expect("well-formed XML");
@@ -149,10 +149,7 @@ fn stabilisation_is_a_line_across_all_lanes_of_its_own_kind() {
 
 #[test]
 fn a_partition_and_its_healing_are_lines_across_all_lanes_and_are_told_in_words() {
-    let environment = Environment {
-        partitions: 2,
-        ..harsh()
-    };
+    let environment = harsh().with_partitions(2);
     let model = model(environment);
     let parts = "the network partitions: coordinator, participant 2 | participant 1";
     let path = [&PREPARED[..2], &[parts, "the network heals"]].concat();
@@ -182,19 +179,14 @@ fn a_partition_and_its_healing_are_lines_across_all_lanes_and_are_told_in_words(
         step.expect("it changes something")
     };
     let parted = told(&initial, Action::Partition(cut));
-    for line in [
+    parted.assert_contains_all(&[
         "messages are blocked: coordinator, participant 2 | participant 1\n",
         "partitions     1 of 2\n",
         "partitioned    coordinator, participant 2 | participant 1\n",
-    ] {
-        assert!(parted.contains(line), "{parted}");
-    }
+    ]);
     let state = model.next_state(&initial, Action::Partition(cut));
     let healed = told(&state.expect("it changes something"), Action::Heal);
-    assert!(
-        healed.contains("all processes can communicate again\n"),
-        "{healed}"
-    );
+    healed.assert_contains("all processes can communicate again\n");
     assert!(!healed.contains("partitioned"), "{healed}");
 }
 

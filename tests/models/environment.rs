@@ -7,6 +7,8 @@ use quorate_models::system::{
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 
+use crate::setters::EnvironmentSetters;
+
 /// Process 0 what its test lists when it is asked and when a position is reported; process 1 does
 /// nothing.
 #[derive(Clone, Copy)]
@@ -81,10 +83,7 @@ impl Application<Script> for Ask {
 
 /// What the disk holds and what the application was told, after one request and all flushes.
 fn run(disk: Disk, script: Script) -> (Vec<u8>, Vec<u8>) {
-    let environment = Environment {
-        disk,
-        ..Environment::default()
-    };
+    let environment = Environment::default().with_disk(disk);
     let system = System::new(script, Ask, environment);
     let initial = system.init_states().remove(0);
     let mut state = system
@@ -181,11 +180,9 @@ fn a_message_that_waits_for_one_record_may_be_sent_again_behind_a_later_one() {
         },
         reported: |_, _| {},
     };
-    let environment = Environment {
-        network: NetworkKind::Bag,
-        disk: Disk::Buffered,
-        ..Environment::default()
-    };
+    let environment = Environment::default()
+        .with_network(NetworkKind::Bag)
+        .with_disk(Disk::Buffered);
     let system = System::new(script, Ask, environment);
     let message = Interned::new(Envelope {
         from: ProcessId(0),
@@ -211,11 +208,7 @@ fn a_state_that_another_system_has_made_is_stepped_by_the_rules_of_the_system_th
         reported: |_, _| {},
     };
     let system = |script, disk| {
-        let environment = Environment {
-            disk,
-            pending_max: 1,
-            ..Environment::default()
-        };
+        let environment = Environment::default().with_disk(disk).with_pending_max(1);
         System::new(script, Ask, environment)
     };
     let one = system(script(|effects| effects.emit(1)), Disk::Atomic);
@@ -241,10 +234,7 @@ fn a_state_that_another_system_has_made_is_stepped_by_the_rules_of_the_system_th
         actions
     };
     assert_eq!(offered(&buffered), [Action::Flush(ProcessId(0))]);
-    let patient = Environment {
-        disk: Disk::Buffered,
-        ..Environment::default()
-    };
+    let patient = Environment::default().with_disk(Disk::Buffered);
     let patient = System::new(script(persists), Ask, patient);
     assert_eq!(offered(&patient), [ask, Action::Flush(ProcessId(0))]);
 }

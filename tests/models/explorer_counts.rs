@@ -12,6 +12,8 @@ use quorate_checker::{
 };
 use stateright::Model;
 
+use crate::setters::OptionsSetters;
+
 /// A model given as a table: the actions of a state are the places of its row, and an entry is where
 /// the action leads, if anywhere.
 #[derive(Clone, Debug)]
@@ -205,10 +207,7 @@ fn search(graph: &Graph, options: &Options<'_>) -> Exploration<Graph> {
 }
 
 fn with_threads(threads: usize) -> Options<'static> {
-    Options {
-        threads,
-        ..Options::default()
-    }
+    Options::default().with_threads(threads)
 }
 
 /// A run's initial state and its steps.
@@ -319,10 +318,7 @@ proptest! {
 
 #[test]
 fn a_search_out_of_memory_is_not_exhausted() {
-    let options = Options {
-        memory_max: 1,
-        ..with_threads(2)
-    };
+    let options = with_threads(2).with_memory_max(1);
     let exploration = search(&wide_graph(1_000, 7), &options);
     assert_eq!(exploration.end, End::Memory);
     assert!(!exploration.exhausted());

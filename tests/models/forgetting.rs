@@ -8,6 +8,8 @@ use quorate_models::system::{
 };
 use serde::{Deserialize, Serialize};
 
+use crate::setters::{EnvironmentSetters, OptionsSetters};
+
 /// What is wrong with the protocol, or with the claim about it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Bug {
@@ -232,12 +234,10 @@ impl Application<Counting> for Audience {
 
 fn model(bug: Bug, disk: Disk) -> System<Counting, Audience> {
     // What is lost, an answer would put in flight again.
-    let environment = Environment {
-        crashes: 1,
-        drops: 1,
-        disk,
-        ..Environment::default()
-    };
+    let environment = Environment::default()
+        .with_crashes(1)
+        .with_drops(1)
+        .with_disk(disk);
     System::new(Counting(bug), Audience(bug), environment)
 }
 
@@ -359,10 +359,7 @@ fn without_a_run_the_finding_says_so() {
 #[test]
 fn a_search_that_was_stopped_leaves_the_claim_undecided() {
     let forgetful = model(Bug::CountsAny, Disk::Atomic);
-    let options = Options {
-        time_max: Some(std::time::Duration::ZERO),
-        ..Options::default()
-    };
+    let options = Options::default().with_time_max(Some(std::time::Duration::ZERO));
     let exploration = explore(&forgetful, &[], &[], &options);
     assert!(!exploration.exhausted());
     let whole = || unreachable!("nothing is found");

@@ -20,6 +20,7 @@ use quorate_models::{paxos, raft, two_phase_commit};
 
 use crate::combinations::is_generated;
 use crate::engines::row;
+use crate::setters::OptionsSetters;
 
 type Raft = raft::Model<MutatedRaft>;
 type RaftState = SystemState<MutatedRaft, raft::application::Clients>;
@@ -71,11 +72,9 @@ where
 {
     for (threads, fingerprint_bits) in [(1, FingerprintBits::Bits64), (3, FingerprintBits::Bits128)]
     {
-        let options = Options {
-            threads,
-            fingerprint_bits,
-            ..Options::default()
-        };
+        let options = Options::default()
+            .with_threads(threads)
+            .with_fingerprint_bits(fingerprint_bits);
         let [typed, on_ids] = [build(), build()];
         let typed =
             quorate_checker::explore(&typed.model, &typed.properties, &typed.fairness, &options);
@@ -315,10 +314,7 @@ fn the_property_cache_changes_no_report_of_a_larger_instance() {
 #[test]
 fn memory_that_was_resident_before_a_search_does_not_count_towards_its_limit() {
     let resident = std::hint::black_box(vec![1_u8; 400 << 20]);
-    let options = Options {
-        memory_max: 300 << 20,
-        ..Options::default()
-    };
+    let options = Options::default().with_memory_max(300 << 20);
     assert!(explore(&small_raft().model, &[], &[], &options).exhausted());
     drop(resident);
 }

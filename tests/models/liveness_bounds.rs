@@ -7,6 +7,7 @@ use quorate_checker::{Condition, Options, Property};
 use quorate_models::catalogue::model;
 use quorate_models::system::explore;
 use quorate_models::{paxos, two_phase_commit};
+use quorate_test_support::Text;
 
 #[test]
 fn a_property_that_a_bound_leaves_undecided_comes_with_the_run_that_uses_the_bound_up() {
@@ -58,11 +59,9 @@ fn a_trigger_before_stabilisation_fails_a_search_that_stores_no_steps_there() {
     let options = Options::default();
     let (model, properties, fairness) = checked.parts();
     let found = explore(model, properties, fairness, &options);
-    assert!(
-        found
-            .panic
-            .unwrap()
-            .message
-            .contains("a trigger is true before stabilisation")
-    );
+    found
+        .panic
+        .unwrap()
+        .message
+        .assert_contains("a trigger is true before stabilisation");
 }

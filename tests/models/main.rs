@@ -36,6 +36,7 @@ mod register;
 mod registers;
 mod replication;
 mod roster;
+mod setters;
 mod settling;
 mod sketches;
 mod subsets;

@@ -8,6 +8,8 @@ use quorate_checker::{
 };
 use stateright::Model;
 
+use crate::setters::OptionsSetters;
+
 /// What panics.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Trap {
@@ -37,6 +39,10 @@ impl Counters {
             trap,
             initial: vec![[0, 0]],
         }
+    }
+
+    fn starting_in(self, initial: Vec<[u8; 2]>) -> Self {
+        Self { initial, ..self }
     }
 
     fn trips(&self, trap: Trap, is_there: bool) {
@@ -124,10 +130,7 @@ fn fairness() -> [Fairness<Counters>; 1] {
 }
 
 fn explored(model: &Counters, threads: usize) -> Exploration<Counters> {
-    let options = Options {
-        threads,
-        ..Options::default()
-    };
+    let options = Options::default().with_threads(threads);
     explore(model, &properties(), &fairness(), &options)
 }
 
@@ -190,10 +193,7 @@ fn a_panic_of_anything_else_of_a_model_is_caught_too() {
 #[test]
 fn a_claim_that_panics_in_an_initial_state_comes_with_that_state() {
     for threads in [1, 2] {
-        let model = Counters {
-            initial: vec![[0, 0], [2, 2]],
-            ..Counters::new(Trap::State)
-        };
+        let model = Counters::new(Trap::State).starting_in(vec![[0, 0], [2, 2]]);
         let found = explored(&model, threads);
         let panic = found.panic.as_ref().expect("it panicked");
         let run = panic.run.as_ref().expect("it is known");
@@ -256,10 +256,7 @@ fn without_a_panic_all_is_decided() {
 
 #[test]
 fn whatever_a_model_without_initial_states_is_said_to_do_is_vacuous() {
-    let model = Counters {
-        initial: Vec::new(),
-        ..Counters::new(Trap::Nothing)
-    };
+    let model = Counters::new(Trap::Nothing).starting_in(Vec::new());
     let found = explored(&model, 2);
     assert!(found.exhausted());
     for name in [HOLDS, LATE, STEPS, COUNTS] {
@@ -271,10 +268,7 @@ fn whatever_a_model_without_initial_states_is_said_to_do_is_vacuous() {
 
 #[test]
 fn a_claim_about_steps_is_vacuous_where_none_is_taken() {
-    let model = Counters {
-        initial: vec![[5, 5]],
-        ..Counters::new(Trap::Nothing)
-    };
+    let model = Counters::new(Trap::Nothing).starting_in(vec![[5, 5]]);
     let found = explored(&model, 1);
     let is_vacuous = |name| found.verdict(name).expect("asked for").is_vacuous;
     assert!(is_vacuous(STEPS));
@@ -289,10 +283,7 @@ fn checked(model: fn() -> Counters, engine: Engine) -> CheckReport {
         properties: properties(),
         fairness: fairness().into(),
     };
-    let options = Options {
-        threads: 2,
-        ..Options::default()
-    };
+    let options = Options::default().with_threads(2);
     check_and(named, build, engine, &options, RunReport::of, |_, _| ()).0
 }
 
@@ -319,10 +310,7 @@ fn a_report_of_a_panic_has_the_run_the_other_verdicts_and_is_not_as_expected() {
 
 #[test]
 fn a_model_without_initial_states_is_not_as_expected_whichever_engine_visits_it() {
-    let nothing = || Counters {
-        initial: Vec::new(),
-        ..Counters::new(Trap::Nothing)
-    };
+    let nothing = || Counters::new(Trap::Nothing).starting_in(Vec::new());
     for engine in [
         Engine::Quorate,
         Engine::StaterightBfs,
@@ -340,10 +328,7 @@ fn staterights_searches_say_that_a_model_panics_and_decide_nothing() {
     for search in [StaterightSearch::BreadthFirst, StaterightSearch::DepthFirst] {
         for threads in [1, 2] {
             let model = Counters::new(Trap::Step);
-            let options = Options {
-                threads,
-                ..Options::default()
-            };
+            let options = Options::default().with_threads(threads);
             let found = check_with_stateright(model, &properties(), search, &options);
             assert_eq!(found.end, End::Panicked);
             let panic = found.panic.as_ref().expect("it panicked");

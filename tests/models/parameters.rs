@@ -9,6 +9,8 @@ use quorate_models::two_phase_commit::model;
 use quorate_models::two_phase_commit::mutants::unmutated;
 use quorate_models::two_phase_commit::parameters::Parameters;
 
+use crate::setters::EnvironmentSetters;
+
 fn assert_as_expected(parameters: &Parameters) {
     assert_eq!(parameters.validate(), Ok(()), "{parameters:?}");
     let checked = model(parameters, unmutated(parameters));
@@ -54,11 +56,7 @@ fn environments(disks: &[Disk], drops: &[u8]) -> Vec<Environment> {
 
 /// The same with a partition: it heals, or it is for good.
 fn with_a_partition(environments: Vec<Environment>) -> Vec<Environment> {
-    let parts = |(environment, heals)| Environment {
-        partitions: 1,
-        heals,
-        ..environment
-    };
+    let parts = |(environment, heals)| environment.with_partitions(1).with_heals(heals);
     let makes_sense = |environment: &Environment| environment.heals || !environment.stabilises;
     iproduct!(environments, BOTH)
         .map(parts)

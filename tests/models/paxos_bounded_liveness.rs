@@ -2,13 +2,14 @@
 //! where there are two.
 
 use itertools::iproduct;
-use quorate_checker::Claimed;
-use quorate_checker::{Answer, Options, Property};
+use quorate_checker::{Answer, Claimed, Options, Property};
 use quorate_models::paxos::bounded_liveness::{ALL_LEARN, BALLOT_DECIDES, claims, fairness};
 use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
 use quorate_models::paxos::parameters::Parameters;
 use quorate_models::paxos::{Model, model};
 use quorate_models::system::{Disk, Environment, NetworkKind, explore};
+
+use crate::setters::EnvironmentSetters;
 
 type Protocol = MutatedPaxos;
 
@@ -97,10 +98,7 @@ fn of_two_proposers_the_highest_ballot_decides_unless_its_proposer_crashes() {
     let two = |ballots, crashes| Parameters {
         acceptors: 2,
         ballots,
-        environment: Environment {
-            crashes,
-            ..Environment::default()
-        },
+        environment: Environment::default().with_crashes(crashes),
         ..Parameters::default()
     };
     for ballots in 2..=3 {

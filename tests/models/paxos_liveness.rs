@@ -4,11 +4,10 @@
 use std::collections::{HashSet, VecDeque};
 
 use quorate::paxos::State;
-use quorate_checker::Claimed;
 use quorate_checker::entry::{MutantSummary, UsageError, parsed_flags};
 use quorate_checker::quotient::Quotient;
 use quorate_checker::report::{CheckReport, Engine, Outcome};
-use quorate_checker::{Answer, Options, Settings};
+use quorate_checker::{Answer, Claimed, Options, Settings};
 use quorate_models::catalogue::model;
 use quorate_models::paxos::application::{Clients, Value};
 use quorate_models::paxos::ballots::canonical_with_gaps;
@@ -20,6 +19,7 @@ use quorate_models::system::{Event, SystemState, explore};
 use stateright::Model;
 
 use crate::quotients::{assert_commutes, assert_commutes_everywhere, turns, walks};
+use crate::setters::MutantSummarySetters;
 
 type Protocol = MutatedPaxos;
 type ModelState = SystemState<Protocol, Clients>;
@@ -218,11 +218,10 @@ fn three_acceptors_with_few_live_ballots_expose_proposers_that_stop_retrying() {
     let entry = model("paxos").unwrap();
     for name in ["never-resends", "never-campaigns-again"] {
         let listed = entry.mutants().into_iter().find(|it| it.mutant == name);
-        let moved = MutantSummary {
-            instance: "back-off-three",
-            breaks: PROGRESS,
-            ..listed.unwrap()
-        };
+        let moved = listed
+            .unwrap()
+            .with_instance("back-off-three")
+            .with_breaks(PROGRESS);
         let flags = "--live-ballots 2 --drops 1";
         let report = entry.check_mutant_in(&moved, flags, &Settings::default());
         let run = report.unwrap().counterexample.expect(name);

@@ -11,6 +11,8 @@ use quorate_models::catalogue::model;
 use quorate_models::system::explore;
 use quorate_models::{paxos, raft, two_phase_commit};
 
+use crate::setters::MutantSummarySetters;
+
 /// The names that a model's `promises.rs` declares.
 fn promises(source: &'static str) -> BTreeSet<&'static str> {
     let (_, declared) = source.split_once("properties! {").unwrap();
@@ -31,10 +33,7 @@ fn assert_broken_by(name: &str, mutant: &str, breaks: &'static str) {
     let (mutant, flags) = mutant.split_once(' ').unwrap_or((mutant, ""));
     let entry = model(name).unwrap();
     let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
-    let moved = MutantSummary {
-        breaks,
-        ..listed.unwrap()
-    };
+    let moved = listed.unwrap().with_breaks(breaks);
     let report = entry.check_mutant_in(&moved, flags, &Settings::default());
     assert!(
         report.unwrap().counterexample.is_some(),

@@ -7,6 +7,8 @@ use quorate_models::raft::clients;
 use quorate_models::raft::parameters::Parameters;
 use quorate_models::system::Application;
 
+use crate::setters::RaftSetters;
+
 type Protocol = Raft<Register, Published>;
 
 const SERVER: ProcessId = ProcessId(0);
@@ -42,10 +44,7 @@ fn first_refused(clients: &Clients) -> (Request<Register>, View) {
 
 #[test]
 fn a_command_that_is_refused_late_is_proposed_again_and_not_the_next_one_twice() {
-    let clients = clients(&Parameters {
-        commands: 2,
-        ..Parameters::default()
-    });
+    let clients = clients(&Parameters::default().with_commands(2));
     let (refused, view) = first_refused(&clients);
     let first = Proposal::Command {
         origin: None,
@@ -57,12 +56,12 @@ fn a_command_that_is_refused_late_is_proposed_again_and_not_the_next_one_twice()
 
 #[test]
 fn a_read_that_is_refused_late_is_requested_again_under_its_own_ticket() {
-    let clients = clients(&Parameters {
-        commands: 0,
-        proposals: 1,
-        reads: 2,
-        ..Parameters::default()
-    });
+    let clients = clients(
+        &Parameters::default()
+            .with_commands(0)
+            .with_proposals(1)
+            .with_reads(2),
+    );
     let (refused, view) = first_refused(&clients);
     assert_eq!(refused, Request::Read(vec![(0, ())]));
     assert_eq!(requests(&clients, &view), [refused]);

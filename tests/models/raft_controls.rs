@@ -11,6 +11,7 @@ use quorate_models::raft::{model, protocol};
 use quorate_models::system::explore;
 
 use crate::raft_liveness::parameters;
+use crate::setters::RaftSetters;
 
 /// The claims that do not hold, by name; every state has been looked at.
 fn broken<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Vec<&'static str>
@@ -55,11 +56,7 @@ impl Rules for CommitsWithHalf {
 #[test]
 fn of_an_even_number_of_servers_half_may_commit_if_more_elect() {
     let two = parameters("snapshot-crash");
-    let four = Parameters {
-        servers: 4,
-        commands: 0,
-        ..parameters("commands")
-    };
+    let four = parameters("commands").with_servers(4).with_commands(0);
     for parameters in [two, Parameters { terms: 2, ..four }] {
         let name = format!("{} servers", parameters.servers);
         let broken = broken(&parameters, protocol(&parameters, CommitsWithHalf));
@@ -76,10 +73,7 @@ fn two_of_four_servers_may_commit_where_two_of_five_may_not() {
     let five = parameters(mutant.instance);
     assert_eq!(five.servers, 5);
     for servers in [3, 4] {
-        let fewer = Parameters {
-            servers,
-            ..five.clone()
-        };
+        let fewer = five.clone().with_servers(servers);
         // Among so few nothing is overwritten there, by whatever rules.
         let published = broken(&fewer, unmutated(&fewer));
         assert_eq!(published, ["an entry is overwritten"]);

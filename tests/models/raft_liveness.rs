@@ -4,9 +4,8 @@
 use std::collections::HashSet;
 
 use itertools::iproduct;
-use quorate_checker::Claimed;
 use quorate_checker::quotient::Quotient;
-use quorate_checker::{Answer, Options};
+use quorate_checker::{Answer, Claimed, Options};
 use quorate_models::raft::application::{Clients, somebody_has_led};
 use quorate_models::raft::bounded_liveness::{APPLIES, CATCHES_UP, LEADS_FOR_GOOD};
 use quorate_models::raft::liveness::{ELECTED, SPLIT_VOTES, Unbounded};
@@ -17,6 +16,7 @@ use quorate_models::raft::{model, unbounded_model};
 use quorate_models::system::{Disk, SystemState, Timers, explore};
 
 use crate::quotients::{assert_commutes, assert_commutes_everywhere, turns, walks};
+use crate::setters::RaftSetters;
 
 type Protocol = MutatedRaft;
 type ModelState = SystemState<Protocol, Clients>;
@@ -209,15 +209,9 @@ fn any_number_of_terms_needs_bounded_links_and_elections_alone() {
     let mut endless = parameters("elected");
     endless.environment.link_max = 0;
     assert!(refused(endless).contains("--link-max 1"));
-    let replicates = Parameters {
-        replicates: true,
-        ..parameters("elected")
-    };
+    let replicates = parameters("elected").with_replicates(true);
     assert!(refused(replicates).contains("--replicates false"));
-    let alone = Parameters {
-        absent: 3,
-        ..parameters("elected")
-    };
+    let alone = parameters("elected").with_absent(3);
     assert!(refused(alone).contains("absent 3"));
     let mut alone_for_long = parameters("elected-recovering");
     alone_for_long.servers = 2;
@@ -225,10 +219,7 @@ fn any_number_of_terms_needs_bounded_links_and_elections_alone() {
     let mut cut = parameters("split-votes");
     cut.environment.partitions = 1;
     assert!(refused(cut).contains("--stabilises"));
-    let replicates_without_one = Parameters {
-        absent: 1,
-        ..parameters("catches-up")
-    };
+    let replicates_without_one = parameters("catches-up").with_absent(1);
     assert!(refused(replicates_without_one).contains("absent 1"));
     let out_of_terms = Parameters {
         terms_left: 0,

@@ -7,9 +7,8 @@ use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 use quorate::raft::Role;
-use quorate_checker::Claimed;
 use quorate_checker::quotient::SAME_STEPS;
-use quorate_checker::{Condition, Property};
+use quorate_checker::{Claimed, Condition, Property};
 use quorate_models::catalogue;
 use quorate_models::raft::mutants::{MUTANTS, Mutant, unmutated};
 use quorate_models::raft::parameters::Parameters;
@@ -19,6 +18,7 @@ use quorate_models::reduction::SPENT;
 use quorate_models::system::{Action, Environment, SystemState};
 use stateright::Model as _;
 
+use crate::setters::EnvironmentSetters;
 use crate::walker::{Schedule, check, environments, sample, schedules, step};
 
 type ModelState<P> = SystemState<P, Clients>;
@@ -60,10 +60,7 @@ fn clusters() -> impl Strategy<Value = Parameters> {
             heartbeats: true,
             entries_max: messages.0,
             in_flight_max: messages.1,
-            environment: Environment {
-                stabilises: true,
-                ..environment
-            },
+            environment: environment.with_stabilises(true),
             ..Parameters::default()
         },
     )

@@ -17,10 +17,12 @@ use quorate_models::{paxos as paxos_models, raft as raft_models};
 use stateright::Model;
 
 use crate::nothing_is_lost::{all_states, assert_nothing_is_lost};
+use crate::setters::{EnvironmentSetters, PaxosSetters, RaftSetters};
 
 type RaftBug = raft_models::mutants::Bug;
 type PaxosBug = paxos_models::mutants::Bug;
 type Message = raft::Message<Register>;
+type Server = State<Register>;
 type RaftEffects = Vec<Effect<Raft<Register, &'static dyn raft::Rules>>>;
 
 /// Defines a type whose rules are the published ones but for one.
@@ -153,11 +155,7 @@ fn rejects_a_leader(effects: &RaftEffects) -> bool {
     })
 }
 
-fn writes_when_it_rejects(
-    _: &State<Register>,
-    knows: &State<Register>,
-    mut effects: RaftEffects,
-) -> RaftEffects {
+fn writes_when_it_rejects(_: &Server, knows: &Server, mut effects: RaftEffects) -> RaftEffects {
     if rejects_a_leader(&effects) {
         let (term, voted_for) = (knows.term, knows.voted_for);
         effects.insert(0, Effect::Persist(Record::Term { term, voted_for }));
@@ -166,8 +164,8 @@ fn writes_when_it_rejects(
 }
 
 fn says_that_it_leads_when_it_rejects(
-    _: &State<Register>,
-    knows: &State<Register>,
+    _: &Server,
+    knows: &Server,
     mut effects: RaftEffects,
 ) -> RaftEffects {
     if rejects_a_leader(&effects) {
@@ -177,8 +175,8 @@ fn says_that_it_leads_when_it_rejects(
 }
 
 fn responds_to_everything(
-    before: &State<Register>,
-    knows: &State<Register>,
+    before: &Server,
+    knows: &Server,
     mut effects: RaftEffects,
 ) -> RaftEffects {
     if before == knows && effects.is_empty() {
@@ -192,11 +190,7 @@ fn responds_to_everything(
 }
 
 /// No model would show it in which a campaign is one step.
-fn votes_for_a_rival(
-    _: &State<Register>,
-    knows: &State<Register>,
-    effects: RaftEffects,
-) -> RaftEffects {
+fn votes_for_a_rival(_: &Server, knows: &Server, effects: RaftEffects) -> RaftEffects {
     let is_candidate = matches!(knows.role, raft::Role::Candidate { .. });
     instead(effects, |message| match *message {
         Message::Vote { term, .. } if is_candidate => Some(Message::Vote {
@@ -221,25 +215,18 @@ fn heartbeat(term: Term) -> Message {
 
 fn raft_bugs() -> Vec<(&'static str, RaftBug, raft_models::parameters::Parameters)> {
     type Parameters = raft_models::parameters::Parameters;
-    let elections = || Parameters {
-        commands: 0,
-        replicates: false,
-        ..Parameters::default()
+    let elections = || {
+        Parameters::default()
+            .with_commands(0)
+            .with_replicates(false)
     };
-    let crash = || Parameters {
-        servers: 2,
-        commands: 0,
-        environment: Environment {
-            crashes: 1,
-            ..Environment::default()
-        },
-        ..Parameters::default()
+    let crash = || {
+        Parameters::default()
+            .with_servers(2)
+            .with_commands(0)
+            .with_environment(Environment::default().with_crashes(1))
     };
-    let reads = || Parameters {
-        proposals: 1,
-        reads: 1,
-        ..crash()
-    };
+    let reads = || crash().with_proposals(1).with_reads(1);
     let rule = |rules| RaftBug::Rule("", rules);
     vec![
         (
@@ -456,15 +443,10 @@ where
 fn forgetting_spent_messages_of_raft_loses_no_state_and_no_step() {
     type Parameters = raft_models::parameters::Parameters;
     for (commands, crashes) in [(0, 1), (1, 0)] {
-        let forgetful = Parameters {
-            servers: 2,
-            commands,
-            environment: Environment {
-                crashes,
-                ..Environment::default()
-            },
-            ..Parameters::default()
-        };
+        let forgetful = Parameters::default()
+            .with_servers(2)
+            .with_commands(commands)
+            .with_environment(Environment::default().with_crashes(crashes));
         let whole = Parameters {
             forgets_spent: false,
             ..forgetful.clone()
@@ -504,10 +486,7 @@ fn each_bug_that_leans_on_late_messages_or_on_ids_is_found() {
         println!("{bug}: {}", found.join("; "));
         assert!(found.contains(&violated_by(bug)), "{bug}: {found:?}");
     }
-    let parameters = paxos_models::parameters::Parameters {
-        acceptors: 2,
-        ..Default::default()
-    };
+    let parameters = paxos_models::parameters::Parameters::default().with_acceptors(2);
     let by = |rules: &'static dyn paxos::Rules| paxos_models::protocol(&parameters, rules);
     let right = found(|| paxos_models::model(&parameters, by(&paxos::Published)));
     assert!(right.is_empty(), "without a bug: {right:?}");
@@ -522,11 +501,9 @@ fn each_bug_that_leans_on_late_messages_or_on_ids_is_found() {
 #[test]
 fn short_links_in_order_show_only_states_of_the_whole_model_and_not_all_of_them() {
     let reached = |environment: Environment| {
-        let parameters = raft_models::parameters::Parameters {
-            servers: 2,
-            environment,
-            ..Default::default()
-        };
+        let parameters = raft_models::parameters::Parameters::default()
+            .with_servers(2)
+            .with_environment(environment);
         let protocol = raft_models::mutants::unmutated(&parameters);
         let states = all_states(&raft_models::model(&parameters, protocol).model);
         let servers = states.into_iter().map(|state| state.processes);

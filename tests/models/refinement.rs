@@ -9,6 +9,9 @@ use quorate_checker::{Options, Walks};
 use quorate_models::catalogue::{MODELS, model};
 use quorate_models::refinement::{Detection, cases};
 use quorate_models::system::refinement::REFINES;
+use quorate_test_support::Text;
+
+use crate::setters::MutantSummarySetters;
 
 fn last_event(report: &MutantReport) -> &str {
     let run = report.counterexample.as_ref();
@@ -21,10 +24,7 @@ fn last_event(report: &MutantReport) -> &str {
 fn detect(name: &str, mutant: &str, instance: &'static str, flags: &str) -> MutantReport {
     let entry = model(name).expect("a model");
     let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
-    let moved = MutantSummary {
-        instance,
-        ..listed.expect("a mutant")
-    };
+    let moved = listed.expect("a mutant").with_instance(instance);
     let detection = Detection::of(entry, &(moved, flags), true);
     detection.expect("valid flags").report
 }
@@ -65,14 +65,8 @@ fn a_wrong_vote_violates_its_guard_in_the_step_that_casts_it() {
     let report = detect("raft", "ignores-voted-for", "election", "");
     assert_eq!(report.steps, Some(3));
     let reason = last_event(&report);
-    assert!(
-        reason.starts_with("abstract action grant_vote(server "),
-        "{reason}"
-    );
-    assert!(
-        reason.ends_with("A server votes for only one candidate in a term."),
-        "{reason}"
-    );
+    reason.assert_starts_with("abstract action grant_vote(server ");
+    reason.assert_ends_with("A server votes for only one candidate in a term.");
 }
 
 /// A proved property would fail only in a much larger instance.
@@ -81,10 +75,7 @@ fn counting_an_acknowledgement_of_an_earlier_term_violates_the_guard_of_commit()
     let flags = "--forgets-spent false";
     let report = detect("raft", "counts-earlier-answers", "overlap-crash", flags);
     let reason = last_event(&report);
-    assert!(
-        reason.ends_with("that a quorum acknowledged in its term."),
-        "{reason}"
-    );
+    reason.assert_ends_with("that a quorum acknowledged in its term.");
 }
 
 #[test]
@@ -225,11 +216,10 @@ fn the_refinement_of_multi_paxos_fails_for_bugs_of_snapshots_and_of_buffered_dis
         ("promise-not-forced", "refinement-snapshot-buffered"),
     ] {
         let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
-        let moved = quorate_checker::entry::MutantSummary {
-            instance,
-            breaks: quorate_models::system::refinement::REFINES,
-            ..listed.unwrap()
-        };
+        let moved = listed
+            .unwrap()
+            .with_instance(instance)
+            .with_breaks(quorate_models::system::refinement::REFINES);
         let report = entry.check_mutant_in(&moved, "", &Default::default());
         assert!(report.unwrap().counterexample.is_some(), "{mutant}");
     }

@@ -12,16 +12,14 @@ use quorate_models::replication::Key;
 use quorate_models::system::{Disk, Environment};
 
 use crate::nothing_is_lost::assert_nothing_is_lost;
+use crate::setters::{EnvironmentSetters, RegistersSetters};
 
 fn registers() -> Registers<Key, Value> {
     Registers::new(3).unwrap()
 }
 
 fn assert_forgetting_loses_nothing(parameters: &Parameters) {
-    let whole = Parameters {
-        forgets_spent: false,
-        ..parameters.clone()
-    };
+    let whole = parameters.clone().with_forgets_spent(false);
     let build = |parameters| model(parameters, protocol(parameters)).model;
     assert_nothing_is_lost(&build(parameters), &build(&whole));
 }
@@ -43,10 +41,7 @@ fn forgetting_spent_messages_loses_nothing_where_decisions_are_told_and_a_node_c
         writers: 1,
         readers: 1,
         decisions: true,
-        environment: Environment {
-            crashes: 1,
-            ..Environment::default()
-        },
+        environment: Environment::default().with_crashes(1),
         ..Parameters::default()
     };
     assert_forgetting_loses_nothing(&crash);
@@ -57,11 +52,9 @@ fn buffered(readers: u8) -> Parameters {
         nodes: 2,
         writers: 1,
         readers,
-        environment: Environment {
-            crashes: 1,
-            disk: Disk::Buffered,
-            ..Environment::default()
-        },
+        environment: Environment::default()
+            .with_crashes(1)
+            .with_disk(Disk::Buffered),
         ..Parameters::default()
     }
 }
@@ -76,10 +69,7 @@ fn forgetting_spent_messages_loses_nothing_where_a_node_crashes_and_its_disk_is_
 fn the_comparison_fails_if_the_reduced_model_lacks_states() {
     let mut without_crashes = buffered(0);
     without_crashes.environment.crashes = 0;
-    let whole = Parameters {
-        forgets_spent: false,
-        ..buffered(0)
-    };
+    let whole = buffered(0).with_forgets_spent(false);
     let build = |parameters| model(parameters, protocol(parameters)).model;
     assert_nothing_is_lost(&build(&without_crashes), &build(&whole));
 }

@@ -21,6 +21,7 @@ use quorate_models::replication::delays::Delays;
 use quorate_models::replication::primary_backup::AnyPrimaryBackup;
 use quorate_models::replication::promise::Promise;
 use quorate_models::replication::workload::Workload;
+use quorate_test_support::Text;
 
 fn check(name: &str, instance: &str, flags: &str) -> CheckReport {
     let model = model(name).expect("a listed model");
@@ -269,26 +270,16 @@ fn what_objects_cannot_do_is_refused() {
         report.expect_err("it is refused").to_string()
     };
     let error = refused("state-based", "counter", "--clients 0:wx");
-    assert!(
-        error.contains("has an operation that counters do not support"),
-        "{error}"
-    );
+    error.assert_contains("has an operation that counters do not support");
     let error = refused("primary-backup", "default", "--clients 0:+xa");
-    assert!(
-        error.contains("has an operation that registers do not support"),
-        "{error}"
-    );
+    error.assert_contains("has an operation that registers do not support");
     let error = refused("primary-backup", "default", "--terms 2");
     assert!(error.contains("apply only to Raft and Paxos"), "{error}");
-    let error = refused("log-based", "default", "--terms 0");
-    assert!(error.contains("must be at least 1"), "{error}");
+    refused("log-based", "default", "--terms 0").assert_contains("must be at least 1");
     let error = refused("log-based", "default", "--terms-left 1");
     assert!(error.contains("requires a partition that heals"), "{error}");
     let error = refused("operation-based", "default", "--keeps regular-strong");
-    assert!(
-        error.contains("regular-strong applies only to read/write registers"),
-        "{error}"
-    );
+    error.assert_contains("regular-strong applies only to read/write registers");
 }
 
 #[test]

@@ -17,7 +17,10 @@ use quorate_models::system::{
     Action, Application, Process, Settling, System, SystemState, explore, settle,
 };
 use quorate_models::{paxos, raft, two_phase_commit};
+use quorate_test_support::Text;
 use stateright::Model;
+
+use crate::setters::{MutantSummarySetters, RaftSetters};
 
 const RAFT: &str = "one leader stays, and all running servers commit its log";
 const PAXOS: &str =
@@ -37,11 +40,7 @@ fn mutant_in(
     let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
     let listed = listed.unwrap();
     let breaks = breaks.unwrap_or(listed.breaks);
-    let moved = MutantSummary {
-        instance,
-        breaks,
-        ..listed
-    };
+    let moved = listed.with_instance(instance).with_breaks(breaks);
     entry.check_mutant_in(&moved, flags, &settings).unwrap()
 }
 
@@ -275,12 +274,10 @@ fn only_a_search_by_subsumption_judges_liveness_on_orbits() {
 
 #[test]
 fn a_jammed_window_lets_all_servers_commit_one_log_until_a_new_client_writes() {
-    let parameters = raft::parameters::Parameters {
-        servers: 2,
-        terms: 1,
-        commands: 2,
-        ..Default::default()
-    };
+    let parameters = raft::parameters::Parameters::default()
+        .with_servers(2)
+        .with_terms(1)
+        .with_commands(2);
     let jams = raft::mutants::MUTANTS
         .iter()
         .find(|it| it.name == "jams-window");
@@ -307,10 +304,7 @@ fn a_jammed_window_lets_all_servers_commit_one_log_until_a_new_client_writes() {
         .unwrap()
         .state
         .join("\n");
-    assert!(
-        last.contains("2 in flight") && last.contains("responses, and waits"),
-        "{last}"
-    );
+    last.assert_contains_all(&["2 in flight", "responses, and waits"]);
 }
 
 #[test]

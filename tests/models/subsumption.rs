@@ -25,6 +25,8 @@ use quorate_models::system::{
 };
 use quorate_models::{paxos, raft, two_phase_commit};
 
+use crate::setters::MutantSummarySetters;
+
 fn settings(search: Search) -> Settings<'static> {
     let mut settings = Settings::default();
     settings.search = search;
@@ -229,11 +231,9 @@ fn subsumption_finds_every_mutant_whose_instance_allows_it() {
 fn finds(entry: &dyn Entry, mutant: &str, instance: &'static str, breaks: Option<&'static str>) {
     let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
     let listed = listed.unwrap();
-    let moved = MutantSummary {
-        instance,
-        breaks: breaks.unwrap_or(listed.breaks),
-        ..listed
-    };
+    let moved = listed
+        .with_instance(instance)
+        .with_breaks(breaks.unwrap_or(listed.breaks));
     let report = (entry.check_mutant_in(&moved, "", &Settings::default())).unwrap();
     assert!(
         report.counterexample.is_some(),
@@ -490,10 +490,7 @@ fn a_counterexample_is_shortest_or_says_that_it_may_not_be() {
         .mutants()
         .into_iter()
         .find(|it| it.mutant == "checks-no-term");
-    let moved = MutantSummary {
-        instance: "three-terms",
-        ..listed.unwrap()
-    };
+    let moved = listed.unwrap().with_instance("three-terms");
     let late = (entry.check_mutant_in(&moved, "--symmetry false", &Settings::default())).unwrap();
     assert!(
         late.found && late.reason[0].contains("shortened by removing steps"),

@@ -22,6 +22,7 @@ use quorate_models::two_phase_commit::entry::TwoPhaseCommitEntry;
 use quorate_models::{paxos, raft, two_phase_commit};
 
 use crate::combinations::is_generated;
+use crate::setters::RaftSetters;
 
 /// The models that have interchangeable processes.
 const SYMMETRIC: [&str; 3] = ["two-phase-commit", "paxos", "raft"];
@@ -212,12 +213,10 @@ fn differences(
     rules: &'static dyn Rules,
     claim: Option<Property<raft::Model<MutatedRaft>>>,
 ) -> (Vec<String>, bool) {
-    let parameters = raft::parameters::Parameters {
-        terms: 3,
-        commands: 0,
-        replicates: false,
-        ..Default::default()
-    };
+    let parameters = raft::parameters::Parameters::default()
+        .with_terms(3)
+        .with_commands(0)
+        .with_replicates(false);
     let protocol = Mutated::of(raft::protocol(&parameters, rules));
     let mut claimed = raft::model(&parameters, protocol);
     claimed.properties.extend(claim);

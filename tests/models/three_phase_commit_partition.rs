@@ -8,6 +8,7 @@ use quorate_models::three_phase_commit::mutants::MutatedThreePhaseCommit;
 use quorate_models::three_phase_commit::parameters::instances;
 use quorate_models::three_phase_commit::properties::AGREEMENT_PARTED;
 use quorate_models::three_phase_commit::{Model, model, protocol};
+use quorate_test_support::Text;
 use stateright::{Model as _, Path};
 
 type TheModel = Model<MutatedThreePhaseCommit>;
@@ -59,11 +60,6 @@ fn the_shortest_run_to_two_outcomes_reads_as_it_always_did_and_its_picture_has_t
         }
     }
 
-    let state = format!("{:?}", run.last());
-    assert!(state.contains("suspects"), "{state}");
-    assert!(state.contains("partition: 0 | 1, 2"), "{state}");
-    assert!(
-        picture.contains("partition: coordinator | 1, 2"),
-        "{picture}"
-    );
+    format!("{:?}", run.last()).assert_contains_all(&["suspects", "partition: 0 | 1, 2"]);
+    picture.assert_contains("partition: coordinator | 1, 2");
 }

@@ -13,6 +13,8 @@ use quorate_models::two_phase_commit::mutants::{MUTANTS, MutatedTwoPhaseCommit, 
 use quorate_models::two_phase_commit::parameters::{Parameters, instances};
 use quorate_models::two_phase_commit::{Model, model};
 
+use crate::setters::{EnvironmentSetters, TwoPhaseCommitSetters};
+
 type TheModel = Model<MutatedTwoPhaseCommit>;
 
 fn parameters(instance: &str) -> Parameters {
@@ -174,14 +176,9 @@ fn without_real_loss_the_mutants_of_timers_are_not_found() {
         let mutant = mutant.expect("a listed mutant");
         assert_eq!(mutant.breaks, claim);
         let lossy = parameters(mutant.instance);
-        let lossless = Parameters {
-            environment: Environment {
-                drops: 0,
-                crashes: 0,
-                ..lossy.environment.clone()
-            },
-            ..lossy.clone()
-        };
+        let lossless = lossy
+            .clone()
+            .with_environment(lossy.environment.clone().with_drops(0).with_crashes(0));
         for (parameters, expected) in [(lossy, Answer::Fails), (lossless, Answer::Holds)] {
             let Claimed {
                 model, properties, ..

@@ -3,6 +3,7 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use crate::setters::EnvironmentSetters;
 use crate::subsets::{AnyRules, Model, ModelState, Subsets, calm_down, violation};
 use crate::walker::{Schedule, actions, check, environments, sample, schedules};
 use proptest::prelude::*;
@@ -81,10 +82,7 @@ impl Walk {
             }
         }
         let calm = Walk {
-            environment: Environment {
-                drops: 0,
-                ..self.environment.clone()
-            },
+            environment: self.environment.clone().with_drops(0),
             ..self.clone()
         };
         calm_down(&calm.model(rules), state)

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::setters::EnvironmentSetters;
 use crate::subsets::{AnyRules, Model, ModelState, Subsets, violation};
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{Published, TwoPhaseCommit};
@@ -60,29 +61,21 @@ fn assert_claims_hold(model: &Model) {
 
 #[test]
 fn one_transaction_of_one_participant_and_one_of_both_with_a_crash() {
-    let environment = Environment {
-        crashes: 1,
-        ..Environment::default()
-    };
+    let environment = Environment::default().with_crashes(1);
     assert_claims_hold(&model([&[1], &[1, 2]], false, environment));
 }
 
 #[test]
 fn participants_that_ask_each_other_with_a_crash() {
-    let environment = Environment {
-        crashes: 1,
-        ..Environment::default()
-    };
+    let environment = Environment::default().with_crashes(1);
     assert_claims_hold(&model([&[1, 2], &[2]], true, environment));
 }
 
 #[test]
 fn one_participant_twice_with_crashes_that_lose_what_was_not_flushed() {
-    let environment = Environment {
-        crashes: 2,
-        disk: Disk::Buffered,
-        pending_max: 1,
-        ..Environment::default()
-    };
+    let environment = Environment::default()
+        .with_crashes(2)
+        .with_disk(Disk::Buffered)
+        .with_pending_max(1);
     assert_claims_hold(&model([&[1], &[1]], false, environment));
 }

@@ -13,6 +13,7 @@ use quorate::two_phase_commit::{Durable, Record, TransactionId, TwoPhaseCommit};
 use quorate_node::storage::{
     Batch, Disk, Error, ForgetfulDisk, Identity, Refused, Store, Survives, Writer, size,
 };
+use quorate_test_support::assert_matches;
 
 use crate::drive::{Drive, in_both_formats};
 
@@ -505,10 +506,7 @@ fn a_disk_without_the_room_that_is_to_be_set_aside_is_full_at_once() {
         disk.records().fill_up_at(ROOM / 2);
         let full = disk.create(&identity(), ROOM).expect_err("it is full");
         let is_full = |error: &io::Error| error.kind() == io::ErrorKind::StorageFull;
-        assert!(
-            matches!(&full, Error::Disk(error) if is_full(error)),
-            "{full:?}"
-        );
+        assert_matches!(&full, Error::Disk(error) if is_full(error));
     });
 }
 

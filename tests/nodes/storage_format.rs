@@ -16,6 +16,7 @@ use quorate::registers::{self, Registers};
 use quorate::three_phase_commit::{self, ThreePhaseCommit};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use quorate_node::storage::{Batch, Error, ForgetfulDisk, Identity, Store, Survives};
+use quorate_test_support::Text;
 use redb::{
     Builder, Database, ReadableDatabase, ReadableTable, ReadableTableMetadata, TableDefinition,
 };
@@ -190,10 +191,7 @@ fn records_of_three_phase_commit_have_these_bytes() {
 #[test]
 fn records_of_paxos_have_these_bytes() {
     use paxos::Record;
-    let ballot = Ballot {
-        round: 5,
-        proposer: ProcessId(1),
-    };
+    let ballot = ballot_in(5);
     let value = "v".to_owned();
     let proposal = value.clone();
     let records = [
@@ -210,10 +208,7 @@ fn records_of_registers_have_these_bytes() {
     use registers::Record;
     let key = "r".to_owned();
     let promised = paxos::Record::Promised {
-        ballot: Ballot {
-            round: 5,
-            proposer: ProcessId(1),
-        },
+        ballot: ballot_in(5),
     };
     let records = [
         Record::Decree {
@@ -287,10 +282,7 @@ fn opened_after(
     change: impl Fn(&mut redb::Table<&str, &[u8]>, &mut redb::Table<(u16, u64, u32), &[u8]>),
 ) -> Error {
     let promised = |round| paxos::Record::Promised {
-        ballot: Ballot {
-            round,
-            proposer: ProcessId(1),
-        },
+        ballot: ballot_in(round),
     };
     reopened_after(&[promised(1), promised(2), promised(3)], change)
 }
@@ -341,21 +333,15 @@ fn data_of_a_later_version_is_refused_with_both_versions() {
     let error = opened_after(|identity, _| {
         identity.insert("format", &5_u64.to_le_bytes()[..]).unwrap();
     });
-    assert!(
-        error
-            .to_string()
-            .contains("format 5, but this program supports only 2 to 4"),
-        "{error}"
-    );
+    error
+        .to_string()
+        .assert_contains("format 5, but this program supports only 2 to 4");
     let error = opened_after(|_, records| {
         records.insert((2, 0, 0), &[4, 1, 5, 1][..]).unwrap();
     });
-    assert!(
-        error
-            .to_string()
-            .contains("version 4, but this program supports only 3"),
-        "{error}"
-    );
+    error
+        .to_string()
+        .assert_contains("version 4, but this program supports only 3");
 }
 
 #[test]
@@ -393,10 +379,7 @@ fn a_record_that_is_gone_is_missed() {
 /// What a record is that is so long.
 fn accepted(length: usize) -> paxos::Record<String> {
     paxos::Record::Accepted {
-        ballot: Ballot {
-            round: 1,
-            proposer: ProcessId(1),
-        },
+        ballot: ballot_in(1),
         value: "x".repeat(length),
     }
 }
@@ -485,4 +468,10 @@ fn an_identity_that_cannot_be_read_is_refused() {
         });
         assert!(matches!(error, Error::Damaged(_)), "{error:?}");
     }
+}
+
+/// The ballot of process 1 in a round.
+fn ballot_in(round: u64) -> Ballot {
+    let proposer = ProcessId(1);
+    Ballot { round, proposer }
 }

@@ -48,6 +48,13 @@ impl Cluster {
     pub fn new(participants: usize) -> Self {
         Self::of(TwoPhaseCommit::new(participants).expect("a sensible number"))
     }
+
+    /// Delivers `count` messages, one after the other.
+    pub fn deliver_times(&mut self, count: usize) {
+        for _ in 0..count {
+            self.deliver();
+        }
+    }
 }
 
 impl<P> Cluster<P>
@@ -57,6 +64,12 @@ where
     pub fn of(protocol: P) -> Self {
         let count = protocol.processes();
         Self::each(vec![protocol; count], vec![P::Durable::default(); count])
+    }
+
+    /// Fires a timer, and delivers messages until none is in flight.
+    pub fn fire_and_deliver(&mut self, me: ProcessId, timer: P::Timer) {
+        self.fire(me, timer);
+        self.deliver_all();
     }
 
     /// Returns the outputs that `act` releases.

@@ -1,11 +1,12 @@
 //! Accounts over shards: where each is, and who takes whose word. Every run of small ledgers, and bugs, are in `cargo models`.
 
 use quorate::atomic_commit::{COORDINATOR, Decision, TransactionId};
-use quorate::cluster::{Cluster, Envelope};
+use quorate::cluster::Cluster;
 use quorate::ledger::{AtomicCommit, Change, Ledger, Message, Obstacle, Output, Request};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
+use quorate_protocol_tests::addressed;
 
 fn ledger() -> Ledger<TwoPhaseCommit> {
     Ledger::new(TwoPhaseCommit::new(2).unwrap())
@@ -83,20 +84,12 @@ fn a_shard_takes_work_from_the_coordinator_alone() {
         changes: vec![change("a")],
     };
     for (from, responses) in [(other, 0), (COORDINATOR, 1)] {
-        cluster.deliver(Envelope {
-            from,
-            to: shard,
-            message: work.clone(),
-        });
+        cluster.deliver(addressed(from, shard, work.clone()));
         assert_eq!(cluster.in_flight.len(), responses);
     }
     // Nor does another take it away.
     let before = cluster.state(shard).cloned();
-    cluster.deliver(Envelope {
-        from: other,
-        to: shard,
-        message: Message::Abandon { transaction },
-    });
+    cluster.deliver(addressed(other, shard, Message::Abandon { transaction }));
     assert!(cluster.state(shard).cloned() == before);
 }
 

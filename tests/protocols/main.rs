@@ -13,6 +13,7 @@ mod raft_allocations;
 mod registers;
 mod replication;
 mod senders;
+mod setters;
 mod slow_links;
 mod three_phase_commit;
 mod timing;

@@ -7,6 +7,9 @@ use quorate::replicated_log::Output::{Malformed, Refused};
 use quorate::replicated_log::{
     Chunk, ClientId, ENTRY_BYTES, Limits, Origin, Proposal, Refusal, Register, Request, Timer,
 };
+use quorate_protocol_tests::addressed;
+
+use crate::setters::LimitsSetters;
 
 type Servers = Cluster<MultiPaxos<Register>>;
 
@@ -98,10 +101,7 @@ fn an_old_proposal_that_is_chosen_after_a_newer_one_of_its_session_is_skipped() 
 
 #[test]
 fn a_lagging_candidate_fetches_a_snapshot_and_the_later_votes_in_bounded_messages() {
-    let mut cluster = servers(Limits {
-        message_bytes_max: 2 * ENTRY_BYTES,
-        ..Limits::default()
-    });
+    let mut cluster = servers(Limits::default().with_message_bytes_max(2 * ENTRY_BYTES));
     elect(&mut cluster, [A, B]);
     for command in 1..=12 {
         propose(&mut cluster, A, None, command);
@@ -142,11 +142,11 @@ fn a_follower_that_restarts_still_acknowledges_the_chosen_slots_of_earlier_ballo
 
 #[test]
 fn a_leader_bounds_its_messages_in_flight_and_its_uncommitted_slots() {
-    let mut cluster = servers(Limits {
-        in_flight_messages_max: 2,
-        uncommitted_max: 5,
-        ..Limits::default()
-    });
+    let mut cluster = servers(
+        Limits::default()
+            .with_in_flight_messages_max(2)
+            .with_uncommitted_max(5),
+    );
     elect(&mut cluster, [A, B]);
     (1..=9).for_each(|command| propose(&mut cluster, A, None, command));
     assert_eq!(cluster.in_flight.iter().filter(|it| it.to == B).count(), 2);
@@ -175,10 +175,7 @@ fn a_deposed_leader_refuses_its_pending_reads() {
 
 #[test]
 fn while_phase_1_makes_progress_every_server_is_reminded_of_it_and_grants_no_pre_vote() {
-    let limits = Limits {
-        message_bytes_max: ENTRY_BYTES,
-        ..Limits::default()
-    };
+    let limits = Limits::default().with_message_bytes_max(ENTRY_BYTES);
     let mut cluster = Cluster::new(MultiPaxos::new(3, limits).unwrap().with_pre_vote(), 0);
     elect(&mut cluster, [A, B]);
     (1..=3).for_each(|command| propose(&mut cluster, A, None, command));
@@ -209,11 +206,7 @@ fn while_phase_1_makes_progress_every_server_is_reminded_of_it_and_grants_no_pre
     for to in [A, C] {
         cluster.in_flight.clear();
         let message = Message::RequestPreVote { ballot };
-        cluster.deliver(Envelope {
-            from: B,
-            to,
-            message,
-        });
+        cluster.deliver(addressed(B, to, message));
         assert!(cluster.in_flight.is_empty(), "{to:?}");
     }
 }
@@ -328,11 +321,7 @@ fn a_leader_refuses_proposals_until_the_target_of_a_transfer_has_caught_up_and_l
 
 #[test]
 fn a_leader_refuses_proposals_and_reads_beyond_its_limits_until_it_has_served_the_others() {
-    let mut cluster = servers(Limits {
-        uncommitted_max: 1,
-        reads_max: 1,
-        ..Limits::default()
-    });
+    let mut cluster = servers(Limits::default().with_uncommitted_max(1).with_reads_max(1));
     elect(&mut cluster, [A, B]);
     for _ in 0..2 {
         for expected in [None, Some(Refusal::Full)] {
@@ -348,10 +337,7 @@ fn a_leader_refuses_proposals_and_reads_beyond_its_limits_until_it_has_served_th
 
 #[test]
 fn a_malformed_snapshot_is_reported_and_downloaded_again() {
-    let mut cluster = servers(Limits {
-        tail_bytes_max: 0,
-        ..Limits::default()
-    });
+    let mut cluster = servers(Limits::default().with_tail_bytes_max(0));
     elect(&mut cluster, [A, B]);
     propose(&mut cluster, A, None, 1);
     settle_between(&mut cluster, [A, B]);

@@ -3,17 +3,14 @@
 use quorate::cluster::Cluster;
 use quorate::protocol::ProcessId;
 use quorate::registers::Registers;
-use quorate::replication::{Operation, Output, Request, Response};
+use quorate::replication::{Operation, Output, Response};
+use quorate_protocol_tests::request_for;
 
 #[test]
 fn whoever_knows_the_value_tells_a_node_that_has_missed_it() {
     let mut cluster = Cluster::new(Registers::new(3).unwrap(), 0);
     let [writer, other, misses] = [0, 1, 2].map(ProcessId);
-    let write = |ticket, value| Request {
-        ticket,
-        key: 'a',
-        operation: Operation::Write(value),
-    };
+    let write = |ticket, value| request_for(ticket, 'a', Operation::Write(value));
     cluster.crash(misses);
     cluster.submit(writer, write(1, 5));
     cluster.settle();

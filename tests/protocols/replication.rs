@@ -3,30 +3,23 @@
 use quorate::cluster::{Cluster, Envelope};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft;
-use quorate::replication::log_based;
 use quorate::replication::operation_based::{OperationBased, Register as Memory};
 use quorate::replication::primary_backup::{self, PrimaryBackup, Reads, Replication};
 use quorate::replication::quorum::{self, QuorumRegisters, Repair, Tags};
 use quorate::replication::state_based::{self, StateBased};
 use quorate::replication::t_connected::TConnected;
-use quorate::replication::{Operation, Output, Request, Response};
-use quorate_protocol_tests::{THREE, by_operation, on_log, primary, quorums};
+use quorate::replication::{Operation, Output, Request, Response, log_based};
+use quorate_protocol_tests::{
+    THREE, addressed, by_operation, on_log, primary, quorums, request_for, with_backups,
+};
 
 /// Writes the ticket as the value.
 fn write<K>(ticket: u64, key: K) -> Request<K, u64> {
-    Request {
-        ticket,
-        key,
-        operation: Operation::Write(ticket),
-    }
+    request_for(ticket, key, Operation::Write(ticket))
 }
 
 fn read<K>(ticket: u64, key: K) -> Request<K, u64> {
-    Request {
-        ticket,
-        key,
-        operation: Operation::Read,
-    }
+    request_for(ticket, key, Operation::Read)
 }
 
 /// While a process was cut off from all others, it has written more objects than are sent at a time. One of the others stays down.
@@ -44,12 +37,7 @@ fn copies_become_equal_after_a_cut_however_many_writes_it_lasted() {
         QuorumRegisters::new(configuration).unwrap()
     };
     let copies = || {
-        let configuration = primary_backup::Configuration {
-            processes: 3,
-            backups: 2,
-            replication: Replication::Asynchronous,
-            reads: Reads::Any,
-        };
+        let configuration = with_backups(3, 2, Replication::Asynchronous, Reads::Any);
         PrimaryBackup::new(configuration).unwrap()
     };
     for restarts in [false, true] {
@@ -152,12 +140,8 @@ fn a_configuration_that_makes_no_sense_is_refused() {
     );
     assert!(quorum(|c| c.coordinators = u16::MAX).contains("too many coordinators"));
     let primary = |processes, backups| {
-        let configuration = primary_backup::Configuration {
-            processes,
-            backups,
-            replication: Replication::Synchronous,
-            reads: Reads::Primary,
-        };
+        let configuration =
+            with_backups(processes, backups, Replication::Synchronous, Reads::Primary);
         let refused = PrimaryBackup::<char, u64>::new(configuration);
         refused.expect_err("it makes no sense").to_string()
     };
@@ -246,11 +230,7 @@ fn whoever_has_no_replica_is_not_counted_in_a_quorum() {
     let ticket = 1;
     cluster.submit(coordinator, write(ticket, 'x'));
     let respond = |cluster: &mut Cluster<_>, from, message| {
-        cluster.deliver(Envelope {
-            from,
-            to: coordinator,
-            message,
-        });
+        cluster.deliver(addressed(from, coordinator, message));
     };
     let latest = quorum::Message::Latest {
         ticket,
@@ -276,11 +256,7 @@ fn whoever_has_no_replica_is_not_counted_in_a_quorum() {
     let query = quorum::Message::Query { ticket, key: 'x' };
     respond(&mut cluster, other, query.clone());
     // Nor does a replica answer a process that does not exist.
-    cluster.deliver(Envelope {
-        from: ProcessId(5),
-        to: ProcessId(0),
-        message: query,
-    });
+    cluster.deliver(addressed(ProcessId(5), ProcessId(0), query));
     assert!(cluster.in_flight.is_empty());
 }
 

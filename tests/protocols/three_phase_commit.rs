@@ -80,10 +80,7 @@ fn a_no_aborts_and_whoever_has_said_it_is_not_told() {
     cluster.work(transaction, [2]);
     cluster.ask_commit(transaction, [1, 2]);
     cluster.deliver_all();
-    let abort = Message::Decision {
-        transaction,
-        decision: Decision::Abort,
-    };
+    let abort = decision_on(transaction, Decision::Abort);
     let told = cluster.sent().into_iter().filter(|e| e.message == abort);
     assert_eq!(told.map(|e| e.to).collect::<Vec<_>>(), [TWO]);
     for process in [COORDINATOR, ONE, TWO] {
@@ -105,8 +102,7 @@ fn votes_that_do_not_come_abort_and_who_votes_yes_too_late_asks_for_the_outcome(
     lose_all_from(&mut cluster, COORDINATOR);
     cluster.deliver_all();
     assert_eq!(standing(&cluster, ONE, transaction), Standing::Uncertain);
-    cluster.fire(ONE, Timer::Resend { transaction });
-    cluster.deliver_all();
+    cluster.fire_and_deliver(ONE, Timer::Resend { transaction });
     assert_eq!(standing(&cluster, ONE, transaction), Standing::Aborted);
 }
 
@@ -115,8 +111,7 @@ fn tr3_if_all_are_uncertain_the_next_participant_aborts() {
     let (mut cluster, transaction) = voted(2);
     cluster.crash(COORDINATOR);
     lose_all_from(&mut cluster, COORDINATOR);
-    cluster.fire(ONE, suspect(transaction, COORDINATOR));
-    cluster.deliver_all();
+    cluster.fire_and_deliver(ONE, suspect(transaction, COORDINATOR));
     for process in [ONE, TWO] {
         assert_eq!(standing(&cluster, process, transaction), Standing::Aborted);
     }
@@ -160,15 +155,11 @@ fn tr1_and_tr2_if_one_has_decided_all_follow() {
                 cluster.receive(COORDINATOR, process, pre_commit);
             }
         }
-        let message = Message::Decision {
-            transaction,
-            decision,
-        };
+        let message = decision_on(transaction, decision);
         cluster.receive(COORDINATOR, TWO, message);
         cluster.in_flight.clear();
         cluster.crash(COORDINATOR);
-        cluster.fire(ONE, suspect(transaction, COORDINATOR));
-        cluster.deliver_all();
+        cluster.fire_and_deliver(ONE, suspect(transaction, COORDINATOR));
         assert_eq!(standing(&cluster, ONE, transaction), finished);
     }
 }
@@ -206,8 +197,7 @@ fn if_the_one_that_is_elected_fails_the_next_is() {
     cluster.crash(ONE);
     cluster.in_flight.clear();
     cluster.fire(TWO, suspect(transaction, COORDINATOR));
-    cluster.fire(TWO, suspect(transaction, ONE));
-    cluster.deliver_all();
+    cluster.fire_and_deliver(TWO, suspect(transaction, ONE));
     for process in [TWO, THREE] {
         assert_eq!(standing(&cluster, process, transaction), Standing::Aborted);
     }
@@ -251,10 +241,7 @@ fn an_abort_ends_the_work_of_whoever_was_not_asked_to_vote_yet() {
     let transaction = cluster.begin();
     cluster.work(transaction, [1, 2]);
     let decision = Decision::Abort;
-    let abort = Message::Decision {
-        transaction,
-        decision,
-    };
+    let abort = decision_on(transaction, decision);
     cluster.receive(COORDINATOR, ONE, abort);
     assert_eq!(standing(&cluster, ONE, transaction), Standing::Aborted);
 }
@@ -277,8 +264,7 @@ fn a_recovered_participant_is_not_counted_and_asks_until_somebody_knows() {
     cluster.deliver_all();
     assert_eq!(standing(&cluster, TWO, transaction), Standing::Committed);
     assert_eq!(standing(&cluster, ONE, transaction), Standing::Recovering);
-    cluster.fire(ONE, Timer::Inquire { transaction });
-    cluster.deliver_all();
+    cluster.fire_and_deliver(ONE, Timer::Inquire { transaction });
     assert_eq!(standing(&cluster, ONE, transaction), Standing::Committed);
 }
 
@@ -286,8 +272,7 @@ fn a_recovered_participant_is_not_counted_and_asks_until_somebody_knows() {
 fn what_was_lost_is_said_again() {
     let (mut cluster, transaction) = voted(2);
     cluster.in_flight.clear();
-    cluster.fire(COORDINATOR, Timer::Resend { transaction });
-    cluster.deliver_all();
+    cluster.fire_and_deliver(COORDINATOR, Timer::Resend { transaction });
     assert_eq!(
         standing(&cluster, COORDINATOR, transaction),
         Standing::Committed
@@ -298,8 +283,7 @@ fn what_was_lost_is_said_again() {
     deliver_between(&mut cluster, COORDINATOR, ONE);
     deliver_between(&mut cluster, ONE, COORDINATOR);
     cluster.in_flight.clear();
-    cluster.fire(ONE, Timer::Resend { transaction });
-    cluster.deliver_all();
+    cluster.fire_and_deliver(ONE, Timer::Resend { transaction });
     assert_eq!(standing(&cluster, ONE, transaction), Standing::Committed);
 }
 
@@ -358,10 +342,7 @@ fn whoever_takes_no_part_has_no_say() {
             standing,
         },
         Message::PreCommit { transaction },
-        Message::Decision {
-            transaction,
-            decision,
-        },
+        decision_on(transaction, decision),
         Message::Inquire { transaction },
     ] {
         cluster.receive(THREE, ONE, message);
@@ -402,8 +383,7 @@ fn whoever_has_decided_answers_a_pre_commit_with_the_outcome() {
     cluster.in_flight.clear();
     cluster.fire(ONE, suspect(transaction, COORDINATOR));
     assert_eq!(standing(&cluster, ONE, transaction), Standing::Aborted);
-    cluster.fire(COORDINATOR, Timer::Resend { transaction });
-    cluster.deliver_all();
+    cluster.fire_and_deliver(COORDINATOR, Timer::Resend { transaction });
     assert_eq!(
         standing(&cluster, COORDINATOR, transaction),
         Standing::Aborted
@@ -500,4 +480,11 @@ fn the_application_can_abort_while_the_coordinator_waits_for_votes() {
     let transaction = cluster.prepare([1, 2]);
     let told = cluster.submit(COORDINATOR, Request::Abort(transaction));
     assert_eq!(told, [Output::Decided(transaction, Decision::Abort)]);
+}
+
+fn decision_on(transaction: TransactionId, decision: Decision) -> Message {
+    Message::Decision {
+        transaction,
+        decision,
+    }
 }

@@ -2,11 +2,11 @@
 //! answers.
 
 use crate::harness::{Cluster, ONE, TWO, decided, ids, prepare, vote};
-use quorate::cluster::Envelope;
 use quorate::two_phase_commit::{
     COORDINATOR, Decision, Message, Output, Record, Refusal, Request, Status, Timer,
     TwoPhaseCommit, Vote,
 };
+use quorate_protocol_tests::addressed;
 
 /// The coordinator's `Started`, one per start and none per transaction, is not counted.
 #[test]
@@ -107,9 +107,7 @@ fn nobody_learns_of_a_promise_a_commit_or_an_own_abort_before_it_is_durable() {
 fn a_vote_that_does_not_come_aborts() {
     let mut cluster = Cluster::new(2);
     let transaction = cluster.prepare([1, 2]);
-    cluster.deliver();
-    cluster.deliver();
-    cluster.deliver();
+    cluster.deliver_times(3);
     cluster.in_flight.clear();
     let told = cluster.fire(COORDINATOR, Timer::Deadline(transaction));
     assert_eq!(told, [Output::Decided(transaction, Decision::Abort)]);
@@ -130,8 +128,7 @@ fn an_unknown_transaction_is_answered_with_abort() {
     cluster.deliver();
     cluster.in_flight.clear();
     cluster.restart(COORDINATOR);
-    cluster.fire(ONE, Timer::Inquire(transaction));
-    cluster.deliver_all();
+    cluster.fire_and_deliver(ONE, Timer::Inquire(transaction));
     assert_eq!(cluster.status(1, transaction), Some(Status::Aborted));
 }
 
@@ -146,13 +143,9 @@ fn an_inquiry_is_not_answered_while_votes_come_in_and_with_commit_after() {
     );
     cluster.deliver_all();
     let transaction = cluster.prepare([1, 2]);
-    cluster.deliver();
-    cluster.deliver();
-    cluster.deliver();
-    cluster.deliver();
+    cluster.deliver_times(4);
     cluster.in_flight.clear();
-    cluster.fire(ONE, Timer::Inquire(transaction));
-    cluster.deliver_all();
+    cluster.fire_and_deliver(ONE, Timer::Inquire(transaction));
     assert_eq!(cluster.status(1, transaction), Some(Status::Committed));
     assert_eq!(
         cluster.status(2, transaction),
@@ -164,17 +157,11 @@ fn an_inquiry_is_not_answered_while_votes_come_in_and_with_commit_after() {
 fn a_commit_is_resent_to_those_who_have_not_acknowledged_and_then_forgotten() {
     let mut cluster = Cluster::new(2);
     let transaction = cluster.prepare([1, 2]);
-    for _ in 0..5 {
-        cluster.deliver();
-    }
+    cluster.deliver_times(5);
     cluster.in_flight.retain(|envelope| envelope.from == ONE);
     cluster.deliver_all();
     cluster.fire(COORDINATOR, Timer::Resend(transaction));
-    let again = Envelope {
-        from: COORDINATOR,
-        to: TWO,
-        message: decided(transaction, Decision::Commit),
-    };
+    let again = addressed(COORDINATOR, TWO, decided(transaction, Decision::Commit));
     assert_eq!(cluster.in_flight, [again]);
     cluster.deliver_all();
     assert_eq!(cluster.progress(transaction), None);
@@ -276,14 +263,11 @@ fn a_participant_in_doubt_asks_its_peers_if_it_is_configured_to() {
         let protocol = TwoPhaseCommit::new(3).expect("a sensible number");
         let mut cluster = Cluster::of(protocol.cooperative(is_cooperative));
         let transaction = cluster.prepare([1, 2, 3]);
-        for _ in 0..7 {
-            cluster.deliver();
-        }
+        cluster.deliver_times(7);
         // Commit has reached participant 1, and no other ever.
         cluster.in_flight.clear();
         cluster.crash(COORDINATOR);
-        cluster.fire(TWO, Timer::Inquire(transaction));
-        cluster.deliver_all();
+        cluster.fire_and_deliver(TWO, Timer::Inquire(transaction));
         let learnt = cluster.status(2, transaction) == Some(Status::Committed);
         assert_eq!(learnt, is_cooperative);
     }
@@ -320,8 +304,7 @@ fn a_peer_that_has_retired_a_transaction_says_that_it_was_aborted() {
     let protocol = TwoPhaseCommit::new(2).expect("a sensible number");
     let mut cluster = Cluster::of(protocol.cooperative(true));
     let transaction = cluster.prepare([1, 2]);
-    cluster.deliver();
-    cluster.deliver();
+    cluster.deliver_times(2);
     // Both are in doubt, their votes are lost, and the abort reaches one of them.
     cluster.in_flight.clear();
     cluster.fire(COORDINATOR, Timer::Deadline(transaction));
@@ -330,7 +313,6 @@ fn a_peer_that_has_retired_a_transaction_says_that_it_was_aborted() {
     cluster.commit([1]);
     assert_eq!(cluster.status(1, transaction), None);
     cluster.crash(COORDINATOR);
-    cluster.fire(TWO, Timer::Inquire(transaction));
-    cluster.deliver_all();
+    cluster.fire_and_deliver(TWO, Timer::Inquire(transaction));
     assert_eq!(cluster.status(2, transaction), Some(Status::Aborted));
 }

@@ -14,9 +14,7 @@ fn requests_that_make_no_sense_are_refused_with_their_reason_and_change_nothing(
     let mut cluster = Cluster::new(2);
     let working = cluster.begin();
     let committed = cluster.prepare([1]);
-    for _ in 0..3 {
-        cluster.deliver();
-    }
+    cluster.deliver_times(3);
     let in_doubt = cluster.prepare([2]);
     cluster.deliver_all();
     let unknown = id(1, 99);
@@ -87,9 +85,7 @@ fn requests_that_make_no_sense_are_refused_with_their_reason_and_change_nothing(
 fn a_commit_that_is_decided_can_be_asked_for_again_and_not_aborted() {
     let mut cluster = Cluster::new(2);
     let transaction = cluster.prepare([1, 2]);
-    for _ in 0..4 {
-        cluster.deliver();
-    }
+    cluster.deliver_times(4);
     let told = cluster.ask_commit(transaction, [1, 2]);
     assert_eq!(told, [Output::Decided(transaction, Decision::Commit)]);
     let told = cluster.submit(COORDINATOR, Request::Abort(transaction));
@@ -156,8 +152,7 @@ fn every_message_and_every_record_survives_its_encoding() {
     cluster.work(refused, [1]);
     cluster.ask_commit(refused, [1, 2, 3]);
     cluster.deliver();
-    cluster.fire(ONE, Timer::Inquire(refused));
-    cluster.deliver_all();
+    cluster.fire_and_deliver(ONE, Timer::Inquire(refused));
     let messages: BTreeSet<Message> = cluster.sent().into_iter().map(|e| e.message).collect();
     let records = cluster.ids().flat_map(|id| cluster.disk(id).clone());
     let records: BTreeSet<Record> = records.collect();

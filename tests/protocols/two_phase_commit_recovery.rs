@@ -22,15 +22,11 @@ fn busy_cluster() -> Cluster {
     cluster.restart(COORDINATOR);
     // Committed and not acknowledged by participant 2.
     cluster.prepare([1, 2]);
-    for _ in 0..5 {
-        cluster.deliver();
-    }
+    cluster.deliver_times(5);
     cluster.in_flight.clear();
     // In doubt, and at work.
     cluster.prepare([1, 2]);
-    for _ in 0..2 {
-        cluster.deliver();
-    }
+    cluster.deliver_times(2);
     cluster.in_flight.clear();
     let working = cluster.begin();
     cluster.work(working, [1, 2]);
@@ -65,9 +61,7 @@ fn ids_are_unique_across_restarts_whatever_crashes_lose() {
 fn a_coordinator_takes_up_what_it_committed_and_forgets_what_it_did_not() {
     let mut cluster = Cluster::new(2);
     let committed = cluster.prepare([1, 2]);
-    for _ in 0..4 {
-        cluster.deliver();
-    }
+    cluster.deliver_times(4);
     cluster.in_flight.clear();
     let voting = cluster.prepare([1]);
     let working = cluster.begin();
@@ -81,8 +75,7 @@ fn a_coordinator_takes_up_what_it_committed_and_forgets_what_it_did_not() {
     };
     assert_eq!(cluster.progress(committed), Some(&all));
     cluster.in_flight.clear();
-    cluster.fire(COORDINATOR, Timer::Resend(committed));
-    cluster.deliver_all();
+    cluster.fire_and_deliver(COORDINATOR, Timer::Resend(committed));
     assert_eq!(cluster.status(1, committed), Some(Status::Committed));
     assert_eq!(cluster.status(2, committed), Some(Status::Committed));
     assert_eq!(cluster.progress(committed), None);
@@ -179,8 +172,7 @@ fn a_told_abort_that_a_crash_has_lost_is_learnt_again() {
     cluster.restart(ONE);
     let in_doubt = Status::Prepared { peers: ids([]) };
     assert_eq!(cluster.status(1, transaction), Some(in_doubt));
-    cluster.fire(ONE, Timer::Inquire(transaction));
-    cluster.deliver_all();
+    cluster.fire_and_deliver(ONE, Timer::Inquire(transaction));
     assert_eq!(cluster.status(1, transaction), Some(Status::Aborted));
 }
 
@@ -222,8 +214,7 @@ fn what_is_at_work_or_in_doubt_below_the_watermark_is_not_retired() {
     cluster.restart(ONE);
     let prepared = Status::Prepared { peers: ids([]) };
     assert_eq!(cluster.status(1, in_doubt), Some(prepared));
-    cluster.fire(ONE, Timer::Inquire(in_doubt));
-    cluster.deliver_all();
+    cluster.fire_and_deliver(ONE, Timer::Inquire(in_doubt));
     assert_eq!(cluster.status(1, in_doubt), Some(Status::Aborted));
 }
 
@@ -231,18 +222,14 @@ fn what_is_at_work_or_in_doubt_below_the_watermark_is_not_retired() {
 fn the_watermark_stays_below_a_commit_that_is_not_acknowledged_by_all() {
     let mut cluster = Cluster::new(2);
     let held_up = cluster.prepare([1, 2]);
-    cluster.deliver();
-    cluster.deliver();
-    cluster.deliver();
-    cluster.deliver();
+    cluster.deliver_times(4);
     cluster.in_flight.clear();
     cluster.restart(COORDINATOR);
     for _ in 0..5 {
         cluster.commit([1]);
     }
     assert!(cluster.participant(1).watermark <= held_up);
-    cluster.fire(COORDINATOR, Timer::Resend(held_up));
-    cluster.deliver_all();
+    cluster.fire_and_deliver(COORDINATOR, Timer::Resend(held_up));
     cluster.commit([1]);
     assert!(cluster.participant(1).watermark > held_up);
 }
@@ -251,8 +238,7 @@ fn the_watermark_stays_below_a_commit_that_is_not_acknowledged_by_all() {
 fn commit_without_two(is_cooperative: bool) -> (Cluster, TransactionId) {
     let mut cluster = Cluster::of(TwoPhaseCommit::new(2).unwrap().cooperative(is_cooperative));
     let missed = cluster.prepare([1, 2]);
-    cluster.deliver();
-    cluster.deliver();
+    cluster.deliver_times(2);
     cluster.crash(ProcessId(2));
     cluster.deliver_all();
     for _ in 0..100 {
@@ -272,8 +258,7 @@ fn a_participant_that_is_down_does_not_keep_the_others_from_retiring_outcomes() 
     assert_eq!(cluster.in_flight, [], "a retired commit is no abort");
     cluster.restart(COORDINATOR);
     cluster.restart(ProcessId(2));
-    cluster.fire(COORDINATOR, Timer::Resend(missed));
-    cluster.deliver_all();
+    cluster.fire_and_deliver(COORDINATOR, Timer::Resend(missed));
     assert_eq!(cluster.status(2, missed), Some(Status::Committed));
     assert!(cluster.coordinator().transactions.is_empty());
 }
@@ -301,8 +286,7 @@ fn memory_stays_bounded_over_a_thousand_transactions() {
                 let transaction = cluster.prepare([1, 2, 3]);
                 cluster.in_flight.pop_back();
                 cluster.deliver_all();
-                cluster.fire(COORDINATOR, Timer::Deadline(transaction));
-                cluster.deliver_all();
+                cluster.fire_and_deliver(COORDINATOR, Timer::Deadline(transaction));
             }
             // A change of mind.
             2 => {

@@ -24,6 +24,7 @@ use quorate::replication::t_connected::TConnected;
 use quorate::replication::{self, Operation, Response};
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
+use quorate_protocol_tests::request_for;
 use serde_json::{Value, json};
 
 /// Runs of each protocol, each with one forged message.
@@ -302,13 +303,7 @@ fn paxos_chooses_a_value() {
 fn registers_are_written() {
     one_forged_number_stops_nobody(
         || Registers::<u64, u64>::new(3).unwrap(),
-        |_, ticket| {
-            Some(replication::Request {
-                ticket,
-                key: ticket,
-                operation: Operation::Write(ticket),
-            })
-        },
+        |_, ticket| Some(request_for(ticket, ticket, Operation::Write(ticket))),
         |output| Some(output.ticket),
     );
 }
@@ -342,11 +337,7 @@ fn a_ledger_transfers() {
 }
 
 fn request(ticket: u64, operation: Operation<u64>) -> replication::Request<u64, u64> {
-    replication::Request {
-        ticket,
-        key: 1,
-        operation,
-    }
+    request_for(ticket, 1, operation)
 }
 
 /// All processes read what each of them writes, although there was one forged number; and what one of them writes if no other does.

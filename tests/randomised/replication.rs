@@ -9,14 +9,13 @@ use quorate::consistency::{
     Agreement, Budget, Consistency, History, Register, RegisterRequest, RegisterResponse, satisfies,
 };
 use quorate::protocol::{ProcessId, Protocol};
-use quorate::replication::log_based;
 use quorate::replication::operation_based::{self, OperationBased, Register as Memory};
 use quorate::replication::primary_backup::{Reads, Replication};
 use quorate::replication::quorum::{Repair, Tags};
 use quorate::replication::state_based::{self, StateBased};
 use quorate::replication::t_connected::TConnected;
-use quorate::replication::{Operation, Output, Request, Response, SetWrite};
-use quorate_protocol_tests::{THREE, by_operation, on_log, primary, quorums};
+use quorate::replication::{Operation, Output, Request, Response, SetWrite, log_based};
+use quorate_protocol_tests::{THREE, by_operation, on_log, primary, quorums, request_for};
 
 /// Events of one run; more, if clients have not invoked more than [`OPERATIONS`] by then, because a leader was missing.
 const EVENTS: usize = 600;
@@ -82,11 +81,7 @@ impl<P: Protocol<Request = Request<char, u64>, Output = Output<Option<u64>>>> Ob
         };
         let client = process.0.into();
         self.history.invoke(client, key.into(), request).unwrap();
-        let request = Request {
-            ticket,
-            key,
-            operation,
-        };
+        let request = request_for(ticket, key, operation);
         self.cluster.submit(process, request);
     }
 
@@ -270,11 +265,7 @@ where
     let mut cluster = Cluster::new(protocol, seed);
     cluster.disks_are_slow = chance.bool();
     let processes: Vec<ProcessId> = cluster.ids().collect();
-    let request = |ticket, key, operation| Request {
-        ticket,
-        key,
-        operation,
-    };
+    let request = |ticket, key, operation| request_for(ticket, key, operation);
     for ticket in 1..200 {
         let process = *chance.choice(&processes).unwrap();
         if cluster.state(process).is_some() && chance.u8(..) < 50 {

@@ -20,7 +20,7 @@ use quorate::replication::t_connected::TConnected;
 use quorate::replication::{self, Operation, SetWrite};
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
-use quorate_protocol_tests::Sum;
+use quorate_protocol_tests::{Sum, request_for, with_backups};
 use serde_json::{Value, json};
 
 /// Steps of one run.
@@ -279,11 +279,7 @@ fn of_objects<W>(
         true => Operation::Read,
         false => Operation::Write(write(random)),
     };
-    let request = replication::Request {
-        ticket: random.u64(..),
-        key: random.u64(..2),
-        operation,
-    };
+    let request = request_for(random.u64(..), random.u64(..2), operation);
     (ProcessId(random.u16(..4)), request)
 }
 
@@ -310,12 +306,7 @@ fn a_primary_and_its_backups_go_on_whatever_arrives() {
         (Replication::Synchronous, Reads::Any),
         (Replication::Asynchronous, Reads::Primary),
     ] {
-        let configuration = primary_backup::Configuration {
-            processes: 4,
-            backups: 2,
-            replication,
-            reads,
-        };
+        let configuration = with_backups(4, 2, replication, reads);
         all_go_on(&PrimaryBackup::new(configuration).unwrap(), replicated);
     }
 }

@@ -9,9 +9,8 @@ use quorate_actors::renumber::renumbered;
 use quorate_actors::{multi_paxos, mutants::Code, raft};
 use quorate_checker::report::CheckReport;
 use quorate_checker::{AnyRounds, ModelCheck, PartialSynchrony, PerRound};
+use quorate_test_support::Text;
 use stateright::actor::{Actor, ActorModel, Id, Network, Out, model_timeout};
-
-use crate::assert_contains;
 
 const TRUE: &str = "there are two phases";
 
@@ -222,10 +221,10 @@ fn both_logs_lose_no_start_of_the_bounded_search() {
 fn assert_blames(report: &CheckReport, blame: &str) {
     let own = || report.properties.iter().filter(|it| it.kind == "always");
     assert!(own().all(|it| it.holds != Some(true)), "{blame}");
-    assert_contains(
-        &own().flat_map(|it| it.reason.clone()).collect::<String>(),
-        &[blame],
-    );
+    own()
+        .flat_map(|it| it.reason.clone())
+        .collect::<String>()
+        .assert_contains(blame);
 }
 
 #[test]

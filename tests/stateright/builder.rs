@@ -4,10 +4,11 @@ use std::process::ExitCode;
 
 use quorate_checker::report::Outcome;
 use quorate_checker::{Condition, Fairness, ModelCheck, Property, Strength, assert_properties};
+use quorate_test_support::Text;
 use stateright::{Checker, Model};
 
 use crate::program::{output_of_test, with_captured_output};
-use crate::{assert_contains, panic_of, property};
+use crate::{panic_of, property};
 
 /// A walk from vertex 0 along directed edges. The vertices from 10 are outside the boundary.
 #[derive(Clone)]
@@ -134,7 +135,7 @@ fn properties_hold_within_a_boundary_that_runs_leave_only_after_the_goal() {
     with_captured_output(|| {
         let check = walk(&[(0, 1), (1, 10)], 1);
         let report = check.clone().assert_properties();
-        assert_contains(&report.stopped.unwrap(), &["boundary"]);
+        report.stopped.unwrap().assert_contains("boundary");
         for engine in ["quorate", "stateright-bfs"] {
             let arguments = ["walk", "check", "--engine", engine];
             assert_eq!(check.clone().main_with_args(arguments), ExitCode::SUCCESS);
@@ -147,14 +148,14 @@ fn the_output_of_a_check_that_passes_mentions_the_boundary() {
     let test = "builder::properties_hold_within_a_boundary_that_runs_leave_only_after_the_goal";
     let text = output_of_test(test);
     let note = "The verdicts cover only the states within the model's boundary.";
-    assert_contains(&text, &[" s, within the model's boundary", note]);
+    text.assert_contains_all(&[" s, within the model's boundary", note]);
 }
 
 #[test]
 fn liveness_is_undecided_if_a_run_can_leave_the_boundary_before_the_goal() {
     let check = walk(&[(0, 1), (0, 10)], 1);
     let message = panic_of(|| check.clone().assert_properties());
-    assert_contains(&message, &["arrives: undecided", "can leave the boundary"]);
+    message.assert_contains_all(&["arrives: undecided", "can leave the boundary"]);
     assert!(!message.contains("below 9"), "{message}");
 }
 
@@ -167,12 +168,9 @@ fn a_violation_within_the_boundary_counts_even_if_another_run_leaves_it() {
 fn a_failed_assertion_shows_each_counterexample() {
     let edges = &[(0, 1), (1, 0), (1, 9)];
     let message = panic_of(|| assert_properties(Walk { edges, goal: 9 }));
-    assert_contains(
-        &message,
-        &[
-            "below 9: violated\n    1. (0, 1)\n    2. (1, 9)\n  Final state:\n       9\n",
-            "arrives: violated\n       The following steps repeat forever:\n    1. (0, 1)\n",
-            "Search: 3 states",
-        ],
-    );
+    message.assert_contains_all(&[
+        "below 9: violated\n    1. (0, 1)\n    2. (1, 9)\n  Final state:\n       9\n",
+        "arrives: violated\n       The following steps repeat forever:\n    1. (0, 1)\n",
+        "Search: 3 states",
+    ]);
 }

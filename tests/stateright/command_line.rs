@@ -2,10 +2,9 @@
 
 use quorate_actors::mutants::Code;
 use quorate_actors::paxos;
-use quorate_test_support::{Running, command_of, http, words};
+use quorate_test_support::{Running, Text, command_of, http, words};
 use serde_json::{Value, json};
 
-use crate::assert_contains;
 use crate::program::{output_of_test, run, with_captured_output};
 
 const ELECTION: &str = env!("CARGO_BIN_EXE_election");
@@ -39,7 +38,7 @@ fn check_is_the_default_and_needs_no_model_name() {
             "node 1 sends Refuse to node 0",
             "delivery on each link (weak)",
         ];
-        assert_contains(&text, &parts);
+        text.assert_contains_all(&parts);
     }
 }
 
@@ -49,7 +48,7 @@ fn a_selected_property_decides_the_exit_status() {
     assert_eq!(election("check --property ends").0, 1);
     let (status, text) = election("check --property blue");
     assert_eq!(status, 2);
-    assert_contains(&text, &["blue"]);
+    text.assert_contains("blue");
 }
 
 #[test]
@@ -67,7 +66,7 @@ fn every_engine_counts_the_same_states_but_only_ours_checks_liveness() {
 fn simulate_says_that_it_skips_liveness() {
     let (status, text) = election("simulate --seeds 5");
     assert_eq!(status, 0);
-    assert_contains(&text, &["Seeds: 0 to 4.", "Liveness was not checked"]);
+    text.assert_contains_all(&["Seeds: 0 to 4.", "Liveness was not checked"]);
 }
 
 #[test]
@@ -76,12 +75,12 @@ fn the_hints_of_a_counterexample_open_and_draw_it() {
     let (_server, host) = explorer(after(&text, &format!("Explore: {ELECTION} ")));
     let steps = after(&text, "/?model=election&instance=default#/steps/");
     let parts = ["node 0 receives Refuse from node 1", "in flight", "timers"];
-    assert_contains(&http::get(&host, &format!("/api/run/{steps}")), &parts);
+    http::get(&host, &format!("/api/run/{steps}")).assert_contains_all(&parts);
 
     let (status, svg) = election(&format!("draw --run {steps}"));
     assert_eq!(status, 0);
     roxmltree::Document::parse(&svg).expect("well-formed SVG");
-    assert_contains(&svg, &["the steps below repeat forever"]);
+    svg.assert_contains("the steps below repeat forever");
     assert_eq!(svg.matches("<title>").count(), 4);
     assert_eq!(election("draw --run 0/99").0, 2);
 }
@@ -92,12 +91,12 @@ fn a_users_model_gets_a_report_a_picture_and_a_trace() {
     let (status, text) = run(ELECTION, &["report", directory.to_str().unwrap()]);
     assert_eq!(status, 1, "{text}");
     let read = |file: &str| std::fs::read_to_string(directory.join(file)).unwrap();
-    assert_contains(&read("index.html"), &["FAILED", "instance-default.html"]);
+    read("index.html").assert_contains_all(&["FAILED", "instance-default.html"]);
     let verdicts = read("election/instance-default.html");
-    assert_contains(&verdicts, &["at most one leader", "step through"]);
+    verdicts.assert_contains_all(&["at most one leader", "step through"]);
     let page = verdicts.split("\">step through").next().unwrap();
     let page = read(&format!("election/{}", page.rsplit('"').next().unwrap()));
-    assert_contains(&page, &[r#"{"from":1,"to":0,"words":"Refuse"}"#]);
+    page.assert_contains(r#"{"from":1,"to":0,"words":"Refuse"}"#);
 
     let (status, trace) = election("export");
     assert_eq!(status, 0, "{trace}");
@@ -109,13 +108,10 @@ fn a_users_model_gets_a_report_a_picture_and_a_trace() {
 #[test]
 fn staterights_explorer_shows_the_models_name_and_its_diagram() {
     let (_server, host) = explorer("explore --stateright");
-    assert_contains(&http::get(&host, "/"), &["Stateright Explorer"]);
+    http::get(&host, "/").assert_contains("Stateright Explorer");
     let status = http::get(&host, "/.status");
-    assert_contains(&status, &["election (default)", "at most one leader"]);
-    assert_contains(
-        &http::get(&host, "/.states/0"),
-        &["node 0's timer Campaign fires", "<svg"],
-    );
+    status.assert_contains_all(&["election (default)", "at most one leader"]);
+    http::get(&host, "/.states/0").assert_contains_all(&["node 0's timer Campaign fires", "<svg"]);
 }
 
 #[test]
@@ -143,24 +139,22 @@ fn a_search_by_subsumption_stops_at_the_limit_on_states() {
 fn a_search_of_actors_by_subsumption_is_offered_neither_merging_nor_a_depth_bound() {
     let test = "command_line::a_search_by_subsumption_stops_at_the_limit_on_states";
     let text = output_of_test(test);
-    assert_contains(&text, &["tuples", "Raise the limit"]);
-    assert!(
-        !text.contains("--depth") && !text.contains("merging"),
-        "{text}"
-    );
+    text.assert_contains_all(&["tuples", "Raise the limit"]);
+    text.assert_lacks("--depth");
+    text.assert_lacks("merging");
 }
 
 #[test]
 fn the_tip_on_the_flag_stateright_names_the_explorer_and_the_engine() {
     let (status, text) = election("check --stateright");
     assert!(status == 2 && !text.contains("similar argument"), "{text}");
-    assert_contains(&text, &["explore --stateright", "--engine stateright-bfs"]);
+    text.assert_contains_all(&["explore --stateright", "--engine stateright-bfs"]);
 }
 
 #[test]
 fn a_cycle_without_faults_gets_no_advice_on_crashes_and_losses() {
     let (_, text) = election("check");
-    assert_contains(&text, &["`ModelCheck::with_strong_fairness`"]);
+    text.assert_contains("`ModelCheck::with_strong_fairness`");
     assert!(!text.contains("partial_synchrony"), "{text}");
 }
 

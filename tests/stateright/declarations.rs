@@ -6,13 +6,13 @@ use std::process::{Command, ExitCode};
 
 use itertools::Itertools;
 use quorate_checker::{AnyRounds, Condition, Fairness, Liveness, ModelCheck, Property};
-use quorate_test_support::status_and_text;
+use quorate_test_support::{Text, status_and_text};
 use stateright::actor::{ActorModelAction::SelectRandom, Envelope};
 
 use crate::durations::{GOAL, milliseconds};
+use crate::panic_of;
 use crate::sampling::Check;
 use crate::scripted::{ANY, Do::*, On::*, Scripted, Scripts, lossy, script};
-use crate::{assert_contains, panic_of};
 
 /// The columns of the table, as calls and arguments.
 const SEARCHES: [&str; 8] = [
@@ -285,16 +285,10 @@ fn an_assertion_fails_on_a_violated_property_in_every_search_unless_it_is_skippe
         demands.cartesian_product(["partial_synchrony", "by_rounds", "timed_from_start"])
     {
         let check = phased(&case[1].split(' ').chain([search]).collect_vec());
-        assert_contains(&panic_of(|| check.assert_properties()), &["Search: "]);
+        panic_of(|| check.assert_properties()).assert_contains("Search: ");
     }
     let check = phased(&["liveness", "by_rounds"]);
-    assert_contains(
-        &panic_of(|| check.clone().assert_properties()),
-        &["goal: not checked"],
-    );
-    assert_contains(
-        &panic_of(|| check.clone().skip(["typo"]).check()),
-        &["no property \"typo\""],
-    );
+    panic_of(|| check.clone().assert_properties()).assert_contains("goal: not checked");
+    panic_of(|| check.clone().skip(["typo"]).check()).assert_contains("no property \"typo\"");
     assert_eq!(check.skip([GOAL]).assert_properties().unchecked, [GOAL]);
 }

@@ -7,14 +7,15 @@ use quorate_checker::check::AnyModel;
 use quorate_checker::report::{Engine, Outcome};
 use quorate_checker::request::Report;
 use quorate_checker::{Liveness, ModelCheck, Options, PartialSynchrony, Search, Settings, actors};
+use quorate_test_support::Text;
 use stateright::Expectation::Eventually;
-use stateright::actor::{Envelope, LossyNetwork, Network};
+use stateright::actor::{LossyNetwork, Network};
 
 use crate::integer_clocks::Answer::{self, Unbounded, Violated, Within};
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
-use crate::scripted::{ANY, Scripted, Scripts, lossy, script};
-use crate::{assert_contains, panic_of, property};
+use crate::scripted::{ANY, Scripted, Scripts, addressed, lossy, script};
+use crate::{panic_of, property};
 
 type Check = ModelCheck<PartialSynchrony<Scripted, (), BTreeSet<u8>>>;
 
@@ -115,10 +116,8 @@ fn a_lease_of_a_second_never_expires_after_its_first_renewal_and_one_of_five_mil
     // Timers that expire at the same instant fire in any order.
     assert_eq!(answer(&lease(10)), Ok(Violated));
     assert_eq!(answer(&lease(5)), Ok(Violated));
-    assert_contains(
-        &counterexample(&lease(5)),
-        &["repeat forever", " ms, actor 0's timer 0 fires"],
-    );
+    counterexample(&lease(5))
+        .assert_contains_all(&["repeat forever", " ms, actor 0's timer 0 fires"]);
 }
 
 #[test]
@@ -128,15 +127,12 @@ fn the_worst_case_is_exact_and_a_shorter_deadline_has_a_finite_counterexample_wi
     assert_eq!(answer(&within(180)), Ok(Within(180)));
     assert_eq!(answer(&within(179)), Ok(Violated));
     let text = counterexample(&within(179));
-    assert_contains(
-        &text,
-        &[
-            "2. at 150 ms, actor 0's timer 0 fires",
-            "sets the timer 0 to expire from 170 ms to 180 ms",
-            "3. at 180 ms, actor 0's timer 0 fires",
-            "The goal is false 180 ms after stabilisation, and the deadline is 179 ms.",
-        ],
-    );
+    text.assert_contains_all(&[
+        "2. at 150 ms, actor 0's timer 0 fires",
+        "sets the timer 0 to expire from 170 ms to 180 ms",
+        "3. at 180 ms, actor 0's timer 0 fires",
+        "The goal is false 180 ms after stabilisation, and the deadline is 179 ms.",
+    ]);
     assert!(!text.contains("forever"), "{text}");
 }
 
@@ -177,14 +173,10 @@ fn a_timeout_that_only_sets_itself_again_lets_time_pass() {
         .remove(0)
         .run
         .unwrap();
-    assert_contains(
-        &run.actions().join("\n"),
-        &["at 120 ms, actor 1's timer 0 fires"],
-    );
-    assert_contains(
-        &counterexample(&calm([ticker]).liveness(stays_in(2))),
-        &["repeat forever"],
-    );
+    run.actions()
+        .join("\n")
+        .assert_contains("at 120 ms, actor 1's timer 0 fires");
+    counterexample(&calm([ticker]).liveness(stays_in(2))).assert_contains("repeat forever");
 }
 
 #[test]
@@ -215,17 +207,15 @@ fn an_unusable_duration_is_refused_by_name_and_safety_is_still_decided() {
             .liveness(stays_in(1))
     };
     for set in [Set(7), SetFor(7, 0, 9)] {
-        assert_contains(
-            &answer(&with(set)).unwrap_err(),
-            &["The timer 7 has no positive least duration"],
-        );
+        answer(&with(set))
+            .unwrap_err()
+            .assert_contains("The timer 7 has no positive least duration");
         assert_eq!(property(&with(set).check(), "safe").holds, Some(true));
     }
     let coarse = with(SetFor(7, 5, 7)).resolution(milliseconds(5));
-    assert_contains(
-        &answer(&coarse).unwrap_err(),
-        &["The timer 7 lasts 7ms", "resolution of 5ms"],
-    );
+    answer(&coarse)
+        .unwrap_err()
+        .assert_contains_all(&["The timer 7 lasts 7ms", "resolution of 5ms"]);
     assert_eq!(
         answer(&coarse.resolution(Duration::from_micros(1))),
         Ok(Within(5))
@@ -264,10 +254,7 @@ fn the_time_of_a_leads_to_counts_from_its_trigger() {
         Ok(Within(30))
     );
     let late = calm([job()]).liveness(liveness.within(milliseconds(29)));
-    assert_contains(
-        &counterexample(&late),
-        &["false 30 ms after stabilisation or a later trigger"],
-    );
+    counterexample(&late).assert_contains("false 30 ms after stabilisation or a later trigger");
 }
 
 #[test]
@@ -325,10 +312,9 @@ fn a_deadline_decides_a_run_that_grows_outside_the_goal_but_never_cuts_one_insid
         )
     };
     let never = Liveness::eventually_always(GOAL, |_| false);
-    assert_contains(
-        &outcome(never.clone()).unwrap_err(),
-        &["keeps reaching new states", "at 10 ms"],
-    );
+    outcome(never.clone())
+        .unwrap_err()
+        .assert_contains_all(&["keeps reaching new states", "at 10 ms"]);
     assert_eq!(outcome(never.within(milliseconds(50))), Ok(Violated));
     let relapses = Liveness::eventually_always(GOAL, |running| *running[0].1 != 100);
     assert_eq!(outcome(relapses.within(milliseconds(50))), Ok(Violated));
@@ -361,7 +347,9 @@ fn endless_deliveries_are_a_violation_and_leave_the_times_undecided() {
         (0, Message(1), &[Send(0, 0)]),
     ]);
     let check = calm([echo]).liveness(stays_in(0));
-    assert_contains(&answer(&check).unwrap_err(), &["deliveries never end"]);
+    answer(&check)
+        .unwrap_err()
+        .assert_contains("deliveries never end");
     assert_eq!(check.check().outcome(), Outcome::NotAsExpected);
 }
 
@@ -376,10 +364,9 @@ fn the_full_search_has_the_times_of_a_model_whose_bound_disables_a_delivery() {
     let check = timed(model).bound(|state| *state < 2).liveness(stays_in(1));
     let [reduced, full] =
         [Search::Automatic, Search::Full].map(|it| answer_of(&report_of(&check, it), GOAL));
-    assert_contains(
-        &reduced.unwrap_err(),
-        &["A bound disables", "--search full"],
-    );
+    reduced
+        .unwrap_err()
+        .assert_contains_all(&["A bound disables", "--search full"]);
     assert_eq!(full, Ok(Within(40)));
 }
 
@@ -400,7 +387,7 @@ fn ordered_links_exclude_overtaking_on_one_link_but_not_by_a_second_sender() {
     assert_eq!(answer(&race(2)), Ok(Violated));
     assert_eq!(answer(&race(2).ordered_links()), Ok(Violated));
     let report = report_of(&race(0).ordered_links(), Search::Automatic);
-    assert_contains(&property(&report, GOAL).reason[0], &["on ordered links"]);
+    property(&report, GOAL).reason[0].assert_contains("on ordered links");
     assert_eq!(report.parameters["ordered_links"], true);
 }
 
@@ -431,11 +418,7 @@ fn the_reduction_skips_no_state_outside_the_goal() {
 fn a_client_asks_for_new_work_only_in_the_runs_of_its_property() {
     let mut server = job();
     server.0.insert((2, Message(0)), vec![Become(3)]);
-    let request = Envelope {
-        src: 1.into(),
-        dst: 0.into(),
-        msg: 0,
-    };
+    let request = addressed(1, 0, 0);
     let check = calm([server])
         .liveness(stays_in(3).with_client(milliseconds(70), [request]))
         .liveness(Liveness::eventually_always("undisturbed", |it| {
@@ -517,19 +500,14 @@ fn turns_on_timers_with_durations_get_a_tip_and_refuse_a_deadline() {
             .reason
             .join("\n")
     };
-    assert_contains(
-        &reason(job()),
-        &["within 2 timeouts", "`ModelCheck::with_durations`"],
-    );
-    assert!(
-        !reason(script(&[
-            (0, Start, &[Set(0)]),
-            (0, Timer(0), &[Become(2)])
-        ]))
-        .contains("Tip")
-    );
+    reason(job()).assert_contains_all(&["within 2 timeouts", "`ModelCheck::with_durations`"]);
+    reason(script(&[
+        (0, Start, &[Set(0)]),
+        (0, Timer(0), &[Become(2)]),
+    ]))
+    .assert_lacks("Tip");
     let message = panic_of(|| turns(job()).liveness(stays_in(2).within(milliseconds(1))));
-    assert_contains(&message, &["with_durations"]);
+    message.assert_contains("with_durations");
 }
 
 #[test]
@@ -574,10 +552,9 @@ fn a_deadline_that_only_an_enormous_run_misses_is_undecided() {
     let patient =
         Liveness::eventually_always(GOAL, |running| *running[0].1 != 1).within(Duration::MAX);
     let report = report_of(&calm([wanderer()]).liveness(patient), Search::Automatic);
-    assert_contains(
-        &answer_of(&report, GOAL).unwrap_err(),
-        &["too many timeouts"],
-    );
+    answer_of(&report, GOAL)
+        .unwrap_err()
+        .assert_contains("too many timeouts");
 }
 
 #[test]

@@ -5,11 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use quorate_actors::mutants::Code;
 use quorate_actors::raft;
 use quorate_checker::{Liveness, Running, Search, actors};
-use stateright::actor::{Envelope, Id};
 
 use crate::durations::{GOAL, answer_of, milliseconds, report_of};
 use crate::integer_clocks::{Answer, Question, answer};
-use crate::scripted::{Do, On, Scripted, Scripts, lossy};
+use crate::scripted::{Do, On, Scripted, Scripts, addressed, lossy};
 
 /// Three actors with three states each. A message causes only higher ones, so every exchange ends.
 pub fn random_model(random: &mut fastrand::Rng) -> Scripts {
@@ -71,11 +70,7 @@ fn compared(seed: u64, tuples_max: usize) -> Option<(Answer, [bool; 4])> {
     };
     let trigger = move |running: &Running<'_, Scripted>| sum(running) + 2 >= level;
     let is_early = move |timer: &u8| *timer + 1 == early;
-    let requests = [0, 2].map(|it| Envelope {
-        src: Id::from(3),
-        dst: Id::from(it),
-        msg: 1,
-    });
+    let requests = [0, 2].map(|it| addressed(3, it, 1));
     let down = Vec::from_iter(has_down.then_some(2));
 
     let reported = |deadline: Option<u32>, search: Search| {

@@ -7,6 +7,7 @@ use std::hash::Hash;
 use quorate_checker::quotient::Quotient;
 use quorate_checker::report::{CheckReport, Outcome};
 use quorate_checker::{CheckableActor, ModelCheck, Options, actors, explore};
+use quorate_test_support::Text;
 use stateright::Expectation::{Always, Eventually, Sometimes};
 use stateright::actor::{Actor, ActorModel, ActorModelState, Id, LossyNetwork, Out, model_timeout};
 use stateright::util::HashableHashSet;
@@ -14,7 +15,7 @@ use stateright::{Checker, Model, Property};
 
 use crate::actors::*;
 use crate::program::with_captured_output;
-use crate::{assert_contains, panic_of, property};
+use crate::{panic_of, property};
 
 /// The report of the typed search, which must agree with the general one.
 pub fn both_ways<A, H>(model: &ActorModel<A, (), H>) -> CheckReport
@@ -151,7 +152,7 @@ fn a_plain_model_whose_states_hash_alike_has_its_violation_and_its_cycle() {
         (2, Some(0))
     );
     let message = panic_of(|| ModelCheck::new(Juggler).trust_hash().check());
-    assert_contains(&message, &["different states have the same `Hash`"]);
+    message.assert_contains("different states have the same `Hash`");
 }
 
 #[test]
@@ -292,17 +293,14 @@ fn a_wrapper_gets_the_fairness_of_actors_from_the_method_that_its_violation_name
     let check = wrapped().leads_to("acknowledged", |_, _| true, |_, it| is_acked(&it.0));
     let message = panic_of(|| check.clone().assert_properties());
     let assumed = "Fairness assumed: the next-state relation (weak).";
-    assert_contains(&message, &[assumed, "`ModelCheck::actor_state`"]);
+    message.assert_contains_all(&[assumed, "`ModelCheck::actor_state`"]);
     check.actor_state(|(actors, _)| actors).assert_properties();
 }
 
 #[test]
 fn a_check_of_nothing_never_passes() {
     with_captured_output(|| {
-        assert_contains(
-            &panic_of(|| wrapped().assert_properties()),
-            &["No property was checked"],
-        );
+        panic_of(|| wrapped().assert_properties()).assert_contains("No property was checked");
         for arguments in [
             "p",
             "p check --engine stateright-bfs",
@@ -337,10 +335,7 @@ fn an_actor_model_that_exceeds_the_memory_is_pointed_to_the_typed_call() {
             .memory_limit(1)
             .assert_properties()
     });
-    assert_contains(
-        &message,
-        &["`quorate_checker::actors` needs far less memory"],
-    );
+    message.assert_contains("`quorate_checker::actors` needs far less memory");
 }
 
 #[test]

@@ -4,13 +4,14 @@ use std::borrow::Cow;
 
 use quorate_checker::report::{CheckReport, Outcome};
 use quorate_checker::{ModelCheck, Strength};
+use quorate_test_support::Text;
 use stateright::Expectation::Eventually;
 use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Out, model_timeout};
 use stateright::util::HashableHashSet;
 use stateright::{Checker, Model};
 
 use crate::actors::*;
-use crate::{assert_contains, property};
+use crate::property;
 
 const GOAL: &str = "goal";
 
@@ -83,10 +84,9 @@ fn a_livelock_that_stateright_misses_is_found() {
         .assert_no_discovery(GOAL);
     let report = ModelCheck::new(model).check();
     assert_eq!(holds(&report), Some(false));
-    assert_contains(
-        &cycle(&report).join("\n"),
-        &["actor 0's timer", "actor 1's timer"],
-    );
+    cycle(&report)
+        .join("\n")
+        .assert_contains_all(&["actor 0's timer", "actor 1's timer"]);
 }
 
 #[test]
@@ -141,7 +141,9 @@ fn drops_and_crashes_are_never_forced() {
 fn only_strong_fairness_serves_an_actor_that_crashes_again_and_again() {
     let check = ModelCheck::new(acknowledged(DUPLICATING).max_crashes(1));
     let report = check.clone().check();
-    assert_contains(&cycle(&report).join("\n"), &["crashes", "recovers"]);
+    cycle(&report)
+        .join("\n")
+        .assert_contains_all(&["crashes", "recovers"]);
     assert_eq!(holds(&check.with_strong_fairness().check()), Some(true));
 }
 

@@ -53,9 +53,8 @@ fn panic_of<T>(code: impl FnOnce() -> T) -> String {
     *message.expect("the message is formatted")
 }
 
+/// The length of a property's counterexample.
 #[track_caller]
-fn assert_contains(text: &str, parts: &[&str]) {
-    for part in parts {
-        assert!(text.contains(part), "{part:?} is not in:\n{text}");
-    }
+fn steps_to_violate(property: &quorate_checker::report::PropertyReport) -> usize {
+    property.counterexample.as_ref().unwrap().steps.len()
 }

@@ -1,6 +1,7 @@
 //! The verdicts of `examples/check_noraft.rs`, which `docs/your-own/noraft.md` states.
 
-use crate::assert_contains;
+use quorate_test_support::Text;
+
 use crate::program::run;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_check-noraft");
@@ -16,13 +17,13 @@ fn report(arguments: &[&str], expected_status: i32) -> String {
 #[track_caller]
 fn assert_passes_within(arguments: &[&str], time: &str) {
     let worst_case = format!("within {time} of stabilisation");
-    assert_contains(&report(arguments, 0), &["Passed", &worst_case]);
+    report(arguments, 0).assert_contains_all(&["Passed", &worst_case]);
 }
 
 #[test]
 fn a_search_by_rounds_says_why_it_skips_liveness() {
     let text = report(&["fixed", "2", "1", "check", "--rounds"], 0);
-    assert_contains(&text, &["not checked, because --rounds checks only safety"]);
+    text.assert_contains("not checked, because --rounds checks only safety");
 }
 
 #[test]
@@ -40,20 +41,17 @@ fn noraft_is_safe_and_live_with_three_servers_and_two_terms() {
 #[test]
 fn noraft_stalls_if_the_leader_of_two_removes_itself() {
     let text = report(&["removal", "2", "1"], 1);
-    assert_contains(
-        &text,
-        &[
-            "all running voters commit one leader's log: violated",
-            "the deadline is 1,000 ms",
-        ],
-    );
+    text.assert_contains_all(&[
+        "all running voters commit one leader's log: violated",
+        "the deadline is 1,000 ms",
+    ]);
     assert!(!text.contains("violated safety"), "{text}");
 
     // Only the removed server has the final configuration, and the other still needs its vote.
     let (_, end) = text.split_once("Final state:").expect("the run ends");
     let (removed, remaining) = end.split_once("server 1 Replica").expect("it has a state");
-    assert_contains(removed, &["role Follower", "Joint(0 1 to 1), Voters(1)]"]);
-    assert_contains(remaining, &["role Candidate", "Joint(0 1 to 1)]"]);
+    removed.assert_contains_all(&["role Follower", "Joint(0 1 to 1), Voters(1)]"]);
+    remaining.assert_contains_all(&["role Candidate", "Joint(0 1 to 1)]"]);
 }
 
 #[test]
@@ -69,14 +67,12 @@ fn invalid_arguments_are_a_usage_error() {
         &["removal", "1", "1"],
         &["fixed", "3", "0"],
     ] {
-        assert_contains(&report(arguments, 2), &["Usage: check-noraft"]);
+        report(arguments, 2).assert_contains("Usage: check-noraft");
     }
 }
 
 #[test]
 fn noraft_is_safe_by_rounds() {
-    assert_contains(
-        &report(&["fixed", "3", "2", "check", "--rounds"], 0),
-        &["finished up to round 2", "not checked"],
-    );
+    report(&["fixed", "3", "2", "check", "--rounds"], 0)
+        .assert_contains_all(&["finished up to round 2", "not checked"]);
 }

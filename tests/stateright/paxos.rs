@@ -7,10 +7,9 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use quorate_test_support::{
-    PATIENCE, Running, command_of, eventually, free_address, free_udp_ports, http,
+    PATIENCE, Running, Text, command_of, eventually, free_address, free_udp_ports, http,
 };
 
-use crate::assert_contains;
 use crate::program::run;
 
 const PAXOS: &str = env!("CARGO_BIN_EXE_stateright-paxos");
@@ -44,17 +43,14 @@ fn propose(cluster: &mut Running, socket: &UdpSocket, proposer: &str, value: cha
 fn check_passes_and_finds_that_either_value_can_be_chosen() {
     let (status, text) = run(PAXOS, &["check", "1"]);
     assert_eq!(status, 0, "{text}");
-    assert_contains(
-        &text,
-        &["\"A is chosen\" example", "\"B is chosen\" example"],
-    );
+    text.assert_contains_all(&["\"A is chosen\" example", "\"B is chosen\" example"]);
 }
 
 #[test]
 fn check_fails_if_a_crash_loses_the_records() {
     let (status, text) = run(PAXOS, &["check", "1", "--no-storage"]);
     assert_eq!(status, 1);
-    assert_contains(&text, &["\"agreement\" counterexample"]);
+    text.assert_contains("\"agreement\" counterexample");
 }
 
 #[test]
@@ -65,9 +61,9 @@ fn explore_serves_staterights_explorer() {
         server.assert_is_running();
         TcpStream::connect(&address).is_ok()
     });
-    assert_contains(&http::get(&address, "/.status"), &["agreement"]);
+    http::get(&address, "/.status").assert_contains("agreement");
     let steps = http::get(&address, "/.states/0");
-    assert_contains(&steps, &["Propose('A')", "2 acceptor"]);
+    steps.assert_contains_all(&["Propose('A')", "2 acceptor"]);
 }
 
 #[test]
@@ -117,6 +113,6 @@ fn bad_arguments_are_refused_with_their_cause() {
     ] {
         let (status, text) = run(PAXOS, arguments);
         assert_eq!(status, 2, "{text}");
-        assert_contains(text.lines().next().unwrap(), &[cause]);
+        text.lines().next().unwrap().assert_contains(cause);
     }
 }

@@ -6,11 +6,12 @@ use std::hash::{Hash, Hasher};
 
 use quorate_checker::report::Outcome;
 use quorate_checker::{ModelCheck, actors};
+use quorate_test_support::Text;
 use stateright::actor::{Actor, ActorModel, Id, Out, model_timeout};
 use stateright::{Expectation, Model, Property};
 
+use crate::property;
 use crate::scripted::{Do, On, lossy, script};
-use crate::{assert_contains, property};
 
 /// Two chains of states. The second ends in a violation after so many steps.
 struct Chains(u8);
@@ -108,10 +109,10 @@ fn a_handler_that_depends_on_the_order_of_a_hash_set_is_named_with_its_step() {
         ModelCheck::new(model()).check(),
     ] {
         let verdict = property(&report, "each step has one result");
-        assert_contains(
-            &verdict.reason.concat(),
-            &["picker's timer", "pick", "BTreeSet"],
-        );
+        verdict
+            .reason
+            .concat()
+            .assert_contains_all(&["picker's timer", "pick", "BTreeSet"]);
         assert_eq!(verdict.counterexample.as_ref().unwrap().steps.len(), 2);
         assert_eq!(report.outcome(), Outcome::NotAsExpected);
     }

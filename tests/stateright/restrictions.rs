@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use quorate_checker::report::Outcome;
 use quorate_checker::request::Report;
 use quorate_checker::{Liveness, ModelCheck, PartialSynchrony, Search, actors};
+use quorate_test_support::Text;
 use stateright::Expectation::Always;
 use stateright::actor::{Envelope, Id, LossyNetwork};
 
@@ -12,7 +13,7 @@ use crate::durations::{GOAL, milliseconds, report_of};
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
 use crate::scripted::{ANY, Scripted, Scripts, lossy, script};
-use crate::{assert_contains, panic_of, property};
+use crate::{panic_of, property};
 
 type Check = ModelCheck<PartialSynchrony<Scripted, (), BTreeSet<u8>>>;
 
@@ -146,11 +147,8 @@ fn a_pass_is_not_vacuous_if_only_the_history_changes() {
 fn a_pass_is_vacuous_if_the_restrictions_remove_every_step() {
     let bounded = checked(&below_3().bound(|count| *count == 0));
     let postponed = checked(&below_3().postpone("ticks", |_| true));
-    assert_contains(&bounded.restrictions[0], &["bound removes timeouts of 0"]);
-    assert_contains(
-        &postponed.restrictions[0],
-        &["ticks start at stabilisation"],
-    );
+    bounded.restrictions[0].assert_contains("bound removes timeouts of 0");
+    postponed.restrictions[0].assert_contains("ticks start at stabilisation");
     for report in [bounded, postponed] {
         assert!(property(&report, "below 3").vacuous);
         assert_ne!(report.outcome(), Outcome::AsExpected);
@@ -199,7 +197,7 @@ fn a_second_call_adds_to_the_first() {
     let (src, dst) = (Id::from(9), Id::from(0));
     let asked = |it: Liveness<_>| it.with_client(milliseconds(1), [Envelope { src, dst, msg: 0 }]);
     let refusal = panic_of(|| asked(asked(reaches_5())));
-    assert_contains(&refusal, &["already has a client"]);
+    refusal.assert_contains("already has a client");
 }
 
 #[test]
@@ -211,7 +209,10 @@ fn tolerating_an_empty_list_is_vacuous() {
         let report = checked(&timed(counter(false).max_crashes(1)).liveness(liveness));
         let verdict = property(&report, GOAL);
         assert!(verdict.vacuous && report.outcome() != Outcome::AsExpected);
-        assert_contains(&verdict.reason.join("\n"), &["may stay down is empty"]);
+        verdict
+            .reason
+            .join("\n")
+            .assert_contains("may stay down is empty");
     }
 }
 

@@ -11,13 +11,14 @@ use quorate_checker::check::AnyModel;
 use quorate_checker::report::Engine;
 use quorate_checker::request::Report;
 use quorate_checker::{CheckableActor, ModelCheck, PartialSynchrony, Search, Settings};
+use quorate_test_support::Text;
 use stateright::actor::ActorModel;
 
 use crate::durations::report_of;
 use crate::scripted::Do::*;
 use crate::scripted::On::{self, *};
 use crate::scripted::{ANY, Scripted, Scripts, lossy, script};
-use crate::{assert_contains, property};
+use crate::{property, steps_to_violate};
 
 const SAFE: &str = "safe";
 
@@ -207,16 +208,8 @@ fn a_message_of_a_later_round_reaches_an_earlier_round() {
         script(&[(0, Message(5), &[Become(1)])]),
         announcing(5),
     ]));
-    assert_eq!(
-        property(&report, SAFE)
-            .counterexample
-            .as_ref()
-            .unwrap()
-            .steps
-            .len(),
-        2
-    );
-    assert_contains(&report.rounds.unwrap(), &["finished"]);
+    assert_eq!(steps_to_violate(property(&report, SAFE)), 2);
+    report.rounds.unwrap().assert_contains("finished");
 }
 
 #[test]
@@ -239,7 +232,7 @@ fn the_full_search_reports_that_it_has_not_used_rounds() {
         .rounds(|own| (*own).into(), |_| ())
         .by_rounds();
     let report = report_of(&check, Search::Full);
-    assert_contains(&report.rounds.unwrap(), &["not used"]);
+    report.rounds.unwrap().assert_contains("not used");
 }
 
 #[test]
@@ -259,7 +252,10 @@ fn a_model_that_breaks_a_condition_is_searched_without_rounds() {
             "depends on the order",
         ),
     ] {
-        assert_contains(&checked(model).rounds.unwrap(), &["not used", why]);
+        checked(model)
+            .rounds
+            .unwrap()
+            .assert_contains_all(&["not used", why]);
     }
     let model = pair().within_boundary(|_, it| it.actor_states[0] <= it.actor_states[1]);
     let report = compared("boundary", |seen| {
@@ -268,7 +264,10 @@ fn a_model_that_breaks_a_condition_is_searched_without_rounds() {
             .partial_synchrony()
             .rounds(|own| (*own).into(), |_| ())
     });
-    assert_contains(&report.rounds.unwrap(), &["not used", "boundary"]);
+    report
+        .rounds
+        .unwrap()
+        .assert_contains_all(&["not used", "boundary"]);
 }
 
 #[test]
@@ -299,14 +298,14 @@ fn an_undecided_verdict_names_the_coarse_key_or_the_missing_scope() {
         [&exact, &coarse].map(|it| property(it, SAFE).holds),
         [Some(true), None]
     );
-    assert_contains(
-        &property(&coarse, SAFE).reason.concat(),
-        &["no real run", "key"],
-    );
-    assert_contains(
-        &property(&exact, "whole").reason.concat(),
-        &["ModelCheck::invariant"],
-    );
+    property(&coarse, SAFE)
+        .reason
+        .concat()
+        .assert_contains_all(&["no real run", "key"]);
+    property(&exact, "whole")
+        .reason
+        .concat()
+        .assert_contains("ModelCheck::invariant");
 }
 
 #[test]
@@ -406,10 +405,10 @@ fn a_false_alarm_from_old_acknowledgements_is_undecided_and_names_the_message() 
     let report = raft::check(size, Code::with_rules(&CountsOldAnswers)).check();
     let verdict = property(&report, "Leader Completeness");
     assert_eq!(verdict.holds, None);
-    assert_contains(
-        &verdict.reason.concat(),
-        &["from another round", "Appended"],
-    );
+    verdict
+        .reason
+        .concat()
+        .assert_contains_all(&["from another round", "Appended"]);
 }
 
 #[test]
@@ -424,8 +423,8 @@ fn a_pool_that_keeps_growing_ends_the_search_by_rounds() {
                 .collect(),
         )
     };
-    assert_contains(
-        &checked(lossy([actor(1, 2), actor(0, 3)])).rounds.unwrap(),
-        &["not used", "keep sending"],
-    );
+    checked(lossy([actor(1, 2), actor(0, 3)]))
+        .rounds
+        .unwrap()
+        .assert_contains_all(&["not used", "keep sending"]);
 }

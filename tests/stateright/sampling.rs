@@ -8,16 +8,17 @@ use quorate_checker::{
     Beginning, Condition, Liveness, ModelCheck, PartialSynchrony, Property, Running, SampleReport,
     Sampling, Search,
 };
+use quorate_test_support::Text;
 use stateright::Expectation::Always;
 use stateright::actor::Envelope;
 
 use crate::durations::{GOAL, milliseconds, report_of};
 use crate::durations_random::random_model;
 use crate::program::run;
+use crate::property;
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
-use crate::scripted::{ANY, Scripted, Scripts, lossy, script};
-use crate::{assert_contains, property};
+use crate::scripted::{ANY, Scripted, Scripts, addressed, lossy, script};
 
 pub type Check = ModelCheck<PartialSynchrony<Scripted, (), std::collections::BTreeSet<u8>>>;
 
@@ -76,10 +77,12 @@ fn a_uniform_delay_has_its_quantiles_on_any_number_of_threads() {
             "{time:?}"
         );
     }
-    assert_contains(
-        &it.slowest.as_ref().unwrap().actions().concat(),
-        &["at 10 ms, actor 0's timer", "at 209."],
-    );
+    it.slowest
+        .as_ref()
+        .unwrap()
+        .actions()
+        .concat()
+        .assert_contains_all(&["at 10 ms, actor 0's timer", "at 209."]);
 }
 
 #[test]
@@ -193,15 +196,16 @@ fn only_ordered_links_keep_their_order_and_an_invariant_sees_the_network() {
 #[test]
 fn an_unusable_duration_is_refused_and_a_panic_has_its_seed() {
     let check = timed(lossy([script(&[(ANY, Start, &[Set(0)])])]));
-    assert_contains(
-        &check.sample(&settings([1, 1], &[])).unwrap_err().0,
-        &["no positive least duration"],
-    );
+    check
+        .sample(&settings([1, 1], &[]))
+        .unwrap_err()
+        .0
+        .assert_contains("no positive least duration");
     let check = timed(relay()).with_liveness(|it| it.eventually_always(GOAL, |all| *all[9].1 == 1));
-    assert_contains(
-        &from_start(&check, [1, 1]).panic.unwrap(),
-        &["out of bounds", "seed 0"],
-    );
+    from_start(&check, [1, 1])
+        .panic
+        .unwrap()
+        .assert_contains_all(&["out of bounds", "seed 0"]);
 }
 
 /// The longest sampled time as a share of the exhaustive worst case, if the model has one.
@@ -215,14 +219,7 @@ fn share_of_worst_case(seed: u64) -> Option<f64> {
         false => Liveness::eventually_always(GOAL, reaches(level)),
     };
     if random.bool() {
-        liveness = liveness.with_client(
-            milliseconds(3),
-            [0, 2].map(|it| Envelope {
-                src: 3.into(),
-                dst: it.into(),
-                msg: 1,
-            }),
-        );
+        liveness = liveness.with_client(milliseconds(3), [0, 2].map(|it| addressed(3, it, 1)));
     }
     let mut settings = settings([0, 0], &[Beginning::Start, Beginning::Faults]);
     (settings.runs, settings.horizon) = (40, milliseconds(100));
@@ -300,10 +297,8 @@ fn only_a_lease_that_counts_from_its_arrival_is_violated_and_only_with_delays() 
         assert_eq!(status, 0, "{text}");
     }
     let (status, text) = lease(&format!("arrival {sample}"));
-    assert!(
-        status == 1 && text.contains(" ms, client 1 receives Grant"),
-        "{text}"
-    );
+    assert_eq!(status, 1, "{text}");
+    text.assert_contains(" ms, client 1 receives Grant");
 }
 
 #[test]
@@ -416,10 +411,10 @@ fn safety_is_sampled_without_the_client_too() {
         .timed_from_start()
         .liveness(served);
     assert!(from_start(&check, [1, 1]).observations[0].seed.is_some());
-    assert_contains(
-        &from_start(&check.skip([GOAL]), [1, 1]).unchecked.concat(),
-        &["safety with the clients"],
-    );
+    from_start(&check.skip([GOAL]), [1, 1])
+        .unchecked
+        .concat()
+        .assert_contains("safety with the clients");
 }
 
 #[test]
@@ -454,16 +449,17 @@ fn a_sample_names_the_expectations_and_quantiles_that_it_does_not_test() {
     let mut settings = settings([1, 600], &[]).with_percent(99.0);
     settings.property = vec![GOAL.to_owned()];
     let sample = |goal| check.clone().liveness(goal).sample(&settings);
-    assert_contains(
-        &sample(goal.expected_to_fail()).unwrap().unchecked.concat(),
-        &[
+    sample(goal.expected_to_fail())
+        .unwrap()
+        .unchecked
+        .concat()
+        .assert_contains_all(&[
             "“true” fails",
             &format!("“{GOAL}” fails"),
             "--percent replaces",
             "beyond the horizon",
             "`max_crashes`",
-        ],
-    );
+        ]);
     let error = sample(some_actor_finishes().tolerating(1, 0..0)).unwrap_err();
-    assert_contains(&error.0, &["names no actor"]);
+    error.0.assert_contains("names no actor");
 }

@@ -7,6 +7,7 @@ use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, Options, Property};
 use quorate_system::scoped::{self, All, on_classes, without_network};
 use quorate_system::{Searchable, explore};
+use quorate_test_support::Text;
 
 use super::program::{output_of_test, with_captured_output};
 use super::stuttering::{Model, claimed};
@@ -56,9 +57,6 @@ fn a_wrapper_that_reads_more_is_evaluated_on_every_state() {
 #[test]
 fn only_a_wrapper_that_loses_a_scope_gets_a_note() {
     let output = output_of_test("scopes::a_wrapper_that_reads_more_is_evaluated_on_every_state");
-    assert!(
-        output.contains("note: 'wrapper' wraps a scoped condition"),
-        "{output}"
-    );
+    output.assert_contains("note: 'wrapper' wraps a scoped condition");
     assert_eq!(output.matches("note:").count(), 1, "{output}");
 }

@@ -139,14 +139,16 @@ pub fn random(seed: u64) -> Scripts {
         }
         Scripted(rules)
     };
-    let request = Envelope {
-        src: Id::from(2),
-        dst: Id::from(0),
-        msg: 0,
-    };
+    let request = addressed(2, 0, 0);
     lossy([actor(0), actor(1)])
         .init_network(Network::new_unordered_duplicating([request]))
         .max_crashes((seed % 2) as usize)
         .record_msg_in(|_, history, it| (*it.msg == 2).then(|| history | &[2].into()))
         .record_msg_out(|_, history, it| (*it.msg == 3).then(|| history | &[3].into()))
+}
+
+/// A message from actor `src` to actor `dst`.
+pub fn addressed<M>(src: usize, dst: usize, msg: M) -> Envelope<M> {
+    let (src, dst) = (Id::from(src), Id::from(dst));
+    Envelope { src, dst, msg }
 }

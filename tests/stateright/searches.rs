@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use quorate_checker::report::Outcome;
 use quorate_checker::{Condition, ModelCheck, Property, actors};
+use quorate_test_support::Text;
 use stateright::actor::ActorModel;
 use stateright::{Expectation, Model, Representative};
 
 use crate::actors::{Player, UNORDERED, network};
 use crate::program::{run, with_captured_output};
-use crate::{assert_contains, panic_of, property};
+use crate::{panic_of, property, steps_to_violate};
 
 /// Four counters, each of which counts up to this number.
 struct Counters(u8);
@@ -84,15 +85,7 @@ fn a_representative_that_is_not_canonical_gives_a_shortest_real_counterexample()
     });
     let report = check.check();
     assert!((36..256).contains(&report.states.unique));
-    assert_eq!(
-        property(&report, "it")
-            .counterexample
-            .as_ref()
-            .unwrap()
-            .steps
-            .len(),
-        9
-    );
+    assert_eq!(steps_to_violate(property(&report, "it")), 9);
 }
 
 #[test]
@@ -101,10 +94,7 @@ fn a_property_that_names_a_counter_fails_the_check_of_symmetry() {
         let last_leads = Condition::sometimes(|_, it: &Counts| it.each[3] > it.each[0]);
         let check = counters(3, last_leads).symmetry();
         let message = panic_of(|| check.clone().assert_properties());
-        assert_contains(
-            &message,
-            &["agree on properties and enabled actions: violated"],
-        );
+        message.assert_contains("agree on properties and enabled actions: violated");
         assert_eq!(status(&check, "--symmetry false"), ExitCode::SUCCESS);
     });
 }
@@ -132,10 +122,7 @@ fn the_last_line_of_a_check_names_its_depth_bound() {
     let arguments = ["check", "--property", "leader", "--depth", "2"];
     let (status, text) = run(env!("CARGO_BIN_EXE_election"), &arguments);
     assert_eq!(status, 0);
-    assert_contains(
-        &text,
-        &["Passed within a bound: the search stopped at the depth bound of 2"],
-    );
+    text.assert_contains("Passed within a bound: the search stopped at the depth bound of 2");
     assert!(!text.contains("exhaustive"), "{text}");
 }
 
@@ -148,10 +135,7 @@ fn a_depth_bound_leaves_liveness_and_an_unreached_state_undecided() {
     ] {
         let check = counters(1, condition);
         let message = panic_of(|| check.clone().depth(3).assert_properties());
-        assert_contains(
-            &message,
-            &["it: undecided", "No run within the depth bound"],
-        );
+        message.assert_contains_all(&["it: undecided", "No run within the depth bound"]);
         check.depth(5).assert_properties();
     }
 }
@@ -160,10 +144,7 @@ fn a_depth_bound_leaves_liveness_and_an_unreached_state_undecided() {
 fn an_assertion_stops_at_a_violation_and_shows_the_changed_fields() {
     let first_below_two = Condition::always(|_, it: &Counts| it.each[0] < 2);
     let message = panic_of(|| counters(200, first_below_two).assert_properties());
-    assert_contains(
-        &message,
-        &["each[0]: 1 → 2", "total: 1 → 2", "Search: 15 states"],
-    );
+    message.assert_contains_all(&["each[0]: 1 → 2", "total: 1 → 2", "Search: 15 states"]);
     assert!(!message.contains("each[1]"), "{message}");
 }
 
@@ -204,10 +185,7 @@ fn an_assertion_that_reaches_a_limit_fails_and_names_it() {
         (check().memory_limit(1), "the memory limit"),
         (check().state_limit(50), "the limit on states"),
     ] {
-        assert_contains(
-            &panic_of(|| limited.assert_properties()),
-            &["it: undecided", limit],
-        );
+        panic_of(|| limited.assert_properties()).assert_contains_all(&["it: undecided", limit]);
     }
 }
 
@@ -222,7 +200,7 @@ fn a_static_report_does_not_call_a_search_with_a_depth_bound_exhaustive() {
         );
         for page in ["index.html", "counters/instance-default.html"] {
             let text = std::fs::read_to_string(directory.path().join(page)).unwrap();
-            assert_contains(&text, &["at its depth bound"]);
+            text.assert_contains("at its depth bound");
             assert!(!text.contains("exhaustive"), "{text}");
         }
     });

@@ -9,6 +9,7 @@ use quorate_system::scoped::{All, pairs, processes, running_eventually_always};
 use quorate_system::{
     Disk, Environment, FullLinks, NetworkKind, ProtocolCheck, ProtocolState, Settling,
 };
+use quorate_test_support::Text;
 
 use crate::tabled::Do::{Become, Emit, Increment, Reply, Save, SaveAndReport, Send};
 use crate::tabled::On::{Durable, Message, Request};
@@ -16,7 +17,7 @@ use crate::tabled::{
     ANY, CAMPAIGN, Case, DELIVERIES_END, Do, Model, RETRIED, Rule, SUSPICION, State, TICK, TOCK,
     Table, settings, value,
 };
-use crate::{assert_contains, panic_of, property};
+use crate::{panic_of, property};
 
 const GOAL: &str = "goal";
 const FIRST: ProcessId = ProcessId(0);
@@ -98,7 +99,7 @@ fn assert_undecided(case: &Case, reason: &[&str]) -> Report {
     let report = from_tuples(case);
     let verdict = property(&report.check, GOAL);
     assert_eq!(verdict.holds, None, "{verdict:?}");
-    assert_contains(&verdict.reason.join("\n"), reason);
+    verdict.reason.join("\n").assert_contains_all(reason);
     report
 }
 
@@ -227,7 +228,7 @@ fn an_environment_that_cannot_settle_is_refused() {
         ),
     ] {
         let message = panic_of(|| case.check(Search::Subsumption));
-        assert_contains(&message, &["--settles needs", needed]);
+        message.assert_contains_all(&["--settles needs", needed]);
     }
     assert_holds(&changed(|it| (it.crashes, it.partitions) = (1, 1)));
 }
@@ -331,7 +332,7 @@ fn a_verdict_says_if_it_leaves_out_states_after_stabilisation() {
     };
     assert_eq!(reason(counting(&[0], below(6))), "");
     let of_pairs = reason(counting(&[0, 0], pairs(All, |_, _| true)));
-    assert_contains(&of_pairs, &["whenever no message is in flight"]);
+    of_pairs.assert_contains("whenever no message is in flight");
     let opaque = counting(&[0], Condition::always(|_, state| !has(state, 0, 3)));
     let mut without_goal = counting(&[0], below(3));
     without_goal.properties.pop();
@@ -502,11 +503,9 @@ fn each_search_shows_the_step_and_the_process_that_grow_without_bound() {
         assert!(report.has_grown());
         let parts = report.growth.join("\n");
         let (run, growing) = parts.split_once("keeps changing").expect(&parts);
-        assert_contains(run, &["process 0", " times)"]);
-        assert!(
-            growing.contains("process 0") && !growing.contains("process 1"),
-            "{growing}"
-        );
+        run.assert_contains_all(&["process 0", " times)"]);
+        growing.assert_contains("process 0");
+        growing.assert_lacks("process 1");
     }
 }
 
@@ -694,7 +693,9 @@ fn a_violation_may_need_a_process_that_stays_down() {
     assert_holds(&tolerating(0, &rules[..2]));
     let report = from_tuples(&tolerating(1, &rules[..2]));
     let run = property(&report.check, GOAL).counterexample.as_ref();
-    assert_contains(&run.unwrap().steps[0].action, &["process 0", "crash"]);
+    run.unwrap().steps[0]
+        .action
+        .assert_contains_all(&["process 0", "crash"]);
     assert_holds(&tolerating(1, &rules));
 }
 
@@ -750,10 +751,7 @@ fn a_goal_that_reads_the_network_is_undecided_with_symmetry() {
     let report = case.check(Search::Subsumption).check;
     let verdict = property(&report, GOAL);
     assert_eq!(verdict.holds, None);
-    assert_contains(
-        &verdict.reason[0],
-        &["reads the network", "without symmetry"],
-    );
+    verdict.reason[0].assert_contains_all(&["reads the network", "without symmetry"]);
 }
 
 #[test]
@@ -768,7 +766,7 @@ fn a_panic_beyond_the_bound_fails_the_check_with_or_without_symmetry() {
     assert!(case.check(Search::Subsumption).check.panic.is_some());
     let report = case.symmetric().check(Search::Subsumption).check;
     assert_ne!(report.outcome(), Outcome::AsExpected);
-    assert_contains(&property(&report, GOAL).reason[0], &["panicked: too far"]);
+    property(&report, GOAL).reason[0].assert_contains("panicked: too far");
 }
 
 #[test]

@@ -13,8 +13,9 @@ use quorate_checker::Property;
 use quorate_checker::report::{CheckReport, Outcome};
 use quorate_system::scoped::running_eventually_always;
 use quorate_system::{Process, ProtocolCheck, Settling};
+use quorate_test_support::Text;
 
-use crate::{assert_contains, property};
+use crate::property;
 
 const GOAL: &str = "a leader accepts writes";
 
@@ -131,5 +132,5 @@ fn a_transfer_flag_that_outlives_its_leader_stalls_the_cluster_after_a_later_ele
     let verdict = property(&report, GOAL);
     assert_eq!(verdict.holds, Some(false), "{verdict:?}");
     let run = format!("{:?}", verdict.counterexample);
-    assert_contains(&run, &["transfer", "stabilis"]);
+    run.assert_contains_all(&["transfer", "stabilis"]);
 }

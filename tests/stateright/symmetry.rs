@@ -12,11 +12,12 @@ use quorate_checker::request::Report;
 use quorate_checker::{
     Liveness, ModelCheck, PartialSynchrony, Renaming, Running, Search, Settings, actors,
 };
+use quorate_test_support::Text;
 use stateright::actor::{Actor, ActorModel, Envelope, Id, LossyNetwork, Network, Out};
 
 use crate::durations::{GOAL, milliseconds, report_of};
-use crate::scripted::On;
-use crate::{assert_contains, panic_of, property};
+use crate::scripted::{On, addressed};
+use crate::{panic_of, property};
 
 #[derive(Clone, Copy, Debug)]
 enum Do {
@@ -114,11 +115,7 @@ fn timed(model: Peers) -> Check {
 }
 
 fn request(to: usize) -> Envelope<u8> {
-    Envelope {
-        src: Id::from(9),
-        dst: Id::from(to),
-        msg: 0,
-    }
+    addressed(9, to, 0)
 }
 
 /// The verdicts and the worst cases.
@@ -141,7 +138,10 @@ fn compared<M: AnyModel>(with: &M, without: &M, case: &str) -> (Report, Report) 
 #[track_caller]
 fn assert_refuted(make: impl Fn() -> Check, why: &str) {
     let (with, without) = compared(&make(), &make().without_symmetry(), why);
-    assert_contains(with.symmetry.as_ref().unwrap(), &["not used", why]);
+    with.symmetry
+        .as_ref()
+        .unwrap()
+        .assert_contains_all(&["not used", why]);
     assert_eq!(with.tuples(), without.tuples());
 }
 
@@ -157,7 +157,7 @@ fn rewrite_and_closures_give_the_same_results_from_fewer_tuples() {
     assert_eq!(rewritten.worst_cases[0].time, Some(milliseconds(5)));
     assert_eq!(rewritten.tuples(), renamed.tuples());
     assert!(rewritten.tuples().unwrap() * 4 < without.tuples().unwrap());
-    assert_contains(&renamed.symmetry.unwrap(), &["6 permutations"]);
+    renamed.symmetry.unwrap().assert_contains("6 permutations");
 }
 
 #[test]
@@ -170,7 +170,11 @@ fn a_counterexample_under_symmetry_is_a_run_of_the_model() {
         .interchangeable(0..3)
         .liveness(all_act().within(milliseconds(4)).tolerating(1, 0..3));
     let report = report_of(&check, Search::Automatic);
-    assert_contains(report.symmetry.as_ref().unwrap(), &["6 permutations"]);
+    report
+        .symmetry
+        .as_ref()
+        .unwrap()
+        .assert_contains("6 permutations");
     for name in ["few answers", GOAL] {
         let address = property(&report, name).address.as_ref().unwrap();
         assert!(check.exhibit(None).confirms(name, address), "{name}");
@@ -207,7 +211,7 @@ fn a_renaming_that_loses_a_field_refutes_the_symmetry() {
         })
     };
     let (with, _) = compared(&lossy(), &lossy().without_symmetry(), "a lost level");
-    assert_contains(with.symmetry.as_ref().unwrap(), &["not used"]);
+    with.symmetry.as_ref().unwrap().assert_contains("not used");
 }
 
 #[test]
@@ -266,7 +270,10 @@ fn postponing_the_timer_of_one_actor_refutes_the_symmetry() {
                 .interchangeable_by(0..2, |it| it.timer(|id, to| to.of(Id::from(*id)).into()))
         };
         let (with, _) = compared(&check(), &check().without_symmetry(), "postpone");
-        assert_contains(with.symmetry.as_ref().unwrap(), &["`postpone` prefers"]);
+        with.symmetry
+            .as_ref()
+            .unwrap()
+            .assert_contains("`postpone` prefers");
     }
 }
 
@@ -303,9 +310,9 @@ fn each_part_of_a_check_that_prefers_an_actor_refutes_the_symmetry() {
 #[test]
 fn an_unknown_or_repeated_interchangeable_actor_is_refused() {
     let unknown = panic_of(|| timed(recruiting()).interchangeable(0..4));
-    assert_contains(&unknown, &["actor 3", "only 3 actors"]);
+    unknown.assert_contains_all(&["actor 3", "only 3 actors"]);
     let twice = panic_of(|| (timed(recruiting()).interchangeable(0..2)).interchangeable(1..3));
-    assert_contains(&twice, &["actor 1 is in two sets"]);
+    twice.assert_contains("actor 1 is in two sets");
 }
 
 /// A message causes only higher ones, so every exchange ends.
@@ -390,7 +397,10 @@ fn compare_random(seeds: std::ops::Range<u64>) {
             return None;
         }
         assert_eq!(results(&with), results(&without), "seed {seed}");
-        assert_contains(with.symmetry.as_ref().unwrap(), &["permutations"]);
+        with.symmetry
+            .as_ref()
+            .unwrap()
+            .assert_contains("permutations");
         Some(with)
     });
     let reports = reports.collect_vec();
@@ -545,12 +555,10 @@ fn a_round_or_a_key_that_prefers_an_actor_refutes_the_symmetry() {
             "different rounds",
         ),
     ] {
-        assert_contains(
-            &report_of(&check.by_rounds(), Search::Automatic)
-                .symmetry
-                .unwrap(),
-            &[note],
-        );
+        report_of(&check.by_rounds(), Search::Automatic)
+            .symmetry
+            .unwrap()
+            .assert_contains(note);
     }
 }
 

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use quorate_checker::check::AnyModel;
 use quorate_checker::report::{CheckReport, Engine, Outcome};
 use quorate_checker::{Liveness, ModelCheck, PartialSynchrony, Search, Settings, actors};
+use quorate_test_support::Text;
 use stateright::Expectation::{Always, Eventually, Sometimes};
 use stateright::actor::{LossyNetwork, Network};
 use stateright::{Checker, Model};
@@ -13,7 +14,7 @@ use stateright::{Checker, Model};
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
 use crate::scripted::{ANY, Scripted, Scripts, lossy, script};
-use crate::{assert_contains, panic_of, property};
+use crate::{panic_of, property};
 
 type Check = ModelCheck<PartialSynchrony<Scripted, (), BTreeSet<u8>>>;
 
@@ -39,7 +40,7 @@ fn in_full(check: &impl AnyModel) -> CheckReport {
 fn assert_verdict(report: &CheckReport, holds: Option<bool>, reasons: &[&str]) {
     let verdict = property(report, GOAL);
     assert_eq!(verdict.holds, holds, "{verdict:?}");
-    assert_contains(&verdict.reason.join("\n"), reasons);
+    verdict.reason.join("\n").assert_contains_all(reasons);
 }
 
 /// It needs two timeouts in a row, and a crash loses its progress.
@@ -71,12 +72,10 @@ fn a_job_of_two_timeouts_finishes_once_crashes_end_and_the_advice_says_so() {
         Some(false),
         &["`ModelCheck::partial_synchrony`"],
     );
-    assert!(
-        !property(&unfinished, GOAL)
-            .reason
-            .concat()
-            .contains("with_strong_fairness")
-    );
+    property(&unfinished, GOAL)
+        .reason
+        .concat()
+        .assert_lacks("with_strong_fairness");
     let finished = actors(model()).partial_synchrony().assert_properties();
     assert_eq!(property(&finished, GOAL).kind, "eventually");
     assert_verdict(
@@ -131,14 +130,11 @@ fn a_violation_is_a_run_with_its_faults_its_stabilisation_and_its_cycle() {
         .liveness(liveness)
         .check();
     let run = property(&report, GOAL).counterexample.as_ref().unwrap();
-    assert_contains(
-        &run.actions().join("\n"),
-        &[
-            "1. actor 1 crashes",
-            "2. the system stabilises; actor 1 stays down",
-            "repeat forever",
-        ],
-    );
+    run.actions().join("\n").assert_contains_all(&[
+        "1. actor 1 crashes",
+        "2. the system stabilises; actor 1 stays down",
+        "repeat forever",
+    ]);
 }
 
 #[test]
@@ -415,8 +411,8 @@ fn a_property_that_tolerates_more_than_the_model_allows_is_refused() {
         let liveness = Liveness::eventually_always(GOAL, |_| true).tolerating(1, [id]);
         panic_of(|| actors(model).partial_synchrony().liveness(liveness))
     };
-    assert_contains(&tolerating(retries(), 1), &["needs max_crashes(1)"]);
-    assert_contains(&tolerating(job(), 1), &["only 1 actors"]);
+    tolerating(retries(), 1).assert_contains("needs max_crashes(1)");
+    tolerating(job(), 1).assert_contains("only 1 actors");
 }
 
 #[test]
@@ -510,7 +506,7 @@ fn a_property_that_is_added_after_partial_synchrony_is_refused() {
             .partial_synchrony()
             .leads_to(GOAL, |_, _| true, |_, _| true)
     };
-    assert_contains(&panic_of(late), &["before the call of `partial_synchrony`"]);
+    panic_of(late).assert_contains("before the call of `partial_synchrony`");
 }
 
 #[test]

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use itertools::Itertools;
 use quorate_checker::report::Outcome;
 use quorate_checker::{Condition, Liveness, ModelCheck, Property, Running, Search};
+use quorate_test_support::Text;
 use stateright::Model;
 use stateright::actor::{ActorModelAction, Envelope, Network};
 
@@ -14,7 +15,7 @@ use crate::durations::{GOAL, milliseconds, report_of};
 use crate::durations_random::random_model;
 use crate::sampling::{from_start, settings, some_actor_finishes, timed};
 use crate::scripted::{ANY, Do::*, On::*, Scripted, Scripts, lossy, script};
-use crate::{assert_contains, panic_of, property};
+use crate::{panic_of, property};
 
 #[test]
 fn the_first_messages_keep_their_number_and_on_ordered_links_their_order() {
@@ -66,14 +67,11 @@ fn the_crash_of_its_holder_blocks_a_lock_unless_it_expires() {
         [Outcome::NotAsExpected, Outcome::AsExpected]
     );
     let run = check(Cancel(0)).check().properties.remove(0).counterexample;
-    assert_contains(
-        &run.unwrap().actions().concat(),
-        &["timer 0 fires", "actor 1 crashes"],
-    );
-    assert_contains(
-        &check(SetFor(0, 30, 30)).check().properties[0].reason[0],
-        &["within 30 ms"],
-    );
+    run.unwrap()
+        .actions()
+        .concat()
+        .assert_contains_all(&["timer 0 fires", "actor 1 crashes"]);
+    check(SetFor(0, 30, 30)).check().properties[0].reason[0].assert_contains("within 30 ms");
 }
 
 #[test]
@@ -94,10 +92,7 @@ fn a_fair_coin_shows_heads_but_not_by_any_deadline() {
             .liveness(some_actor_finishes())
             .assert_properties();
         let late = check.liveness(some_actor_finishes().within(milliseconds(50)));
-        assert_contains(
-            &panic_of(|| late.assert_properties()),
-            &["the fairness of heads"],
-        );
+        panic_of(|| late.assert_properties()).assert_contains("the fairness of heads");
     }
 }
 
@@ -112,12 +107,10 @@ fn an_assertion_stops_at_the_first_violation_of_an_endless_model() {
         .always("shallow", |all, _| *all[0] < 5_000);
     let timed = check.clone().partial_synchrony().timed_from_start();
     let message = panic_of(|| timed.assert_properties());
-    assert_contains(&message, &["small: violated", "first counterexample"]);
+    message.assert_contains_all(&["small: violated", "first counterexample"]);
     assert!(!message.contains("shallow: violated"), "{message}");
-    assert_contains(
-        &panic_of(|| check.state_limit(10_000).assert_properties()),
-        &["small: violated", "first counterexample"],
-    );
+    panic_of(|| check.state_limit(10_000).assert_properties())
+        .assert_contains_all(&["small: violated", "first counterexample"]);
 }
 
 /// A random model that also sends at its start, with a random property that tolerates crashes.

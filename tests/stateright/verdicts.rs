@@ -7,6 +7,7 @@ use quorate_checker::{
     Answer, Condition, End, Liveness, Options, Property, Search, Settings, StaterightSearch,
     actors, check_with_stateright,
 };
+use quorate_test_support::Text;
 use stateright::Expectation::Always;
 
 use crate::durations::{GOAL, answer_of, milliseconds, report_of};
@@ -15,7 +16,7 @@ use crate::integer_clocks::Answer::{Violated, Within};
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
 use crate::scripted::{ANY, Scripted, Scripts, lossy, script};
-use crate::{assert_contains, property};
+use crate::{property, steps_to_violate};
 
 const SEARCHES: [Search; 2] = [Search::Automatic, Search::Full];
 
@@ -43,17 +44,11 @@ fn a_verdict_counts_the_servers_that_are_down_only_if_any_of_them_may_be() {
             .reason
             .concat()
     };
-    assert_contains(
-        &reason(all_finish().tolerating(2, 0..4)),
-        &["2 servers down"],
-    );
+    reason(all_finish().tolerating(2, 0..4)).assert_contains("2 servers down");
     let halves = all_finish()
         .tolerating_together([0, 1])
         .tolerating_together([2, 3]);
-    assert_contains(
-        &reason(halves),
-        &["server 0 and server 1 or server 2 and server 3 down"],
-    );
+    reason(halves).assert_contains("server 0 and server 1 or server 2 and server 3 down");
 }
 
 #[test]
@@ -90,9 +85,18 @@ fn a_report_names_a_skipped_invariant_an_unused_representative_and_the_instant_m
         .with_durations()
         .safety_after_stabilisation();
     let report = report_of(&check.liveness(all_finish()), Search::Automatic);
-    assert_contains(&property(&report, "own").reason.concat(), &["skips it"]);
-    assert_contains(report.timing.unwrap(), &["messages take no time"]);
-    assert_contains(&report.symmetry.unwrap(), &["not used", "interchangeable"]);
+    property(&report, "own")
+        .reason
+        .concat()
+        .assert_contains("skips it");
+    report
+        .timing
+        .unwrap()
+        .assert_contains("messages take no time");
+    report
+        .symmetry
+        .unwrap()
+        .assert_contains_all(&["not used", "interchangeable"]);
 }
 
 #[test]
@@ -283,13 +287,5 @@ fn a_violation_that_needs_300_heartbeats_of_drift_is_not_hidden_by_hulls() {
     ]);
     let check = actors(lossy([node])).always(GOAL, |all, _| *all[0] < 2);
     let report = check.partial_synchrony().timed_from_start().check();
-    assert!(
-        property(&report, GOAL)
-            .counterexample
-            .as_ref()
-            .unwrap()
-            .steps
-            .len()
-            > 590
-    );
+    assert!(steps_to_violate(property(&report, GOAL)) > 590);
 }

@@ -7,11 +7,13 @@ use quorate_checker::report::{Outcome, RunReport};
 use quorate_checker::sequence::{Beat, Sequence, TurningPoint};
 use quorate_checker::shown::Colours;
 use quorate_checker::{Checkable, Condition, ModelCheck, Property};
+use quorate_test_support::Text;
 use stateright::Expectation::Eventually;
-use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
+use stateright::actor::{ActorModel, LossyNetwork, Network};
 
 use crate::actors::*;
-use crate::{assert_contains, panic_of, property};
+use crate::scripted::addressed;
+use crate::{panic_of, property};
 
 /// A shortest run to some state.
 struct Shown {
@@ -93,7 +95,9 @@ fn a_state_has_a_line_for_each_actor_and_each_link() {
         ];
         assert_eq!(delivery.events, events);
         assert_eq!(shown.messages(DELIVERED), ["Write"]);
-        assert_contains(&shown.svg, &["Ack ⇢ client", ">crashes<"]);
+        shown
+            .svg
+            .assert_contains_all(&["Ack ⇢ client", ">crashes<"]);
     }
 }
 
@@ -106,8 +110,10 @@ fn actors_with_the_same_name_are_numbered_and_given_names_take_precedence() {
         "Server 1 sends GetOk(4, '-') to Client",
         "history    LinearizabilityTester(",
     ];
-    assert_contains(&shown.text(), &parts);
-    assert_contains(&shown.svg, &[">primary<", ">Server 1<", ">Client<"]);
+    shown.text().assert_contains_all(&parts);
+    shown
+        .svg
+        .assert_contains_all(&[">primary<", ">Server 1<", ">Client<"]);
 }
 
 #[test]
@@ -145,7 +151,7 @@ fn the_arrow_of_a_send_on_recovery_starts_at_the_recovery() {
             .within_boundary(|_, s| s.history <= 2 && s.network.len() <= 1);
         let shown = Shown::of(ModelCheck::new(model), |s| s.history == 2);
         let recovery = "3. actor 0 recovers\n       actor 0 sends hello to actor 1";
-        assert_contains(&shown.text(), &[recovery]);
+        shown.text().assert_contains(recovery);
         let [(_, _, first_end), (_, second_start, _)] = shown.arrows(DELIVERED)[..] else {
             panic!("there are two arrows: {}", shown.svg);
         };
@@ -167,11 +173,7 @@ fn each_copy_of_a_message_is_listed_and_has_its_own_arrow() {
 
 #[test]
 fn messages_from_and_to_ids_that_are_not_actors_are_shown_without_arrows() {
-    let request = Envelope {
-        src: 7.into(),
-        dst: 1.into(),
-        msg: Raw("request"),
-    };
+    let request = addressed(7, 1, Raw("request"));
     let model = greeting(UNORDERED, &[(9, HELLO)])
         .init_network(Network::new_unordered_nonduplicating([request]))
         .lossy_network(LossyNetwork::Yes);
@@ -182,8 +184,10 @@ fn messages_from_and_to_ids_that_are_not_actors_are_shown_without_arrows() {
         "actor 1 receives request from actor 7",
         "the network loses hello from actor 0 to actor 9",
     ];
-    assert_contains(&shown.text(), &parts);
-    assert_contains(&shown.svg, &[">request<", "hello ⇢ actor 9"]);
+    shown.text().assert_contains_all(&parts);
+    shown
+        .svg
+        .assert_contains_all(&[">request<", "hello ⇢ actor 9"]);
     assert_eq!(shown.messages(DELIVERED), [""; 0]);
 }
 
@@ -241,7 +245,7 @@ fn a_history_cannot_be_mistaken_for_the_network() {
         "actor 0 → actor 1 hello",
         "history; network: none; crashed: no",
     ];
-    assert_contains(&shown.text(), &parts);
+    shown.text().assert_contains_all(&parts);
 }
 
 #[test]
@@ -253,7 +257,7 @@ fn a_panic_of_an_actor_is_reported_with_the_run_to_it() {
         "1. actor 1 receives hello from actor 0\n",
         "2. actor 1 receives poison from actor 0: the model panics",
     ];
-    assert_contains(&panic_of(|| check.assert_properties()), &parts);
+    panic_of(|| check.assert_properties()).assert_contains_all(&parts);
 }
 
 #[test]
@@ -261,17 +265,18 @@ fn a_panic_at_the_start_of_an_actor_is_reported() {
     let model = greeting(ORDERED, &[(0, POISON)]).property(Eventually, "goal", |_, _| false);
     let report = ModelCheck::new(model).check();
     assert_eq!(report.outcome(), Outcome::NotAsExpected);
-    assert_contains(&report.panic.unwrap().message, &["poisoned at once"]);
+    report
+        .panic
+        .unwrap()
+        .message
+        .assert_contains("poisoned at once");
 }
 
 #[test]
 fn a_run_that_stutters_shows_its_last_state_once_and_gets_no_advice_on_fairness() {
     let model = greeting(ORDERED, &[(1, HELLO)]).property(Eventually, "goal", |_, _| false);
     let message = panic_of(|| ModelCheck::new(model).assert_properties());
-    assert_contains(
-        &message,
-        &["stutters forever", "The goal is never reached."],
-    );
+    message.assert_contains_all(&["stutters forever", "The goal is never reached."]);
     assert_eq!(message.matches("on disk: hello").count(), 1, "{message}");
     assert!(!message.contains("`ModelCheck::"), "{message}");
 }

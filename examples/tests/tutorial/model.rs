@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use quorate_test_support::{status_and_text, words};
+use quorate_test_support::{Text, status_and_text, words};
 
 /// The exit status and everything that `check` prints with these flags.
 fn check(flags: &str) -> (i32, String) {
@@ -28,13 +28,11 @@ fn every_property_holds_in_the_environments_of_the_tutorial() {
 fn without_timeouts_a_lost_message_violates_liveness() {
     let (status, printed) = check("--drops 1 --timers never");
     assert_eq!(status, 1, "{printed}");
-    for part in [
+    printed.assert_contains_all(&[
         "set network, atomic disk, no",
         "All catch up: violated",
         "the network loses Raise(7)",
-    ] {
-        assert!(printed.contains(part), "{printed}");
-    }
+    ]);
 }
 
 #[test]

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use quorate::atomic_commit::Output;
 use quorate::protocol::{ProcessId, Protocol};
-use quorate_checker::{Claimed, Condition, Property};
+use quorate_checker::{Claimed, Property};
 use stateright::actor::{ActorModel, ActorModelState, Network};
 
 use super::application::{Clients, View};
@@ -17,6 +17,7 @@ use super::{
     stability, validity,
 };
 use crate::actor::{ActorTimer, ProcessActor};
+use crate::property;
 
 /// A protocol's processes as actors. The `u16` is the number of participants.
 pub type Actors<P> = ActorModel<ProcessActor<P>, u16>;
@@ -44,21 +45,16 @@ where
     let properties: Vec<Property<Actors<P>>> = vec![
         Property {
             expected: is_atomic,
-            ..Property::holds(AGREEMENT, Condition::always(|_, s| agreement(&view(s))))
+            ..property::always(AGREEMENT, |_, s| agreement(&view(s)))
         },
-        Property::holds(STABILITY, Condition::always(|_, s| stability(&view(s)))),
-        Property::holds(
-            VALIDITY,
-            Condition::always(|model: &Actors<P>, s| validity(&view(s), model.cfg)),
-        ),
-        Property::holds(COMMITS, Condition::sometimes(|_, s| commits(&view(s)))),
-        Property::holds(ABORTS, Condition::sometimes(|_, s| aborts(&view(s)))),
+        property::always(STABILITY, |_, s| stability(&view(s))),
+        property::always(VALIDITY, |model: &Actors<P>, s| {
+            validity(&view(s), model.cfg)
+        }),
+        property::sometimes(COMMITS, |_, s| commits(&view(s))),
+        property::sometimes(ABORTS, |_, s| aborts(&view(s))),
     ];
-    Claimed {
-        model,
-        properties,
-        fairness: Vec::new(),
-    }
+    property::claimed(model, properties, Vec::new())
 }
 
 /// Summarises the actors' outputs as a `View`. Requests are not counted, so `View::begins` is 0.

@@ -1,13 +1,14 @@
 //! Compares atomic commit protocols by the failures that they survive.
 
 use quorate_checker::report::{AddedTable, Cell, json_line};
-use quorate_checker::{Answer, Condition, Fairness, Options, Property, Strength};
+use quorate_checker::{Answer, Fairness, Options, Strength};
 use serde::Serialize;
 
 use super::application::Clients;
 use super::cases::{epochs, participant};
 use super::cost::{PARTICIPANTS, clients};
 use super::{AnyAtomicCommit, agreement};
+use crate::property;
 use crate::system::scoped::without_network;
 use crate::system::{Action, Environment, NetworkKind, System, SystemState, Timers, explore};
 
@@ -116,13 +117,8 @@ where
 {
     const ATOMIC: &str = "agreement";
     const DECIDES: &str = "whoever has voted Yes and stays up decides";
-    let mut fairness: Vec<Fairness<System<P, Clients>>> = vec![
-        System::deliveries(),
-        Fairness {
-            strength: Strength::Strong,
-            ..System::timers()
-        },
-    ];
+    let mut fairness: Vec<Fairness<System<P, Clients>>> =
+        vec![System::deliveries(), property::timers(Strength::Strong)];
     if environment.crashes > 0 && environment.recovery {
         fairness.push(System::recoveries());
     }
@@ -130,17 +126,14 @@ where
         fairness.push(System::heals());
     }
     let properties = [
-        Property::holds(
-            ATOMIC,
-            Condition::always(|_, state: &SystemState<P, Clients>| agreement(&state.view)),
-        ),
-        Property::holds(
+        property::always(ATOMIC, |_, state: &SystemState<P, Clients>| {
+            agreement(&state.view)
+        }),
+        property::leads_to(
             DECIDES,
-            Condition::leads_to(
-                epochs(&environment) * usize::from(PARTICIPANTS),
-                waits,
-                |system, state, case| !waits(system, state, case),
-            ),
+            epochs(&environment) * usize::from(PARTICIPANTS),
+            waits,
+            |system, state, case| !waits(system, state, case),
         ),
     ];
     let system = System::new(protocol, clients(false), environment);

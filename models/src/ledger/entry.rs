@@ -4,8 +4,7 @@ use quorate::ledger::Ledger;
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_checker::Claimed;
-use quorate_checker::entry::MutantSummary;
-use quorate_checker::entry::UsageError;
+use quorate_checker::entry::{MutantSummary, UsageError};
 use quorate_checker::explorer::About;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use serde_json::Value;
@@ -21,6 +20,7 @@ use crate::instances::Instances;
 use crate::mutant::Mutated;
 use crate::presentation::{self, Bounds, Group, Play, Sizes, Titles};
 use crate::refinable::settles::SETTLES;
+use crate::refusal::refuse;
 use crate::system::refinement::refine;
 
 /// Declares the ledger model for the command line and the Explorer.
@@ -39,14 +39,12 @@ impl Declaration for LedgerEntry {
     fn validate(parameters: &All<Self>) -> Result<(), String> {
         parameters.released.validate()?;
         if parameters.added.subsets && parameters.transfers < 2 {
-            return Err("--subsets needs --transfers 2".into());
+            refuse!("--subsets needs --transfers 2");
         }
         let is_refined = parameters.added.refinement.refinement;
         if is_refined && parameters.commitment != Commitment::TwoPhaseCommit {
             let reason = "three-phase commit has no abstract protocol";
-            return Err(format!(
-                "--refinement needs --commitment two-phase-commit: {reason}"
-            ));
+            refuse!("--refinement needs --commitment two-phase-commit: {reason}");
         }
         let Added {
             refinement,

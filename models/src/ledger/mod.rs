@@ -15,9 +15,9 @@ use quorate_checker::{Claimed, Condition, Property};
 use crate::atomic_commit::Shown;
 use crate::mutant::Like;
 use crate::presentation::properties;
-use crate::steps;
-use crate::system::scoped::{self, All, Any, without_network};
+use crate::system::scoped::{self, All, without_network};
 use crate::system::{Action, Application, Event, Process, Settling, System, SystemState};
+use crate::{property, steps};
 
 mod abstraction;
 pub mod entry;
@@ -212,11 +212,7 @@ pub fn model<P: AnyLedger>(
 ) -> Claimed<Model<P>> {
     let properties = properties(parameters);
     let model = System::new(protocol, clients, parameters.environment.clone());
-    Claimed {
-        model,
-        properties,
-        fairness: Vec::new(),
-    }
+    property::claimed(model, properties, Vec::new())
 }
 
 properties! {
@@ -257,10 +253,10 @@ properties! {
 fn properties<P: AnyLedger>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let mut properties = match parameters.is_atomic() {
         true => vec![
-            Property::holds(ATOMIC, Condition::always(is_atomic)),
-            Property::holds(AGREEMENT, scoped::views(All, agrees)),
+            property::always(ATOMIC, is_atomic),
+            property::every_view(AGREEMENT, agrees),
             Property::holds(NO_DEBT, scoped::processes(All, has_no_debt)),
-            Property::holds(UP_TO_DATE, scoped::views(All, is_up_to_date)),
+            property::every_view(UP_TO_DATE, is_up_to_date),
         ],
         false => vec![
             Property::fails(ATOMIC_ERRING, Condition::always(is_atomic)),
@@ -269,26 +265,20 @@ fn properties<P: AnyLedger>(parameters: &Parameters) -> Vec<Property<Model<P>>> 
     };
     properties.extend([
         Property::holds(HAS_WORK, scoped::recovery_reads_back()),
-        Property::holds(
+        property::sometimes(
             ALL_DONE,
-            Condition::sometimes(|model: &Model<P>, state: &SystemState<P, Clients>| {
+            |model: &Model<P>, state: &SystemState<P, Clients>| {
                 let all = model.application().transfers.len();
                 state.view.done().len() == all && balances(state).is_some()
-            }),
+            },
         ),
-        Property::holds(
-            IN_DOUBT,
-            scoped::views(Any, |_: &Model<P>, view| !view.prepared.is_empty()),
-        ),
+        property::some_view(IN_DOUBT, |_: &Model<P>, view| !view.prepared.is_empty()),
     ]);
     if parameters.may_abort() {
-        properties.push(Property::holds(
-            ABORTS,
-            scoped::views(Any, |_: &Model<P>, view| {
-                let mut decisions = view.finished.values();
-                decisions.any(|decision| *decision == Decision::Abort)
-            }),
-        ));
+        properties.push(property::some_view(ABORTS, |_: &Model<P>, view| {
+            let mut decisions = view.finished.values();
+            decisions.any(|decision| *decision == Decision::Abort)
+        }));
     }
     properties.into_iter().map(without_network).collect()
 }

@@ -12,6 +12,7 @@ use super::application::{Operator, has_quorums, running};
 use super::parameters::Parameters;
 use super::{Machine, Model, ModelState, MutatedRaft};
 use crate::presentation::properties;
+use crate::property;
 use crate::raft::predicates::leading;
 use crate::system::scoped::without_network;
 use crate::system::{Disk, NetworkKind, Settling, Timers};
@@ -83,10 +84,7 @@ pub(super) fn fairness(parameters: &Parameters) -> Vec<Fairness<Model>> {
     if !is_guaranteed(parameters) {
         return Vec::new();
     }
-    let timers = Fairness {
-        strength: Strength::Strong,
-        ..Model::timers()
-    };
+    let timers = property::timers(Strength::Strong);
     let flushes = (parameters.environment.disk == Disk::Buffered).then(Model::flushes);
     [Model::deliveries(), timers]
         .into_iter()

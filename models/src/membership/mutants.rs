@@ -14,10 +14,11 @@ use super::properties::{
     CAN_ELECT, ELECTABLE, HAS_RESPONDED, HAS_VOTERS, MINIMUM_RESTARTS, NEW_IDS, RETIRES,
     THROUGH_JOINT, TWO_MAJORITIES, UNDISTURBED, memberships,
 };
-use crate::mutant::{self, rule};
+use crate::mutant::{self, constant_rule, rule};
 use crate::raft::properties::{LEADER_COMPLETENESS, LINEARIZABLE, REPLICAS_AGREE};
 
 type Protocol = Raft<Machine, &'static dyn Rules>;
+type Server = State<Machine>;
 type Effects = Vec<Effect<Protocol>>;
 
 /// A mutant of Raft.
@@ -36,11 +37,7 @@ fn set_membership(snapshot: &mut Arc<Snapshot<Machine>>, membership: Option<Memb
     chunks.splice(1..1, chunk);
 }
 
-fn stores_latest_in_snapshot(
-    _: &State<Machine>,
-    now: &State<Machine>,
-    mut effects: Effects,
-) -> Effects {
+fn stores_latest_in_snapshot(_: &Server, now: &Server, mut effects: Effects) -> Effects {
     for effect in &mut effects {
         if let Effect::Append(Record::Snapshot { snapshot, .. }) = effect
             && let Some((.., latest)) = memberships(&now.log).last()
@@ -68,11 +65,7 @@ fn wipes_removed_server(me: ProcessId, durable: &mut Durable<Machine>) {
     }
 }
 
-fn keeps_minimum_timeout_running(
-    before: &State<Machine>,
-    now: &State<Machine>,
-    mut effects: Effects,
-) -> Effects {
+fn keeps_minimum_timeout_running(before: &Server, now: &Server, mut effects: Effects) -> Effects {
     if before.role == now.role {
         effects.retain(|effect| !matches!(effect, Effect::SetTimer(Timer::Heartbeat)));
     }
@@ -206,11 +199,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("promotes-at-once")
         .summary("a server that has never responded becomes a voter")
         .violates(HAS_RESPONDED, "one-to-two")
-        .bug(rule!(
-            fn is_caught_up(&self, _: Index, _: Index, _: u64) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn is_caught_up(Index, Index, u64) -> bool = true)),
     mutant::named("accepts-outdated-change")
         .summary("a leader accepts a change that was derived from another configuration")
         .violates(THROUGH_JOINT, "careless")
@@ -262,19 +251,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("never-resigns")
         .summary("a leader stays in office after its removal is committed")
         .violates(FOLLOW_ONE, "move-live")
-        .bug(rule!(
-            fn resigns(&self, _: ProcessId, _: &Members) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn resigns(ProcessId, &Members) -> bool = false)),
     mutant::named("hears-removed-servers")
         .summary("a removed server's campaign deposes the leader")
         .violates(UNDISTURBED, "two-to-one")
-        .bug(rule!(
-            fn hears_candidates(&self, _: bool) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn hears_candidates(bool) -> bool = true)),
     mutant::named("snapshot-has-uncommitted")
         .summary("a snapshot stores a configuration that is not committed")
         .violates(REPLICAS_AGREE, "move")

@@ -11,6 +11,7 @@ use quorate_checker::{Condition, Property};
 use super::application::{View, has_majorities};
 use super::parameters::{Parameters, Start};
 use super::{Machine, Model, ModelState, MutatedRaft};
+use crate::mutant::sent_message;
 use crate::presentation::properties;
 use crate::raft::predicates::{self, both, entries, leading, log};
 use crate::raft::properties as raft;
@@ -127,12 +128,10 @@ fn joint_consensus(parameters: &Parameters) -> Conditions {
             .contains(envelope.from);
         let is_rejection = |effect: &_| {
             matches!(
-                effect,
-                Effect::Send {
-                    message: Message::Vote { granted: false, .. }
-                        | Message::PreVote { granted: false, .. },
-                    ..
-                }
+                sent_message(effect),
+                Some(
+                    Message::Vote { granted: false, .. } | Message::PreVote { granted: false, .. }
+                )
             )
         };
         !is_campaign

@@ -18,7 +18,7 @@ use super::properties::{
 };
 use crate::logs::check_quorum::KEEPS_LEADER;
 use crate::logs::goals::{SERVES, SETTLES};
-use crate::mutant::{self, instead, rule, unforced};
+use crate::mutant::{self, constant_rule, instead, not_forced, rule, sent_message};
 use crate::reduction::SPENT;
 use crate::system::refinement::REFINES;
 
@@ -151,15 +151,7 @@ fn rejection_restarts_timer(
     now: &State<Register>,
     mut all: Effects,
 ) -> Effects {
-    let is_rejection = |it: &_| {
-        matches!(
-            it,
-            Effect::Send {
-                message: Message::Rejected { .. },
-                ..
-            }
-        )
-    };
+    let is_rejection = |it: &_| matches!(sent_message(it), Some(Message::Rejected { .. }));
     if all.iter().any(is_rejection) && !matches!(now.role, Role::Leader(_)) {
         all.push(Effect::SetTimer(Timer::Election));
     }
@@ -186,11 +178,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     mutant::named("accepts-below-promise")
         .summary("an acceptor accepts in a lower ballot than it has promised")
         .violates(AGREEMENT, "two-commands")
-        .bug(rule!(
-            fn accepts(&self, _: Ballot, _: Ballot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn accepts(Ballot, Ballot) -> bool = true)),
     mutant::named("needs-prepare")
         .summary("an acceptor that has missed Prepare never follows the leader")
         .violates(SETTLES, "two-commands")
@@ -214,35 +202,19 @@ pub(super) const MUTANTS: &[Mutant] = &[
     mutant::named("counts-earlier-promises")
         .summary("a candidate counts the promises of its earlier ballots")
         .violates(LATER_LEADERS, "second-ballot")
-        .bug(rule!(
-            fn counts_promise(&self, _: Ballot, _: Ballot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn counts_promise(Ballot, Ballot) -> bool = true)),
     mutant::named("first-chunk-suffices")
         .summary("a promise counts before all its chunks have arrived")
         .violates(LATER_LEADERS, "chunks")
-        .bug(rule!(
-            fn is_complete(&self, _: Slot, _: Slot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn is_complete(Slot, Slot) -> bool = true)),
     mutant::named("keeps-own-votes")
         .summary("a candidate adopts votes only for the slots that it lacks")
         .violates(LATER_LEADERS, "four-ballots")
-        .bug(rule!(
-            fn adopts(&self, _: Ballot, _: Ballot) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn adopts(Ballot, Ballot) -> bool = false)),
     mutant::named("ignores-own-ballots")
         .summary("a reported vote replaces the candidate's own, even a higher one")
         .violates(LATER_LEADERS, "three-ballots")
-        .bug(rule!(
-            fn adopts(&self, _: Ballot, _: Ballot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn adopts(Ballot, Ballot) -> bool = true)),
     mutant::named("records-adopted-ballot")
         .summary("a new leader records the adopted ballot instead of its own")
         .violates(REFINES, "refinement")
@@ -262,19 +234,11 @@ pub(super) const MUTANTS: &[Mutant] = &[
     mutant::named("acknowledges-any-ballot")
         .summary("a follower acknowledges its votes of earlier ballots")
         .violates(AGREEMENT, "two-commands")
-        .bug(rule!(
-            fn acknowledges(&self, _: Ballot, _: Ballot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn acknowledges(Ballot, Ballot) -> bool = true)),
     mutant::named("counts-earlier-responses")
         .summary("a leader counts acknowledgements of its earlier ballots")
         .violates(SPENT, "leads-again")
-        .bug(rule!(
-            fn counts_response(&self, _: Ballot, _: Ballot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn counts_response(Ballot, Ballot) -> bool = true)),
     mutant::named("commits-old-votes")
         .summary("a follower commits slots that it accepted in an earlier ballot")
         .violates(AGREEMENT, "two-commands")
@@ -294,99 +258,51 @@ pub(super) const MUTANTS: &[Mutant] = &[
     mutant::named("reads-without-quorum")
         .summary("a leader reads without confirming its ballot")
         .violates(LINEARIZABLE, "reads")
-        .bug(rule!(
-            fn is_confirmed(&self, _: u64, _: u64) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn is_confirmed(u64, u64) -> bool = true)),
     mutant::named("grants-any-pre-vote")
         .summary("a server with a live leader grants pre-votes")
         .violates(STAYS, "returns")
-        .bug(rule!(
-            fn grants_pre_vote(&self, _: bool) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn grants_pre_vote(bool) -> bool = true)),
     mutant::named("forgets-responses")
         .summary("a quorum must respond within one heartbeat interval")
         .violates(KEEPS_LEADER, "quorum-of-five")
-        .bug(rule!(
-            fn forgets_responses(&self, _: bool) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn forgets_responses(bool) -> bool = true)),
     mutant::named("downloads-own-votes")
         .summary("a server gets a snapshot of votes that it has")
         .violates(SPARES, "snapshot-spans")
-        .bug(rule!(
-            fn vouches_for(&self, _: Ballot, _: Ballot) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn vouches_for(Ballot, Ballot) -> bool = false)),
     mutant::named("vouches-for-any-vote")
         .summary("a snapshot stands in for votes of any ballot")
         .violates(REPORTS, "snapshot-spans-rivals")
-        .bug(rule!(
-            fn vouches_for(&self, _: Ballot, _: Ballot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn vouches_for(Ballot, Ballot) -> bool = true)),
     mutant::named("snapshot-delays-heartbeats")
         .summary("a leader's heartbeats wait for its snapshot")
         .violates(NEVER_WAITS, "snapshot-buffered")
-        .bug(rule!(
-            fn forces_snapshot(&self, _: bool) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn forces_snapshot(bool) -> bool = true)),
     mutant::named("snapshot-not-forced")
         .summary("an acceptor can send a snapshot that is not durable")
         .violates(FORCES, "snapshot-buffered")
-        .bug(rule!(
-            fn forces_snapshot(&self, _: bool) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn forces_snapshot(bool) -> bool = false)),
     mutant::named("leads-on")
         .summary("a leader without a quorum never steps down")
         .violates(SETTLES, "unheard")
-        .bug(rule!(
-            fn leads_on(&self, _: u16, _: u16) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn leads_on(u16, u16) -> bool = true)),
     mutant::named("installs-old-snapshots")
         .summary("a server installs an outdated snapshot")
         .violates(GROWS, "two-snapshots")
-        .bug(rule!(
-            fn is_old_snapshot(&self, _: Slot, _: Slot) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn is_old_snapshot(Slot, Slot) -> bool = false)),
     mutant::named("mixes-snapshot-chunks")
         .summary("a server mixes the chunks of two snapshots")
         .violates(REPLICAS_AGREE, "two-snapshots")
-        .bug(rule!(
-            fn continues_snapshot(&self, _: Position, _: Position) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn continues_snapshot(Position, Position) -> bool = true)),
     mutant::named("lets-strangers-in")
         .summary("any client can use a session that it guesses")
         .violates(NOT_FORGED, "stranger")
-        .bug(rule!(
-            fn may_use(&self, _: ClientId, _: ClientId) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn may_use(ClientId, ClientId) -> bool = true)),
     mutant::named("applies-again")
         .summary("a retried command is applied again")
         .violates(APPLIED_ONCE, "sessions")
-        .bug(rule!(
-            fn is_repeated(&self, _: u64, _: u64) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn is_repeated(u64, u64) -> bool = false)),
     mutant::named("promise-omits-compacted")
         .summary("a promise omits the slots that a snapshot has replaced")
         .violates(LATER_LEADERS, "snapshot")
@@ -406,15 +322,11 @@ pub(super) const MUTANTS: &[Mutant] = &[
     mutant::named("promise-not-forced")
         .summary("a server responds before its promise is durable")
         .violates(LATER_LEADERS, "buffered")
-        .bug(Bug::Effects(|_, _, all| {
-            unforced(all, |it| matches!(it, Record::Promised { .. }))
-        })),
+        .bug(not_forced!(Record::Promised { .. })),
     mutant::named("votes-not-forced")
         .summary("a follower acknowledges votes before they are durable")
         .violates(LATER_LEADERS, "buffered")
-        .bug(Bug::Effects(|_, _, all| {
-            unforced(all, |it| matches!(it, Record::Accepted { .. }))
-        })),
+        .bug(not_forced!(Record::Accepted { .. })),
     mutant::named("counts-itself-at-once")
         .summary("a leader counts its own vote before it is durable")
         .violates(LATER_LEADERS, "buffered")
@@ -439,25 +351,15 @@ pub(super) const MUTANTS: &[Mutant] = &[
     mutant::named("shares-any-vote")
         .summary("votes of different ballots count as the same vote")
         .violates(AGREEMENT, "three-ballots")
-        .bug(rule!(
-            fn is_same_vote(&self, _: Ballot, _: Ballot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn is_same_vote(Ballot, Ballot) -> bool = true)),
     mutant::named("learning-not-forced")
         .summary("a follower acknowledges inherited slots before it has marked them on disk")
         .violates(SETTLES, "buffered")
-        .bug(Bug::Effects(|_, _, all| {
-            unforced(all, |it| matches!(it, Record::Committed(_)))
-        })),
+        .bug(not_forced!(Record::Committed(_))),
     mutant::named("supports-any-candidate")
         .summary("a server supports a candidate that must download its snapshot")
         .violates(DEFERS, "lagging-candidate")
-        .bug(rule!(
-            fn supports(&self, _: bool, _: bool) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn supports(bool, bool) -> bool = true)),
     mutant::named("supports-no-lagging-candidate")
         .summary("a candidate that must download never gets a pre-vote")
         .violates(SETTLES, "star-defers")
@@ -469,27 +371,15 @@ pub(super) const MUTANTS: &[Mutant] = &[
     mutant::named("hands-over-early")
         .summary("a leader hands over to a server that lacks entries")
         .violates(WHOLE_LOG, "transfer")
-        .bug(rule!(
-            fn may_take_over(&self, _: Slot, _: Slot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn may_take_over(Slot, Slot) -> bool = true)),
     mutant::named("obeys-late-transfers")
         .summary("a server obeys the TimeoutNow of an earlier ballot")
         .violates(NO_LATE_TRANSFER, "transfer-late")
-        .bug(rule!(
-            fn takes_over(&self, _: Ballot, _: Ballot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn takes_over(Ballot, Ballot) -> bool = true)),
     mutant::named("never-aborts-transfers")
         .summary("a leader waits forever for the target of a transfer")
         .violates(ENDS, "transfer")
-        .bug(rule!(
-            fn gives_up_transfer(&self, _: u16, _: u16) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn gives_up_transfer(u16, u16) -> bool = false)),
     mutant::named("resends-without-asking")
         .summary("a leader resends a chunk at each heartbeat, in place of a probe")
         .violates(ASKS, "two-snapshots")

@@ -8,8 +8,7 @@ use std::sync::Arc;
 
 use quorate::paxos::{Output, Paxos, Published};
 use quorate::protocol::ProcessId;
-use quorate_checker::Claimed;
-use quorate_checker::{Condition, Property};
+use quorate_checker::{Claimed, Property};
 use stateright::actor::{ActorModel, ActorModelState, Network};
 
 use super::application::{Clients, Value, View};
@@ -17,6 +16,7 @@ use super::parameters::Parameters;
 use super::properties::{AGREEMENT, LEARNED, VALIDITY};
 use super::{clients, protocol};
 use crate::actor::ProcessActor;
+use crate::property;
 use crate::system::Application;
 
 /// An `ActorModel` with one actor per Paxos process. Its `cfg` field holds the `Clients`.
@@ -49,28 +49,14 @@ pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
         .actors(actors)
         .init_network(Network::new_unordered_duplicating([]));
     let properties: Vec<Property<Actors>> = vec![
-        Property::holds(
-            AGREEMENT,
-            Condition::always(|_, state| view(state).values().len() <= 1),
-        ),
-        Property::holds(
-            VALIDITY,
-            Condition::always(|model: &Actors, state| {
-                let proposed =
-                    |value: &Value| (1..=model.cfg.proposers).contains(&u16::from(*value));
-                view(state).values().iter().all(proposed)
-            }),
-        ),
-        Property::holds(
-            LEARNED,
-            Condition::sometimes(|_, state| !view(state).chosen.is_empty()),
-        ),
+        property::always(AGREEMENT, |_, state| view(state).values().len() <= 1),
+        property::always(VALIDITY, |model: &Actors, state| {
+            let proposed = |value: &Value| (1..=model.cfg.proposers).contains(&u16::from(*value));
+            view(state).values().iter().all(proposed)
+        }),
+        property::sometimes(LEARNED, |_, state| !view(state).chosen.is_empty()),
     ];
-    Claimed {
-        model,
-        properties,
-        fairness: Vec::new(),
-    }
+    property::claimed(model, properties, Vec::new())
 }
 
 /// Returns what the clients have observed in `state`, by replaying every actor's outputs.

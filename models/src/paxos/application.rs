@@ -21,6 +21,9 @@ use crate::register::{self, History, Operation, Register};
 use crate::steps;
 use crate::system::{Action, Application, Envelope, Event, Interned, Knowledge, Process};
 
+/// A message with its sender and its receiver.
+type Posted = Envelope<Message<Value>>;
+
 pub use crate::register::Value;
 
 /// The clients of Paxos, which ask the proposers to propose values.
@@ -223,12 +226,7 @@ where
     /// Whether the sender's state allows the model to discard this message as obsolete. A `Prepare`
     /// or an `Accept` must stay while its proposer still works on that ballot, because an acceptor
     /// could reply with a rejection that affects the proposer.
-    fn is_past_for_sender(
-        &self,
-        _: usize,
-        envelope: &Envelope<Message<Value>>,
-        sender: Knowledge<'_, P>,
-    ) -> bool {
+    fn is_past_for_sender(&self, _: usize, envelope: &Posted, sender: Knowledge<'_, P>) -> bool {
         match &envelope.message {
             Message::Prepare { ballot } => is_past(sender, *ballot, is_busy),
             // If `keeps_proposals` is true, the properties read past proposals from the `Accept`
@@ -244,7 +242,7 @@ where
     fn is_past_for_receiver(
         &self,
         _: usize,
-        envelope: &Envelope<Message<Value>>,
+        envelope: &Posted,
         receiver: Knowledge<'_, P>,
     ) -> bool {
         match &envelope.message {
@@ -256,10 +254,7 @@ where
         }
     }
 
-    fn with_other_numbers(
-        &self,
-        sent: &[Interned<Envelope<Message<Value>>>],
-    ) -> Vec<Envelope<Message<Value>>> {
+    fn with_other_numbers(&self, sent: &[Interned<Posted>]) -> Vec<Posted> {
         match self.ballots {
             0 => with_other_ballots(sent),
             _ => Vec::new(),
@@ -267,7 +262,7 @@ where
     }
 
     /// Records every `Accept` and `Accepted`, from which the properties derive the chosen values.
-    fn is_recorded(&self, envelope: &Envelope<Message<Value>>) -> bool {
+    fn is_recorded(&self, envelope: &Posted) -> bool {
         matches!(
             envelope.message,
             Message::Accept { .. } | Message::Accepted { .. }

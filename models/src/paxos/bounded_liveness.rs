@@ -6,7 +6,7 @@
 //! properties.
 
 use quorate::paxos::State;
-use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
+use quorate_checker::{Claimed, Fairness, Property, Strength};
 
 use super::Model;
 use super::application::Clients;
@@ -14,6 +14,7 @@ use super::liveness::{progress, waiting_process, waits};
 use super::parameters::Parameters;
 use super::properties::AnyPaxos;
 use crate::presentation::properties;
+use crate::property;
 use crate::system::scoped::without_network;
 use crate::system::{Disk, NetworkKind, System, SystemState, Timers};
 
@@ -31,28 +32,23 @@ properties! {
 /// All liveness properties, each marked as expected to hold.
 pub fn claims<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let properties = [
-        Property::holds(
+        property::leads_to(
             ALL_LEARN,
-            Condition::leads_to(
-                usize::from(parameters.proposers + parameters.learners),
-                |model: &Model<P>, state, case| {
-                    may_decide(model, state) && waits(state, waiting_process(model, case))
-                },
-                |model: &Model<P>, state, case| {
-                    !may_decide(model, state) || !waits(state, waiting_process(model, case))
-                },
-            ),
+            usize::from(parameters.proposers + parameters.learners),
+            |model: &Model<P>, state, case| {
+                may_decide(model, state) && waits(state, waiting_process(model, case))
+            },
+            |model: &Model<P>, state, case| {
+                !may_decide(model, state) || !waits(state, waiting_process(model, case))
+            },
         ),
-        Property::holds(
+        property::leads_to(
             BALLOT_DECIDES,
-            Condition::leads_to(
-                usize::try_from(parameters.ballots).expect("few ballots"),
-                |model: &Model<P>, state, case| ballots(model, state).any(|ballot| ballot == case),
-                |model: &Model<P>, state, case| {
-                    !state.view.chosen.is_empty()
-                        || ballots(model, state).any(|ballot| ballot > case)
-                },
-            ),
+            usize::try_from(parameters.ballots).expect("few ballots"),
+            |model: &Model<P>, state, case| ballots(model, state).any(|ballot| ballot == case),
+            |model: &Model<P>, state, case| {
+                !state.view.chosen.is_empty() || ballots(model, state).any(|ballot| ballot > case)
+            },
         ),
     ];
     properties.map(without_network).into()

@@ -25,6 +25,7 @@ use crate::framework::Framework;
 use crate::instances::Instances;
 use crate::presentation::{self, Bounds, Group, Play, Sizes, TERMS, Titles, count};
 use crate::refinable::settles::symmetric_choices;
+use crate::refusal::refuse;
 use crate::system::Timers;
 use crate::system::refinement::refine;
 use crate::system::renumbering::bound_unstable_campaigns;
@@ -71,18 +72,16 @@ impl Declaration for PaxosEntry {
         settles.validate((parameters.framework, environment), refinement, &needs)?;
         let is_unstable = environment.stabilises && environment.timers != Timers::Accurate;
         if *live_ballots > 0 && !(is_unstable && parameters.is_unbounded()) {
-            return Err(
+            refuse!(
                 "--live-ballots bounds the time before stabilisation: give --ballots 0 \
                  --stabilises true with inaccurate timers, or --live-ballots 0"
-                    .into(),
             );
         }
         let is_bounded_system =
             !parameters.is_unbounded() && parameters.framework == Framework::System;
         if *ballots_left > 0 && !(is_unstable && is_bounded_system) {
-            return Err(
+            refuse!(
                 "--ballots-left needs --stabilises, --ballots 1 or more, and --framework system"
-                    .into(),
             );
         }
         let has_liveness =

@@ -22,7 +22,8 @@ use super::properties::{
     is_valid, promises_grow,
 };
 use crate::presentation::properties;
-use crate::system::scoped::{self, All, Any, on_classes, without_network};
+use crate::property;
+use crate::system::scoped::{self, on_classes, without_network};
 use crate::system::{Campaigns, SystemState, Timers, renumbering};
 
 /// Paxos with any number of ballots.
@@ -51,14 +52,11 @@ properties! {
 /// The properties that apply under these parameters.
 pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounded<P>>> {
     let properties = [
-        Property::holds(AGREEMENT, scoped::views(All, agree)),
-        Property::holds(VALIDITY, scoped::views(All, is_valid)),
+        property::every_view(AGREEMENT, agree),
+        property::every_view(VALIDITY, is_valid),
         Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
-        Property::holds(PROMISES_GROW, scoped::process_steps(All, promises_grow)),
-        Property::holds(
-            LEARNED,
-            scoped::views(Any, |_: &Model<P>, view| !view.chosen.is_empty()),
-        ),
+        property::every_process_step(PROMISES_GROW, promises_grow),
+        property::some_view(LEARNED, |_: &Model<P>, view| !view.chosen.is_empty()),
         progress(parameters),
     ];
     properties.map(on_classes).into()
@@ -86,40 +84,36 @@ pub(super) fn progress<P: AnyPaxos>(parameters: &Parameters) -> Property<Model<P
         };
         without_network(livelock).bounded(Model::is_held_up)
     } else if environment.campaigns == Campaigns::InTurn {
-        without_network(Property::holds(
+        without_network(property::leads_to(
             PROGRESS,
-            Condition::leads_to(
-                cases,
-                |model: &Model<P>, state: &ModelState<P>, case| {
-                    model.has_accurate_timers(state)
-                        && somebody_can_learn(model, state)
-                        && is_proposed(model, state)
-                        && waits(state, waiting_process(model, case))
-                },
-                goal,
-            ),
+            cases,
+            |model: &Model<P>, state: &ModelState<P>, case| {
+                model.has_accurate_timers(state)
+                    && somebody_can_learn(model, state)
+                    && is_proposed(model, state)
+                    && waits(state, waiting_process(model, case))
+            },
+            goal,
         ))
     } else {
-        without_network(Property::holds(
+        without_network(property::leads_to(
             PROGRESS_OF_LEADER,
-            Condition::leads_to(
-                cases,
-                |model: &Model<P>, state: &ModelState<P>, case| {
-                    let process = waiting_process(model, case);
-                    model.has_accurate_timers(state)
-                        && somebody_can_learn(model, state)
-                        && leads(state)
-                        && follows(model, state, process)
-                        && waits(state, process)
-                },
-                // The goal is that the process stops waiting. A change of leader can also end the
-                // obligation: the new leader may have no proposal (`!leads`), or this process may
-                // be a proposer that is no longer the leader (`!follows`).
-                |model: &Model<P>, state: &ModelState<P>, case| {
-                    let process = waiting_process(model, case);
-                    !leads(state) || !follows(model, state, process) || !waits(state, process)
-                },
-            ),
+            cases,
+            |model: &Model<P>, state: &ModelState<P>, case| {
+                let process = waiting_process(model, case);
+                model.has_accurate_timers(state)
+                    && somebody_can_learn(model, state)
+                    && leads(state)
+                    && follows(model, state, process)
+                    && waits(state, process)
+            },
+            // The goal is that the process stops waiting. A change of leader can also end the
+            // obligation: the new leader may have no proposal (`!leads`), or this process may
+            // be a proposer that is no longer the leader (`!follows`).
+            |model: &Model<P>, state: &ModelState<P>, case| {
+                let process = waiting_process(model, case);
+                !leads(state) || !follows(model, state, process) || !waits(state, process)
+            },
         ))
     }
 }

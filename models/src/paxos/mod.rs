@@ -3,6 +3,7 @@
 use quorate::paxos::{Paxos, Rules};
 use quorate_checker::Claimed;
 
+use crate::property;
 use crate::system::System;
 use crate::system::renumbering::same_steps;
 
@@ -56,11 +57,7 @@ pub fn model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Claimed<Model
     properties.extend(of_fair_runs);
     let environment = parameters.environment.clone();
     let model = System::new(protocol, clients(parameters), environment);
-    let mut checked = Claimed {
-        model,
-        properties,
-        fairness,
-    };
+    let mut checked = property::claimed(model, properties, fairness);
     promises::add(&mut checked);
     checked
 }
@@ -74,9 +71,5 @@ pub fn unbounded_model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Cla
     let mut system = System::new(protocol, clients(parameters), environment);
     system.liveness_begins_at_stabilisation();
     let model = liveness::unbounded(system);
-    Claimed {
-        model,
-        properties,
-        fairness,
-    }
+    property::claimed(model, properties, fairness)
 }

@@ -6,7 +6,7 @@ use quorate::protocol::{Effect, ProcessId, ProcessSet};
 use super::application::Value;
 use super::parameters::Parameters;
 use super::{liveness, properties, protocol};
-use crate::mutant::{self, Mutated, rule, unforced, wrong_rule};
+use crate::mutant::{self, Mutated, constant_rule, not_forced, rule, wrong_rule};
 use crate::reduction::SPENT;
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
@@ -60,11 +60,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("accepts-anything")
         .summary("an acceptor accepts every proposal")
         .violates(properties::CHOSEN_ONCE, "two-ballots")
-        .bug(rule!(
-            fn accepts(&self, _: Option<Ballot>, _: Option<Ballot>, _: Ballot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn accepts(Option<Ballot>, Option<Ballot>, Ballot) -> bool = true)),
     mutant::named("promises-once")
         .summary("an acceptor makes only one promise")
         .violates(properties::ADOPTS, "two-ballots")
@@ -108,27 +104,15 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("promise-omits-accepted")
         .summary("a promise omits the accepted value")
         .violates(properties::CHOSEN_ONCE, "two-ballots")
-        .bug(rule!(
-            fn reports(&self, _: Ballot) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn reports(Ballot) -> bool = false)),
     mutant::named("counts-earlier-promises")
         .summary("a proposer counts promises for earlier ballots")
         .violates(SPENT, "two")
-        .bug(rule!(
-            fn counts_promise(&self, _: Option<Ballot>, _: Ballot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn counts_promise(Option<Ballot>, Ballot) -> bool = true)),
     mutant::named("gives-up-for-earlier-ballots")
         .summary("a stale rejection makes a proposer abandon its current ballot")
         .violates(SPENT, "two")
-        .bug(rule!(
-            fn gives_up(&self, _: Option<Ballot>, _: Ballot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn gives_up(Option<Ballot>, Ballot) -> bool = true)),
     mutant::named("adopts-first")
         .summary("a proposer adopts the first reported value")
         .violates(properties::CHOSEN_ONCE, "default")
@@ -222,23 +206,15 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("promise-not-forced")
         .summary("a promise is sent before it is durable")
         .violates(properties::ANSWERS_ARE_DURABLE, "buffered")
-        .bug(Bug::Effects(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Promised { .. }))
-        })),
+        .bug(not_forced!(Record::Promised { .. })),
     mutant::named("acceptance-not-forced")
         .summary("an acceptance is sent before it is durable")
         .violates(properties::ANSWERS_ARE_DURABLE, "buffered")
-        .bug(Bug::Effects(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Accepted { .. }))
-        })),
+        .bug(not_forced!(Record::Accepted { .. })),
     mutant::named("counts-across-ballots")
         .summary("a learner adds up votes from different ballots")
         .violates(properties::LEARNED_IS_CHOSEN, "three-two-ballots")
-        .bug(rule!(
-            fn counts(&self, _: Ballot, _: Ballot) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn counts(Ballot, Ballot) -> bool = true)),
     mutant::named("learns-from-one")
         .summary("reads return a value that only one acceptor has accepted")
         .violates(properties::LINEARIZABLE, "register")

@@ -9,6 +9,7 @@ use serde::Serialize;
 use crate::framework::{Framework, RequestOrder};
 use crate::instances::Instances;
 use crate::refinable::{Refinement, Restarts, Settles};
+use crate::refusal::refuse;
 use crate::system::{Environment, NetworkKind, PROCESSES_MAX};
 
 /// The maximum number of proposers if ballots are unbounded. See [`ballots`](super::ballots).
@@ -124,33 +125,33 @@ impl Parameters {
         let processes = [self.proposers, self.acceptors, self.learners];
         let processes: usize = processes.into_iter().map(usize::from).sum();
         if self.proposers == 0 {
-            return Err("--proposers must be at least 1".into());
+            refuse!("--proposers must be at least 1");
         }
         if processes > usize::from(PROCESSES_MAX) {
-            return Err(format!(
+            refuse!(
                 "proposers, acceptors and learners add up to {processes} processes: the maximum \
                  is {}",
                 PROCESSES_MAX
-            ));
+            );
         }
         self.quorums().map_err(|error| error.to_string())?;
         if self.is_unbounded() {
             self.validate_unbounded()?;
         } else if self.ballots < u64::from(self.proposers) {
-            return Err(format!(
+            refuse!(
                 "--ballots {} leaves some of the {} proposers without a ballot: give at least {}",
-                self.ballots, self.proposers, self.proposers
-            ));
+                self.ballots,
+                self.proposers,
+                self.proposers
+            );
         }
         if self.reads > 0 && self.is_unbounded() {
-            return Err(
-                "--reads needs bounded ballots: give --ballots 1 or more, or --reads 0".into(),
-            );
+            refuse!("--reads needs bounded ballots: give --ballots 1 or more, or --reads 0");
         }
         self.framework.validate(&self.environment, self.requests)?;
         if self.symmetry {
             if self.is_unbounded() {
-                return Err("--symmetry needs bounded ballots: give --ballots 1 or more".into());
+                refuse!("--symmetry needs bounded ballots: give --ballots 1 or more");
             }
             self.framework
                 .validate_symmetry(&self.environment, &self.interchangeable())?;
@@ -160,24 +161,22 @@ impl Parameters {
 
     fn validate_unbounded(&self) -> Result<(), String> {
         if self.proposers > PROPOSERS_MAX {
-            return Err(format!(
+            refuse!(
                 "--ballots 0 (unbounded) is sound for at most {PROPOSERS_MAX} proposers, not {}: \
                  give fewer proposers, or bound the ballots",
                 self.proposers
-            ));
+            );
         }
         if self.environment.link_max != 1 {
-            return Err(
+            refuse!(
                 "--ballots 0 (unbounded) needs a bounded network: give --network fifo --link-max \
                  1, or bound the ballots"
-                    .into(),
             );
         }
         if self.framework == Framework::ActorModel {
-            return Err(
+            refuse!(
                 "Stateright's ActorModel does not support --ballots 0 (unbounded): bound the \
                  ballots, or give --framework system"
-                    .into(),
             );
         }
         Ok(())

@@ -6,13 +6,14 @@ use std::collections::BTreeMap;
 
 use quorate::paxos::{Ballot, Message, Paxos, Phase, Progress, Quorums, State};
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::{Condition, Property};
+use quorate_checker::Property;
 
 use super::Model;
 use super::application::{Clients, Value, View};
 use super::parameters::Parameters;
 use crate::mutant::Like;
 use crate::presentation::properties;
+use crate::property;
 use crate::register::History;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Envelope, Interned, NetworkKind, Process, SystemState};
@@ -72,29 +73,20 @@ properties! {
 pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let mut properties = vec![
-        Property::holds(AGREEMENT, scoped::views(All, agree)),
-        Property::holds(VALIDITY, scoped::views(All, is_valid)),
+        property::every_view(AGREEMENT, agree),
+        property::every_view(VALIDITY, is_valid),
         Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
-        Property::holds(PROMISES_GROW, scoped::process_steps(All, promises_grow)),
-        Property::holds(
-            LEARNED,
-            scoped::views(Any, |_: &Model<P>, view| !view.chosen.is_empty()),
-        ),
+        property::every_process_step(PROMISES_GROW, promises_grow),
+        property::some_view(LEARNED, |_: &Model<P>, view| !view.chosen.is_empty()),
     ];
     if parameters.reads > 0 {
-        properties.push(Property::holds(
-            LINEARIZABLE,
-            scoped::views(All, |_: &Model<P>, view| {
-                let history = view.history.as_ref();
-                history.is_none_or(History::is_linearizable)
-            }),
-        ));
+        properties.push(property::every_view(LINEARIZABLE, |_: &Model<P>, view| {
+            let history = view.history.as_ref();
+            history.is_none_or(History::is_linearizable)
+        }));
     }
     if parameters.proposers > 1 {
-        properties.push(Property::holds(
-            REJECTED,
-            scoped::processes(Any, is_rejected),
-        ));
+        properties.push(property::some_process(REJECTED, is_rejected));
     }
     // The following properties read the network to learn which messages were sent earlier. That
     // works only on a lossless `NetworkKind::Set`, which keeps messages after delivering them.
@@ -123,19 +115,13 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
         ]);
         if parameters.proposers > 1 {
             properties.extend([
-                without_network(Property::holds(
-                    ADOPTS,
-                    Condition::sometimes(adopts_anothers),
-                )),
+                without_network(property::sometimes(ADOPTS, adopts_anothers)),
                 Property::holds(TWO_VALUES, scoped::recorded(Any, two_values)),
             ]);
         }
     }
     if environment.crashes > 0 && environment.recovery {
-        properties.push(Property::holds(
-            MID_BALLOT,
-            scoped::processes(Any, is_in_mid_ballot),
-        ));
+        properties.push(property::some_process(MID_BALLOT, is_in_mid_ballot));
     }
     properties
 }

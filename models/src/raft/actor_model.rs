@@ -9,8 +9,7 @@ use std::sync::Arc;
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Output, Proposal, Published, Raft, Register, Request};
-use quorate_checker::Claimed;
-use quorate_checker::{Condition, Property};
+use quorate_checker::{Claimed, Property};
 use stateright::actor::{ActorModel, ActorModelState, Network};
 
 use super::application::{Clients, View};
@@ -18,6 +17,7 @@ use super::parameters::Parameters;
 use super::properties::{COMMITS, ELECTION_SAFETY, LEADS, STATE_MACHINE_SAFETY};
 use super::{clients, protocol};
 use crate::actor::{ActorTimer, ProcessActor};
+use crate::property;
 use crate::system::Application;
 
 /// An `ActorModel` with one actor per Raft server. Its `cfg` field holds the `Clients`.
@@ -50,42 +50,26 @@ pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
         .actors(actors)
         .init_network(Network::new_unordered_duplicating([]));
     let mut properties: Vec<Property<Actors>> = vec![
-        Property::holds(
-            ELECTION_SAFETY,
-            Condition::always(|model: &Actors, state| {
-                view(&model.cfg, state).has_one_leader_a_term()
-            }),
-        ),
-        Property::holds(
-            STATE_MACHINE_SAFETY,
-            Condition::always(|model: &Actors, state| {
-                view(&model.cfg, state).has_one_entry_an_index()
-            }),
-        ),
-        Property::holds(
-            LEADS,
-            Condition::sometimes(|model: &Actors, state| {
-                !view(&model.cfg, state).leaders.is_empty()
-            }),
-        ),
+        property::always(ELECTION_SAFETY, |model: &Actors, state| {
+            view(&model.cfg, state).has_one_leader_a_term()
+        }),
+        property::always(STATE_MACHINE_SAFETY, |model: &Actors, state| {
+            view(&model.cfg, state).has_one_entry_an_index()
+        }),
+        property::sometimes(LEADS, |model: &Actors, state| {
+            !view(&model.cfg, state).leaders.is_empty()
+        }),
     ];
     if parameters.commands > 0 {
-        properties.push(Property::holds(
-            COMMITS,
-            Condition::sometimes(|_, state: &ActorsState| {
-                let mut applied = state
-                    .actor_states
-                    .iter()
-                    .map(|actor| &actor.process.applied);
-                applied.any(|applied| !applied.machine.0.is_empty())
-            }),
-        ));
+        properties.push(property::sometimes(COMMITS, |_, state: &ActorsState| {
+            let mut applied = state
+                .actor_states
+                .iter()
+                .map(|actor| &actor.process.applied);
+            applied.any(|applied| !applied.machine.0.is_empty())
+        }));
     }
-    Claimed {
-        model,
-        properties,
-        fairness: Vec::new(),
-    }
+    property::claimed(model, properties, Vec::new())
 }
 
 /// Collects the leaders and the committed log entries that the actors have output. To get the

@@ -25,6 +25,9 @@ use crate::system::{
     Timers,
 };
 
+/// A message with its sender and its receiver.
+type Posted = Envelope<Message<Register>>;
+
 /// The search discards obsolete messages by numbered rules. Rule 0 discards responses that arrive
 /// too late to matter. Rule 1, `REJECTED`, discards requests that the receiver will always reject.
 ///
@@ -537,7 +540,7 @@ where
         true
     }
 
-    fn is_lost(&self, envelope: &Envelope<Message<Register>>) -> bool {
+    fn is_lost(&self, envelope: &Posted) -> bool {
         let is_absent = |server| self.is_absent(server);
         let is_hub = |server: ProcessId| server.0 == 0;
         is_absent(envelope.from)
@@ -562,19 +565,14 @@ where
         }
     }
 
-    fn is_past_for_sender(
-        &self,
-        rule: usize,
-        _: &Envelope<Message<Register>>,
-        sender: Knowledge<'_, P>,
-    ) -> bool {
+    fn is_past_for_sender(&self, rule: usize, _: &Posted, sender: Knowledge<'_, P>) -> bool {
         rule != REJECTED || sender.durable.term >= self.terms + self.terms_left
     }
 
     fn is_past_for_receiver(
         &self,
         rule: usize,
-        envelope: &Envelope<Message<Register>>,
+        envelope: &Posted,
         receiver: Knowledge<'_, P>,
     ) -> bool {
         let Envelope { from, message, .. } = envelope;
@@ -584,10 +582,7 @@ where
         }
     }
 
-    fn with_other_numbers(
-        &self,
-        sent: &[Interned<Envelope<Message<Register>>>],
-    ) -> Vec<Envelope<Message<Register>>> {
+    fn with_other_numbers(&self, sent: &[Interned<Posted>]) -> Vec<Posted> {
         match self.terms {
             0 => with_other_terms(sent),
             _ => Vec::new(),
@@ -598,7 +593,7 @@ where
     /// spurious violations. To limit the merging, this function gives a key to each important
     /// message: a vote request, a granted vote or a replicated command. Two states merge only if
     /// their messages have the same set of keys.
-    fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
+    fn merge_key(&self, envelope: &Posted) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {
             Message::RequestVote { .. }

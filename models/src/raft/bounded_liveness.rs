@@ -14,6 +14,7 @@ use super::parameters::Parameters;
 use super::predicates::leading;
 use super::properties::{AnyRaft, ModelState};
 use crate::presentation::properties;
+use crate::property;
 use crate::system::scoped::without_network;
 use crate::system::{Action, Disk, System};
 
@@ -112,13 +113,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
 /// `--persistent`, clients resend a command to each leader until they receive a response.
 pub fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
     let environment = &parameters.environment;
-    let mut fairness = vec![
-        System::deliveries(),
-        Fairness {
-            strength: Strength::Strong,
-            ..System::timers()
-        },
-    ];
+    let mut fairness = vec![System::deliveries(), property::timers(Strength::Strong)];
     if environment.disk == Disk::Buffered {
         fairness.push(System::flushes());
     }

@@ -12,6 +12,7 @@ use quorate_checker::Property;
 use super::Model;
 use super::parameters::Parameters;
 use super::properties::AnyRaft;
+use crate::mutant::sent_message;
 use crate::presentation::properties;
 use crate::system::Envelope;
 use crate::system::scoped::{self, All};
@@ -51,13 +52,12 @@ fn restarts_correctly<P: AnyRaft>(
     };
     let votes = effects.iter().any(|effect| {
         matches!(
-            effect,
-            Effect::Send {
-                message: Message::Vote { granted: true, .. }
+            sent_message(effect),
+            Some(
+                Message::Vote { granted: true, .. }
                     | Message::RequestVote { .. }
-                    | Message::RequestVoteInTransfer { .. },
-                ..
-            }
+                    | Message::RequestVoteInTransfer { .. }
+            )
         )
     });
     let restarts =

@@ -10,6 +10,7 @@ use super::parameters::Parameters;
 use super::properties::{AnyRaft, LEADS, ModelState, RECOVERY_READS_BACK};
 use super::terms::TermNumbering;
 use crate::presentation::properties;
+use crate::property;
 use crate::system::scoped::{self, on_classes, without_network};
 use crate::system::{Timers, renumbering};
 use quorate_checker::quotient::Quotient;
@@ -53,10 +54,9 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded
         Property {
             expected: 2 * (parameters.servers - parameters.absent) > parameters.servers
                 && parameters.has_voters(),
-            ..Property::holds(
-                LEADS,
-                Condition::sometimes(|_: &Model<P>, state: &ModelState<P>| somebody_has_led(state)),
-            )
+            ..property::sometimes(LEADS, |_: &Model<P>, state: &ModelState<P>| {
+                somebody_has_led(state)
+            })
         },
         match is_live {
             true => Property {

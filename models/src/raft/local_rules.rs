@@ -14,6 +14,7 @@ use super::parameters::Parameters;
 use super::predicates::{both, leading};
 use super::properties::AnyRaft;
 use crate::logs::queues;
+use crate::mutant::sent_message;
 use crate::presentation::properties;
 use crate::system::scoped::{self, All};
 use crate::system::{Envelope, Process};
@@ -69,12 +70,8 @@ fn votes_for_up_to_date_logs<P: AnyRaft>(
     };
     let grants = effects.iter().any(|effect| {
         matches!(
-            effect,
-            Effect::Send {
-                message: Message::Vote { granted: true, .. }
-                    | Message::PreVote { granted: true, .. },
-                ..
-            }
+            sent_message(effect),
+            Some(Message::Vote { granted: true, .. } | Message::PreVote { granted: true, .. })
         )
     });
     let own = voter.log.last();

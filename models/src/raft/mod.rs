@@ -6,6 +6,7 @@ use quorate::protocol::ProcessId;
 use quorate::raft::{ENTRY_BYTES, Extensions, Limits, Raft, Register, Rules};
 use quorate_checker::Claimed;
 
+use crate::property;
 use crate::system::System;
 use crate::system::renumbering::same_steps;
 
@@ -105,11 +106,7 @@ pub fn model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Model<
     properties.extend(events::properties(parameters));
     let environment = parameters.environment.clone();
     let model = System::new(protocol, clients(parameters), environment);
-    let mut checked = Claimed {
-        model,
-        properties,
-        fairness,
-    };
+    let mut checked = property::claimed(model, properties, fairness);
     let voters = (0..parameters.servers).map(ProcessId).collect();
     promises::add(&mut checked, voters);
     if parameters.check_quorum > 0 {
@@ -126,9 +123,5 @@ pub fn unbounded_model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Clai
     let environment = parameters.environment.clone();
     let system = System::new(protocol, clients(parameters), environment);
     let model = liveness::unbounded(system);
-    Claimed {
-        model,
-        properties,
-        fairness,
-    }
+    property::claimed(model, properties, fairness)
 }

@@ -18,7 +18,9 @@ use super::{
 };
 use crate::logs::check_quorum::KEEPS_LEADER;
 use crate::logs::goals::{SERVES, SETTLES};
-use crate::mutant::{self, Mutated, instead, rule, unforced, wrong_rule};
+use crate::mutant::{
+    self, Mutated, constant_rule, instead, not_forced, rule, sent_message, unforced, wrong_rule,
+};
 use crate::reduction::SPENT;
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or uses
@@ -83,10 +85,11 @@ impl Rules for NeverAdoptsTerm {
     }
 }
 
+type Server = State<Register>;
 type Effects = Vec<Effect<Raft<Register, &'static dyn Rules>>>;
 
 /// A follower acknowledges entries even if its log does not match the leader's.
-fn nacks_are_acks(_: &State<Register>, _: &State<Register>, effects: Effects) -> Effects {
+fn nacks_are_acks(_: &Server, _: &Server, effects: Effects) -> Effects {
     instead(effects, |message| match *message {
         Message::NotAppended {
             term,
@@ -105,7 +108,7 @@ fn nacks_are_acks(_: &State<Register>, _: &State<Register>, effects: Effects) ->
 /// A server answers a stale leader with `NotAppended` instead of `StaleTerm`. The answer carries
 /// the server's newer term. If the stale leader wins that term before the answer arrives, it can
 /// count the answer as a confirmation of its leadership, which it needs to serve a read.
-fn confirms_earlier_rounds(_: &State<Register>, _: &State<Register>, effects: Effects) -> Effects {
+fn confirms_earlier_rounds(_: &Server, _: &Server, effects: Effects) -> Effects {
     instead(effects, |message| match *message {
         Message::StaleTerm { term } => Some(Message::NotAppended {
             term,
@@ -120,11 +123,7 @@ fn confirms_earlier_rounds(_: &State<Register>, _: &State<Register>, effects: Ef
 
 /// A leader counts its own log entries as durable before they reach its disk. `ReportDurable` waits
 /// only for the writes that precede it, and this mutant moves it ahead of the step's writes.
-fn counts_itself_at_once(
-    _: &State<Register>,
-    now: &State<Register>,
-    mut effects: Effects,
-) -> Effects {
+fn counts_itself_at_once(_: &Server, now: &Server, mut effects: Effects) -> Effects {
     if matches!(now.role, Role::Leader(_)) {
         effects.sort_by_key(|effect| !matches!(effect, Effect::ReportDurable(_)));
     }
@@ -132,7 +131,7 @@ fn counts_itself_at_once(
 }
 
 /// A leader omits the client sessions from the snapshots that it sends.
-fn sends_no_sessions(_: &State<Register>, _: &State<Register>, mut effects: Effects) -> Effects {
+fn sends_no_sessions(_: &Server, _: &Server, mut effects: Effects) -> Effects {
     for effect in &mut effects {
         if let Effect::Send { message, .. } = effect
             && let Message::InstallSnapshot {
@@ -170,7 +169,7 @@ fn restores_snapshot_alone(_: ProcessId, durable: &mut Durable<Register>) {
 
 /// The target of a leadership transfer sends an ordinary `RequestVote`. Servers that still follow
 /// the old leader may ignore that request.
-fn asks_as_others_do(_: &State<Register>, _: &State<Register>, mut effects: Effects) -> Effects {
+fn asks_as_others_do(_: &Server, _: &Server, mut effects: Effects) -> Effects {
     for effect in &mut effects {
         if let Effect::Send { message, .. } = effect
             && let Message::RequestVoteInTransfer { term, last } = *message
@@ -182,11 +181,7 @@ fn asks_as_others_do(_: &State<Register>, _: &State<Register>, mut effects: Effe
 }
 
 /// While a server is collecting pre-votes for itself, it refuses to grant any to other servers.
-fn refuses_pre_votes(
-    before: &State<Register>,
-    _: &State<Register>,
-    mut effects: Effects,
-) -> Effects {
+fn refuses_pre_votes(before: &Server, _: &Server, mut effects: Effects) -> Effects {
     for effect in &mut effects {
         if let Effect::Send { message, .. } = effect
             && let Message::PreVote { granted, .. } = message
@@ -198,7 +193,7 @@ fn refuses_pre_votes(
 }
 
 /// During a leadership transfer, the leader fails to resend `TimeoutNow`.
-fn tells_once(before: &State<Register>, _: &State<Register>, effects: Effects) -> Effects {
+fn tells_once(before: &Server, _: &Server, effects: Effects) -> Effects {
     let has_told = match &before.role {
         Role::Leader(leader) => leader
             .transfer
@@ -214,7 +209,7 @@ fn tells_once(before: &State<Register>, _: &State<Register>, effects: Effects) -
 }
 
 /// A pre-candidate becomes a candidate without forcing its new term and vote to disk.
-fn campaigns_lazily(before: &State<Register>, now: &State<Register>, effects: Effects) -> Effects {
+fn campaigns_lazily(before: &Server, now: &Server, effects: Effects) -> Effects {
     match (&before.role, &now.role) {
         (Role::PreCandidate { .. }, Role::Candidate { .. }) => {
             unforced(effects, |record| matches!(record, Record::Term { .. }))
@@ -223,11 +218,7 @@ fn campaigns_lazily(before: &State<Register>, now: &State<Register>, effects: Ef
     }
 }
 
-fn resends_without_asking(
-    _: &State<Register>,
-    now: &State<Register>,
-    mut effects: Effects,
-) -> Effects {
+fn resends_without_asking(_: &Server, now: &Server, mut effects: Effects) -> Effects {
     for effect in &mut effects {
         if let (Effect::Send { to, message }, Role::Leader(leader)) = (effect, &now.role)
             && let Sending::Snapshot(sent) = &leader.progress[*to].sending
@@ -250,11 +241,7 @@ fn resends_without_asking(
 /// During a leadership transfer, the leader should send `TimeoutNow` once its successor's match
 /// index equals the last log index. This mutant uses the log's length instead, which is less than
 /// the last index after a compaction.
-fn compares_with_length(
-    _: &State<Register>,
-    now: &State<Register>,
-    mut effects: Effects,
-) -> Effects {
+fn compares_with_length(_: &Server, now: &Server, mut effects: Effects) -> Effects {
     if let Role::Leader(leader) = &now.role {
         let length = now.log.entries().count() as Index;
         effects.retain(|effect| match effect {
@@ -270,11 +257,7 @@ fn compares_with_length(
 
 /// A server answers every command of a client session with the reply to the session's first
 /// command.
-fn repeats_first_reply(
-    before: &State<Register>,
-    _: &State<Register>,
-    mut effects: Effects,
-) -> Effects {
+fn repeats_first_reply(before: &Server, _: &Server, mut effects: Effects) -> Effects {
     for effect in &mut effects {
         if let Effect::Emit(Output::Replied { origin, reply }) = effect {
             let mut sessions = before.applied.sessions.iter();
@@ -294,11 +277,7 @@ fn unsent(mut effects: Effects, is_unsent: fn(&Message<Register>) -> bool) -> Ef
 
 /// A leader omits the commit index from its heartbeats. If a follower misses the last update of the
 /// commit index, or forgets it in a restart, that follower never applies the last log entry.
-fn heartbeats_without_commit(
-    _: &State<Register>,
-    _: &State<Register>,
-    mut effects: Effects,
-) -> Effects {
+fn heartbeats_without_commit(_: &Server, _: &Server, mut effects: Effects) -> Effects {
     for effect in &mut effects {
         if let Effect::Send {
             message: Message::AppendEntries {
@@ -355,11 +334,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("counts-earlier-answers")
         .summary("a leader counts acknowledgements from earlier terms")
         .violates(SPENT, "crash")
-        .bug(rule!(
-            fn counts_answer(&self, _: Term, _: Term) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn counts_answer(Term, Term) -> bool = true)),
     mutant::named("half-is-a-quorum")
         .summary("half of the servers count as a quorum")
         .violates(properties::ELECTION_SAFETY, "election-two")
@@ -391,9 +366,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("vote-not-forced")
         .summary("a server sends its vote before it is durable")
         .violates(properties::ELECTION_SAFETY, "election-crash")
-        .bug(Bug::Effects(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Term { .. }))
-        })),
+        .bug(not_forced!(Record::Term { .. })),
     mutant::named("restart-loses-log")
         .summary("a restart loses the log")
         .violates(properties::LEADER_COMPLETENESS, "crash")
@@ -408,9 +381,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("entries-not-forced")
         .summary("a follower acknowledges entries before they are durable")
         .violates(properties::ANSWERS_ARE_DURABLE, "overlap")
-        .bug(Bug::Effects(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Append { .. }))
-        })),
+        .bug(not_forced!(Record::Append { .. })),
     mutant::named("counts-itself-at-once")
         .summary("a leader counts itself before its entries are durable")
         .violates(properties::STATE_MACHINE_SAFETY, "overlap-crash")
@@ -422,11 +393,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("any-log-will-do")
         .summary("a voter skips the up-to-date check of the candidate's log")
         .violates(properties::LEADER_COMPLETENESS, "replication")
-        .bug(rule!(
-            fn is_up_to_date(&self, _: Position, _: Position) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn is_up_to_date(Position, Position) -> bool = true)),
     mutant::named("longer-log-wins")
         .summary("the up-to-date check compares only log lengths")
         .violates(properties::LEADER_COMPLETENESS, "figure-8")
@@ -454,11 +421,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("never-replaces")
         .summary("a follower never replaces conflicting entries")
         .violates(properties::LEADER_COMPLETENESS, "figure-8")
-        .bug(rule!(
-            fn replaces_from(&self, _: Index, _: Option<Index>) -> Option<Index> {
-                None
-            }
-        )),
+        .bug(constant_rule!(fn replaces_from(Index, Option<Index>) -> Option<Index> = None)),
     mutant::named("checks-no-term")
         .summary("a follower does not check prevLogTerm")
         .violates(properties::LOG_MATCHING, "commands")
@@ -495,27 +458,15 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("figure-8")
         .summary("a leader commits an old term's entry by counting replicas")
         .violates(properties::LEADER_COMPLETENESS, "figure-8")
-        .bug(rule!(
-            fn commits(&self, _: Term, _: Term) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn commits(Term, Term) -> bool = true)),
     mutant::named("conflict-stays-behind-snapshot")
         .summary("a conflicting log survives a snapshot")
         .violates(properties::LOG_TERMS_GROW, "snapshot")
-        .bug(rule!(
-            fn keeps_suffix(&self, _: Option<Term>, _: Term) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn keeps_suffix(Option<Term>, Term) -> bool = true)),
     mutant::named("installs-old-snapshots")
         .summary("a follower installs an outdated snapshot")
         .violates(properties::COMMITS_GROW, "snapshot-late")
-        .bug(rule!(
-            fn is_old_snapshot(&self, _: Index, _: Index) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn is_old_snapshot(Index, Index) -> bool = false)),
     mutant::named("sends-no-sessions")
         .summary("a leader sends snapshots without client sessions")
         .violates(properties::REPLICAS_AGREE, "snapshot-sessions")
@@ -527,11 +478,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("counts-earlier-rounds")
         .summary("responses from an earlier term confirm a read")
         .violates(properties::CONFIRMED_IN_TERM, "leads-again")
-        .bug(rule!(
-            fn confirms(&self, _: Term, _: Term) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn confirms(Term, Term) -> bool = true)),
     mutant::named("confirms-earlier-rounds")
         .summary("a server treats an old term's request as current")
         .violates(properties::ROUNDS_BEGUN, "reads-late")
@@ -539,11 +486,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("reads-without-quorum")
         .summary("a leader serves reads without a quorum check")
         .violates(properties::LINEARIZABLE, "reads")
-        .bug(rule!(
-            fn is_confirmed(&self, _: u64, _: u64) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn is_confirmed(u64, u64) -> bool = true)),
     mutant::named("reads-before-own-entry")
         .summary("a new leader serves reads before its first commit")
         .violates(properties::LINEARIZABLE, "reads")
@@ -563,19 +506,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("lets-strangers-in")
         .summary("any client can use a session that it guesses")
         .violates(properties::NOT_FORGED, "stranger")
-        .bug(rule!(
-            fn may_use(&self, _: ClientId, _: ClientId) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn may_use(ClientId, ClientId) -> bool = true)),
     mutant::named("applies-again")
         .summary("a retried command is applied again")
         .violates(properties::APPLIED_ONCE, "sessions")
-        .bug(rule!(
-            fn is_repeated(&self, _: u64, _: u64) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn is_repeated(u64, u64) -> bool = false)),
     mutant::named("does-not-count-itself")
         .summary("a candidate does not count its own vote")
         .violates(liveness::ELECTED, "elected-without-one")
@@ -642,13 +577,7 @@ pub const MUTANTS: &[Mutant] = &[
         .violates(election_timer::RESTARTS, "steady")
         .bug(Bug::Effects(|_, after, mut effects| {
             let rejects = effects.iter().any(|effect| {
-                matches!(
-                    effect,
-                    Effect::Send {
-                        message: Message::Vote { granted: false, .. },
-                        ..
-                    }
-                )
+                matches!(sent_message(effect), Some(Message::Vote { granted: false, .. }))
             });
             if rejects && !matches!(after.role, Role::Leader(_)) {
                 effects.push(Effect::SetTimer(Timer::Election));
@@ -658,27 +587,15 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("hears-candidates")
         .summary("a server with a live leader supports other candidates")
         .violates(steadiness::STAYS, "returns")
-        .bug(rule!(
-            fn hears_candidates(&self, _: bool) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn hears_candidates(bool) -> bool = true)),
     mutant::named("leads-on")
         .summary("a leader without a quorum never steps down")
         .violates(steadiness::LED_DESPITE_CUT, "one-way")
-        .bug(rule!(
-            fn leads_on(&self, _: u16, _: u16) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn leads_on(u16, u16) -> bool = true)),
     mutant::named("hands-over-early")
         .summary("a leader transfers to a lagging server")
         .violates(transfers::SUCCEEDS, "transfer")
-        .bug(rule!(
-            fn may_take_over(&self, _: Index, _: Index) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn may_take_over(Index, Index) -> bool = true)),
     mutant::named("hands-over-once")
         .summary("a leader never resends a lost TimeoutNow")
         .violates(transfers::SUCCEEDS, "transfer")
@@ -690,11 +607,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("never-gives-up")
         .summary("a leader never aborts a failed leadership transfer")
         .violates(transfers::ENDS, "transfer-crash")
-        .bug(rule!(
-            fn gives_up_transfer(&self, _: u16, _: u16) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn gives_up_transfer(u16, u16) -> bool = false)),
     mutant::named("never-refuses")
         .summary("a follower never reports a log mismatch")
         .violates(bounded_liveness::CATCHES_UP, "catches-up")
@@ -747,11 +660,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("transfer-skips-log-check")
         .summary("votes in a leadership transfer skip the log comparison")
         .violates(local_rules::ELECTION_RESTRICTION, "mix-78")
-        .bug(rule!(
-            fn compares_logs_in_transfer(&self) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn compares_logs_in_transfer() -> bool = false)),
     mutant::named("transfer-compares-length")
         .summary("a transfer compares the match index with the log's length")
         .violates(transfers::SUCCEEDS, "mix-37")
@@ -767,11 +676,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("mixes-snapshot-chunks")
         .summary("a follower mixes the chunks of two snapshots")
         .violates(local_rules::APPLIES_THE_LOG, "mix-31")
-        .bug(rule!(
-            fn continues_snapshot(&self, _: Position, _: Position) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn continues_snapshot(Position, Position) -> bool = true)),
     mutant::named("repeats-first-reply")
         .summary("a session answers every command with its first reply")
         .violates(properties::LINEARIZABLE, "mix-29")
@@ -779,11 +684,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("forgets-responses")
         .summary("a quorum must respond within one heartbeat interval")
         .violates(KEEPS_LEADER, "quorum-of-five")
-        .bug(rule!(
-            fn forgets_responses(&self, _: bool) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn forgets_responses(bool) -> bool = true)),
     mutant::named("never-defers")
         .summary("a pre-candidate campaigns against a better rival")
         .violates(ties::DEFERS, "ties")
@@ -795,9 +696,5 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("gives-up-for-rival")
         .summary("a pre-candidate that has deferred discards its pre-votes")
         .violates(ties::RESUMES, "ties")
-        .bug(rule!(
-            fn campaigns_after_deferring(&self, _: bool) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn campaigns_after_deferring(bool) -> bool = false)),
 ];

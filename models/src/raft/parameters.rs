@@ -8,6 +8,7 @@ use serde::Serialize;
 use crate::framework::{Framework, RequestOrder};
 use crate::instances::Instances;
 use crate::refinable::{Refinement, Restarts, Settles};
+use crate::refusal::refuse;
 use crate::system::{Environment, FullLinks, PROCESSES_MAX, Timers};
 
 /// The parameters of a model, each a flag on the command line.
@@ -188,55 +189,55 @@ impl Parameters {
     /// Returns a message that names the invalid parameter and says how to fix it.
     pub fn validate(&self) -> Result<(), String> {
         if self.servers == 0 {
-            return Err("--servers must be at least 1".into());
+            refuse!("--servers must be at least 1");
         }
         if self.servers > PROCESSES_MAX {
-            return Err(format!(
+            refuse!(
                 "--servers {} is too large: give at most {}",
-                self.servers, PROCESSES_MAX
-            ));
+                self.servers,
+                PROCESSES_MAX
+            );
         }
         if self.absent >= self.servers {
-            return Err(format!(
+            refuse!(
                 "--absent {} leaves none of the {} servers running: give a smaller number",
-                self.absent, self.servers
-            ));
+                self.absent,
+                self.servers
+            );
         }
         match self.is_unbounded() {
             true => self.validate_unbounded()?,
             false => self.validate_bounded()?,
         }
         if self.persistent && self.proposals == 0 {
-            return Err("--persistent needs a client session: give --proposals 1".into());
+            refuse!("--persistent needs a client session: give --proposals 1");
         }
         if self.stranger && (self.proposals == 0 || self.persistent) {
-            return Err(
+            refuse!(
                 "--stranger needs a client that has a session and is not persistent: give \
                  --proposals 1 --persistent false"
-                    .into(),
             );
         }
         if self.reads > 0 && self.proposals == 0 {
-            return Err(
+            refuse!(
                 "--reads needs client sessions to check linearizability: give --proposals 1 or \
                  more"
-                    .into(),
             );
         }
         if self.takes_first && self.snapshots == 0 {
-            return Err("--takes-first needs snapshots: give --snapshots 1 or more".into());
+            refuse!("--takes-first needs snapshots: give --snapshots 1 or more");
         }
         if self.keeps_tail && self.snapshots == 0 {
-            return Err("--keeps-tail needs snapshots: give --snapshots 1 or more".into());
+            refuse!("--keeps-tail needs snapshots: give --snapshots 1 or more");
         }
         if self.check_quorum > 0 && !self.heartbeats {
-            return Err("--check-quorum needs --heartbeats".into());
+            refuse!("--check-quorum needs --heartbeats");
         }
         if self.transfers > 0 && !self.heartbeats {
-            return Err("--transfers needs --heartbeats".into());
+            refuse!("--transfers needs --heartbeats");
         }
         if self.in_flight_max == 0 {
-            return Err("--in-flight-max must be at least 1".into());
+            refuse!("--in-flight-max must be at least 1");
         }
         if self.requests == RequestOrder::Any {
             self.validate_any_order()?;
@@ -246,10 +247,9 @@ impl Parameters {
             self.validate_symmetry()?;
         }
         if self.environment.timers == Timers::Never {
-            return Err(
+            refuse!(
                 "--timers never prevents elections: give --timers asynchronous or --timers \
                  accurate"
-                    .into(),
             );
         }
         self.environment.validate(self.servers.into())
@@ -262,13 +262,12 @@ impl Parameters {
 
     fn validate_symmetry(&self) -> Result<(), String> {
         if self.is_unbounded() {
-            return Err("--symmetry needs bounded terms: give --terms 1 or more".into());
+            refuse!("--symmetry needs bounded terms: give --terms 1 or more");
         }
         if self.requests == RequestOrder::Any || self.reads_at > 0 {
-            return Err(
+            refuse!(
                 "--symmetry needs clients that treat all servers alike: give --reads-at 0 \
                  --requests orderly"
-                    .into(),
             );
         }
         self.framework
@@ -318,105 +317,91 @@ impl Parameters {
 
     fn validate_any_order(&self) -> Result<(), String> {
         if self.proposals > 0 || self.reads > 0 || self.snapshots > 0 || self.transfers > 0 {
-            return Err(
+            refuse!(
                 "--requests any supports only commands without sessions: set --proposals, \
                  --reads, --snapshots and --transfers to 0, or give --requests orderly"
-                    .into(),
             );
         }
         if u16::from(self.commands) > self.servers {
-            return Err(format!(
+            refuse!(
                 "--requests any sends at most one command to each server, so {} servers cannot \
                  take {} commands: give fewer commands, or --requests orderly",
-                self.servers, self.commands
-            ));
+                self.servers,
+                self.commands
+            );
         }
         Ok(())
     }
 
     fn validate_bounded(&self) -> Result<(), String> {
         if self.hub || self.first_lags {
-            return Err(
-                "--hub and --first-lags need the election-only model: give --terms 0".into(),
-            );
+            refuse!("--hub and --first-lags need the election-only model: give --terms 0");
         }
         if self.absent > 0 {
-            return Err(format!(
+            refuse!(
                 "--absent {} needs unbounded terms: give --terms 0, or --absent 0",
                 self.absent
-            ));
+            );
         }
         if self.ahead_max > 0 {
-            return Err(format!(
+            refuse!(
                 "--ahead-max {} needs unbounded terms: give --terms 0, or --ahead-max 0",
                 self.ahead_max
-            ));
+            );
         }
         if self.environment.stabilises && self.terms_left == 0 {
-            return Err(
-                "--stabilises needs terms for later elections: give --terms-left 1 or more".into(),
-            );
+            refuse!("--stabilises needs terms for later elections: give --terms-left 1 or more");
         }
         if !self.environment.stabilises && self.terms_left > 0 {
-            return Err(format!(
-                "--terms-left {} needs --stabilises",
-                self.terms_left
-            ));
+            refuse!("--terms-left {} needs --stabilises", self.terms_left);
         }
         if self.environment.stabilises && !self.heartbeats {
-            return Err(
-                "--stabilises needs --heartbeats, because heartbeats resend lost messages".into(),
-            );
+            refuse!("--stabilises needs --heartbeats, because heartbeats resend lost messages");
         }
         Ok(())
     }
 
     fn validate_unbounded(&self) -> Result<(), String> {
         if self.framework == Framework::ActorModel {
-            return Err(
+            refuse!(
                 "Stateright's ActorModel does not support --terms 0 (unbounded): bound the terms, \
                  or give --framework system"
-                    .into(),
             );
         }
         if self.replicates || self.commands > 0 || self.snapshots > 0 || self.transfers > 0 {
-            return Err(
+            refuse!(
                 "--terms 0 (unbounded) models only elections: give --replicates false --commands \
                  0 --snapshots 0 --transfers 0, or bound the terms"
-                    .into(),
             );
         }
         let environment = &self.environment;
         if environment.link_max == 0 || environment.full_links == FullLinks::HoldUp {
-            return Err(
+            refuse!(
                 "--terms 0 (unbounded) needs a bounded network: give --network fifo --link-max 1 \
                  --full-links push-out, or bound the terms"
-                    .into(),
             );
         }
         if environment.partitions > 0 && !environment.stabilises {
-            return Err(
+            refuse!(
                 "--terms 0 (unbounded) needs partitions to end: give --stabilises, or \
                  --partitions 0"
-                    .into(),
             );
         }
         let is_calm = environment.stabilises || environment.timers == Timers::Accurate;
         if is_calm && self.servers > 1 && self.needs_recovery() {
-            return Err(
+            refuse!(
                 "a crash can leave no quorum, so terms would diverge without bound: give more \
                  servers, or --crashes 0"
-                    .into(),
             );
         }
         if self.ahead_max == 0 {
-            return Err("--ahead-max must be at least 1 with --terms 0".into());
+            refuse!("--ahead-max must be at least 1 with --terms 0");
         }
         if self.terms_left > 0 {
-            return Err(format!(
+            refuse!(
                 "--terms-left {} needs bounded terms: give --terms-left 0",
                 self.terms_left
-            ));
+            );
         }
         Ok(())
     }

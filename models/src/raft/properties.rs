@@ -15,6 +15,7 @@ use super::predicates::{
 };
 use crate::mutant::Like;
 use crate::presentation::properties;
+use crate::property;
 use crate::register::History;
 use crate::system::scoped::{self, All, Any};
 use crate::system::{Disk, Envelope, NetworkKind, Process, SystemState, Timers};
@@ -103,20 +104,13 @@ properties! {
 pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let mut properties = vec![
-        Property::holds(
-            ELECTION_SAFETY,
-            scoped::views(All, |_: &Model<P>, view| view.has_one_leader_a_term()),
-        ),
-        Property::holds(
-            LEADER_APPEND_ONLY,
-            scoped::process_steps(All, leaders_append),
-        ),
-        Property::holds(TERMS_GROW, scoped::process_steps(All, terms_grow)),
+        property::every_view(ELECTION_SAFETY, |_: &Model<P>, view| {
+            view.has_one_leader_a_term()
+        }),
+        property::every_process_step(LEADER_APPEND_ONLY, leaders_append),
+        property::every_process_step(TERMS_GROW, terms_grow),
         Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
-        Property::holds(
-            LEADS,
-            scoped::views(Any, |_: &Model<P>, view| !view.leaders.is_empty()),
-        ),
+        property::some_view(LEADS, |_: &Model<P>, view| !view.leaders.is_empty()),
     ];
     // `ANSWERS_ARE_DURABLE` compares each message in the network with its sender's disk. That is
     // useful in two cases:
@@ -153,47 +147,34 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
                     leaders_are_complete(process, &view.committed)
                 }),
             ),
-            Property::holds(
-                STATE_MACHINE_SAFETY,
-                scoped::views(All, |_: &Model<P>, view| view.has_one_entry_an_index()),
-            ),
+            property::every_view(STATE_MACHINE_SAFETY, |_: &Model<P>, view| {
+                view.has_one_entry_an_index()
+            }),
             Property::holds(REPLICAS_AGREE, scoped::pairs(All, replicas_agree)),
-            Property::holds(COMMITS_GROW, scoped::process_steps(All, commits_grow)),
+            property::every_process_step(COMMITS_GROW, commits_grow),
         ]);
         if parameters.proposals > 0 {
             properties.extend([
-                Property::holds(
-                    LINEARIZABLE,
-                    scoped::views(All, |_: &Model<P>, view| {
-                        let history = view.history.as_ref();
-                        history.is_none_or(History::is_linearizable)
-                    }),
-                ),
+                property::every_view(LINEARIZABLE, |_: &Model<P>, view| {
+                    let history = view.history.as_ref();
+                    history.is_none_or(History::is_linearizable)
+                }),
                 Property::holds(APPLIED_ONCE, scoped::processes(All, applied_once)),
             ]);
         }
         if parameters.stranger {
             properties.extend([
                 Property::holds(NOT_FORGED, scoped::processes(All, nothing_forged)),
-                Property::holds(
-                    FORGED_COMMITS,
-                    scoped::processes(Any, a_forged_command_is_committed),
-                ),
+                property::some_process(FORGED_COMMITS, a_forged_command_is_committed),
             ]);
         }
         if parameters.proposals > 0 && parameters.commands > 0 {
-            properties.push(Property::holds(
-                WRITES,
-                scoped::views(Any, |model: &Model<P>, view| {
-                    (0..model.application().commands).any(|client| view.has_answer(client))
-                }),
-            ));
+            properties.push(property::some_view(WRITES, |model: &Model<P>, view| {
+                (0..model.application().commands).any(|client| view.has_answer(client))
+            }));
         }
         if parameters.proposals > 1 {
-            properties.push(Property::holds(
-                LOGGED_TWICE,
-                scoped::processes(Any, is_in_log_twice),
-            ));
+            properties.push(property::some_process(LOGGED_TWICE, is_in_log_twice));
         }
         if parameters.reads > 0 {
             properties.extend([
@@ -202,21 +183,15 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
                     scoped::pairs(All, rounds_are_of_the_term),
                 ),
                 Property::holds(ROUNDS_BEGUN, scoped::messages(All, rounds_were_begun)),
-                Property::holds(
-                    READS,
-                    scoped::views(Any, |model: &Model<P>, view| {
-                        let clients = model.application();
-                        view.has_read(clients.commands, clients.reads)
-                    }),
-                ),
-                Property::holds(READ_WAITS, scoped::processes(Any, a_read_waits)),
+                property::some_view(READS, |model: &Model<P>, view| {
+                    let clients = model.application();
+                    view.has_read(clients.commands, clients.reads)
+                }),
+                property::some_process(READ_WAITS, a_read_waits),
             ]);
         }
         if parameters.commands > 0 {
-            properties.push(Property::holds(
-                COMMITS,
-                scoped::processes(Any, a_command_is_applied),
-            ));
+            properties.push(property::some_process(COMMITS, a_command_is_applied));
         }
         if parameters.servers > 2 && parameters.terms > 1 && is_contested {
             properties.push(Property::holds(

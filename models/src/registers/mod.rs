@@ -15,11 +15,11 @@ use crate::presentation::properties;
 use crate::register::{self, History, Operation, Value};
 use crate::replication::Key;
 use crate::replication::object::{Object, WriteOnceRegisters};
-use crate::steps;
-use crate::system::scoped::{self, All, Any, without_network};
+use crate::system::scoped::{self, without_network};
 use crate::system::{
     Action, Application, Envelope, Event, Knowledge, Process, System, SystemState,
 };
+use crate::{property, steps};
 
 pub mod entry;
 pub mod mutants;
@@ -310,15 +310,10 @@ pub fn protocol(parameters: &Parameters) -> Registers<Key, Value> {
 /// Builds the model and its properties.
 pub fn model<P: AnyRegisters>(parameters: &Parameters, protocol: P) -> Claimed<Model<P>> {
     let properties = [
-        Property::holds(
-            LINEARIZABLE,
-            scoped::views(All, |_: &Model<P>, view| view.is_linearizable()),
-        ),
-        Property::holds(
+        property::every_view(LINEARIZABLE, |_: &Model<P>, view| view.is_linearizable()),
+        property::always(
             AGREEMENT,
-            Condition::always(|_: &Model<P>, state: &SystemState<P, Clients>| {
-                chosen(state).len() <= 1
-            }),
+            |_: &Model<P>, state: &SystemState<P, Clients>| chosen(state).len() <= 1,
         ),
         Property::holds(READS_BACK, scoped::recovery_reads_back()),
         Property::fails(
@@ -327,14 +322,11 @@ pub fn model<P: AnyRegisters>(parameters: &Parameters, protocol: P) -> Claimed<M
                 state.live().map(|(_, knows)| held(knows)).all_equal()
             }),
         ),
-        Property::holds(
-            ALL_ANSWERED,
-            scoped::views(Any, |model: &Model<P>, view| {
-                let clients = 0..model.application().operations.len() as u16;
-                let has_answer = |client| view.invoked(client) > 0 && !view.waits(client);
-                clients.into_iter().all(has_answer)
-            }),
-        ),
+        property::some_view(ALL_ANSWERED, |model: &Model<P>, view| {
+            let clients = 0..model.application().operations.len() as u16;
+            let has_answer = |client| view.invoked(client) > 0 && !view.waits(client);
+            clients.into_iter().all(has_answer)
+        }),
     ];
     let properties = properties.map(without_network).into();
     let model = System::new(
@@ -342,11 +334,7 @@ pub fn model<P: AnyRegisters>(parameters: &Parameters, protocol: P) -> Claimed<M
         clients(parameters),
         parameters.environment.clone(),
     );
-    Claimed {
-        model,
-        properties,
-        fairness: Vec::new(),
-    }
+    property::claimed(model, properties, Vec::new())
 }
 
 fn held(knows: &State<Key, Value>) -> Option<Value> {

@@ -12,8 +12,9 @@ use super::object::{Object, Registers};
 use super::promise::Promise;
 use super::scenario::Scenario;
 use crate::presentation::properties;
-use crate::system::scoped::{self, All, Any, without_network};
-use crate::system::{Disk, Process, System, SystemState, Timers};
+use crate::property;
+use crate::system::scoped::{self, All, without_network};
+use crate::system::{Process, System, SystemState, Timers};
 
 /// The model of protocol `P`, which replicates objects `O` for its clients.
 pub type Model<P, O = Registers> = System<P, Clients<O>>;
@@ -68,12 +69,9 @@ pub fn model<O: Object, P: Replicated<O>>(
     });
     let others = [
         Property::holds(READS_BACK, scoped::recovery_reads_back()),
-        Property::holds(
-            COMPLETES,
-            scoped::views(Any, |model: &Model<P, O>, view| {
-                model.application().are_done(view)
-            }),
-        ),
+        property::some_view(COMPLETES, |model: &Model<P, O>, view| {
+            model.application().are_done(view)
+        }),
     ];
     let properties = promises.chain(others).collect();
     let environment = scenario.environment.clone();
@@ -147,19 +145,8 @@ fn fairness<O: Object, P: Replicated<O>>(scenario: &Scenario) -> Vec<Fairness<Mo
         0 => Strength::Weak,
         _ => Strength::Strong,
     };
-    let timers = Fairness {
-        strength,
-        ..System::timers()
-    };
+    let timers = property::timers(strength);
     let mut fairness = vec![System::deliveries(), timers];
-    if environment.disk == Disk::Buffered {
-        fairness.push(System::flushes());
-    }
-    if environment.crashes > 0 && environment.recovery {
-        fairness.push(System::recoveries());
-    }
-    if environment.partitions > 0 && environment.heals {
-        fairness.push(System::heals());
-    }
+    fairness.extend(property::fair_environment(environment));
     fairness
 }

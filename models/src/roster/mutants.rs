@@ -9,7 +9,7 @@ use super::properties::{
     CHANGES_END, FEW_UPDATES, HAS_DATA, HAS_LEADER, KEEPS_MAJORITY, MEMBERS_START, MOVE_IS_KNOWN,
     NO_WRITE_LOST, USABLE,
 };
-use crate::mutant::wrong_rule;
+use crate::mutant::{constant_rule, wrong_rule};
 
 /// A mutant plants its bug by overriding a method of a `Rules` trait. Each variant holds the name
 /// of that method and the faulty implementation of the trait.
@@ -25,42 +25,12 @@ wrong_rule!(
         true
     }
 );
-wrong_rule!(
-    NeverYields,
-    fn yields(&self, _: &Roster, _: bool) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    TrustsName,
-    fn trusts(&self, _: &Disks, _: &Disks) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    AdmitsAnyDisk,
-    fn admits(&self, _: Option<&Incarnation>, _: &Incarnation) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    JoinsAgain,
-    fn may_join(&self, _: Option<&Incarnation>) -> bool {
-        true
-    }
-);
-wrong_rule!(
-    BindsListedAddress,
-    fn prefers_store(&self, _: u64, _: u64) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    IgnoresGreeting,
-    fn adopts(&self, _: u64, _: u64) -> bool {
-        false
-    }
-);
+constant_rule!(NeverYields, fn yields(&Roster, bool) -> bool = false);
+constant_rule!(TrustsName, fn trusts(&Disks, &Disks) -> bool = true);
+constant_rule!(AdmitsAnyDisk, fn admits(Option<&Incarnation>, &Incarnation) -> bool = true);
+constant_rule!(JoinsAgain, fn may_join(Option<&Incarnation>) -> bool = true);
+constant_rule!(BindsListedAddress, fn prefers_store(u64, u64) -> bool = false);
+constant_rule!(IgnoresGreeting, fn adopts(u64, u64) -> bool = false);
 wrong_rule!(
     SkipsDisplaced,
     fn dials(&self, roster: &Roster, peer: ProcessId) -> bool {
@@ -96,30 +66,15 @@ impl Rules for CountsOutbound {
     }
 }
 
-wrong_rule!(
-    InterleavesRequests,
-    fn finishes_request(&self) -> bool {
-        false
-    }
-);
-wrong_rule!(
-    ChangesWithoutQuorum,
-    fn may_change_to(&self, _: ProcessSet, _: ProcessSet) -> bool {
-        true
-    }
-);
+constant_rule!(InterleavesRequests, fn finishes_request() -> bool = false);
+constant_rule!(ChangesWithoutQuorum, fn may_change_to(ProcessSet, ProcessSet) -> bool = true);
 wrong_rule!(
     IgnoresNextVoters,
     fn may_move(&self, membership: Membership, remaining: ProcessSet) -> bool {
         Standard.may_move(Membership::new(membership.voters), remaining)
     }
 );
-wrong_rule!(
-    ReportsMoveEarly,
-    fn confirms_move(&self) -> bool {
-        false
-    }
-);
+constant_rule!(ReportsMoveEarly, fn confirms_move() -> bool = false);
 
 struct LagsByAnySize;
 

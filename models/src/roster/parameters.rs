@@ -9,6 +9,8 @@ use quorate::roster::{Address, Change};
 use serde::Serialize;
 use serde_json::Value;
 
+use crate::refusal::refuse;
+
 /// The maximum number of node ids, including those of added nodes.
 pub(super) const IDS: usize = 5;
 
@@ -162,9 +164,7 @@ fn change(text: &str, number: u16) -> Result<Change, String> {
             address: address.unwrap_or_else(|| Place::New.address(number)),
         },
         _ => {
-            return Err(format!(
-                "{text:?} is not a change: use add, remove:ID, replace:ID or move:ID"
-            ));
+            refuse!("{text:?} is not a change: use add, remove:ID, replace:ID or move:ID");
         }
     })
 }
@@ -187,22 +187,20 @@ impl Parameters {
         let added = all.filter(|it| matches!(it, Change::Add { .. } | Change::Replace { .. }));
         let nodes = usize::from(self.nodes);
         if nodes == 0 || nodes + added.count() > IDS {
-            return Err(format!(
-                "--nodes must be at least 1, and at most {IDS} with the nodes that are added"
-            ));
+            refuse!("--nodes must be at least 1, and at most {IDS} with the nodes that are added");
         }
         if scenario
             .down
             .iter()
             .any(|node| node.0 == 0 || node.0 >= self.nodes)
         {
-            return Err("--down must name first nodes other than node 0, which leads".into());
+            refuse!("--down must name first nodes other than node 0, which leads");
         }
         if scenario.down.len() > (nodes - 1) / 2 {
-            return Err("--down must leave a majority".into());
+            refuse!("--down must leave a majority");
         }
         if self.commands > 6 {
-            return Err("--commands must be at most 6".into());
+            refuse!("--commands must be at most 6");
         }
         Ok(scenario)
     }

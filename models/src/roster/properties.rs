@@ -11,6 +11,7 @@ use super::node::{Caller, Host};
 use super::parameters::{IDS, is_wrong};
 use super::world::{Cluster, World};
 use crate::presentation::properties;
+use crate::property;
 
 properties! {
     pub(super) NO_WRITE_LOST = "no acknowledged write is lost";
@@ -35,16 +36,13 @@ const UPDATES_PER_CHANGE: usize = 5;
 
 pub(super) fn claimed(model: Cluster) -> Claimed<Cluster> {
     let mut properties = vec![
-        Property::holds(NO_WRITE_LOST, Condition::always(no_write_is_lost)),
-        Property::holds(IS_PREPARED, Condition::always(is_prepared)),
-        Property::holds(HAS_DATA, Condition::always(voters_have_data)),
-        Property::holds(USABLE, Condition::always(addresses_are_usable)),
-        Property::holds(KEEPS_MAJORITY, Condition::always(keeps_majority)),
-        Property::holds(
-            MOVE_IS_KNOWN,
-            Condition::always(|_, world: &World| !world.has_reported_early),
-        ),
-        Property::holds(FEW_UPDATES, Condition::always(has_few_updates)),
+        property::always(NO_WRITE_LOST, no_write_is_lost),
+        property::always(IS_PREPARED, is_prepared),
+        property::always(HAS_DATA, voters_have_data),
+        property::always(USABLE, addresses_are_usable),
+        property::always(KEEPS_MAJORITY, keeps_majority),
+        property::always(MOVE_IS_KNOWN, |_, world: &World| !world.has_reported_early),
+        property::always(FEW_UPDATES, has_few_updates),
         Property::holds(HAS_LEADER, Condition::eventually_always(has_leader)),
         Property::holds(
             CHANGES_END,
@@ -60,11 +58,7 @@ pub(super) fn claimed(model: Cluster) -> Claimed<Cluster> {
         let writes = Condition::sometimes(|_, world: &World| world.client.acknowledged.0 > 1);
         properties.push(Property::holds(ACKNOWLEDGES, writes));
     }
-    Claimed {
-        model,
-        properties,
-        fairness: fairness(),
-    }
+    property::claimed(model, properties, fairness())
 }
 
 fn fairness() -> Vec<Fairness<Cluster>> {

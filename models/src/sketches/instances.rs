@@ -66,9 +66,12 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         crashes: 1,
         ..Environment::default()
     };
-    let elections = |sketch, members| Parameters {
-        breaks: vec![ELECTION_SAFETY, ANSWERS_ARE_DURABLE, CAN_ELECT],
-        ..Parameters::of(sketch, members)
+    let elections = |sketch, members| {
+        Parameters::of(sketch, members).violating(vec![
+            ELECTION_SAFETY,
+            ANSWERS_ARE_DURABLE,
+            CAN_ELECT,
+        ])
     };
     let commands = |sketch, members| Parameters {
         values: 2,
@@ -97,10 +100,11 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         instance(
             "2pc-empty",
             "2PC with empty participant methods never commits",
-            Parameters {
-                breaks: vec![A_COMMIT, NO_ABORT_WITHOUT_CAUSE, ALL_COMMIT],
-                ..Parameters::of(Which::TwoPhaseCommit(Participants::Empty), 2)
-            },
+            Parameters::of(Which::TwoPhaseCommit(Participants::Empty), 2).violating(vec![
+                A_COMMIT,
+                NO_ABORT_WITHOUT_CAUSE,
+                ALL_COMMIT,
+            ]),
         ),
         instance("2pc", "2PC without failures; 2 participants", two.clone()),
         instance(
@@ -186,16 +190,13 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         instance(
             "paxos-accepted",
             "Paxos chooses 2 values; acceptors compare with the accepted ballot",
-            Parameters {
-                breaks: vec![
-                    AGREEMENT,
-                    CHOSEN_ONCE,
-                    HIGHER_BALLOTS,
-                    PROMISES_GROW,
-                    PAXOS_ANSWERS_ARE_DURABLE,
-                ],
-                ..paxos(Which::Paxos(Compares::Accepted), 2)
-            },
+            paxos(Which::Paxos(Compares::Accepted), 2).violating(vec![
+                AGREEMENT,
+                CHOSEN_ONCE,
+                HIGHER_BALLOTS,
+                PROMISES_GROW,
+                PAXOS_ANSWERS_ARE_DURABLE,
+            ]),
         ),
         instance(
             "paxos-accepted-crash",
@@ -217,26 +218,22 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         instance(
             "paxos-accepted-alone",
             "Paxos decides with 1 proposer; acceptors record no promises",
-            Parameters {
-                breaks: vec![PAXOS_ANSWERS_ARE_DURABLE],
-                ..paxos(Which::Paxos(Compares::Accepted), 1)
-            },
+            paxos(Which::Paxos(Compares::Accepted), 1).violating(vec![PAXOS_ANSWERS_ARE_DURABLE]),
         ),
         instance(
             "paxos-promised",
             "Paxos never decides; acceptors reject the ballot that they promised",
-            Parameters {
-                breaks: vec![PAXOS_ANSWERS_ARE_DURABLE, CHOSEN],
-                ..paxos(Which::Paxos(Compares::Promised), 2)
-            },
+            paxos(Which::Paxos(Compares::Promised), 2)
+                .violating(vec![PAXOS_ANSWERS_ARE_DURABLE, CHOSEN]),
         ),
         instance(
             "paxos-promised-alone",
             "Paxos never decides, even with 1 proposer",
-            Parameters {
-                breaks: vec![PAXOS_ANSWERS_ARE_DURABLE, CHOSEN, ALL_LEARN],
-                ..paxos(Which::Paxos(Compares::Promised), 1)
-            },
+            paxos(Which::Paxos(Compares::Promised), 1).violating(vec![
+                PAXOS_ANSWERS_ARE_DURABLE,
+                CHOSEN,
+                ALL_LEARN,
+            ]),
         ),
         instance(
             "paxos-promised-crash",
@@ -267,4 +264,11 @@ pub fn instances() -> Vec<Instance<Parameters>> {
             )
         },
     ]
+}
+
+impl Parameters {
+    /// Sets the properties that are expected to be violated.
+    fn violating(self, breaks: Vec<&'static str>) -> Self {
+        Self { breaks, ..self }
+    }
 }

@@ -16,8 +16,7 @@ use std::hash::Hash;
 use quorate::protocol::{
     Data, DiskState, Effects, Input, ProcessId, Protocol, TimerKind, with_timers,
 };
-use quorate_checker::Claimed;
-use quorate_checker::Property;
+use quorate_checker::{Claimed, Property};
 use serde::{Deserialize, Serialize};
 
 pub mod entry;
@@ -27,6 +26,7 @@ pub mod paxos;
 pub mod raft;
 pub mod two_phase_commit;
 
+use crate::property;
 use crate::system::{Application, System};
 use parameters::Parameters;
 
@@ -221,9 +221,5 @@ where
     let mut fairness = vec![System::deliveries()];
     fairness.extend(recovers.then(System::recoveries));
     let model = System::new(Volatile(sketch), application, environment.clone());
-    Claimed {
-        model,
-        properties,
-        fairness,
-    }
+    property::claimed(model, properties, fairness)
 }

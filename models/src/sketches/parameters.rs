@@ -4,6 +4,7 @@
 use clap::{ArgAction, Args};
 use serde::Serialize;
 
+use crate::refusal::refuse;
 use crate::system::{Environment, PROCESSES_MAX};
 
 /// How participants vote in two-phase commit. The textbook pseudocode allows two interpretations.
@@ -110,28 +111,26 @@ impl Parameters {
     /// Returns a message that names the invalid parameter and says how to fix it.
     pub fn validate(&self) -> Result<(), String> {
         if self.members == 0 {
-            return Err("--members must be at least 1".into());
+            refuse!("--members must be at least 1");
         }
         if self.rounds == 0 {
-            return Err("--rounds must be at least 1".into());
+            refuse!("--rounds must be at least 1");
         }
         let is_two_phase_commit = matches!(self.sketch, Which::TwoPhaseCommit(_));
         if is_two_phase_commit && self.values != 0 {
-            return Err(
-                "--values must be 0 for two-phase commit, which has one transaction".into(),
-            );
+            refuse!("--values must be 0 for two-phase commit, which has one transaction");
         }
         if matches!(self.sketch, Which::Paxos(_)) && self.values == 0 {
-            return Err("--values must be at least 1 for Paxos".into());
+            refuse!("--values must be at least 1 for Paxos");
         }
         if self.gives_up && !is_two_phase_commit {
-            return Err("--gives-up applies only to two-phase commit".into());
+            refuse!("--gives-up applies only to two-phase commit");
         }
         let (processes, most) = (self.processes(), PROCESSES_MAX);
         if processes > u32::from(most) {
-            return Err(format!(
+            refuse!(
                 "{processes} processes exceed the maximum of {most}: reduce --members or --values"
-            ));
+            );
         }
         self.environment.validate(processes as usize)
     }

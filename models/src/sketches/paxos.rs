@@ -11,10 +11,9 @@ use std::fmt::{self, Debug};
 use itertools::Itertools;
 use quorate::paxos::Ballot;
 use quorate::protocol::{Effects, ProcessId};
-use quorate_checker::Claimed;
 use quorate_checker::shown::Fact;
 use quorate_checker::words::words;
-use quorate_checker::{Condition, Property};
+use quorate_checker::{Claimed, Condition, Property};
 use serde::{Deserialize, Serialize};
 
 use super::parameters::{Compares, Parameters};
@@ -25,6 +24,7 @@ use crate::paxos::properties::{
     AGREEMENT, ANSWERS_ARE_DURABLE, CHOSEN, CHOSEN_ONCE, HIGHER_BALLOTS, ONE_VALUE_A_BALLOT,
     PROMISES_GROW, VALIDITY,
 };
+use crate::property;
 use crate::system::{Action, Application, NetworkKind, Process, System, SystemState};
 
 /// A simplified textbook version of Paxos.
@@ -391,41 +391,31 @@ pub fn model(parameters: &Parameters, compares: Compares) -> Claimed<Model> {
         rounds: parameters.rounds.into(),
     };
     let mut properties = vec![
-        Property::holds(
-            AGREEMENT,
-            Condition::always(|_: &Model, state: &ModelState| state.view.len() <= 1),
-        ),
-        Property::holds(
-            VALIDITY,
-            Condition::always(|model: &Model, state: &ModelState| {
-                let proposers = model.application().proposers;
-                let mut chosen = state.view.iter();
-                chosen.all(|value| (1..=proposers).contains(value))
-            }),
-        ),
+        property::always(AGREEMENT, |_: &Model, state: &ModelState| {
+            state.view.len() <= 1
+        }),
+        property::always(VALIDITY, |model: &Model, state: &ModelState| {
+            let proposers = model.application().proposers;
+            let mut chosen = state.view.iter();
+            chosen.all(|value| (1..=proposers).contains(value))
+        }),
     ];
     let environment = &parameters.environment;
     // These properties need every message that was ever sent. The network keeps them all only under
     // `NetworkKind::Set` without drops.
     if environment.network == NetworkKind::Set && environment.drops == 0 {
         properties.extend([
-            Property::holds(
-                CHOSEN_ONCE,
-                Condition::always(|model: &Model, state: &ModelState| {
-                    let chosen = chosen(model, state);
-                    chosen.iter().map(|(_, value)| value).all_equal()
-                }),
-            ),
-            Property::holds(HIGHER_BALLOTS, Condition::always(higher_ballots_propose_it)),
-            Property::holds(ONE_VALUE_A_BALLOT, Condition::always(one_value_a_ballot)),
+            property::always(CHOSEN_ONCE, |model: &Model, state: &ModelState| {
+                let chosen = chosen(model, state);
+                chosen.iter().map(|(_, value)| value).all_equal()
+            }),
+            property::always(HIGHER_BALLOTS, higher_ballots_propose_it),
+            property::always(ONE_VALUE_A_BALLOT, one_value_a_ballot),
             Property::holds(PROMISES_GROW, Condition::every_step(promises_grow)),
-            Property::holds(ANSWERS_ARE_DURABLE, Condition::always(answers_nothing)),
-            Property::holds(
-                CHOSEN,
-                Condition::sometimes(|model: &Model, state: &ModelState| {
-                    !chosen(model, state).is_empty()
-                }),
-            ),
+            property::always(ANSWERS_ARE_DURABLE, answers_nothing),
+            property::sometimes(CHOSEN, |model: &Model, state: &ModelState| {
+                !chosen(model, state).is_empty()
+            }),
         ]);
     }
     if parameters.values == 1 && parameters.rounds == 1 && environment.drops == 0 {

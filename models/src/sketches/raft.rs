@@ -17,18 +17,18 @@ use std::collections::BTreeSet;
 
 use itertools::Itertools;
 use quorate::protocol::{Effects, ProcessId};
-use quorate_checker::Claimed;
-use quorate_checker::{Condition, Property};
+use quorate_checker::{Claimed, Property};
 use serde::{Deserialize, Serialize};
 
 use super::parameters::{Parameters, Peers};
 use super::{CallId, Sketch, Up, Volatile, claimed};
 use crate::presentation::properties;
+use crate::property;
 use crate::raft::properties::{
     ANSWERS_ARE_DURABLE, COMMITS, ELECTION_SAFETY, LEADER_APPEND_ONLY, LEADS, LOG_MATCHING,
     LOG_TERMS_GROW, TERMS_GROW,
 };
-use crate::system::scoped::{self, All, Any, without_network};
+use crate::system::scoped::{self, All, without_network};
 use crate::system::{Application, Envelope, Process, System, SystemState};
 
 /// The textbook's version of Raft.
@@ -391,34 +391,25 @@ pub fn model(parameters: &Parameters, peers: Peers) -> Claimed<Model> {
         terms: parameters.rounds,
     };
     let mut properties = vec![
-        Property::holds(ELECTION_SAFETY, Condition::always(one_leader_a_term)),
-        Property::holds(TERMS_GROW, scoped::process_steps(All, terms_grow)),
+        property::always(ELECTION_SAFETY, one_leader_a_term),
+        property::every_process_step(TERMS_GROW, terms_grow),
         Property::holds(ANSWERS_ARE_DURABLE, scoped::messages(All, answers_nothing)),
-        Property::holds(
-            LEADS,
-            scoped::views(Any, |_: &Model, view| !view.leaders.is_empty()),
-        ),
+        property::some_view(LEADS, |_: &Model, view| !view.leaders.is_empty()),
     ];
     if parameters.members > 1 {
-        properties.push(Property::holds(CAN_ELECT, Condition::always(can_elect)));
+        properties.push(property::always(CAN_ELECT, can_elect));
     }
     properties.extend([
-        Property::holds(
-            LEADER_APPEND_ONLY,
-            scoped::process_steps(All, leaders_append),
-        ),
-        Property::holds(LOG_MATCHING, Condition::always(logs_match)),
+        property::every_process_step(LEADER_APPEND_ONLY, leaders_append),
+        property::always(LOG_MATCHING, logs_match),
     ]);
     // `rounds` is the bound on terms. With only one term, this property would hold trivially.
     if parameters.rounds > 1 {
-        properties.push(Property::holds(
-            LOG_TERMS_GROW,
-            Condition::always(log_terms_grow),
-        ));
+        properties.push(property::always(LOG_TERMS_GROW, log_terms_grow));
     }
     if parameters.values > 0 {
         // The textbook's Raft never commits an entry, so no state satisfies this property.
-        properties.push(Property::holds(COMMITS, Condition::sometimes(|_, _| false)));
+        properties.push(property::sometimes(COMMITS, |_, _| false));
     }
     let properties = properties.into_iter().map(without_network).collect();
     claimed(parameters, sketch, application, properties)

@@ -6,8 +6,7 @@ use std::fmt::{self, Debug};
 
 use quorate::atomic_commit::{COORDINATOR, Decision, Output, TransactionId};
 use quorate::protocol::{Effects, ProcessId};
-use quorate_checker::Claimed;
-use quorate_checker::{Condition, Property};
+use quorate_checker::{Claimed, Condition, Property};
 use serde::{Deserialize, Serialize};
 
 use super::parameters::{Parameters, Participants};
@@ -17,6 +16,7 @@ use crate::atomic_commit::{
     AGREEMENT, ALL_COMMIT, STABILITY, VALIDITY, agreement, commits, stability, validity,
 };
 use crate::presentation::properties;
+use crate::property;
 use crate::system::{Application, System, SystemState};
 use crate::two_phase_commit::liveness::IN_DOUBT_DECIDES;
 use crate::two_phase_commit::properties::{COMMITTED_NEVER_PREPARED, NO_ABORT_WITHOUT_CAUSE};
@@ -375,29 +375,18 @@ pub fn model(parameters: &Parameters, reading: Participants) -> Claimed<Model> {
         gives_up: parameters.gives_up,
     };
     let mut properties = vec![
-        Property::holds(
-            AGREEMENT,
-            Condition::always(|_: &Model, state: &ModelState| agreement(&state.view)),
-        ),
-        Property::holds(
-            STABILITY,
-            Condition::always(|_, state: &ModelState| stability(&state.view)),
-        ),
-        Property::holds(
-            VALIDITY,
-            Condition::always(|model: &Model, state: &ModelState| {
-                validity(&state.view, model.application().sketch.participants)
-            }),
-        ),
-        Property::holds(CAN_STILL_COMMIT, Condition::always(can_still_commit)),
-        Property::holds(
-            COMMITTED_NEVER_PREPARED,
-            Condition::always(committed_never_prepared),
-        ),
-        Property::holds(
-            crate::atomic_commit::COMMITS,
-            Condition::sometimes(|_, state: &ModelState| commits(&state.view)),
-        ),
+        property::always(AGREEMENT, |_: &Model, state: &ModelState| {
+            agreement(&state.view)
+        }),
+        property::always(STABILITY, |_, state: &ModelState| stability(&state.view)),
+        property::always(VALIDITY, |model: &Model, state: &ModelState| {
+            validity(&state.view, model.application().sketch.participants)
+        }),
+        property::always(CAN_STILL_COMMIT, can_still_commit),
+        property::always(COMMITTED_NEVER_PREPARED, committed_never_prepared),
+        property::sometimes(crate::atomic_commit::COMMITS, |_, state: &ModelState| {
+            commits(&state.view)
+        }),
     ];
     // This property would be vacuous under `Participants::Empty`, where no participant votes Yes.
     if reading == Participants::Voting {
@@ -410,9 +399,9 @@ pub fn model(parameters: &Parameters, reading: Participants) -> Claimed<Model> {
     }
     let environment = &parameters.environment;
     if environment.crashes == 0 && !parameters.gives_up {
-        properties.push(Property::holds(
+        properties.push(property::always(
             NO_ABORT_WITHOUT_CAUSE,
-            Condition::always(|_, state: &ModelState| !crate::atomic_commit::aborts(&state.view)),
+            |_, state: &ModelState| !crate::atomic_commit::aborts(&state.view),
         ));
         if environment.drops == 0 {
             let everybody = Condition::leads_to(

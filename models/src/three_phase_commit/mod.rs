@@ -4,6 +4,7 @@ use quorate::three_phase_commit::{Rules, ThreePhaseCommit};
 use quorate_checker::Claimed;
 
 use crate::atomic_commit::application::Clients;
+use crate::property;
 use crate::system::System;
 
 pub mod entry;
@@ -42,9 +43,5 @@ pub fn model<P: AnyThreePhaseCommit>(parameters: &Parameters, protocol: P) -> Cl
     let model = System::new(protocol, clients(parameters), environment);
     let is_about_fair_runs = properties.iter().any(|p| p.condition.is_liveness());
     let fairness = is_about_fair_runs.then(|| properties::fairness(parameters));
-    Claimed {
-        model,
-        properties,
-        fairness: fairness.unwrap_or_default(),
-    }
+    property::claimed(model, properties, fairness.unwrap_or_default())
 }

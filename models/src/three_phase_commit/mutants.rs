@@ -9,7 +9,7 @@ use quorate::three_phase_commit::{
 use super::parameters::Parameters;
 use super::{properties, protocol};
 use crate::atomic_commit;
-use crate::mutant::{self, Mutated, rule, unforced, wrong_rule};
+use crate::mutant::{self, Mutated, constant_rule, not_forced, rule, sent_message, wrong_rule};
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
 /// injects its bug through the `Mutated` wrapper.
@@ -43,15 +43,8 @@ wrong_rule!(
 
 /// Injects a bug: a participant acknowledges the first `PreCommit`, but not a retransmitted one.
 fn acknowledges_once(before: &State, after: &State, mut effects: Effects) -> Effects {
-    let acknowledges = |effect: &Effect<_>| {
-        matches!(
-            effect,
-            Effect::Send {
-                message: Message::Acknowledge { .. },
-                ..
-            }
-        )
-    };
+    let acknowledges =
+        |effect: &Effect<_>| matches!(sent_message(effect), Some(Message::Acknowledge { .. }));
     if before == after {
         effects.retain(|effect| !acknowledges(effect));
     }
@@ -67,19 +60,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("recovering-aborts")
         .summary("a participant in doubt aborts when it recovers")
         .violates(atomic_commit::AGREEMENT, "recovering")
-        .bug(rule!(
-            fn recovering(&self) -> Option<Decision> {
-                Some(Decision::Abort)
-            }
-        )),
+        .bug(constant_rule!(fn recovering() -> Option<Decision> = Some(Decision::Abort))),
     mutant::named("commits-without-acknowledgements")
         .summary("the coordinator commits before PreCommit is acknowledged by all")
         .violates(atomic_commit::AGREEMENT, "default")
-        .bug(rule!(
-            fn commits(&self, _: usize, _: usize) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn commits(usize, usize) -> bool = true)),
     mutant::named("epoch-reused")
         .summary("the coordinator reuses transaction ids after a restart")
         .violates(atomic_commit::NAMES_ARE_UNIQUE, "successive")
@@ -113,21 +98,15 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("promise-not-forced")
         .summary("a Yes vote is sent before the prepare record is durable")
         .violates(properties::NON_BLOCKING, "recovering-buffered")
-        .bug(Bug::Effects(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Prepared { .. }))
-        })),
+        .bug(not_forced!(Record::Prepared { .. })),
     mutant::named("own-abort-not-forced")
         .summary("a unilateral abort is reported before it is durable")
         .violates(atomic_commit::STABILITY, "duplicating")
-        .bug(Bug::Effects(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Aborted { .. }))
-        })),
+        .bug(not_forced!(Record::Aborted { .. })),
     mutant::named("epoch-not-forced")
         .summary("the coordinator uses an epoch before it is durable")
         .violates(atomic_commit::NAMES_ARE_UNIQUE, "successive-buffered")
-        .bug(Bug::Effects(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Started { .. }))
-        })),
+        .bug(not_forced!(Record::Started { .. })),
     mutant::named("acknowledges-once")
         .summary("a resent PreCommit is not acknowledged")
         .violates(properties::NON_BLOCKING, "lossy")
@@ -155,19 +134,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("deadline-commits")
         .summary("the coordinator commits when the vote times out")
         .violates(atomic_commit::VALIDITY, "default")
-        .bug(rule!(
-            fn deadline(&self, _: usize, _: usize) -> Decision {
-                Decision::Commit
-            }
-        )),
+        .bug(constant_rule!(fn deadline(usize, usize) -> Decision = Decision::Commit)),
     mutant::named("failed-coordinators-obeyed")
         .summary("a process obeys a coordinator that it suspects")
         .violates(properties::NON_BLOCKING, "recovering")
-        .bug(rule!(
-            fn follows(&self, _: bool) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn follows(bool) -> bool = true)),
     mutant::named("committable-aborts")
         .summary("termination aborts despite a committable process (breaks TR4)")
         .violates(atomic_commit::AGREEMENT, "default")

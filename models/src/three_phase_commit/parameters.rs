@@ -4,8 +4,7 @@ use clap::{ArgAction, Args, ValueEnum};
 use quorate_checker::instances::Instance;
 use serde::Serialize;
 
-use crate::framework::Framework;
-use crate::framework::RequestOrder;
+use crate::framework::{Framework, RequestOrder};
 use crate::instances::Instances;
 use crate::system::{Environment, NetworkKind, PROCESSES_MAX, Timers};
 

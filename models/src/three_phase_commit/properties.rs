@@ -8,7 +8,7 @@ use quorate::protocol::ProcessId;
 use quorate::three_phase_commit::{
     Progress, Remembered, Standing, ThreePhaseCommit, TransactionId,
 };
-use quorate_checker::{Condition, Fairness, Property, Strength};
+use quorate_checker::{Fairness, Property, Strength};
 
 use super::Model;
 use super::parameters::{OnFailure, Parameters};
@@ -21,7 +21,8 @@ use crate::atomic_commit::{
 use crate::framework::{Framework, RequestOrder};
 use crate::mutant::Like;
 use crate::presentation::properties;
-use crate::system::scoped::{self, All, Any, without_network};
+use crate::property;
+use crate::system::scoped::{self, All, without_network};
 use crate::system::{Disk, NetworkKind, Process, System, SystemState, Timers};
 
 /// Three-phase commit, or one of its mutants.
@@ -67,25 +68,13 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
     let crashes = environment.crashes > 0;
     let is_atomic = is_atomic(parameters);
     let mut properties = vec![
-        Property::holds(
-            VALIDITY,
-            scoped::views(All, |model: &Model<P>, view| {
-                validity(view, model.application().participants)
-            }),
-        ),
+        property::every_view(VALIDITY, |model: &Model<P>, view| {
+            validity(view, model.application().participants)
+        }),
         Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
-        Property::holds(
-            NAMES_ARE_UNIQUE,
-            scoped::views(All, |_: &Model<P>, view| !view.name_reused),
-        ),
-        Property::holds(
-            PROMISE_NEEDS_WORK,
-            scoped::process_steps(All, promise_needs_work),
-        ),
-        Property::holds(
-            COMMITS,
-            scoped::views(Any, |_: &Model<P>, view| commits(view)),
-        ),
+        property::every_view(NAMES_ARE_UNIQUE, |_: &Model<P>, view| !view.name_reused),
+        property::every_process_step(PROMISE_NEEDS_WORK, promise_needs_work),
+        property::some_view(COMMITS, |_: &Model<P>, view| commits(view)),
     ];
     if let Some(expected) = is_atomic {
         let condition = scoped::views(All, |_: &Model<P>, view| agreement(view));
@@ -95,34 +84,26 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
         });
     }
     if is_atomic == Some(true) && parameters.on_failure == OnFailure::Terminate {
-        properties.push(Property::holds(
-            NONE_UNCERTAIN,
-            Condition::always(none_uncertain),
-        ));
+        properties.push(property::always(NONE_UNCERTAIN, none_uncertain));
     }
     // `STABILITY` says that decisions are final. Skip it if agreement may fail and a crash can also
     // lose unflushed records. A process could then abort, lose its abort record in a crash, and
     // commit after recovery.
     if is_atomic == Some(true) || !crashes || environment.disk == Disk::Atomic {
-        properties.push(Property::holds(
-            STABILITY,
-            scoped::views(All, |_: &Model<P>, view| stability(view)),
-        ));
+        properties.push(property::every_view(STABILITY, |_: &Model<P>, view| {
+            stability(view)
+        }));
     }
     let suspects = crashes || !is_synchronous(parameters);
     if (environment.timers != Timers::Never && suspects) || parameters.aborts {
-        properties.push(Property::holds(
-            ABORTS,
-            scoped::views(Any, |_: &Model<P>, view| aborts(view)),
-        ));
+        properties.push(property::some_view(ABORTS, |_: &Model<P>, view| {
+            aborts(view)
+        }));
     }
     let terminates_together =
         parameters.on_failure == OnFailure::Terminate && parameters.participants > 1;
     if terminates_together && environment.timers != Timers::Never && suspects {
-        properties.push(Property::holds(
-            TAKES_OVER,
-            Condition::sometimes(terminates),
-        ));
+        properties.push(property::sometimes(TAKES_OVER, terminates));
     }
     properties.extend(claims(parameters).into_iter().filter_map(|claim| {
         let expected = is_expected(parameters, claim.name)?;
@@ -137,49 +118,43 @@ pub fn claims<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Property<M
     let processes = usize::from(parameters.participants) + 1;
     let transactions = epochs(&parameters.environment) * usize::from(parameters.transactions);
     let properties = [
-        Property::holds(
+        property::leads_to(
             NON_BLOCKING,
-            Condition::leads_to(
-                transactions * processes,
-                |model: &Model<P>, state, case| {
-                    let (transaction, process) = process(model.application(), case);
-                    is_operational(state, process, transaction)
-                },
-                |model: &Model<P>, state, case| {
-                    let (transaction, process) = process(model.application(), case);
-                    !is_operational(state, process, transaction)
-                },
-            ),
+            transactions * processes,
+            |model: &Model<P>, state, case| {
+                let (transaction, process) = process(model.application(), case);
+                is_operational(state, process, transaction)
+            },
+            |model: &Model<P>, state, case| {
+                let (transaction, process) = process(model.application(), case);
+                !is_operational(state, process, transaction)
+            },
         ),
-        Property::holds(
+        property::leads_to(
             RECOVERED_LEARN,
-            Condition::leads_to(
-                transactions * processes,
-                |model: &Model<P>, state, case| {
-                    let (transaction, process) = process(model.application(), case);
-                    is_in_doubt(state, process, transaction)
-                },
-                |model: &Model<P>, state, case| {
-                    let (transaction, process) = process(model.application(), case);
-                    !is_in_doubt(state, process, transaction)
-                },
-            ),
+            transactions * processes,
+            |model: &Model<P>, state, case| {
+                let (transaction, process) = process(model.application(), case);
+                is_in_doubt(state, process, transaction)
+            },
+            |model: &Model<P>, state, case| {
+                let (transaction, process) = process(model.application(), case);
+                !is_in_doubt(state, process, transaction)
+            },
         ),
-        Property::holds(
+        property::leads_to(
             ALL_COMMIT,
-            Condition::leads_to(
-                transactions,
-                |model: &Model<P>, state, case| {
-                    let transaction = transaction(model.application(), case);
-                    is_operational(state, ProcessId(0), transaction)
-                },
-                |model: &Model<P>, state, case| {
-                    let transaction = transaction(model.application(), case);
-                    let told = state.view.transactions.get(&transaction);
-                    let everybody = usize::from(model.application().participants) + 1;
-                    told.is_some_and(|told| told.committed.len() == everybody)
-                },
-            ),
+            transactions,
+            |model: &Model<P>, state, case| {
+                let transaction = transaction(model.application(), case);
+                is_operational(state, ProcessId(0), transaction)
+            },
+            |model: &Model<P>, state, case| {
+                let transaction = transaction(model.application(), case);
+                let told = state.view.transactions.get(&transaction);
+                let everybody = usize::from(model.application().participants) + 1;
+                told.is_some_and(|told| told.committed.len() == everybody)
+            },
         ),
     ];
     properties.map(without_network).into()
@@ -224,20 +199,9 @@ pub fn fairness<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Fairness
     if environment.timers != Timers::Never && (fails || aborts) {
         // Timers need strong fairness. With `Timers::Accurate`, they are enabled only while the
         // system is idle, so one timer can repeatedly disable another by firing first.
-        fairness.push(Fairness {
-            strength: Strength::Strong,
-            ..System::timers()
-        });
+        fairness.push(property::timers(Strength::Strong));
     }
-    if environment.disk == Disk::Buffered {
-        fairness.push(System::flushes());
-    }
-    if environment.crashes > 0 && environment.recovery {
-        fairness.push(System::recoveries());
-    }
-    if environment.partitions > 0 && environment.heals {
-        fairness.push(System::heals());
-    }
+    fairness.extend(property::fair_environment(environment));
     fairness
 }
 

@@ -6,7 +6,7 @@
 
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{COORDINATOR, Phase, Progress, State, Status, TransactionId};
-use quorate_checker::{Condition, Fairness, Property, Strength};
+use quorate_checker::{Fairness, Property, Strength};
 
 use super::new_work;
 use super::parameters::Parameters;
@@ -15,8 +15,9 @@ use crate::atomic_commit::ALL_COMMIT;
 use crate::atomic_commit::cases::{epochs, participant, process, transaction};
 use crate::framework::RequestOrder;
 use crate::presentation::properties;
+use crate::property;
 use crate::system::scoped::{running_eventually_always, without_network};
-use crate::system::{Disk, NetworkKind, Process, Settling, System, Timers};
+use crate::system::{NetworkKind, Process, Settling, System, Timers};
 
 pub(super) const BLOCKS: &str = "A prepared participant may neither commit nor abort alone, so it \
                                  blocks while the coordinator is down.";
@@ -60,98 +61,86 @@ pub fn claims<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property<Mod
     let pairs = each * participants;
     let processes = each + transactions;
     let properties = [
-        Property::holds(
+        property::leads_to(
             IN_DOUBT_DECIDES,
-            Condition::leads_to(
-                each,
-                |model: &Model<P>, state, case| {
-                    let (t, p) = participant(model.application(), case);
-                    in_doubt(state, p, t)
-                },
-                |model: &Model<P>, state, case| {
-                    let (t, p) = participant(model.application(), case);
-                    decided(state, p, t) && !in_doubt(state, p, t)
-                },
-            ),
+            each,
+            |model: &Model<P>, state, case| {
+                let (t, p) = participant(model.application(), case);
+                in_doubt(state, p, t)
+            },
+            |model: &Model<P>, state, case| {
+                let (t, p) = participant(model.application(), case);
+                decided(state, p, t) && !in_doubt(state, p, t)
+            },
         ),
-        Property::holds(
+        property::leads_to(
             COMMIT_FORGOTTEN,
-            Condition::leads_to(
-                transactions,
-                |model: &Model<P>, state, case| {
-                    remembers_commit(state, transaction(model.application(), case))
-                },
-                |model: &Model<P>, state, case| {
-                    !remembers_commit(state, transaction(model.application(), case))
-                },
-            ),
+            transactions,
+            |model: &Model<P>, state, case| {
+                remembers_commit(state, transaction(model.application(), case))
+            },
+            |model: &Model<P>, state, case| {
+                !remembers_commit(state, transaction(model.application(), case))
+            },
         ),
-        Property::holds(
+        property::leads_to(
             NON_BLOCKING,
-            Condition::leads_to(
-                each,
-                |model: &Model<P>, state, case| {
-                    let (t, p) = participant(model.application(), case);
-                    in_doubt(state, p, t)
-                },
-                |model: &Model<P>, state, case| {
-                    let (t, p) = participant(model.application(), case);
-                    decided(state, p, t) || !is_up(state, p)
-                },
-            ),
+            each,
+            |model: &Model<P>, state, case| {
+                let (t, p) = participant(model.application(), case);
+                in_doubt(state, p, t)
+            },
+            |model: &Model<P>, state, case| {
+                let (t, p) = participant(model.application(), case);
+                decided(state, p, t) || !is_up(state, p)
+            },
         ),
-        Property::holds(
+        property::leads_to(
             ONE_KNOWS_ALL_LEARN,
-            Condition::leads_to(
-                pairs,
-                |model: &Model<P>, state, case| {
-                    let (t, p, q) = pair(model, case);
-                    in_doubt(state, p, t) && decided(state, q, t)
-                },
-                |model: &Model<P>, state, case| {
-                    let (t, p, q) = pair(model, case);
-                    decided(state, p, t) || !is_up(state, p) || !is_up(state, q)
-                },
-            ),
+            pairs,
+            |model: &Model<P>, state, case| {
+                let (t, p, q) = pair(model, case);
+                in_doubt(state, p, t) && decided(state, q, t)
+            },
+            |model: &Model<P>, state, case| {
+                let (t, p, q) = pair(model, case);
+                decided(state, p, t) || !is_up(state, p) || !is_up(state, q)
+            },
         ),
-        Property::holds(
+        property::leads_to(
             EVERYBODY_DECIDES,
-            Condition::leads_to(
-                processes,
-                |model: &Model<P>, state, case| {
-                    let (t, p) = process(model.application(), case);
-                    let told = state.view.transactions.get(&t);
-                    told.is_some_and(|told| {
-                        let prepared = told.prepared;
-                        prepared.contains(p) || (p == COORDINATOR && !prepared.is_empty())
-                    })
-                },
-                |model: &Model<P>, state, case| {
-                    let (t, p) = process(model.application(), case);
-                    decided(state, p, t)
-                },
-            ),
+            processes,
+            |model: &Model<P>, state, case| {
+                let (t, p) = process(model.application(), case);
+                let told = state.view.transactions.get(&t);
+                told.is_some_and(|told| {
+                    let prepared = told.prepared;
+                    prepared.contains(p) || (p == COORDINATOR && !prepared.is_empty())
+                })
+            },
+            |model: &Model<P>, state, case| {
+                let (t, p) = process(model.application(), case);
+                decided(state, p, t)
+            },
         ),
-        Property::holds(
+        property::leads_to(
             ALL_COMMIT,
-            Condition::leads_to(
-                transactions,
-                |model: &Model<P>, state, case| {
-                    let knows = state.processes[COORDINATOR.index()].state();
-                    matches!(knows, Some(State::Coordinator(coordinator)) if matches!(
-                        coordinator.transactions.get(&transaction(model.application(), case)).map(Progress::phase),
-                        Some(Phase::Voting)
-                    ))
-                },
-                |model: &Model<P>, state, case| {
-                    let told = state
-                        .view
-                        .transactions
-                        .get(&transaction(model.application(), case));
-                    let everybody = usize::from(model.application().participants) + 1;
-                    told.is_some_and(|told| told.committed.len() == everybody)
-                },
-            ),
+            transactions,
+            |model: &Model<P>, state, case| {
+                let knows = state.processes[COORDINATOR.index()].state();
+                matches!(knows, Some(State::Coordinator(coordinator)) if matches!(
+                    coordinator.transactions.get(&transaction(model.application(), case)).map(Progress::phase),
+                    Some(Phase::Voting)
+                ))
+            },
+            |model: &Model<P>, state, case| {
+                let told = state
+                    .view
+                    .transactions
+                    .get(&transaction(model.application(), case));
+                let everybody = usize::from(model.application().participants) + 1;
+                told.is_some_and(|told| told.committed.len() == everybody)
+            },
         ),
     ];
     properties.map(without_network).into()
@@ -232,15 +221,7 @@ pub fn fairness<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Fairness<M
             ..System::timers()
         });
     }
-    if environment.disk == Disk::Buffered {
-        fairness.push(System::flushes());
-    }
-    if environment.crashes > 0 && environment.recovery {
-        fairness.push(System::recoveries());
-    }
-    if environment.partitions > 0 && environment.heals {
-        fairness.push(System::heals());
-    }
+    fairness.extend(property::fair_environment(environment));
     fairness
 }
 

@@ -16,6 +16,7 @@ pub mod properties;
 mod shown;
 
 use crate::atomic_commit::application::Clients;
+use crate::property;
 use parameters::Parameters;
 use properties::AnyTwoPhaseCommit;
 
@@ -45,11 +46,7 @@ pub fn model<P: AnyTwoPhaseCommit>(parameters: &Parameters, protocol: P) -> Clai
     properties.extend(liveness::properties(parameters));
     let environment = parameters.environment.clone();
     let model = System::new(protocol, clients(parameters), environment);
-    let mut checked = Claimed {
-        model,
-        properties,
-        fairness: liveness::fairness(parameters),
-    };
+    let mut checked = property::claimed(model, properties, liveness::fairness(parameters));
     promises::add(&mut checked);
     checked
 }

@@ -9,7 +9,7 @@ use quorate::two_phase_commit::{
 use super::parameters::Parameters;
 use super::{liveness, properties, protocol};
 use crate::atomic_commit;
-use crate::mutant::{self, Mutated, rule, unforced};
+use crate::mutant::{self, Mutated, constant_rule, not_forced, rule};
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
 /// injects its bug through the `Mutated` wrapper.
@@ -73,49 +73,27 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("forgets-before-all-acknowledge")
         .summary("the coordinator forgets a commit after one acknowledgement")
         .violates(atomic_commit::AGREEMENT, "no-crash")
-        .bug(rule!(
-            fn forgets(&self, _: usize) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn forgets(usize) -> bool = true)),
     mutant::named("own-abort-not-forced")
         .summary("a unilateral abort is reported before it is durable")
         .violates(atomic_commit::AGREEMENT, "small-buffered")
-        .bug(Bug::Effects(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Aborted { .. }))
-        })),
+        .bug(not_forced!(Record::Aborted { .. })),
     mutant::named("outcome-forgotten-too-early")
         .summary("a late Prepare is accepted after the outcome was forgotten")
         .violates(atomic_commit::STABILITY, "successive")
-        .bug(rule!(
-            fn retired(&self, _: TransactionId, _: TransactionId) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn retired(TransactionId, TransactionId) -> bool = false)),
     mutant::named("retires-despite-peers")
         .summary("a participant forgets a commit about which a peer may still inquire")
         .violates(atomic_commit::AGREEMENT, "cooperative-retiring")
-        .bug(rule!(
-            fn keeps_for_peers(&self, _: bool) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn keeps_for_peers(bool) -> bool = false)),
     mutant::named("in-doubt-aborts")
         .summary("a prepared participant aborts on a timeout")
         .violates(atomic_commit::AGREEMENT, "no-crash")
-        .bug(rule!(
-            fn in_doubt(&self, _: usize) -> Option<Decision> {
-                Some(Decision::Abort)
-            }
-        )),
+        .bug(constant_rule!(fn in_doubt(usize) -> Option<Decision> = Some(Decision::Abort))),
     mutant::named("in-doubt-commits")
         .summary("a prepared participant commits on a timeout")
         .violates(atomic_commit::VALIDITY, "no-crash")
-        .bug(rule!(
-            fn in_doubt(&self, _: usize) -> Option<Decision> {
-                Some(Decision::Commit)
-            }
-        )),
+        .bug(constant_rule!(fn in_doubt(usize) -> Option<Decision> = Some(Decision::Commit))),
     mutant::named("any-yes-commits")
         .summary("the coordinator commits on the first Yes vote")
         .violates(atomic_commit::VALIDITY, "no-crash")
@@ -135,11 +113,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("missing-vote-is-yes")
         .summary("a vote that times out counts as Yes")
         .violates(atomic_commit::VALIDITY, "no-crash")
-        .bug(rule!(
-            fn deadline(&self, _: usize, _: usize) -> Decision {
-                Decision::Commit
-            }
-        )),
+        .bug(constant_rule!(fn deadline(usize, usize) -> Decision = Decision::Commit)),
     mutant::named("yes-after-abort")
         .summary("a participant votes Yes after it has aborted")
         .violates(atomic_commit::AGREEMENT, "no-crash")
@@ -172,9 +146,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("epoch-not-forced")
         .summary("the coordinator uses an epoch before it is durable")
         .violates(atomic_commit::NAMES_ARE_UNIQUE, "successive-crash")
-        .bug(Bug::Effects(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Started { .. }))
-        })),
+        .bug(not_forced!(Record::Started { .. })),
     mutant::named("yes-without-work")
         .summary("a participant votes Yes after losing its work in a crash")
         .violates(atomic_commit::PROMISE_NEEDS_WORK, "small")
@@ -244,15 +216,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("promise-not-forced")
         .summary("a Yes vote is sent before the prepare record is durable")
         .violates(atomic_commit::AGREEMENT, "small-buffered")
-        .bug(Bug::Effects(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Prepared { .. }))
-        })),
+        .bug(not_forced!(Record::Prepared { .. })),
     mutant::named("commit-not-forced")
         .summary("a commit is acknowledged before it is durable")
         .violates(atomic_commit::STABILITY, "small-buffered")
-        .bug(Bug::Effects(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Committed { .. }))
-        })),
+        .bug(not_forced!(Record::Committed { .. })),
     mutant::named("promise-forgotten")
         .summary("a participant loses its prepare records in a crash")
         .violates(atomic_commit::AGREEMENT, "small")

@@ -18,6 +18,7 @@ use crate::atomic_commit::{
 use crate::framework::RequestOrder;
 use crate::mutant::Like;
 use crate::presentation::properties;
+use crate::property;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Action, Envelope, Process, System, SystemState, Timers};
 
@@ -53,42 +54,18 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
     let environment = &parameters.environment;
     let crashes = environment.crashes > 0;
     let mut properties: Vec<Property<Model<P>>> = vec![
-        Property::holds(
-            AGREEMENT,
-            scoped::views(All, |_: &Model<P>, view| agreement(view)),
-        ),
-        Property::holds(
-            STABILITY,
-            scoped::views(All, |_: &Model<P>, view| stability(view)),
-        ),
-        Property::holds(
-            VALIDITY,
-            scoped::views(All, |model: &Model<P>, view| {
-                validity(view, model.application().participants)
-            }),
-        ),
+        property::every_view(AGREEMENT, |_: &Model<P>, view| agreement(view)),
+        property::every_view(STABILITY, |_: &Model<P>, view| stability(view)),
+        property::every_view(VALIDITY, |model: &Model<P>, view| {
+            validity(view, model.application().participants)
+        }),
         Property::holds(RECOVERY_READS_BACK, scoped::recovery_reads_back()),
-        Property::holds(
-            NAMES_ARE_UNIQUE,
-            scoped::views(All, |_: &Model<P>, view| !view.name_reused),
-        ),
-        Property::holds(
-            DECISION_NEVER_UNDONE,
-            scoped::process_steps(All, decision_never_undone),
-        ),
-        Property::holds(
-            COMMITTED_NEVER_PREPARED,
-            Condition::always(committed_never_prepared),
-        ),
-        Property::holds(
-            PROMISE_NEEDS_WORK,
-            scoped::process_steps(All, promise_needs_work),
-        ),
-        Property::holds(
-            COMMITS,
-            scoped::views(Any, |_: &Model<P>, view| commits(view)),
-        ),
-        Property::holds(IN_DOUBT, Condition::sometimes(in_doubt)),
+        property::every_view(NAMES_ARE_UNIQUE, |_: &Model<P>, view| !view.name_reused),
+        property::every_process_step(DECISION_NEVER_UNDONE, decision_never_undone),
+        property::always(COMMITTED_NEVER_PREPARED, committed_never_prepared),
+        property::every_process_step(PROMISE_NEEDS_WORK, promise_needs_work),
+        property::some_view(COMMITS, |_: &Model<P>, view| commits(view)),
+        property::sometimes(IN_DOUBT, in_doubt),
     ];
     // A transaction can abort for four reasons:
     //

@@ -1,6 +1,6 @@
 //! Tests the commands that use Stateright's `ActorModel` and Stateright's Explorer.
 
-use quorate_test_support::{Running, command_of, http, words};
+use quorate_test_support::{Running, Text, command_of, http, words};
 use serde_json::Value;
 
 use super::{PROGRAM, assert_refused, code, models};
@@ -45,17 +45,14 @@ fn staterights_explorer_opens_the_instance_actor_three_if_a_parameter_is_given()
             .starts_with("ActorModelState {")
     );
     let svg = delivery["svg"].as_str().expect("a diagram");
-    assert!(
-        svg.contains(">acceptor 4</text>") && !svg.contains("Timeout("),
-        "{svg}"
-    );
+    svg.assert_contains(">acceptor 4</text>");
+    svg.assert_lacks("Timeout(");
 }
 
 #[test]
 fn staterights_explorer_opens_the_model_of_cargo_actors_with_its_search_started() {
     let [status] = explored("explore 2pc --stateright", ["/.status"]);
-    assert!(status.contains("two-phase-commit (actors)"), "{status}");
-    assert!(status.contains("nobody stays in doubt"), "{status}");
+    status.assert_contains_all(&["two-phase-commit (actors)", "nobody stays in doubt"]);
     assert!(!status.contains("Not checked yet"), "{status}");
 }
 
@@ -94,10 +91,7 @@ fn staterights_explorer_opens_a_named_instance_or_a_mutant_too() {
         "explore --stateright 2pc --instance actor-blocking --mutant no-inquiry",
         ["/.status"],
     );
-    assert!(
-        status.contains("two-phase-commit (actor-blocking, mutant no-inquiry)"),
-        "{status}"
-    );
+    status.assert_contains("two-phase-commit (actor-blocking, mutant no-inquiry)");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use quorate_checker::entry::{Subject, no_flags};
 use quorate_models::catalogue::MODELS;
+use quorate_test_support::Text;
 
 use super::searches::interleaved;
 use super::{assert_refused, json_lines, models};
@@ -27,11 +28,10 @@ fn a_check_under_partial_synchrony_says_that_it_skipped_liveness_and_names_the_f
     let text = report(check, 0);
     assert!(text.ends_with("Liveness was not checked. Add --liveness to check it.\n"));
     let text = report(&format!("{check} --liveness"), 0);
-    assert!(
-        text.starts_with("--liveness falls back to the full search: --settles needs --stabilises")
-            && text.contains("\n--liveness adds --timers campaigns-asynchronous --ballots 0 "),
-        "{text}"
+    text.assert_starts_with(
+        "--liveness falls back to the full search: --settles needs --stabilises",
     );
+    text.assert_contains("\n--liveness adds --timers campaigns-asynchronous --ballots 0 ");
     assert!(text.contains("Liveness assumes fairness of:"), "{text}");
     assert!(text.ends_with("Liveness was checked.\n"), "{text}");
 }
@@ -40,10 +40,7 @@ fn a_check_under_partial_synchrony_says_that_it_skipped_liveness_and_names_the_f
 fn the_flag_keeps_the_unreliable_network_and_reports_the_most_timeouts_with_the_assumptions() {
     let check = "check raft --terms 1 --crashes 1 --liveness";
     let text = report(check, 0);
-    assert!(
-        text.starts_with("--liveness adds --settles true --symmetry true\n"),
-        "{text}"
-    );
+    text.assert_starts_with("--liveness adds --settles true --symmetry true\n");
     let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
     for part in [
         "network that delays, duplicates and reorders",

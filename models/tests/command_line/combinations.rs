@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use quorate_test_support::Text;
+
 use super::{assert_refused, code, json_lines, models};
 
 fn run(words: &str) -> std::process::Output {
@@ -37,13 +39,11 @@ fn the_deep_run_reports_cells_that_reach_the_limit_apart_and_passes() {
     let output = run(deep);
     let text = String::from_utf8_lossy(&output.stdout);
     assert_eq!(code(&output), 0, "{text}");
-    for part in [
+    text.assert_contains_all(&[
         "Matrix: ",
         "Not exhaustive: up to 3,000 states of",
         "every other search",
-    ] {
-        assert!(text.contains(part), "{text}");
-    }
+    ]);
     let lines = json_lines(&run(&format!("{deep} --format json")));
     let is_cell = |line: &&serde_json::Value| {
         line["instance"]

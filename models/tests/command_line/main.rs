@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::process::Output;
 
-use quorate_test_support::{Running, command_of, json_rows, output_with_input, words};
+use quorate_test_support::{Running, Text, command_of, json_rows, output_with_input, words};
 use serde_json::Value;
 
 mod actors;
@@ -32,6 +32,14 @@ fn code(output: &Output) -> i32 {
     output.status.code().expect("the checker exits by itself")
 }
 
+/// Runs the checker, and asserts its exit status.
+#[track_caller]
+fn exits_with(status: i32, arguments: &[&str]) -> Output {
+    let output = models(arguments);
+    assert_eq!(code(&output), status, "{output:?}");
+    output
+}
+
 fn json_lines(output: &Output) -> Vec<Value> {
     json_rows(&output.stdout)
 }
@@ -50,8 +58,7 @@ const SMALL: [&str; 4] = ["check", "two-phase-commit", "--instance", "small"];
 
 #[test]
 fn a_check_reports_one_json_object_with_all_its_fields() {
-    let output = models(&[&SMALL[..], &["--format", "json"]].concat());
-    assert_eq!(code(&output), 0);
+    let output = exits_with(0, &[&SMALL[..], &["--format", "json"]].concat());
     let [report] = &json_lines(&output)[..] else {
         panic!("one line");
     };
@@ -100,16 +107,14 @@ fn a_mutants_report_is_a_run_that_a_person_can_read_and_says_where_to_see_it() {
         "own-abort-not-forced",
     ]);
     let text = String::from_utf8_lossy(&output.stdout);
-    for part in [
+    text.assert_contains_all(&[
         "participant 2 crashes",
         "loses Aborted(t1.1), which was not yet durable",
         "Final state:",
         "coordinator    epoch 1",
         "cargo models explore two-phase-commit --mutant own-abort-not-forced",
         "http://127.0.0.1:3000/?model=two-phase-commit&mutant=own-abort-not-forced#/steps/0/",
-    ] {
-        assert!(text.contains(part), "{part}: {text}");
-    }
+    ]);
 }
 
 #[test]
@@ -133,9 +138,7 @@ fn a_model_checked_without_an_instance_reports_what_a_decision_costs_an_object_f
     }
     let verbose = models(&[&check[..], &["--verbose"]].concat());
     let text = String::from_utf8_lossy(&verbose.stdout);
-    for part in ["Cost of one decision", "between nodes", "message delays"] {
-        assert!(text.contains(part), "{part}: {text}");
-    }
+    text.assert_contains_all(&["Cost of one decision", "between nodes", "message delays"]);
 }
 
 #[test]
@@ -183,8 +186,7 @@ fn assumptions_about_time_are_flags_and_parameters() {
         (&["--timers", "accurate"][..], "accurate", false),
         (&["--stabilises"], "asynchronous", true),
     ] {
-        let output = models(&[&SMALL[..], flags, &["--format", "json"]].concat());
-        assert_eq!(code(&output), 0);
+        let output = exits_with(0, &[&SMALL[..], flags, &["--format", "json"]].concat());
         let parameters = &json_lines(&output)[0]["parameters"];
         assert_eq!(parameters["timers"], timers);
         assert_eq!(parameters["stabilises"], stabilises);
@@ -224,8 +226,7 @@ fn stateright_engines_report_the_same_counts_and_leave_out_properties_of_steps()
     let ours = json_lines(&models(&[&SMALL[..], &["--format", "json"]].concat()));
     for engine in ["stateright-bfs", "stateright-dfs"] {
         let with = [&SMALL[..], &["--engine", engine, "--format", "json"]].concat();
-        let output = models(&with);
-        assert_eq!(code(&output), 0);
+        let output = exits_with(0, &with);
         let theirs = &json_lines(&output)[0];
         assert_eq!(theirs["states"]["unique"], ours[0]["states"]["unique"]);
         assert_eq!(
@@ -284,8 +285,7 @@ fn list_names_models_and_of_a_model_its_instances_and_mutants() {
             ["no-crash", "large", "in-doubt-aborts"],
         ),
     ] {
-        let output = models(arguments);
-        assert_eq!(code(&output), 0);
+        let output = exits_with(0, arguments);
         let text = String::from_utf8_lossy(&output.stdout);
         for name in names {
             assert!(text.contains(name), "{name}: {text}");
@@ -383,8 +383,7 @@ fn parameters_that_make_no_sense_are_refused_with_the_reason() {
 
 #[test]
 fn flags_without_an_instance_change_the_first_one_of_a_model_that_has_none_called_default() {
-    let output = models(&["check", "raft", "--terms", "1", "--format", "json"]);
-    assert_eq!(code(&output), 0);
+    let output = exits_with(0, &["check", "raft", "--terms", "1", "--format", "json"]);
     let report = &json_lines(&output)[0];
     let instance = report["instance"].as_str().expect("a name");
     assert!(instance.starts_with("replication "), "{report}");
@@ -431,10 +430,7 @@ fn explore_says_what_it_serves_and_where_and_serves_the_model_there() {
     let arguments = words("explore two-phase-commit --address 127.0.0.1:0");
     let mut explorer = Running::start_piped(command_of(PROGRAM, arguments));
     let named = explorer.line();
-    assert!(
-        named.starts_with("two-phase-commit, instance default;"),
-        "{named}"
-    );
+    named.assert_starts_with("two-phase-commit, instance default;");
     let stdout = explorer.child.stdout.take().expect("a pipe");
     let mut said = String::new();
     BufReader::new(stdout)
@@ -444,8 +440,7 @@ fn explore_says_what_it_serves_and_where_and_serves_the_model_there() {
         .trim()
         .trim_start_matches("http://")
         .trim_end_matches('/');
-    let answer = quorate_test_support::http::get(host, "/.status");
-    assert!(answer.contains("agreement (AC1)"), "{answer}");
+    quorate_test_support::http::get(host, "/.status").assert_contains("agreement (AC1)");
 }
 
 #[test]
@@ -455,10 +450,8 @@ fn draw_writes_a_run_as_a_picture_and_refuses_one_that_the_model_does_not_have()
     let to_file = ["0/0", "--svg", file.to_str().expect("text")];
     assert_eq!(code(&models(&[&draw[..], &to_file].concat())), 0);
     let picture = std::fs::read_to_string(&file).expect("a picture");
-    assert!(
-        picture.starts_with("<svg") && picture.contains("Begun(t1.1)"),
-        "{picture}"
-    );
+    picture.assert_starts_with("<svg");
+    picture.assert_contains("Begun(t1.1)");
     assert_refused(
         &[&draw[..], &["0/99"]].concat(),
         &["step 1 has no action 99"],
@@ -516,8 +509,7 @@ const ENDLESS: [&str; 16] = [
 
 #[test]
 fn a_search_out_of_time_is_not_exhausted_and_says_how_far_it_came() {
-    let output = models(&[&ENDLESS[..], &["--time", "1"]].concat());
-    assert_eq!(code(&output), 3);
+    let output = exits_with(3, &[&ENDLESS[..], &["--time", "1"]].concat());
     let report = json_lines(&output).remove(0);
     assert_eq!(report["exhausted"], false);
     assert_eq!(report["stopped"], "at the time limit");
@@ -536,8 +528,7 @@ fn a_search_out_of_time_is_not_exhausted_and_says_how_far_it_came() {
 #[test]
 fn a_claim_about_fair_runs_comes_with_its_fairness_and_a_run_that_goes_on_for_ever() {
     let check = ["check", "two-phase-commit", "--instance", "gone-for-good"];
-    let output = models(&[&check[..], &["--format", "json"]].concat());
-    assert_eq!(code(&output), 0);
+    let output = exits_with(0, &[&check[..], &["--format", "json"]].concat());
     let report = json_lines(&output).remove(0);
     let fairness = report["fairness"].as_array().expect("a list");
     assert!(
@@ -561,14 +552,12 @@ fn a_claim_about_fair_runs_comes_with_its_fairness_and_a_run_that_goes_on_for_ev
     );
     let text = models(&check);
     let text = String::from_utf8_lossy(&text.stdout);
-    for part in [
+    text.assert_contains_all(&[
         "assumes fairness of:\n  delivery",
         "(weak)",
         "stutters forever",
         "explore two-phase-commit",
-    ] {
-        assert!(text.contains(part), "{part:?} is in {text}");
-    }
+    ]);
 }
 
 /// Checks a history that is passed on standard input.
@@ -624,8 +613,7 @@ fn a_history_is_undecided_where_steps_do_not_suffice_and_refused_where_it_is_non
     assert_eq!(code(&undecided), 3, "{undecided:?}");
     let refused = history("{:process 0, :type :invoke, :f :read}\n[", &[]);
     assert_eq!(code(&refused), 2, "{refused:?}");
-    let said = String::from_utf8_lossy(&refused.stderr);
-    assert!(said.contains("-:2: the file ends before its ']'"), "{said}");
+    String::from_utf8_lossy(&refused.stderr).assert_contains("-:2: the file ends before its ']'");
     assert_refused(&["history", "/no/such/file"], &["/no/such/file"]);
     assert_refused(&["history"], &["FILE"]);
     assert_refused(

@@ -1,6 +1,6 @@
 //! Tests what a new user tries: the smallest sizes, conflicting flags, and long searches.
 
-use quorate_test_support::{Running, command_of, words};
+use quorate_test_support::{Running, Text, command_of, words};
 
 use super::searches::interleaved;
 use super::serving::Explorer;
@@ -16,10 +16,8 @@ fn a_reduction_that_has_nothing_to_remove_does_not_fail_a_check() {
         assert!(verdicts.any(|it| it["kind"] == "reduction" && it["vacuous"] == true));
     }
     let (_, text) = interleaved("check raft --servers 1");
-    assert!(
-        text.contains("Passed") && !text.contains("vacuous"),
-        "{text}"
-    );
+    text.assert_contains("Passed");
+    text.assert_lacks("vacuous");
 }
 
 #[test]
@@ -27,10 +25,7 @@ fn each_finished_instance_shows_its_verdict() {
     let output = models(&words("check sketches --stop-at-states 100"));
     let log = String::from_utf8(output.stderr).unwrap();
     assert!(log.contains(" sketches 2pc-empty: passed, "), "{log}");
-    assert!(
-        log.contains(" sketches paxos-accepted: UNDECIDED, "),
-        "{log}"
-    );
+    log.assert_contains(" sketches paxos-accepted: UNDECIDED, ");
 }
 
 /// Starts a search that is too large to finish, and returns the first line that reports a

@@ -1,5 +1,6 @@
 //! Tests random runs through the Explorer's API, mostly in free play (with the bounds lifted).
 
+use quorate_test_support::Text;
 use serde_json::Value;
 
 use super::serving::Explorer;
@@ -79,10 +80,8 @@ fn five_raft_servers_elect_a_leader_and_commit_commands() {
         let query = format!("model=raft&--servers=5&steps=150&seed={seed}");
         let free = play(&explorer, &format!("{query}&play=free"));
         let told = free.panel("application");
-        assert!(
-            told.contains("entry 6 (term 1)") && !told.contains("term 2"),
-            "{told}"
-        );
+        told.assert_contains("entry 6 (term 1)");
+        told.assert_lacks("term 2");
         assert!(free.halt.is_null() && free.offers("crash") && free.offers("partition"));
         let bounded = play(&explorer, &query);
         assert_eq!(bounded.halt, "idle");

@@ -4,6 +4,8 @@
 use std::path::Path;
 use std::process::Command;
 
+use quorate_test_support::Text;
+
 use crate::{PROGRAM, assert_refused, code, json_lines, models};
 
 #[test]
@@ -16,10 +18,7 @@ fn prove_says_that_z3_is_missing_and_a_refinement_check_does_not_need_it() {
     let refused = without_solver("prove");
     let said = String::from_utf8_lossy(&refused.stderr);
     assert_eq!(code(&refused), 2, "{said}");
-    assert!(
-        said.contains("z3") && said.contains("tools/install"),
-        "{said}"
-    );
+    said.assert_contains_all(&["z3", "tools/install"]);
     assert_eq!(
         code(&without_solver(
             "check paxos --instance refinement-flexible"

@@ -1,7 +1,7 @@
 //! Tests the kinds of search, and the order in which results are reported.
 
 use quorate_models::catalogue::MODELS;
-use quorate_test_support::{Running, command_of};
+use quorate_test_support::{Running, Text, command_of};
 
 use crate::PROGRAM;
 
@@ -37,19 +37,14 @@ fn a_model_is_summarised_before_the_next_one_is_reported() {
 #[test]
 fn a_report_names_subsumption_and_a_flag_turns_it_off() {
     let (status, text) = interleaved("check raft --terms 1");
-    assert!(
-        status == Some(0) && text.contains(" maximal states of "),
-        "{text}"
-    );
+    assert_eq!(status, Some(0), "{text}");
+    text.assert_contains(" maximal states of ");
     let (status, text) = interleaved("--search full check raft --terms 1");
     assert!(
         status == Some(0) && !text.contains("maximal") && !text.contains("symmetr"),
         "{text}"
     );
     let (_, text) = interleaved("--search subsumption check raft --terms 1 --network fifo");
-    assert!(
-        text.contains("instead of subsumption: it needs --network set"),
-        "{text}"
-    );
+    text.assert_contains("instead of subsumption: it needs --network set");
     assert_eq!(interleaved("--search merging simulate raft").0, Some(2));
 }

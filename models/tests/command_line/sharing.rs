@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use quorate_test_support::words;
+use quorate_test_support::{Text, words};
 use serde_json::{Value, json};
 
 use super::serving::Explorer;
@@ -109,10 +109,7 @@ fn a_cycle_that_renumbers_terms_or_ballots_is_described_and_is_no_loop() {
         assert_eq!(trace.get("loop"), None, "{arguments}");
         assert_eq!(trace["#meta"]["cycle"], "renamed");
         assert_eq!(trace["#meta"]["cycle-start"], start);
-        assert!(
-            said.contains("The run is infinite, but the trace has no loop"),
-            "{said}"
-        );
+        said.assert_contains("The run is infinite, but the trace has no loop");
         assert!(
             trace["#meta"]
                 .as_object()

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use quorate_test_support::{Running, command_of};
+use quorate_test_support::{Running, Text, command_of};
 
 use super::PROGRAM;
 use super::searches::interleaved;
@@ -51,10 +51,8 @@ fn ctrl_c_skips_the_remaining_instances_and_mutants_and_writes_no_website() {
 #[test]
 fn the_time_limit_stops_a_search_of_stateright() {
     let (status, text) = interleaved("check 2pc --participants 8 --engine stateright-bfs --time 1");
-    assert!(
-        status == Some(3) && text.contains("stopped at the time limit"),
-        "{text}"
-    );
+    assert_eq!(status, Some(3), "{text}");
+    text.assert_contains("stopped at the time limit");
 }
 
 #[cfg(target_os = "linux")]

@@ -6,10 +6,8 @@ use std::path::PathBuf;
 use quorate::protocol::ProcessId;
 use thiserror::Error;
 
-use crate::runtime;
-use crate::storage;
-use crate::tls;
 use crate::transport::{self, Address, CallError, NotAnAddress};
+use crate::{runtime, storage, tls};
 
 /// An error in configuring a deployment, running a node, or sending a request.
 #[derive(Debug, Error)]

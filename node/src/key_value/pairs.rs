@@ -10,8 +10,7 @@ use smallvec::SmallVec;
 
 use super::page::{FREED_AT_ONCE_MAX, Page, Pages};
 use super::{Command, Query, Reply};
-use crate::environment::Tunable;
-use crate::environment::drop_in_background;
+use crate::environment::{Tunable, drop_in_background};
 use quorate::raft::StateMachine;
 
 /// The target size of a snapshot chunk or a range reply, in bytes. The last page or pair that is

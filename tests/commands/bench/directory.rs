@@ -3,15 +3,14 @@
 use std::fs;
 use std::os::unix::process::ExitStatusExt;
 
-use quorate_test_support::{Running, quorate};
+use quorate_test_support::{Running, Text, quorate};
 use rustix::process::Signal;
 
 use super::Site;
 
 /// A benchmark that is measuring, and goes on for long.
 fn endless(site: &Site, flags: &str, progress: &str) -> Running {
-    let mut bench = Running::start(site.command(&format!("{flags} --seconds 19")));
-    bench.says(progress);
+    let mut bench = Running::start_until(site.command(&format!("{flags} --seconds 19")), progress);
     bench
 }
 
@@ -51,8 +50,7 @@ fn every_experiment_removes_its_directory_when_it_is_terminated() {
         command
             .args(experiment.split(' '))
             .current_dir(site.path(""));
-        let mut bench = Running::start(command);
-        bench.says("measuring");
+        let mut bench = Running::start_until(command, "measuring");
         assert_interrupted(&site, bench, Signal::TERM);
     }
 }
@@ -69,9 +67,6 @@ fn the_leftovers_of_a_killed_benchmark_are_removed_unless_the_user_has_added_a_f
     fs::remove_file(own).expect("the file is still there");
 
     let (_, errors) = site.run("--nodes 1");
-    assert!(
-        errors.contains("an earlier benchmark left behind"),
-        "{errors}"
-    );
+    errors.assert_contains("an earlier benchmark left behind");
     assert!(!site.path("quorate-bench").exists());
 }

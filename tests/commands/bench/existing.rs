@@ -1,6 +1,6 @@
 //! Benchmarks of a cluster that already runs.
 
-use quorate_test_support::{Cluster, Running, eventually};
+use quorate_test_support::{Cluster, Running, Text, eventually};
 use rustix::process::Signal;
 
 use super::{Site, number};
@@ -65,10 +65,7 @@ fn a_benchmark_fails_if_a_read_returns_another_value_than_it_has_written() {
     cluster.prints(0, ["put", &key, "other"]);
     let (status, errors) = bench.ends();
     assert_eq!(status.code(), Some(1), "{errors}");
-    assert!(
-        errors.contains(&format!("a read of {key} returned a value that")),
-        "{errors}"
-    );
+    errors.assert_contains(&format!("a read of {key} returned a value that"));
     running.stop();
 }
 

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use quorate_test_support::Text;
 use serde_json::{Value, json};
 
 use super::{Site, json_lines, number};
@@ -34,14 +35,8 @@ fn a_run_is_compared_with_a_saved_baseline_and_warns_of_other_conditions() {
     let [workload, machine] = Vec::from_iter(warnings)[..] else {
         panic!("{errors}");
     };
-    assert!(
-        workload.contains("value size: 256 bytes then, 8 bytes now"),
-        "{workload}"
-    );
-    assert!(
-        machine.contains("machine differs in cores: 999 then"),
-        "{machine}"
-    );
+    workload.assert_contains("value size: 256 bytes then, 8 bytes now");
+    machine.assert_contains("machine differs in cores: 999 then");
 }
 
 #[test]
@@ -63,16 +58,14 @@ fn a_report_is_one_page_with_the_plots_the_machine_and_the_escaped_command() {
     let site = Site::new();
     site.run("--nodes 1 --report page.html --directory <script>&");
     let page = fs::read_to_string(site.path("page.html")).unwrap();
-    for part in [
+    page.assert_contains_all(&[
         "--directory '&lt;script&gt;&amp;'</pre>",
         "<td>Raft</td><td>put</td>",
         "<span>Raft get</span>",
         "<polyline",
         "<dt>cores</dt>",
         "<dt>sync time</dt>",
-    ] {
-        assert!(page.contains(part), "{part}: {page}");
-    }
+    ]);
     let (_, bar) = page.split_once(";background:").unwrap();
     assert!(
         page.contains(&format!("stroke=\"{}\"", &bar[..7])),

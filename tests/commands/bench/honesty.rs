@@ -8,6 +8,7 @@ use std::{fs, future, io, thread};
 
 use quorate_command::load::{Load, Pacing, Sample, disagree, is_stall};
 use quorate_node::transport::Address;
+use quorate_test_support::Text;
 
 use super::{Site, json_lines};
 
@@ -115,10 +116,7 @@ fn every_get_of_one_client_finds_its_key() {
 fn of_very_many_large_values_only_some_are_written_first_and_read() {
     let flags = "--protocol primary-backup --keys 1000000000 --value-bytes 1000000";
     let (_, errors) = Site::new().run(flags);
-    assert!(
-        errors.contains("only the first 67 of 1000000000 keys"),
-        "{errors}"
-    );
+    errors.assert_contains("only the first 67 of 1000000000 keys");
 }
 
 #[test]

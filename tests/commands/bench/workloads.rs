@@ -5,6 +5,7 @@ use std::time::Duration;
 use std::{fs, io};
 
 use quorate_command::load::{Load, Measured, Pacing};
+use quorate_test_support::Text;
 
 use super::{Site, json_lines, number};
 
@@ -49,10 +50,7 @@ async fn an_open_loop_counts_the_time_that_an_operation_waits_for_a_client() {
 #[ignore = "slow: .ci/nightly runs it"]
 fn a_rate_that_the_cluster_cannot_reach_causes_a_warning() {
     let (_, errors) = Site::new().run("--nodes 1 --rate 1000000000");
-    assert!(
-        errors.contains("warning: Raft put with --clients 1 reached only"),
-        "{errors}"
-    );
+    errors.assert_contains("warning: Raft put with --clients 1 reached only");
 }
 
 #[test]

@@ -8,6 +8,7 @@ use quorate_checker::{Answer, FingerprintBits, Options, Strength};
 
 use super::brute_force::answer;
 use super::graph::{Edge, Graph, Kind};
+use crate::setters::OptionsSetters;
 
 /// Few graphs need strong fairness, so very many are drawn: a strategy of proptest would take most of the time.
 fn graph(random: &mut Rng) -> Graph {
@@ -101,10 +102,7 @@ fn verdicts_are_those_of_an_enumeration_of_all_sets_of_states() {
         if !tally.takes(&graph, expected, answer(&weakened) != expected) {
             continue;
         }
-        let one = Options {
-            threads: 1,
-            ..Options::default()
-        };
+        let one = Options::default().with_threads(1);
         let exploration = graph.explore(&one);
         let verdict = &exploration.verdicts[0];
         assert_eq!(verdict.answer, expected, "{graph:#?}");
@@ -114,11 +112,9 @@ fn verdicts_are_those_of_an_enumeration_of_all_sets_of_states() {
                 false => tally.end_in_a_cycle += 1,
             }
         }
-        let more = Options {
-            threads: 2,
-            fingerprint_bits: FingerprintBits::Bits128,
-            ..Options::default()
-        };
+        let more = Options::default()
+            .with_threads(2)
+            .with_fingerprint_bits(FingerprintBits::Bits128);
         let again = graph.explore(&more);
         assert_eq!(again.verdicts[0].answer, expected, "{graph:#?}");
     }

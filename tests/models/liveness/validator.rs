@@ -1,6 +1,7 @@
 //! The validator says no to whatever is not a counterexample.
 
 use quorate_checker::{Answer, Condition, Options, Property, Run, validate};
+use quorate_test_support::Text;
 
 use super::graph::{Edge, Graph, Kind};
 
@@ -93,8 +94,7 @@ fn a_goal_after_its_trigger_refutes_nothing() {
         ..graph().claiming(Kind::LeadsTo(1))
     };
     let to_the_goal = [0, 1, 3];
-    let refused = refusal(&triggered(&[0, 1]), &to_the_goal, Some(2));
-    assert!(refused.contains("satisfies the property"));
+    refusal(&triggered(&[0, 1]), &to_the_goal, Some(2)).assert_contains("satisfies the property");
     // A dead end that nothing has triggered.
     assert!(refusal(&triggered(&[1]), &[0, 4], Some(1)).contains("satisfies the property"));
     let graph = triggered(&[0]);

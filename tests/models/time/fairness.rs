@@ -15,6 +15,7 @@ use super::town::{
     ALL, Campaigned, Citizen, Heard, Mayor, TheAction, TheState, TheSystem, Timer, Town, ZERO,
     harsh, steps, system,
 };
+use crate::setters::EnvironmentSetters;
 
 /// Whether all are up and have heard of it in the end, on every fair run.
 fn news_spread<P>(
@@ -54,10 +55,7 @@ where
 #[test]
 fn with_every_assumption_of_fairness_all_hear_of_it_and_without_any_one_they_need_not() {
     for network in [NetworkKind::Set, NetworkKind::Bag, NetworkKind::Fifo] {
-        let environment = Environment {
-            network,
-            ..harsh(Timers::Asynchronous, false)
-        };
+        let environment = harsh(Timers::Asynchronous, false).with_network(network);
         let all = [
             TheSystem::deliveries(),
             TheSystem::timers(),

@@ -5,23 +5,23 @@ use std::collections::BTreeSet;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_checker::{Answer, Condition, Fairness, Options, Property};
 use quorate_models::system::{Action, Disk, Environment, NetworkKind, Timers, cuts, explore};
+use quorate_test_support::Text;
 use stateright::Model;
 
 use super::town::{
     ALL, Message, ONE, OnStep, TWO, TheAction, TheState, TheSystem, Timer, ZERO,
     always_and_sometimes, explored, is_at_rest, letter, steps, system,
 };
+use crate::setters::EnvironmentSetters;
 
 const NETWORKS: [NetworkKind; 3] = [NetworkKind::Set, NetworkKind::Bag, NetworkKind::Fifo];
 
 /// The network parts, and nothing else fails.
 fn parting(timers: Timers) -> Environment {
-    Environment {
-        network: NetworkKind::Bag,
-        partitions: 1,
-        timers,
-        ..Environment::default()
-    }
+    Environment::default()
+        .with_network(NetworkKind::Bag)
+        .with_partitions(1)
+        .with_timers(timers)
 }
 
 fn set(processes: &[ProcessId]) -> ProcessSet {
@@ -75,10 +75,7 @@ fn named(actions: &[TheAction]) -> BTreeSet<String> {
 fn what_is_in_flight_when_the_network_parts_and_what_is_sent_later_waits_at_the_cut_until_it_heals()
 {
     for network in NETWORKS {
-        let environment = Environment {
-            network,
-            ..parting(Timers::Never)
-        };
+        let environment = parting(Timers::Never).with_network(network);
         let system = system(&[], environment);
         // A set keeps what was delivered, so something may always arrive again.
         let again = |action| match network {
@@ -120,11 +117,9 @@ fn a_message_crosses_only_where_there_is_no_cut_and_a_cut_may_lose_it() {
         _ => false,
     };
     for network in NETWORKS {
-        let environment = Environment {
-            network,
-            drops: 1,
-            ..parting(Timers::Asynchronous)
-        };
+        let environment = parting(Timers::Asynchronous)
+            .with_network(network)
+            .with_drops(1);
         let system = system(&[], environment);
         let holds = always_and_sometimes(&system, stays_apart, is_lost_there);
         assert_eq!(holds, (true, true), "{network:?}");
@@ -134,10 +129,7 @@ fn a_message_crosses_only_where_there_is_no_cut_and_a_cut_may_lose_it() {
 #[test]
 fn each_cut_is_made_in_one_form_and_there_are_no_more_than_the_budget() {
     for partitions in 0..=2 {
-        let environment = Environment {
-            partitions,
-            ..parting(Timers::Never)
-        };
+        let environment = parting(Timers::Never).with_partitions(partitions);
         let system = system(&[], environment);
         let (mut cuts, mut counts) = (BTreeSet::new(), BTreeSet::new());
         for (state, action, next) in steps(&system) {
@@ -167,11 +159,9 @@ fn a_cut_that_does_not_heal_stays_and_one_that_does_may_be_made_again() {
     let comes_again: OnStep =
         |_, state, action, _| state.partitions == 1 && matches!(action, Action::Partition(_));
     let with = |partitions, heals| {
-        let environment = Environment {
-            partitions,
-            heals,
-            ..parting(Timers::Asynchronous)
-        };
+        let environment = parting(Timers::Asynchronous)
+            .with_partitions(partitions)
+            .with_heals(heals);
         always_and_sometimes(&system(&[], environment), stays, comes_again)
     };
     assert_eq!(with(1, false), (true, false));
@@ -181,10 +171,7 @@ fn a_cut_that_does_not_heal_stays_and_one_that_does_may_be_made_again() {
 
 #[test]
 fn when_the_system_has_stabilised_there_is_no_cut_and_none_is_made() {
-    let environment = Environment {
-        stabilises: true,
-        ..parting(Timers::Asynchronous)
-    };
+    let environment = parting(Timers::Asynchronous).with_stabilises(true);
     let system = system(&[ZERO], environment);
     let is_whole: fn(&TheSystem, &TheState) -> bool =
         |_, state| !state.stable || state.cut.is_empty();
@@ -216,10 +203,7 @@ fn an_accurate_timer_suspects_who_is_across_the_cut_and_not_who_is_on_the_same_s
         let actions = offered(system, state).into_iter();
         actions.filter_map(suspicion).collect()
     };
-    let environment = Environment {
-        crashes: 1,
-        ..parting(Timers::Accurate)
-    };
+    let environment = parting(Timers::Accurate).with_crashes(1);
     let system = system(&ALL, environment);
     assert!(suspicions(&system, &after(&system, &[])).is_empty());
     let cut = Action::Partition(set(&[ONE, TWO]));
@@ -249,12 +233,10 @@ fn quiescence_does_not_wait_for_what_is_across_the_cut_and_waits_for_all_else() 
     };
     for network in NETWORKS {
         let with = |timers, partitions| {
-            let environment = Environment {
-                network,
-                disk: Disk::Buffered,
-                partitions,
-                ..parting(timers)
-            };
+            let environment = parting(timers)
+                .with_network(network)
+                .with_disk(Disk::Buffered)
+                .with_partitions(partitions);
             always_and_sometimes(
                 &system(&[ZERO], environment),
                 fires_at_rest,
@@ -280,10 +262,7 @@ fn news_spread(heals: bool, fairness: &[Fairness<TheSystem>]) -> bool {
             },
         ),
     );
-    let environment = Environment {
-        heals,
-        ..parting(Timers::Asynchronous)
-    };
+    let environment = parting(Timers::Asynchronous).with_heals(heals);
     let system = system(&[], environment);
     let exploration = explore(&system, &[everybody], fairness, &Options::default());
     assert!(exploration.exhausted());
@@ -329,10 +308,7 @@ fn a_state_shows_its_cut_while_there_is_one() {
     let cut = Action::Partition(set(&[ONE, TWO]));
     let parted = format!("{:?}", after(&system, &[cut]));
     let healed = format!("{:?}", after(&system, &[cut, Action::Heal]));
-    assert!(
-        parted.contains("1 partitions\npartition: 0 | 1, 2"),
-        "{parted}"
-    );
+    parted.assert_contains("1 partitions\npartition: 0 | 1, 2");
     assert!(healed.contains("1 partitions"), "{healed}");
     assert!(!healed.contains("partition:"), "{healed}");
 }

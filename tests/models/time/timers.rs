@@ -12,6 +12,7 @@ use super::town::{
     ALL, Citizen, Mayor, ONE, OnStep, TWO, TheState, TheSystem, Timer, Town, ZERO,
     always_and_sometimes, explored, harsh, is_at_rest, is_up, steps, system,
 };
+use crate::setters::EnvironmentSetters;
 
 #[test]
 fn an_accurate_timer_fires_only_when_no_delivery_and_no_flush_would_change_anything() {
@@ -22,10 +23,7 @@ fn an_accurate_timer_fires_only_when_no_delivery_and_no_flush_would_change_anyth
         |_, _, action, _| matches!(action, Action::Timeout(_, timer) if **timer == Timer::Resend);
     for network in [NetworkKind::Set, NetworkKind::Bag, NetworkKind::Fifo] {
         let with = |timers| {
-            let environment = Environment {
-                network,
-                ..harsh(timers, false)
-            };
+            let environment = harsh(timers, false).with_network(network);
             always_and_sometimes(&system(&[ZERO, ONE], environment), fires_at_rest, resends)
         };
         assert_eq!(with(Timers::Accurate), (true, true), "{network:?}");
@@ -111,10 +109,7 @@ fn a_campaign_that_changes_nothing_else_passes_the_turn_on() {
         effects: Some(silently),
         ..Mutated::of(Town::of(&ALL))
     };
-    let environment = Environment {
-        timers: Timers::Accurate,
-        ..Environment::default()
-    };
+    let environment = Environment::default().with_timers(Timers::Accurate);
     let system = System::new(town, Mayor, environment);
     let mut state = system.init_states().remove(0);
     let mut turns = Vec::new();

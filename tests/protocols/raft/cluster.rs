@@ -10,6 +10,7 @@ use quorate::raft::{
 
 use super::transcript::Transcript;
 use crate::observed::{Observed, Observer};
+use crate::setters::LimitsSetters;
 
 pub type Effect = protocol::Effect<Observer<Raft<Register>>>;
 pub type Envelope = quorate::cluster::Envelope<Message>;
@@ -142,6 +143,34 @@ pub fn appended(term: Term, matched: u64) -> Message {
     }
 }
 
+pub fn not_appended(term: Term, rejected: Index, conflict: Option<Term>, first: Index) -> Message {
+    Message::NotAppended {
+        term,
+        rejected,
+        conflict,
+        first,
+        round: 0,
+    }
+}
+
+pub fn request_vote(term: Term, last: Position) -> Message {
+    Message::RequestVote { term, last }
+}
+
+/// The response of a follower that expects chunk `next` of the snapshot that ends at `last`.
+pub fn received_up_to(term: Term, last: Position, next: u64) -> Message {
+    Message::Received {
+        term,
+        last,
+        next,
+        round: 0,
+    }
+}
+
+pub fn commit_notice(term: Term, last: Position, commit: Index) -> Message {
+    Message::Commit { term, last, commit }
+}
+
 impl Cluster {
     /// So many servers by the published rules, all up, with empty disks.
     pub fn new(servers: usize) -> Self {
@@ -166,8 +195,7 @@ impl Cluster {
 
     pub fn led_with(servers: usize, limits: Limits) -> Self {
         let mut cluster = Self::with_limits(servers, limits);
-        cluster.elect(ONE);
-        cluster.settle();
+        cluster.elect_and_settle(ONE);
         cluster
     }
 
@@ -391,11 +419,51 @@ impl Cluster {
         self.campaign(me);
         for other in self.ids() {
             if other != me && self.is_up(other) {
-                self.deliver(me, other);
-                self.deliver(other, me);
+                self.round_trip(me, other);
             }
         }
         assert!(self.leads(me), "{:?}", self.state(me));
+    }
+
+    pub fn campaign_and_settle(&mut self, me: ProcessId) {
+        self.campaign(me);
+        self.settle();
+    }
+
+    /// Campaigns, and delivers only the messages between `servers`.
+    pub fn campaign_among(&mut self, me: ProcessId, servers: &[ProcessId]) {
+        self.campaign(me);
+        self.settle_among(servers);
+    }
+
+    pub fn elect_and_settle(&mut self, me: ProcessId) {
+        self.elect(me);
+        self.settle();
+    }
+
+    pub fn beat_and_settle(&mut self, me: ProcessId) {
+        self.beat(me);
+        self.settle();
+    }
+
+    pub fn propose_and_settle(
+        &mut self,
+        me: ProcessId,
+        proposals: impl IntoIterator<Item = Proposal<u8>>,
+    ) {
+        self.propose(me, proposals);
+        self.settle();
+    }
+
+    /// Delivers the oldest message from `from` to `to`, and then the oldest in the other direction.
+    pub fn round_trip(&mut self, from: ProcessId, to: ProcessId) {
+        self.deliver(from, to);
+        self.deliver(to, from);
+    }
+
+    /// Begins a part of the transcript.
+    pub fn part(&mut self, title: &str) {
+        self.transcript.part(title);
     }
 
     /// The one message in flight from one to another, taken out.
@@ -410,10 +478,7 @@ impl Cluster {
 
 /// Limits under which a log keeps nothing that a snapshot covers, so that a follower that lacks it is sent the snapshot.
 pub fn without_tail() -> Limits {
-    Limits {
-        tail_bytes_max: 0,
-        ..Limits::default()
-    }
+    Limits::default().with_tail_bytes_max(0)
 }
 
 /// A server's name for people.

@@ -4,6 +4,7 @@ use quorate::raft::{ENTRY_BYTES, Entries, Limits, Raft, Refusal, Register, Sendi
 use quorate_protocol_tests::Sum;
 
 use super::cluster::{Cluster, Message, ONE, Output, Request, THREE, TWO, command, told};
+use crate::setters::LimitsSetters;
 
 /// How many entries are in each message in flight from the leader to server 2.
 fn sizes(cluster: &Cluster) -> Vec<usize> {
@@ -24,10 +25,7 @@ fn a_message_takes_so_many_bytes_of_entries_and_at_least_one_entry() {
         (2, 2 * ENTRY_BYTES),
         (5, 5 * ENTRY_BYTES + 1),
     ] {
-        let limits = Limits {
-            message_bytes_max: bytes_max,
-            ..Limits::default()
-        };
+        let limits = Limits::default().with_message_bytes_max(bytes_max);
         let mut cluster = Cluster::led_with(3, limits);
         cluster.propose(ONE, (1..=5).map(command));
         let sizes = sizes(&cluster);
@@ -61,17 +59,13 @@ fn a_heartbeat_has_no_entries_though_a_follower_lacks_all() {
 
 #[test]
 fn no_more_messages_with_entries_are_ahead_of_answers_than_the_limit() {
-    let limits = Limits {
-        in_flight_messages_max: 2,
-        ..Limits::default()
-    };
+    let limits = Limits::default().with_in_flight_messages_max(2);
     let mut cluster = Cluster::led_with(3, limits);
     for number in 1..=5 {
         cluster.propose(ONE, [command(number)]);
     }
     assert_eq!(sizes(&cluster), [1, 1]);
-    cluster.deliver(ONE, TWO);
-    cluster.deliver(TWO, ONE);
+    cluster.round_trip(ONE, TWO);
     // One is answered, and all that waits fits in the next.
     let Sending::Pipeline { in_flight } = &cluster.leader(ONE).progress[TWO].sending else {
         panic!("a pipeline");
@@ -84,11 +78,9 @@ fn no_more_messages_with_entries_are_ahead_of_answers_than_the_limit() {
 
 #[test]
 fn no_more_bytes_are_ahead_of_answers_than_the_limit_and_one_message() {
-    let limits = Limits {
-        message_bytes_max: 2 * ENTRY_BYTES,
-        in_flight_bytes_max: 3 * ENTRY_BYTES,
-        ..Limits::default()
-    };
+    let limits = Limits::default()
+        .with_message_bytes_max(2 * ENTRY_BYTES)
+        .with_in_flight_bytes_max(3 * ENTRY_BYTES);
     let mut cluster = Cluster::led_with(3, limits);
     cluster.propose(ONE, (1..=9).map(command));
     assert_eq!(sizes(&cluster), [2, 2]);
@@ -98,10 +90,7 @@ fn no_more_bytes_are_ahead_of_answers_than_the_limit_and_one_message() {
 
 #[test]
 fn heartbeats_are_sent_though_nothing_else_may_be() {
-    let limits = Limits {
-        in_flight_messages_max: 1,
-        ..Limits::default()
-    };
+    let limits = Limits::default().with_in_flight_messages_max(1);
     let mut cluster = Cluster::led_with(3, limits);
     cluster.propose(ONE, [command(1)]);
     cluster.propose(ONE, [command(2)]);
@@ -117,17 +106,13 @@ fn heartbeats_are_sent_though_nothing_else_may_be() {
 
 #[test]
 fn a_limit_that_a_message_lost_has_used_up_is_free_again_when_that_is_known() {
-    let limits = Limits {
-        in_flight_messages_max: 1,
-        ..Limits::default()
-    };
+    let limits = Limits::default().with_in_flight_messages_max(1);
     let mut cluster = Cluster::led_with(3, limits);
     cluster.propose(ONE, [command(1)]);
     cluster.lose_all();
     cluster.propose(ONE, [command(2)]);
     assert_eq!(cluster.in_flight, []);
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
     for server in [ONE, TWO, THREE] {
         assert_eq!(cluster.applied(server), [1, 2]);
     }
@@ -135,10 +120,7 @@ fn a_limit_that_a_message_lost_has_used_up_is_free_again_when_that_is_known() {
 
 #[test]
 fn a_leader_takes_no_more_entries_beyond_the_committed_than_the_limit() {
-    let limits = Limits {
-        uncommitted_max: 3,
-        ..Limits::default()
-    };
+    let limits = Limits::default().with_uncommitted_max(3);
     let mut cluster = Cluster::led_with(3, limits);
     let refused = |cluster: &mut Cluster, count: u8| {
         let entries: Vec<_> = (1..=count).map(command).collect();
@@ -165,10 +147,7 @@ fn a_leader_takes_no_more_entries_beyond_the_committed_than_the_limit() {
 
 #[test]
 fn a_leader_takes_no_more_entries_while_the_uncommitted_have_as_many_bytes_as_the_limit() {
-    let limits = Limits {
-        uncommitted_bytes_max: 2 * ENTRY_BYTES,
-        ..Limits::default()
-    };
+    let limits = Limits::default().with_uncommitted_bytes_max(2 * ENTRY_BYTES);
     let mut cluster = Cluster::led_with(3, limits);
     let mut is_refused = |settles: bool| {
         if settles {
@@ -187,30 +166,12 @@ fn a_leader_takes_no_more_entries_while_the_uncommitted_have_as_many_bytes_as_th
 fn a_limit_under_which_nothing_could_happen_is_refused() {
     let limits = Limits::default;
     let refused = [
-        Limits {
-            in_flight_messages_max: 0,
-            ..limits()
-        },
-        Limits {
-            in_flight_bytes_max: 0,
-            ..limits()
-        },
-        Limits {
-            reads_max: 0,
-            ..limits()
-        },
-        Limits {
-            uncommitted_max: 0,
-            ..limits()
-        },
-        Limits {
-            uncommitted_bytes_max: 0,
-            ..limits()
-        },
-        Limits {
-            sessions_max: 0,
-            ..limits()
-        },
+        limits().with_in_flight_messages_max(0),
+        limits().with_in_flight_bytes_max(0),
+        limits().with_reads_max(0),
+        limits().with_uncommitted_max(0),
+        limits().with_uncommitted_bytes_max(0),
+        limits().with_sessions_max(0),
     ];
     for limits in refused {
         let error = Raft::<Register>::new(3, limits).expect_err("it would do nothing");

@@ -4,8 +4,8 @@ use quorate::protocol::{Input, NUMBER_MAX, ProcessId};
 use quorate::raft::{Chunk, Register, Sending, Sessions};
 
 use super::cluster::{
-    Cluster, Message, ONE, Output, THREE, TWO, append, appended, command, disk, position, sent,
-    told,
+    Cluster, Message, ONE, Output, THREE, TWO, append, appended, command, disk, not_appended,
+    position, received_up_to, request_vote, sent, told,
 };
 
 /// A chunk from the leader of term 9.
@@ -33,10 +33,7 @@ fn nothing_counts_that_a_stranger_says_nor_what_a_server_seems_to_say_to_itself(
         let before = cluster.state(ONE).clone();
         for term in [1, 2] {
             for message in [
-                Message::RequestVote {
-                    term,
-                    last: position(9, 9),
-                },
+                request_vote(term, position(9, 9)),
                 append(term, (0, 0), &[2], 9),
                 appended(term, 1),
             ] {
@@ -65,12 +62,7 @@ fn a_snapshot_that_is_none_is_reported_and_asked_for_again_and_nothing_changes()
         let effects = cluster.receive(TWO, ONE, install(1, 2, second));
         let last = position(8, 40);
         assert_eq!(told(&effects), [Output::Malformed { last }]);
-        let again = Message::Received {
-            term: 9,
-            last,
-            next: 0,
-            round: 0,
-        };
+        let again = received_up_to(9, last, 0);
         assert_eq!(sent(&effects), [(TWO, again)]);
         let after = cluster.state(ONE);
         assert_eq!((&after.log, &after.applied), (&before.log, &before.applied));
@@ -95,13 +87,7 @@ fn a_rejection_of_what_was_never_sent_or_is_known_to_be_there_changes_nothing() 
         for (conflict, first) in [(None, 0), (Some(7), NUMBER_MAX), (Some(1), 1)] {
             let mut cluster = Cluster::led(3);
             let before = cluster.state(ONE).clone();
-            let message = Message::NotAppended {
-                term: 1,
-                rejected,
-                conflict,
-                first,
-                round: 0,
-            };
+            let message = not_appended(1, rejected, conflict, first);
             assert_eq!(cluster.receive(TWO, ONE, message), [], "{rejected}");
             assert_eq!(*cluster.state(ONE), before);
         }
@@ -114,13 +100,7 @@ fn a_rejection_tells_a_leader_nothing_that_is_not_below_what_was_rejected() {
         let mut cluster = Cluster::on(vec![disk(1, &[1, 1, 1]); 3]);
         cluster.elect(ONE);
         cluster.lose_all();
-        let message = Message::NotAppended {
-            term: 2,
-            rejected: 3,
-            conflict,
-            first,
-            round: 0,
-        };
+        let message = not_appended(2, 3, conflict, first);
         let effects = cluster.receive(TWO, ONE, message);
         assert_eq!(sent(&effects).len(), 1);
         let progress = &cluster.leader(ONE).progress[TWO];
@@ -145,16 +125,10 @@ fn a_round_that_was_never_asked_confirms_no_later_read() {
 #[test]
 fn who_is_sent_no_snapshot_asks_for_its_chunks_in_vain() {
     let mut cluster = Cluster::led(3);
-    cluster.propose(ONE, [command(1)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(1)]);
     cluster.compact(ONE);
     let before = cluster.state(ONE).clone();
-    let received = Message::Received {
-        term: 1,
-        last: position(1, 2),
-        next: 1,
-        round: 0,
-    };
+    let received = received_up_to(1, position(1, 2), 1);
     assert_eq!(cluster.receive(THREE, ONE, received), []);
     assert_eq!(*cluster.state(ONE), before);
 }
@@ -163,21 +137,14 @@ fn who_is_sent_no_snapshot_asks_for_its_chunks_in_vain() {
 fn chunks_that_are_not_there_and_of_other_snapshots_are_not_sent() {
     let mut cluster = Cluster::led(3);
     cluster.crash(THREE);
-    cluster.propose(ONE, [command(1)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(1)]);
     cluster.compact(ONE);
     cluster.start(THREE);
     cluster.beat(ONE);
-    cluster.deliver(ONE, THREE);
-    cluster.deliver(THREE, ONE);
+    cluster.round_trip(ONE, THREE);
     let before = cluster.state(ONE).clone();
     for (last, next) in [((1, 2), 2), ((1, 2), NUMBER_MAX), ((1, 1), 1), ((9, 9), 0)] {
-        let received = Message::Received {
-            term: 1,
-            last: position(last.0, last.1),
-            next,
-            round: 0,
-        };
+        let received = received_up_to(1, position(last.0, last.1), next);
         assert_eq!(cluster.receive(THREE, ONE, received), []);
         assert_eq!(*cluster.state(ONE), before);
     }

@@ -2,21 +2,17 @@
 
 use quorate::raft::{Chunk, Entries, Role, Sessions, Term, Timer};
 
-use super::cluster::{Cluster, Message, ONE, THREE, TWO, append, command, disk, position, sent};
+use super::cluster::{
+    Cluster, Message, ONE, THREE, TWO, append, command, commit_notice, disk, position,
+    request_vote, sent,
+};
 
 /// A request of each kind, of this term.
 fn requests(term: Term) -> Vec<Message> {
     vec![
-        Message::RequestVote {
-            term,
-            last: position(7, 7),
-        },
+        request_vote(term, position(7, 7)),
         append(term, (0, 0), &[1], 1),
-        Message::Commit {
-            term,
-            last: position(7, 7),
-            commit: 1,
-        },
+        commit_notice(term, position(7, 7), 1),
         Message::InstallSnapshot {
             term,
             last: position(7, 7),
@@ -156,8 +152,7 @@ fn an_answer_of_an_earlier_term_changes_nothing() {
 #[test]
 fn a_deposed_leader_learns_of_the_new_term_when_its_messages_are_rejected() {
     let mut cluster = Cluster::led(3);
-    cluster.campaign(TWO);
-    cluster.settle_among(&[TWO, THREE]);
+    cluster.campaign_among(TWO, &[TWO, THREE]);
     assert!(cluster.leads(ONE) && cluster.leads(TWO));
     cluster.lose_all();
     cluster.propose(ONE, [command(1)]);
@@ -194,7 +189,6 @@ fn a_restart_forgets_neither_term_nor_log() {
 fn a_server_that_has_the_term_already_writes_nothing_to_answer() {
     let mut cluster = Cluster::led(3);
     let written = cluster.written(TWO).len();
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
     assert_eq!(cluster.written(TWO).len(), written);
 }

@@ -4,7 +4,7 @@ use quorate::raft::{Refusal, Timer};
 
 use super::cluster::{
     Cluster, FIVE, FOUR, Message, ONE, Output, Record, THREE, TWO, command, disk, forced, position,
-    sent, sets, told,
+    request_vote, sent, sets, told,
 };
 
 fn vote(term: u64, granted: bool) -> Message {
@@ -26,10 +26,7 @@ fn a_server_starts_as_a_follower_that_waits_for_a_leader() {
 fn a_follower_that_hears_nothing_votes_for_itself_in_the_next_term_and_asks_all_others() {
     let mut cluster = Cluster::on(vec![disk(4, &[1, 3]); 3]);
     let effects = cluster.campaign(TWO);
-    let request = Message::RequestVote {
-        term: 5,
-        last: position(3, 2),
-    };
+    let request = request_vote(5, position(3, 2));
     assert!(cluster.is_candidate(TWO));
     assert_eq!(
         forced(&effects),
@@ -126,10 +123,7 @@ fn a_vote_for_an_earlier_campaign_does_not_count() {
 
 #[test]
 fn a_server_votes_in_a_term_for_the_first_that_asks_and_for_no_other() {
-    let ask = Message::RequestVote {
-        term: 1,
-        last: position(0, 0),
-    };
+    let ask = request_vote(1, position(0, 0));
     let mut cluster = Cluster::new(3);
     let effects = cluster.receive(TWO, ONE, ask.clone());
     assert_eq!(sent(&effects), [(TWO, vote(1, true))]);
@@ -140,20 +134,14 @@ fn a_server_votes_in_a_term_for_the_first_that_asks_and_for_no_other() {
     assert_eq!(sent(&effects), [(TWO, vote(1, true))]);
     assert_eq!(forced(&effects), [], "it is on disk already");
     // And in the next term it may vote anew.
-    let ask = Message::RequestVote {
-        term: 2,
-        last: position(0, 0),
-    };
+    let ask = request_vote(2, position(0, 0));
     let effects = cluster.receive(THREE, ONE, ask);
     assert_eq!(sent(&effects), [(THREE, vote(2, true))]);
 }
 
 #[test]
 fn a_candidate_and_a_leader_have_voted_for_themselves() {
-    let ask = Message::RequestVote {
-        term: 1,
-        last: position(5, 5),
-    };
+    let ask = request_vote(1, position(5, 5));
     let mut cluster = Cluster::new(3);
     cluster.campaign(ONE);
     let effects = cluster.receive(TWO, ONE, ask.clone());
@@ -233,8 +221,7 @@ fn a_candidate_follows_whoever_leads_its_term() {
     let mut cluster = Cluster::new(3);
     cluster.campaign(TWO);
     cluster.campaign(ONE);
-    cluster.deliver(ONE, THREE);
-    cluster.deliver(THREE, ONE);
+    cluster.round_trip(ONE, THREE);
     assert!(cluster.leads(ONE));
     let effects = cluster.deliver(ONE, TWO);
     assert_eq!(sent(&effects), [(ONE, vote(1, false))]);
@@ -261,8 +248,7 @@ fn when_votes_are_split_nobody_leads_until_somebody_campaigns_again() {
     cluster.deliver(TWO, FOUR);
     cluster.settle();
     assert!(cluster.is_candidate(ONE) && cluster.is_candidate(TWO));
-    cluster.campaign(TWO);
-    cluster.settle();
+    cluster.campaign_and_settle(TWO);
     assert!(cluster.leads(TWO));
     assert_eq!(cluster.follower(ONE).leader, Some(TWO));
 }
@@ -271,11 +257,9 @@ fn when_votes_are_split_nobody_leads_until_somebody_campaigns_again() {
 fn four_servers_need_three_votes_so_that_no_two_lead_a_term() {
     let mut cluster = Cluster::new(4);
     cluster.campaign(ONE);
-    cluster.deliver(ONE, TWO);
-    cluster.deliver(TWO, ONE);
+    cluster.round_trip(ONE, TWO);
     assert!(cluster.is_candidate(ONE));
-    cluster.deliver(ONE, THREE);
-    cluster.deliver(THREE, ONE);
+    cluster.round_trip(ONE, THREE);
     assert!(cluster.leads(ONE));
 }
 
@@ -283,14 +267,12 @@ fn four_servers_need_three_votes_so_that_no_two_lead_a_term() {
 fn a_minority_elects_nobody() {
     let mut cluster = Cluster::new(5);
     for _ in 0..3 {
-        cluster.campaign(ONE);
-        cluster.settle_among(&[ONE, TWO]);
+        cluster.campaign_among(ONE, &[ONE, TWO]);
         cluster.lose_all();
     }
     assert!(cluster.is_candidate(ONE));
     assert_eq!(cluster.state(TWO).term, 3);
-    cluster.campaign(FIVE);
-    cluster.settle_among(&[THREE, FOUR, FIVE]);
+    cluster.campaign_among(FIVE, &[THREE, FOUR, FIVE]);
     assert!(cluster.leads(FIVE));
 }
 
@@ -328,10 +310,7 @@ fn a_restarted_leader_leads_no_more_and_has_not_forgotten_that_it_voted_for_itse
     let mut cluster = Cluster::led(3);
     cluster.restart(ONE);
     assert_eq!(cluster.follower(ONE).leader, None);
-    let ask = Message::RequestVote {
-        term: 1,
-        last: position(9, 9),
-    };
+    let ask = request_vote(1, position(9, 9));
     let effects = cluster.receive(TWO, ONE, ask);
     assert_eq!(sent(&effects), [(TWO, vote(1, false))]);
 }

@@ -3,27 +3,18 @@
 use quorate::raft::{ENTRY_BYTES, Limits, Sending, Term};
 
 use super::cluster::{
-    Cluster, FIVE, FOUR, Message, ONE, Output, Record, THREE, TWO, append, appended, command, disk,
-    entries, forced, log, position, sent, told,
+    Cluster, FIVE, FOUR, Message, ONE, Output, Record, THREE, TWO, append, appended, command,
+    commit_notice, disk, entries, forced, log, not_appended, position, sent, told,
 };
+use crate::setters::LimitsSetters;
 
 /// What the leader of term 9 sends that has committed to `commit`, to who lacks nothing.
 fn commit(last: (Term, u64), commit: u64) -> Message {
-    Message::Commit {
-        term: 9,
-        last: position(last.0, last.1),
-        commit,
-    }
+    commit_notice(9, position(last.0, last.1), commit)
 }
 
-fn not_appended(rejected: u64, conflict: Option<Term>, first: u64) -> Message {
-    Message::NotAppended {
-        term: 9,
-        rejected,
-        conflict,
-        first,
-        round: 0,
-    }
+fn mismatch(rejected: u64, conflict: Option<Term>, first: u64) -> Message {
+    not_appended(9, rejected, conflict, first)
 }
 
 #[test]
@@ -106,13 +97,8 @@ fn followers_learn_what_is_committed_with_the_next_message_and_apply_it_in_order
 fn who_lacks_nothing_is_told_of_a_commit_and_does_not_answer() {
     let mut cluster = Cluster::led(3);
     cluster.propose(ONE, [command(3)]);
-    cluster.deliver(ONE, TWO);
-    cluster.deliver(TWO, ONE);
-    let told = Message::Commit {
-        term: 1,
-        last: position(1, 2),
-        commit: 2,
-    };
+    cluster.round_trip(ONE, TWO);
+    let told = commit_notice(1, position(1, 2), 2);
     assert_eq!(cluster.in_flight(ONE, TWO), [told]);
     let effects = cluster.deliver(ONE, TWO);
     assert_eq!(cluster.state(TWO).commit, 2);
@@ -122,9 +108,9 @@ fn who_lacks_nothing_is_told_of_a_commit_and_does_not_answer() {
 #[test]
 fn who_lacks_something_answers_a_commit_that_it_does_and_commits_nothing() {
     for (last, answer) in [
-        ((2, 4), not_appended(4, None, 4)),
-        ((2, 6), not_appended(6, None, 4)),
-        ((2, 3), not_appended(3, Some(1), 1)),
+        ((2, 4), mismatch(4, None, 4)),
+        ((2, 6), mismatch(6, None, 4)),
+        ((2, 3), mismatch(3, Some(1), 1)),
     ] {
         let mut cluster = Cluster::on(vec![disk(9, &[1, 1, 1]); 3]);
         let effects = cluster.receive(TWO, ONE, commit(last, 3));
@@ -147,8 +133,7 @@ fn a_slow_minority_holds_nobody_up() {
     let mut cluster = Cluster::led(5);
     cluster.crash(FOUR);
     cluster.crash(FIVE);
-    cluster.propose(ONE, [command(1)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(1)]);
     for server in [ONE, TWO, THREE] {
         assert_eq!(cluster.applied(server), [1]);
     }
@@ -173,12 +158,10 @@ fn a_leader_sends_until_a_follower_that_was_down_has_everything() {
     let mut cluster = Cluster::led(3);
     cluster.crash(THREE);
     for number in 1..=5 {
-        cluster.propose(ONE, [command(number)]);
-        cluster.settle();
+        cluster.propose_and_settle(ONE, [command(number)]);
     }
     cluster.start(THREE);
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
     assert_eq!(cluster.applied(THREE), [1, 2, 3, 4, 5]);
     assert_eq!(cluster.state(THREE).log, cluster.state(ONE).log);
 }
@@ -188,8 +171,7 @@ fn what_was_lost_is_found_missing_by_the_next_message_and_sent_again() {
     let mut cluster = Cluster::led(3);
     cluster.propose(ONE, [command(1)]);
     cluster.lose_all();
-    cluster.propose(ONE, [command(2)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(2)]);
     assert_eq!(cluster.applied(TWO), [1, 2]);
 }
 
@@ -198,8 +180,7 @@ fn what_was_lost_last_is_found_missing_by_a_heartbeat() {
     let mut cluster = Cluster::led(3);
     cluster.propose(ONE, [command(1)]);
     cluster.lose_all();
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
     assert_eq!(cluster.applied(TWO), [1]);
 }
 
@@ -209,8 +190,7 @@ fn an_acknowledgement_that_was_lost_comes_again_after_a_heartbeat() {
     cluster.propose(ONE, [command(1)]);
     cluster.deliver(ONE, TWO);
     cluster.lose_all();
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
     assert_eq!(cluster.applied(ONE), [1]);
 }
 
@@ -224,13 +204,13 @@ fn a_follower_takes_entries_only_behind_one_that_it_has() {
         ((2, 3), appended(9, 4)),
         ((3, 4), appended(9, 5)),
         // Another term is there.
-        ((2, 1), not_appended(1, Some(1), 1)),
-        ((1, 2), not_appended(2, Some(2), 2)),
-        ((3, 3), not_appended(3, Some(2), 2)),
-        ((4, 4), not_appended(4, Some(3), 4)),
+        ((2, 1), mismatch(1, Some(1), 1)),
+        ((1, 2), mismatch(2, Some(2), 2)),
+        ((3, 3), mismatch(3, Some(2), 2)),
+        ((4, 4), mismatch(4, Some(3), 4)),
         // Nothing is there.
-        ((3, 5), not_appended(5, None, 5)),
-        ((4, 9), not_appended(9, None, 5)),
+        ((3, 5), mismatch(5, None, 5)),
+        ((4, 9), mismatch(9, None, 5)),
     ] {
         let mut cluster = Cluster::on(vec![disk(9, &[1, 2, 2, 3]); 3]);
         let before = cluster.state(ONE).log.clone();
@@ -317,8 +297,7 @@ fn entries_that_went_with_a_crash_were_not_acknowledged_and_are_sent_again() {
     cluster.settle();
     assert_eq!(cluster.state(ONE).commit, 1);
     cluster.disks_are_slow = false;
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
     assert_eq!(cluster.applied(TWO), [1]);
 }
 
@@ -392,8 +371,7 @@ pub fn figure_7() -> Cluster {
 #[test]
 fn a_leader_brings_each_of_the_six_logs_of_figure_7_into_line() {
     let mut cluster = figure_7();
-    cluster.elect(ONE);
-    cluster.settle();
+    cluster.elect_and_settle(ONE);
     let led = [FIGURE_7[0], &[8]].concat();
     for server in cluster.ids() {
         assert_eq!(cluster.terms(server), led, "{server:?}");
@@ -411,8 +389,7 @@ fn a_leader_looks_for_the_common_entry_a_term_at_a_time() {
             disk(7, FIGURE_7[0]),
             disk(7, follower),
         ]);
-        cluster.campaign(ONE);
-        cluster.settle_among(&[ONE, TWO]);
+        cluster.campaign_among(ONE, &[ONE, TWO]);
         let mut rejections = 0;
         while !cluster.in_flight.is_empty() {
             let message = &cluster.in_flight[0].message;
@@ -459,14 +436,10 @@ fn while_a_leader_looks_for_the_common_entry_it_sends_one_message_at_a_time() {
 
 #[test]
 fn entries_are_applied_once_and_alike_whatever_their_batches_are() {
-    let limits = Limits {
-        message_bytes_max: 2 * ENTRY_BYTES,
-        ..Limits::default()
-    };
+    let limits = Limits::default().with_message_bytes_max(2 * ENTRY_BYTES);
     let mut cluster = Cluster::led_with(3, limits);
     cluster.propose(ONE, (1..=7).map(command));
-    cluster.propose(ONE, (8..=9).map(command));
-    cluster.settle();
+    cluster.propose_and_settle(ONE, (8..=9).map(command));
     for server in cluster.ids() {
         assert_eq!(cluster.applied(server), [1, 2, 3, 4, 5, 6, 7, 8, 9]);
     }
@@ -484,10 +457,8 @@ fn nothing_is_appended_where_nothing_is_proposed() {
 fn outputs_tell_of_each_entry_once_while_a_server_is_up_and_in_order() {
     let mut cluster = Cluster::led(3);
     cluster.propose(ONE, [command(1), command(2)]);
-    cluster.propose(ONE, [command(3)]);
-    cluster.settle();
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(3)]);
+    cluster.beat_and_settle(ONE);
     for server in cluster.ids() {
         let mut next = 1;
         for output in &cluster.outputs_of(server) {
@@ -504,13 +475,7 @@ fn outputs_tell_of_each_entry_once_while_a_server_is_up_and_in_order() {
 fn only_a_rejection_of_an_acknowledged_entry_in_this_term_shows_lost_entries() {
     let cluster = Cluster::led(3);
     for (term, rejected, is_lost) in [(1, 1, true), (1, 2, false), (0, 1, false)] {
-        let rejection = Message::NotAppended {
-            term,
-            rejected,
-            conflict: None,
-            first: 1,
-            round: 0,
-        };
+        let rejection = not_appended(term, rejected, None, 1);
         let shown = cluster.state(ONE).shows_lost_entries(TWO, &rejection);
         assert_eq!(shown, is_lost, "{rejection:?}");
     }

@@ -40,14 +40,12 @@ fn a_candidate_that_crashed_campaigns_in_a_term_of_its_own() {
 #[test]
 fn what_was_committed_before_all_crashed_is_applied_again_when_somebody_leads() {
     let mut cluster = Cluster::led(3);
-    cluster.propose(ONE, [command(1), command(2)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(1), command(2)]);
     for server in cluster.ids() {
         cluster.restart(server);
         assert!(cluster.applied(server).is_empty());
     }
-    cluster.campaign(THREE);
-    cluster.settle();
+    cluster.campaign_and_settle(THREE);
     for server in cluster.ids() {
         assert_eq!(cluster.applied(server), [1, 2]);
     }

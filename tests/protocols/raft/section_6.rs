@@ -11,6 +11,8 @@ use quorate::raft::{
     Request, Role, Stage, State, Timer, WithMembers,
 };
 
+use crate::setters::LimitsSetters;
+
 type Machine = WithMembers<Register>;
 
 const IDS: usize = 8;
@@ -121,10 +123,7 @@ fn the_first_voters_must_be_some_of_the_servers() {
 /// How many committed entries a learner lacks when it is promoted. A message holds two entries.
 /// Server 0 commits `before` commands before it adds the learner, and `after` commands afterwards.
 fn lag_at_promotion(before: u8, after: u8) -> u64 {
-    let limits = Limits {
-        message_bytes_max: 2 * ENTRY_BYTES,
-        ..Limits::default()
-    };
+    let limits = Limits::default().with_message_bytes_max(2 * ENTRY_BYTES);
     let first = set(&[0]);
     let raft = Raft::new(2, limits).unwrap().with_voters(first).unwrap();
     let cluster = Cluster::without_disks(raft.with_lag_max(1024), 0);

@@ -10,8 +10,10 @@ use quorate::raft::{
 
 use super::cluster::{
     Cluster, Durable, Message, ONE, Output, Record, Request, THREE, TWO, append, appended, command,
-    disk, forced, log, logged, position, sent, told, without_tail,
+    commit_notice, disk, forced, log, logged, position, received_up_to, request_vote, sent, told,
+    without_tail,
 };
+use crate::setters::LimitsSetters;
 
 /// What a snapshot consists of whose state machine has applied these commands.
 fn chunks(applied: &[u8]) -> Vec<Chunk<Register>> {
@@ -34,12 +36,7 @@ fn install(last: (Term, u64), applied: &[u8], number: u64) -> Message {
 }
 
 fn received(last: (Term, u64), next: u64) -> Message {
-    Message::Received {
-        term: 9,
-        last: position(last.0, last.1),
-        next,
-        round: 0,
-    }
+    received_up_to(9, position(last.0, last.1), next)
 }
 
 /// Sends all chunks, in order. Returns the last answer.
@@ -73,8 +70,7 @@ fn received_chunks(cluster: &Cluster) -> Option<u64> {
 fn compacted_with(limits: Limits) -> Cluster {
     let mut cluster = Cluster::led_with(3, limits);
     cluster.crash(THREE);
-    cluster.propose(ONE, (1..=3).map(command));
-    cluster.settle();
+    cluster.propose_and_settle(ONE, (1..=3).map(command));
     cluster.compact(ONE);
     cluster
 }
@@ -93,8 +89,7 @@ fn after_chunks(count: u64) -> Cluster {
 #[test]
 fn a_snapshot_takes_the_place_of_what_was_applied_and_of_nothing_else() {
     let mut cluster = Cluster::led(3);
-    cluster.propose(ONE, [command(1), command(2)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(1), command(2)]);
     cluster.propose(ONE, [command(3)]);
     let effects = cluster.compact(ONE);
     let state = cluster.state(ONE);
@@ -123,13 +118,11 @@ fn where_nothing_new_was_applied_there_is_nothing_to_compact() {
 #[test]
 fn any_server_compacts_on_its_own() {
     let mut cluster = Cluster::led(3);
-    cluster.propose(ONE, [command(1)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(1)]);
     cluster.compact(TWO);
     assert_eq!(cluster.state(TWO).log, Log::after(position(1, 2)));
     assert_eq!(cluster.terms(ONE), [1, 1]);
-    cluster.propose(ONE, [command(2)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(2)]);
     assert_eq!(cluster.applied(TWO), [1, 2]);
 }
 
@@ -149,21 +142,18 @@ fn nothing_waits_for_a_snapshot_that_a_server_makes() {
 #[test]
 fn a_restart_begins_with_the_snapshot_and_applies_what_comes_behind() {
     let mut cluster = compacted();
-    cluster.propose(ONE, [command(4)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(4)]);
     cluster.restart(ONE);
     assert_eq!(cluster.state(ONE).commit, 4);
     assert_eq!(cluster.applied(ONE), [1, 2, 3]);
-    cluster.campaign(ONE);
-    cluster.settle();
+    cluster.campaign_and_settle(ONE);
     assert_eq!(cluster.applied(ONE), [1, 2, 3, 4]);
 }
 
 #[test]
 fn a_snapshot_that_went_with_a_crash_leaves_the_log() {
     let mut cluster = Cluster::led(3);
-    cluster.propose(ONE, [command(1)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(1)]);
     cluster.disks_are_slow = true;
     cluster.compact(ONE);
     cluster.restart(ONE);
@@ -174,8 +164,7 @@ fn a_snapshot_that_went_with_a_crash_leaves_the_log() {
 #[test]
 fn who_lacks_what_is_compacted_is_sent_the_snapshot_chunk_by_chunk_and_then_the_log() {
     let mut cluster = compacted();
-    cluster.propose(ONE, [command(4)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(4)]);
     cluster.start(THREE);
     cluster.beat(ONE);
     let mut numbers = Vec::new();
@@ -286,11 +275,9 @@ fn a_crash_forgets_the_chunks_and_the_leader_begins_anew() {
     let mut cluster = compacted();
     cluster.start(THREE);
     cluster.beat(ONE);
-    cluster.deliver(ONE, THREE);
-    cluster.deliver(THREE, ONE);
+    cluster.round_trip(ONE, THREE);
     for _ in 0..2 {
-        cluster.deliver(ONE, THREE);
-        cluster.deliver(THREE, ONE);
+        cluster.round_trip(ONE, THREE);
     }
     assert_eq!(received_chunks(&cluster), Some(2));
     cluster.restart(THREE);
@@ -299,8 +286,7 @@ fn a_crash_forgets_the_chunks_and_the_leader_begins_anew() {
     cluster.beat(ONE);
     // Two probes, and the chunk that the follower cannot continue with.
     for _ in 0..3 {
-        cluster.deliver(ONE, THREE);
-        cluster.deliver(THREE, ONE);
+        cluster.round_trip(ONE, THREE);
     }
     assert_eq!(received_chunks(&cluster), Some(0));
     cluster.settle();
@@ -313,12 +299,7 @@ fn a_response_about_another_snapshot_or_about_more_chunks_than_there_are_changes
     let sent = sent_snapshot(&cluster).expect("it is being sent");
     let (last, chunks) = (sent.snapshot.last, sent.snapshot.chunks.len() as u64);
     for (last, next) in [(position(1, 1), 2), (last, chunks)] {
-        let response = Message::Received {
-            term: cluster.state(ONE).term,
-            last,
-            next,
-            round: 0,
-        };
+        let response = received_up_to(cluster.state(ONE).term, last, next);
         cluster.receive(THREE, ONE, response);
         assert_eq!(received_chunks(&cluster), Some(1));
     }
@@ -349,19 +330,18 @@ fn chunks_are_sent_ahead_of_responses_within_the_limits_once_the_first_is_acknow
         // One is always sent.
         (64, 1, 1),
     ] {
-        let mut cluster = compacted_with(Limits {
-            in_flight_messages_max: messages,
-            in_flight_bytes_max: bytes,
-            ..without_tail()
-        });
+        let mut cluster = compacted_with(
+            without_tail()
+                .with_in_flight_messages_max(messages)
+                .with_in_flight_bytes_max(bytes),
+        );
         cluster.start(THREE);
         cluster.beat(ONE);
         while sent_snapshot(&cluster).is_none() {
             cluster.deliver_at(0);
         }
         assert_eq!(cluster.in_flight(ONE, THREE).len(), 1);
-        cluster.deliver(ONE, THREE);
-        cluster.deliver(THREE, ONE);
+        cluster.round_trip(ONE, THREE);
         let numbers = cluster.in_flight(ONE, THREE).into_iter();
         let numbers = numbers.map(|message| match message {
             Message::InstallSnapshot { number, .. } => number,
@@ -384,14 +364,10 @@ fn a_read_makes_a_leader_resend_no_chunk() {
 /// Whether a follower that is sent a snapshot catches up although a command is committed and compacted for each chunk. It is sent one
 /// chunk at a time.
 fn arrives_while_the_leader_compacts(limits: Limits) -> bool {
-    let mut cluster = compacted_with(Limits {
-        in_flight_messages_max: 1,
-        ..limits
-    });
+    let mut cluster = compacted_with(limits.with_in_flight_messages_max(1));
     // A restarted leader has no tail, and the follower lacks more than that.
     cluster.restart(ONE);
-    cluster.elect(ONE);
-    cluster.settle();
+    cluster.elect_and_settle(ONE);
     cluster.start(THREE);
     for number in 4..50 {
         cluster.propose(ONE, [command(number)]);
@@ -418,8 +394,7 @@ fn a_follower_that_lacks_less_than_a_snapshot_is_sent_the_log() {
     let mut cluster = compacted_with(Limits::default());
     assert_eq!(cluster.state(ONE).log.begin(), position(1, 1));
     cluster.start(THREE);
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
     assert_eq!(cluster.applied(THREE), [1, 2, 3]);
     assert_eq!(cluster.state(THREE).snapshot, None);
 }
@@ -429,8 +404,7 @@ fn a_log_keeps_no_more_for_a_follower_that_is_down_than_a_snapshot_has() {
     let mut cluster = compacted_with(Limits::default());
 
     for number in 4..20 {
-        cluster.propose(ONE, [command(number)]);
-        cluster.settle();
+        cluster.propose_and_settle(ONE, [command(number)]);
         cluster.compact(ONE);
         let log = &cluster.state(ONE).log;
         let tail = log.before().index - log.begin().index;
@@ -446,8 +420,7 @@ fn a_newer_snapshot_replaces_one_that_is_being_sent_if_the_log_lacks_entries_bet
     cluster.compact(ONE);
     assert_eq!(received_chunks(&cluster), Some(0));
     cluster.settle();
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
     assert_eq!(cluster.applied(THREE), [1, 2, 3, 4]);
     assert_eq!(cluster.state(THREE).log.before(), position(1, 5));
 }
@@ -483,8 +456,7 @@ fn a_new_leader_goes_on_from_its_own_snapshot() {
     }
     cluster.lose_all();
     cluster.crash(ONE);
-    cluster.campaign(TWO);
-    cluster.settle();
+    cluster.campaign_and_settle(TWO);
     assert!(cluster.leads(TWO));
     assert_eq!(cluster.applied(THREE), [1, 2, 3]);
 }
@@ -509,11 +481,7 @@ fn a_late_word_of_what_a_snapshot_covers_changes_nothing_and_is_not_answered() {
     install_all(&mut cluster, (1, 3), &[5]);
     let before = cluster.state(ONE).clone();
     let (last, commit) = (position(1, 2), 2);
-    let late = Message::Commit {
-        term: 9,
-        last,
-        commit,
-    };
+    let late = commit_notice(9, last, commit);
     let effects = cluster.receive(TWO, ONE, late);
     assert_eq!(*cluster.state(ONE), before);
     assert_eq!(sent(&effects), []);
@@ -525,10 +493,7 @@ fn who_has_a_snapshot_votes_by_where_it_ends() {
     install_all(&mut cluster, (5, 3), &[5]);
     for (last, granted) in [((5, 2), false), ((4, 9), false), ((5, 3), true)] {
         let term = cluster.state(ONE).term + 1;
-        let ask = Message::RequestVote {
-            term,
-            last: position(last.0, last.1),
-        };
+        let ask = request_vote(term, position(last.0, last.1));
         let effects = cluster.receive(TWO, ONE, ask);
         assert_eq!(sent(&effects), [(TWO, Message::Vote { term, granted })]);
     }
@@ -551,8 +516,7 @@ fn what_a_disk_holds_after_a_snapshot_is_what_the_server_knows() {
     let mut cluster = Cluster::on(vec![durable.clone(), durable.clone(), durable]);
     assert_eq!(cluster.applied(ONE), [8, 9]);
     assert_eq!(cluster.state(ONE).commit, 3);
-    cluster.campaign(ONE);
-    cluster.settle();
+    cluster.campaign_and_settle(ONE);
     assert_eq!(cluster.applied(TWO), [8, 9, 34]);
 }
 
@@ -561,11 +525,9 @@ fn what_a_disk_holds_after_a_snapshot_is_what_the_server_knows() {
 fn a_snapshot_covers_what_was_applied_when_it_was_taken_though_more_is_committed_when_it_replaces_the_log()
  {
     let mut cluster = Cluster::led(3);
-    cluster.propose(ONE, [command(1)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(1)]);
     assert_eq!(cluster.submit(ONE, Request::TakeSnapshot), []);
-    cluster.propose(ONE, [command(2), command(3)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(2), command(3)]);
     assert_eq!(cluster.terms(ONE).len(), 4, "the log has all entries");
 
     let effects = cluster.compact(ONE);
@@ -580,8 +542,7 @@ fn a_snapshot_covers_what_was_applied_when_it_was_taken_though_more_is_committed
     // After a restart, the entries behind it are applied again.
     cluster.restart(ONE);
     assert_eq!(cluster.applied(ONE), [1]);
-    cluster.elect(ONE);
-    cluster.settle();
+    cluster.elect_and_settle(ONE);
     assert_eq!(cluster.applied(ONE), [1, 2, 3]);
 }
 
@@ -633,8 +594,7 @@ fn what_the_disk_has_once_a_snapshot_has_replaced_the_log_is_known_before() {
 fn a_server_that_restarts_applies_at_once_what_is_marked_as_committed() {
     let mut cluster = marking();
     for number in 1..=4 {
-        cluster.propose(ONE, [command(number)]);
-        cluster.settle();
+        cluster.propose_and_settle(ONE, [command(number)]);
     }
     // Five entries are committed, the first of which does nothing: marked are four.
     cluster.restart(TWO);
@@ -644,8 +604,7 @@ fn a_server_that_restarts_applies_at_once_what_is_marked_as_committed() {
 #[test]
 fn a_snapshot_that_was_taken_is_dropped_when_the_leader_sends_a_later_one() {
     let mut cluster = Cluster::led(3);
-    cluster.propose(ONE, [command(1)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(1)]);
     cluster.submit(ONE, Request::TakeSnapshot);
     assert!(cluster.state(ONE).taken.is_some());
     assert_eq!(

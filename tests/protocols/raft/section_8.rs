@@ -37,8 +37,7 @@ fn what_is_refused_is_handed_back() {
 #[test]
 fn a_client_is_answered_by_the_leader_when_its_command_is_committed_and_applied() {
     let mut cluster = Cluster::led(3);
-    cluster.propose(ONE, [open_session(5)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [open_session(5)]);
     let opened = Output::Opened {
         ticket: 5,
         session: 2,
@@ -61,8 +60,7 @@ fn what_a_deposed_leader_had_not_committed_may_be_gone_and_nobody_was_told_other
     let mut cluster = Cluster::led(3);
     cluster.propose(ONE, [command(1)]);
     cluster.lose_all();
-    cluster.campaign(TWO);
-    cluster.settle_among(&[TWO, THREE]);
+    cluster.campaign_among(TWO, &[TWO, THREE]);
     cluster.settle();
     assert_eq!(cluster.terms(ONE), [1, 2]);
     for server in cluster.ids() {

@@ -47,8 +47,7 @@ fn a_majority_of_followers_commits_before_the_leaders_disk_has_it() {
     assert_eq!(cluster.terms(ONE), [1]);
     cluster.disks_are_slow = false;
     cluster.lose_all();
-    cluster.campaign(TWO);
-    cluster.settle();
+    cluster.campaign_and_settle(TWO);
     assert_eq!(cluster.applied(ONE), [7]);
 }
 
@@ -111,8 +110,7 @@ fn messages_sent_ahead_may_overtake_each_other() {
     }
     cluster.in_flight.make_contiguous().reverse();
     cluster.settle();
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
     for server in cluster.ids() {
         assert_eq!(cluster.applied(server), [1, 2, 3]);
     }

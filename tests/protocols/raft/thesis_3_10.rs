@@ -19,8 +19,7 @@ fn led(servers: usize) -> Cluster {
     let extensions = Extensions::all(NonZeroU16::new(HEARTBEATS).expect("some"));
     let raft = raft.with_extensions(extensions);
     let mut cluster = Cluster::of(raft, vec![Durable::default(); servers]);
-    cluster.campaign(ONE);
-    cluster.settle();
+    cluster.campaign_and_settle(ONE);
     assert!(cluster.leads(ONE));
     cluster
 }
@@ -92,8 +91,7 @@ fn a_leader_that_nobody_takes_over_from_gives_up_after_an_election_timeout() {
             false => assert_eq!(told(&effects), []),
         }
     }
-    cluster.propose(ONE, [command(7)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(7)]);
     assert!(cluster.leads(ONE));
     assert_eq!(cluster.applied(TWO), [7]);
 }
@@ -102,11 +100,9 @@ fn a_leader_that_nobody_takes_over_from_gives_up_after_an_election_timeout() {
 fn the_leader_repeats_itself_when_a_message_is_lost() {
     let mut cluster = led(3);
     cluster.submit(ONE, Request::Transfer(Some(TWO)));
-    cluster.deliver(ONE, TWO);
-    cluster.deliver(TWO, ONE);
+    cluster.round_trip(ONE, TWO);
     cluster.lose_all();
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
     assert!(cluster.leads(TWO));
 }
 

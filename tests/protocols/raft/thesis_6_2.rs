@@ -19,8 +19,7 @@ fn led(servers: usize) -> Cluster {
     };
     let raft = raft.with_extensions(extensions);
     let mut cluster = Cluster::of(raft, vec![Durable::default(); servers]);
-    cluster.elect(ONE);
-    cluster.settle();
+    cluster.elect_and_settle(ONE);
     cluster
 }
 

@@ -7,11 +7,11 @@ use quorate::raft::{
 };
 
 use super::cluster::{CLIENT, Cluster, ONE, Output, THREE, TWO, numbered, open_session, origin};
+use crate::setters::LimitsSetters;
 
 /// Opens a session with the leader.
 fn open(cluster: &mut Cluster) -> Index {
-    cluster.propose(ONE, [open_session(0)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [open_session(0)]);
     match cluster.outputs_of(ONE).last() {
         Some(Output::Opened { session, .. }) => *session,
         other => panic!("{other:?}"),
@@ -45,8 +45,7 @@ fn a_command_that_is_sent_again_is_applied_once_and_answered_alike() {
     let mut cluster = Cluster::led(3);
     let session = open(&mut cluster);
     for _ in 0..3 {
-        cluster.propose(ONE, [numbered(session, 1, 7)]);
-        cluster.settle();
+        cluster.propose_and_settle(ONE, [numbered(session, 1, 7)]);
     }
     assert_eq!(cluster.terms(ONE).len(), 5, "it is in the log three times");
     for server in cluster.ids() {
@@ -66,10 +65,8 @@ fn it_is_applied_once_though_another_leads_when_it_is_sent_again() {
     cluster.settle_among(&[ONE, TWO]);
     cluster.crash(ONE);
     cluster.lose_all();
-    cluster.campaign(TWO);
-    cluster.settle();
-    cluster.propose(TWO, [numbered(session, 1, 7)]);
-    cluster.settle();
+    cluster.campaign_and_settle(TWO);
+    cluster.propose_and_settle(TWO, [numbered(session, 1, 7)]);
     for server in [TWO, THREE] {
         assert_eq!(cluster.applied(server), [7]);
     }
@@ -85,16 +82,13 @@ fn it_is_applied_once_though_a_snapshot_has_taken_the_place_of_the_first() {
     let mut cluster = Cluster::led(3);
     let session = open(&mut cluster);
     cluster.crash(THREE);
-    cluster.propose(ONE, [numbered(session, 1, 7)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [numbered(session, 1, 7)]);
     cluster.compact(ONE);
     // One comes up with the snapshot, another is sent it.
     cluster.restart(ONE);
     cluster.start(THREE);
-    cluster.campaign(ONE);
-    cluster.settle();
-    cluster.propose(ONE, [numbered(session, 1, 7)]);
-    cluster.settle();
+    cluster.campaign_and_settle(ONE);
+    cluster.propose_and_settle(ONE, [numbered(session, 1, 7)]);
     for server in cluster.ids() {
         assert_eq!(cluster.applied(server), [7], "{server:?}");
         let applied = &cluster.state(server).applied;
@@ -108,8 +102,7 @@ fn a_command_that_comes_after_a_later_one_of_its_session_is_neither_applied_nor_
     let mut cluster = Cluster::led(3);
     let session = open(&mut cluster);
     for sequence in [1, 2, 1] {
-        cluster.propose(ONE, [numbered(session, sequence, sequence as u8)]);
-        cluster.settle();
+        cluster.propose_and_settle(ONE, [numbered(session, sequence, sequence as u8)]);
     }
     assert_eq!(cluster.applied(ONE), [1, 2]);
     assert_eq!(answers(&cluster, session, 1), [replied(session, 1, 1)]);
@@ -119,8 +112,7 @@ fn a_command_that_comes_after_a_later_one_of_its_session_is_neither_applied_nor_
 fn sessions_do_not_see_each_others_numbers() {
     let mut cluster = Cluster::led(3);
     let (one, other) = (open(&mut cluster), open(&mut cluster));
-    cluster.propose(ONE, [numbered(one, 1, 1), numbered(other, 1, 2)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [numbered(one, 1, 1), numbered(other, 1, 2)]);
     assert_eq!(cluster.applied(ONE), [1, 2]);
 }
 
@@ -128,8 +120,7 @@ fn sessions_do_not_see_each_others_numbers() {
 fn without_a_session_nobody_notices_that_a_command_is_sent_again() {
     let mut cluster = Cluster::led(3);
     for _ in 0..2 {
-        cluster.propose(ONE, [super::cluster::command(7)]);
-        cluster.settle();
+        cluster.propose_and_settle(ONE, [super::cluster::command(7)]);
     }
     assert_eq!(cluster.applied(TWO), [7, 7]);
 }
@@ -137,8 +128,7 @@ fn without_a_session_nobody_notices_that_a_command_is_sent_again() {
 #[test]
 fn a_command_of_a_session_that_never_was_is_not_applied() {
     let mut cluster = Cluster::led(3);
-    cluster.propose(ONE, [numbered(9, 1, 7)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [numbered(9, 1, 7)]);
     let origin = origin(9, 1);
     assert_eq!(
         cluster.outputs_of(ONE).last(),
@@ -149,18 +139,13 @@ fn a_command_of_a_session_that_never_was_is_not_applied() {
 
 #[test]
 fn of_too_many_sessions_the_one_ends_that_was_not_used_for_longest_on_all_servers_alike() {
-    let limits = Limits {
-        sessions_max: 2,
-        ..Limits::default()
-    };
+    let limits = Limits::default().with_sessions_max(2);
     let mut cluster = Cluster::led_with(3, limits);
     let (first, second) = (open(&mut cluster), open(&mut cluster));
-    cluster.propose(ONE, [numbered(first, 1, 1)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [numbered(first, 1, 1)]);
     let third = open(&mut cluster);
     for session in [first, second, third] {
-        cluster.propose(ONE, [numbered(session, 2, 10 + session as u8)]);
-        cluster.settle();
+        cluster.propose_and_settle(ONE, [numbered(session, 2, 10 + session as u8)]);
     }
     for server in cluster.ids() {
         let sessions = &cluster.state(server).applied.sessions;
@@ -195,8 +180,7 @@ fn open_sessions(cluster: &Cluster, server: ProcessId) -> Vec<Index> {
 
 /// Opens a session with this leader, and has all others know.
 fn open_with(cluster: &mut Cluster, leader: ProcessId) -> Index {
-    cluster.propose(leader, [open_session(0)]);
-    cluster.settle();
+    cluster.propose_and_settle(leader, [open_session(0)]);
     match cluster.outputs_of(leader).last() {
         Some(Output::Opened { session, .. }) => *session,
         other => panic!("{other:?}"),
@@ -219,21 +203,17 @@ fn servers_of_which_every_limit_differs_have_the_same_state_and_the_same_session
         }
     };
 
-    cluster.elect(ONE);
-    cluster.settle();
+    cluster.elect_and_settle(ONE);
     let opened: Vec<Index> = (0..4).map(|_| open_with(&mut cluster, ONE)).collect();
     assert_alike(&cluster, &opened[1..]);
 
     // The one whose limit is lowest is sent a snapshot with more sessions than that.
     cluster.crash(TWO);
-    cluster.propose(ONE, [numbered(opened[1], 1, 7)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [numbered(opened[1], 1, 7)]);
     cluster.compact(ONE);
     cluster.start(TWO);
-    cluster.beat(ONE);
-    cluster.settle();
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
+    cluster.beat_and_settle(ONE);
     assert_eq!(cluster.state(TWO).log.before().index, 6);
     assert_alike(&cluster, &opened[1..]);
 
@@ -241,21 +221,18 @@ fn servers_of_which_every_limit_differs_have_the_same_state_and_the_same_session
     cluster.ids().for_each(|server| {
         cluster.restart(server);
     });
-    cluster.elect(THREE);
-    cluster.settle();
+    cluster.elect_and_settle(THREE);
     assert_alike(&cluster, &opened[1..]);
     let by_three = open_with(&mut cluster, THREE);
     assert_alike(&cluster, &[opened[1], by_three]);
-    cluster.elect(TWO);
-    cluster.settle();
+    cluster.elect_and_settle(TWO);
     let by_two = open_with(&mut cluster, TWO);
     assert_alike(&cluster, &[by_two]);
     cluster.compact(THREE);
     cluster.ids().for_each(|server| {
         cluster.restart(server);
     });
-    cluster.elect(ONE);
-    cluster.settle();
+    cluster.elect_and_settle(ONE);
     let last = open_with(&mut cluster, ONE);
     assert_alike(&cluster, &[by_two, last]);
 }
@@ -292,12 +269,10 @@ fn a_stranger_who_guesses_the_number_of_a_session_can_neither_use_it_nor_its_num
         origin: Some(forged),
         command: 66,
     };
-    cluster.propose(ONE, [command]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command]);
     let ended = Output::Ended { origin: forged };
     assert_eq!(cluster.outputs_of(ONE).last(), Some(&ended));
-    cluster.propose(ONE, [numbered(session, 1, 7)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [numbered(session, 1, 7)]);
     assert_eq!(answers(&cluster, session, 1), [replied(session, 1, 7)]);
     assert_eq!(cluster.applied(TWO), [7]);
 }

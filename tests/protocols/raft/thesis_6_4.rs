@@ -3,6 +3,7 @@
 use quorate::raft::{Limits, Raft, Refusal};
 
 use super::cluster::{Cluster, Durable, Message, ONE, Output, Request, THREE, TWO, command, told};
+use crate::setters::LimitsSetters;
 
 fn answered(ticket: u64, reply: u8) -> Output {
     Output::Answered { ticket, reply }
@@ -18,8 +19,7 @@ fn answers(cluster: &Cluster) -> Vec<Output> {
 fn a_read_is_answered_when_a_majority_has_answered_a_message_that_was_sent_after_it() {
     for servers in 2..=7 {
         let mut cluster = Cluster::led(servers);
-        cluster.propose(ONE, [command(7)]);
-        cluster.settle();
+        cluster.propose_and_settle(ONE, [command(7)]);
         let effects = cluster.read(ONE, 5);
         assert_eq!(told(&effects), []);
         let others = cluster.ids().skip(1);
@@ -50,8 +50,7 @@ fn an_answer_to_what_was_sent_before_the_read_does_not_count() {
     cluster.deliver(TWO, ONE);
     cluster.deliver(THREE, ONE);
     assert_eq!(answers(&cluster), []);
-    cluster.deliver(ONE, TWO);
-    cluster.deliver(TWO, ONE);
+    cluster.round_trip(ONE, TWO);
     assert_eq!(answers(&cluster), [answered(5, 0)]);
 }
 
@@ -81,8 +80,7 @@ fn a_read_whose_messages_were_lost_is_answered_after_a_heartbeat() {
     let mut cluster = Cluster::led(3);
     cluster.read(ONE, 5);
     cluster.lose_all();
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
     assert_eq!(answers(&cluster), [answered(5, 0)]);
 }
 
@@ -113,8 +111,7 @@ fn a_new_leader_reads_only_when_an_entry_of_its_own_term_is_committed() {
     cluster.elect(TWO);
     cluster.lose_all();
     cluster.read(TWO, 5);
-    cluster.deliver(TWO, THREE);
-    cluster.deliver(THREE, TWO);
+    cluster.round_trip(TWO, THREE);
     let waiting = &cluster.leader(TWO).reads[0];
     assert_eq!((waiting.index, waiting.round), (3, 1));
     assert!(cluster.leader(TWO).progress[THREE].round >= 1);
@@ -127,11 +124,9 @@ fn a_new_leader_reads_only_when_an_entry_of_its_own_term_is_committed() {
 fn a_read_sees_all_that_was_acknowledged_before_it_was_asked() {
     let mut cluster = Cluster::led(3);
     for number in 1..=9 {
-        cluster.propose(ONE, [command(number)]);
-        cluster.settle();
+        cluster.propose_and_settle(ONE, [command(number)]);
         cluster.read(ONE, number.into());
-        cluster.propose(ONE, [command(100 + number)]);
-        cluster.settle();
+        cluster.propose_and_settle(ONE, [command(100 + number)]);
     }
     for (number, output) in (1..).zip(answers(&cluster)) {
         let Output::Answered { ticket, reply } = output else {
@@ -146,8 +141,7 @@ fn a_read_sees_all_that_was_acknowledged_before_it_was_asked() {
 #[test]
 fn a_deposed_leader_answers_no_read() {
     let mut cluster = Cluster::led(3);
-    cluster.campaign(TWO);
-    cluster.settle_among(&[TWO, THREE]);
+    cluster.campaign_among(TWO, &[TWO, THREE]);
     cluster.propose(TWO, [command(7)]);
     cluster.settle_among(&[TWO, THREE]);
     cluster.lose_all();
@@ -175,14 +169,10 @@ fn a_read_writes_nothing() {
 
 #[test]
 fn more_reads_than_may_wait_are_refused_and_more_than_ever_may_for_good() {
-    let limits = Limits {
-        reads_max: 2,
-        ..Limits::default()
-    };
+    let limits = Limits::default().with_reads_max(2);
     let raft = Raft::new(3, limits).expect("a sensible number");
     let mut cluster = Cluster::of(raft, vec![Durable::default(); 3]);
-    cluster.elect(ONE);
-    cluster.settle();
+    cluster.elect_and_settle(ONE);
     let refused = |cluster: &mut Cluster, tickets: &[u64]| {
         let reads = tickets.iter().map(|ticket| (*ticket, ())).collect();
         let effects = cluster.submit(ONE, Request::Read(reads));
@@ -212,13 +202,11 @@ fn a_late_answer_to_what_a_leader_sent_in_an_earlier_term_confirms_no_read() {
     cluster.lose_all();
     // Server 1 restarts, and leads again.
     cluster.restart(ONE);
-    cluster.elect(ONE);
-    cluster.settle();
+    cluster.elect_and_settle(ONE);
     cluster.receive(ONE, THREE, late);
     let answer = cluster.take(THREE, ONE);
     // Server 2 leads, which server 1 does not hear.
-    cluster.campaign(TWO);
-    cluster.settle_among(&[TWO, THREE]);
+    cluster.campaign_among(TWO, &[TWO, THREE]);
     cluster.propose(TWO, [command(7)]);
     cluster.settle_among(&[TWO, THREE]);
     cluster.lose_all();

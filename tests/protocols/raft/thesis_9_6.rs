@@ -20,8 +20,7 @@ fn on(disks: Vec<Durable>) -> Cluster {
 /// Servers of which the first leads in term 1, and everybody knows.
 fn led(servers: usize) -> Cluster {
     let mut cluster = on(vec![Durable::default(); servers]);
-    cluster.campaign(ONE);
-    cluster.settle();
+    cluster.campaign_and_settle(ONE);
     assert!(cluster.leads(ONE));
     assert_eq!(cluster.state(ONE).term, 1);
     cluster
@@ -80,11 +79,9 @@ fn who_would_vote_for_it_has_not_voted() {
 #[test]
 fn a_server_with_an_older_log_never_campaigns() {
     let mut cluster = on(vec![disk(2, &[1]), disk(2, &[1, 2]), disk(2, &[1, 2])]);
-    cluster.campaign(ONE);
-    cluster.settle();
+    cluster.campaign_and_settle(ONE);
     assert_eq!(cluster.state(ONE).term, 2);
-    cluster.campaign(TWO);
-    cluster.settle();
+    cluster.campaign_and_settle(TWO);
     assert!(cluster.leads(TWO));
 }
 
@@ -95,12 +92,10 @@ fn a_server_that_was_cut_off_deposes_nobody_when_it_returns() {
         cluster.campaign(THREE);
         cluster.lose_all();
     }
-    cluster.campaign(THREE);
-    cluster.settle();
+    cluster.campaign_and_settle(THREE);
     assert!(cluster.leads(ONE));
     assert_eq!(cluster.state(THREE).term, 1);
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
     assert_eq!(cluster.follower(THREE).leader, Some(ONE));
 }
 
@@ -125,12 +120,10 @@ fn who_hears_a_leader_refuses_in_its_own_term() {
 #[test]
 fn who_hears_its_leader_no_more_helps_to_replace_it() {
     let mut cluster = led(3);
-    cluster.campaign(TWO);
-    cluster.settle_among(&[TWO, THREE]);
+    cluster.campaign_among(TWO, &[TWO, THREE]);
     assert!(!cluster.leads(TWO), "server 3 still hears the leader");
     cluster.lose_all();
-    cluster.campaign(THREE);
-    cluster.settle_among(&[TWO, THREE]);
+    cluster.campaign_among(THREE, &[TWO, THREE]);
     assert!(cluster.leads(THREE));
 }
 
@@ -147,8 +140,7 @@ fn a_server_in_an_earlier_term_learns_the_later_one() {
     };
     assert_eq!(forced(&effects), [record]);
     cluster.settle();
-    cluster.campaign(ONE);
-    cluster.settle();
+    cluster.campaign_and_settle(ONE);
     assert!(cluster.leads(ONE));
     assert_eq!(cluster.state(THREE).term, 6);
 }
@@ -157,13 +149,11 @@ fn a_server_in_an_earlier_term_learns_the_later_one() {
 #[test]
 fn a_server_that_is_ahead_of_its_leader_does_not_stay_apart() {
     let mut cluster = on(vec![disk(1, &[]), disk(1, &[]), disk(8, &[])]);
-    cluster.campaign(ONE);
-    cluster.settle_among(&[ONE, TWO]);
+    cluster.campaign_among(ONE, &[ONE, TWO]);
     assert!(cluster.leads(ONE));
     cluster.settle();
     assert!(!cluster.leads(ONE), "it has heard of term 8");
-    cluster.campaign(ONE);
-    cluster.settle();
+    cluster.campaign_and_settle(ONE);
     assert!(cluster.leads(ONE));
     assert_eq!(cluster.follower(THREE).leader, Some(ONE));
 }
@@ -196,7 +186,6 @@ fn a_better_rival_that_receives_nothing_delays_an_election_by_one_timeout() {
         cluster.settle_among(&[TWO, THREE]);
         assert_eq!(cluster.state(TWO).term, 0);
     }
-    cluster.campaign(TWO);
-    cluster.settle_among(&[TWO, THREE]);
+    cluster.campaign_among(TWO, &[TWO, THREE]);
     assert!(cluster.leads(TWO));
 }

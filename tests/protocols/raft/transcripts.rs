@@ -11,6 +11,7 @@ use super::cluster::{
 use super::section_5_3::figure_7;
 use super::section_5_4::{before_figure_8, committed_by_a_later_entry, figure_8, overwritten};
 use super::transcript::Transcript;
+use crate::setters::LimitsSetters;
 
 fn directory() -> PathBuf {
     PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/raft/transcripts"))
@@ -56,45 +57,35 @@ fn telling(mut cluster: Cluster) -> Cluster {
 #[test]
 fn an_election_is_won() {
     let mut cluster = telling(Cluster::new(3));
-    cluster.campaign(ONE);
-    cluster.settle();
+    cluster.campaign_and_settle(ONE);
     assert_golden("election_won.txt", &cluster);
 }
 
 #[test]
 fn an_election_is_split_and_the_next_is_won() {
     let mut cluster = telling(Cluster::new(3));
-    cluster
-        .transcript
-        .part("both become candidates, and each votes for itself");
+    cluster.part("both become candidates, and each votes for itself");
     cluster.campaign(ONE);
     cluster.campaign(TWO);
     cluster.crash(THREE);
     cluster.settle();
     cluster.start(THREE);
-    cluster.transcript.part("one of them campaigns again");
-    cluster.campaign(TWO);
-    cluster.settle();
+    cluster.part("one of them campaigns again");
+    cluster.campaign_and_settle(TWO);
     assert_golden("election_split.txt", &cluster);
 }
 
 #[test]
 fn a_candidate_whose_log_is_behind_raises_the_term_and_is_not_elected() {
     let mut cluster = telling(Cluster::led(3));
-    cluster
-        .transcript
-        .part("server 3 is partitioned, and misses an entry");
+    cluster.part("server 3 is partitioned, and misses an entry");
     cluster.propose(ONE, [command(1)]);
     cluster.lose(|envelope| envelope.to == THREE);
     cluster.settle();
-    cluster.transcript.part("server 3 campaigns");
-    cluster.campaign(THREE);
-    cluster.settle();
-    cluster
-        .transcript
-        .part("a server that has the entry campaigns");
-    cluster.campaign(TWO);
-    cluster.settle();
+    cluster.part("server 3 campaigns");
+    cluster.campaign_and_settle(THREE);
+    cluster.part("a server that has the entry campaigns");
+    cluster.campaign_and_settle(TWO);
     assert_golden("election_stale_candidate.txt", &cluster);
 }
 
@@ -103,19 +94,14 @@ fn entries_are_replicated_ahead_of_disks_and_answers() {
     let mut cluster = telling(Cluster::led(3));
     cluster.disks_are_slow = true;
     cluster.propose(ONE, [command(1), command(2)]);
-    cluster.propose(ONE, [command(3)]);
-    cluster.settle();
-    cluster
-        .transcript
-        .part("one follower and the leader flush their disks");
+    cluster.propose_and_settle(ONE, [command(3)]);
+    cluster.part("one follower and the leader flush their disks");
     cluster.flush(TWO, 2);
     cluster.settle();
     cluster.flush(ONE, 1);
     cluster.flush(ONE, 1);
     cluster.settle();
-    cluster
-        .transcript
-        .part("the other follower flushes its disk");
+    cluster.part("the other follower flushes its disk");
     cluster.flush(THREE, 2);
     cluster.settle();
     assert_golden("replication.txt", &cluster);
@@ -129,16 +115,14 @@ fn a_log_that_conflicts_is_brought_into_line() {
         disk(3, &[1, 2, 2, 2]),
     ]);
     cluster = telling(cluster);
-    cluster.campaign(ONE);
-    cluster.settle();
+    cluster.campaign_and_settle(ONE);
     assert_golden("conflict.txt", &cluster);
 }
 
 #[test]
 fn the_six_logs_of_figure_7_are_brought_into_line() {
     let mut cluster = telling(figure_7());
-    cluster.elect(ONE);
-    cluster.settle();
+    cluster.elect_and_settle(ONE);
     assert_golden("figure_7.txt", &cluster);
 }
 
@@ -162,25 +146,21 @@ fn figure_8_in_which_it_is_committed_with_a_later_one() {
 fn a_follower_that_lags_is_sent_a_snapshot_in_chunks_and_crashes_meanwhile() {
     let mut cluster = Cluster::led_with(3, without_tail());
     cluster.crash(THREE);
-    cluster.propose(ONE, [command(1), command(2)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [command(1), command(2)]);
     let mut cluster = telling(cluster);
     cluster.compact(ONE);
-    cluster.propose(ONE, [command(3)]);
-    cluster.settle();
-    cluster.transcript.part("server 3 starts");
+    cluster.propose_and_settle(ONE, [command(3)]);
+    cluster.part("server 3 starts");
     cluster.start(THREE);
     cluster.beat(ONE);
     for _ in 0..3 {
-        cluster.deliver(ONE, THREE);
-        cluster.deliver(THREE, ONE);
+        cluster.round_trip(ONE, THREE);
     }
-    cluster.transcript.part("server 3 crashes and restarts");
+    cluster.part("server 3 crashes and restarts");
     cluster.restart(THREE);
     cluster.lose_all();
     cluster.beat(ONE);
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.beat_and_settle(ONE);
     assert_golden("snapshot.txt", &cluster);
 }
 
@@ -194,14 +174,10 @@ fn a_new_leader_reads_when_it_knows_how_far_and_that_it_still_leads() {
     let mut cluster = telling(cluster);
     cluster.elect(TWO);
     cluster.lose_all();
-    cluster
-        .transcript
-        .part("the new leader has not committed an entry in its term");
+    cluster.part("the new leader has not committed an entry in its term");
     cluster.read(TWO, 5);
     cluster.settle();
-    cluster
-        .transcript
-        .part("the new leader has committed an entry in its term");
+    cluster.part("the new leader has committed an entry in its term");
     cluster.read(TWO, 6);
     cluster.settle();
     assert_golden("reads.txt", &cluster);
@@ -210,8 +186,7 @@ fn a_new_leader_reads_when_it_knows_how_far_and_that_it_still_leads() {
 #[test]
 fn a_deposed_leader_that_is_asked_to_read_finds_out() {
     let mut cluster = telling(Cluster::led(3));
-    cluster.campaign(TWO);
-    cluster.settle_among(&[TWO, THREE]);
+    cluster.campaign_among(TWO, &[TWO, THREE]);
     cluster.lose_all();
     cluster.read(ONE, 5);
     cluster.settle();
@@ -223,43 +198,31 @@ fn a_server_crashes_with_records_that_are_not_durable_and_comes_up_again() {
     let mut cluster = telling(Cluster::led(3));
     cluster.disks_are_slow = true;
     cluster.propose(ONE, [command(1)]);
-    cluster.propose(ONE, [command(2)]);
-    cluster.settle();
-    cluster
-        .transcript
-        .part("server 2 has one of its two records durable");
+    cluster.propose_and_settle(ONE, [command(2)]);
+    cluster.part("server 2 has one of its two records durable");
     cluster.flush(TWO, 1);
     cluster.restart(TWO);
     cluster.disks_are_slow = false;
     cluster.flush_all();
     cluster.settle();
-    cluster.transcript.part("the leader resends the lost entry");
-    cluster.beat(ONE);
-    cluster.settle();
+    cluster.part("the leader resends the lost entry");
+    cluster.beat_and_settle(ONE);
     assert_golden("crash.txt", &cluster);
 }
 
 #[test]
 fn a_command_is_sent_again_and_applied_once_and_a_session_ends() {
-    let limits = Limits {
-        message_bytes_max: 8 * ENTRY_BYTES,
-        sessions_max: 1,
-        ..Limits::default()
-    };
+    let limits = Limits::default()
+        .with_message_bytes_max(8 * ENTRY_BYTES)
+        .with_sessions_max(1);
     let mut cluster = telling(Cluster::led_with(3, limits));
-    cluster.propose(ONE, [open_session(70)]);
-    cluster.settle();
-    cluster.transcript.part("a command and its retry");
-    cluster.propose(ONE, [numbered(2, 1, 7)]);
-    cluster.settle();
-    cluster.propose(ONE, [numbered(2, 1, 7)]);
-    cluster.settle();
-    cluster
-        .transcript
-        .part("a second session evicts the first, because the limit is one");
+    cluster.propose_and_settle(ONE, [open_session(70)]);
+    cluster.part("a command and its retry");
+    cluster.propose_and_settle(ONE, [numbered(2, 1, 7)]);
+    cluster.propose_and_settle(ONE, [numbered(2, 1, 7)]);
+    cluster.part("a second session evicts the first, because the limit is one");
     cluster.propose(ONE, [open_session(80)]);
-    cluster.propose(ONE, [numbered(2, 2, 8)]);
-    cluster.settle();
+    cluster.propose_and_settle(ONE, [numbered(2, 2, 8)]);
     assert_golden("sessions.txt", &cluster);
 }
 

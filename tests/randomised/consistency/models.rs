@@ -27,6 +27,17 @@ struct Event<Q, A> {
     response: A,
 }
 
+impl<Q, A> Event<Q, A> {
+    fn from_parts((session, object, request, response): (u32, u32, Q, A)) -> Self {
+        Self {
+            session,
+            object,
+            request,
+            response,
+        }
+    }
+}
+
 /// A history in which a session alternates between invocation and return, with whatever response; at most so many operations.
 fn history<S: Specification>(
     events: &[Event<S::Request, Option<S::Response>>],
@@ -80,13 +91,7 @@ fn accesses(with_swaps: bool) -> impl Strategy<Value = Vec<Call<Registers>>> {
         8 => Just(Some(RegisterResponse::Written)),
         8 * swaps => any::<bool>().prop_map(|is_done| Some(RegisterResponse::Swapped(is_done))),
     ];
-    let event = (0..3_u32, 0..2_u32, request, response);
-    let event = event.prop_map(|(session, object, request, response)| Event {
-        session,
-        object,
-        request,
-        response,
-    });
+    let event = (0..3_u32, 0..2_u32, request, response).prop_map(Event::from_parts);
     vec(event, 0..18).prop_map(|events| {
         history::<Registers>(&events, 5, |request, response| {
             matches!(
@@ -135,13 +140,7 @@ fn queues() -> impl Strategy<Value = Vec<Call<Queue<u8>>>> {
         4 => Just(Some(QueueResponse::Enqueued)),
         4 => proptest::option::of(0..3_u8).prop_map(|element| Some(QueueResponse::Dequeued(element))),
     ];
-    let event = (0..3_u32, 0..2_u32, request, response);
-    let event = event.prop_map(|(session, object, request, response)| Event {
-        session,
-        object,
-        request,
-        response,
-    });
+    let event = (0..3_u32, 0..2_u32, request, response).prop_map(Event::from_parts);
     vec(event, 0..18).prop_map(|events| {
         history::<Queue<u8>>(&events, 5, |request, response| {
             let is_enqueue = matches!(request, QueueRequest::Enqueue(_));
@@ -162,13 +161,7 @@ fn sets() -> impl Strategy<Value = Vec<Call<Set<u8>>>> {
         4 => Just(Some(SetResponse::Done)),
         4 => btree_set(0..2_u8, 0..3).prop_map(|elements| Some(SetResponse::Elements(elements))),
     ];
-    let event = (0..3_u32, 0..2_u32, request, response);
-    let event = event.prop_map(|(session, object, request, response)| Event {
-        session,
-        object,
-        request,
-        response,
-    });
+    let event = (0..3_u32, 0..2_u32, request, response).prop_map(Event::from_parts);
     vec(event, 0..18).prop_map(|events| {
         history::<Set<u8>>(&events, 5, |request, response| {
             (*request == SetRequest::Read) == (*response != SetResponse::Done)

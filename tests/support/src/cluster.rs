@@ -107,9 +107,7 @@ impl Cluster {
     pub fn run_with(&self, arguments: &[&str]) -> Running {
         let mut command = self.command();
         command.args(arguments);
-        let mut running = Running::start(command);
-        running.says("3 nodes serve");
-        running
+        Running::start_until(command, "3 nodes serve")
     }
 
     /// Runs a new cluster with these flags and no preallocated space.
@@ -117,8 +115,7 @@ impl Cluster {
         let cluster = Self::new();
         let mut command = cluster.command();
         command.args(flags).args(["--room-bytes", "0"]);
-        let mut running = Running::start(command);
-        running.says("nodes serve clients");
+        let running = Running::start_until(command, "nodes serve clients");
         (cluster, running)
     }
 
@@ -144,9 +141,7 @@ impl Cluster {
 
     /// Starts a node, and waits until it serves.
     pub fn start(&self, node: usize) -> Running {
-        let mut running = Running::start(self.serve(node));
-        running.says("serving");
-        running
+        Running::start_until(self.serve(node), "serving")
     }
 
     /// A command that starts one of its nodes.

@@ -7,6 +7,7 @@ pub mod http;
 mod ports;
 mod process;
 mod program;
+mod text;
 mod waiting;
 
 pub use cluster::{Cluster, cluster_file, mesh};
@@ -16,4 +17,13 @@ pub use commands::{
 pub use ports::{free_address, free_addresses, free_ports, free_udp_ports};
 pub use process::{Process, Running};
 pub use program::{current_program, quorate, serve, serve_with};
+pub use text::Text;
 pub use waiting::{PATIENCE, eventually};
+
+/// Asserts that a value matches a pattern. A failure shows the value.
+#[macro_export]
+macro_rules! assert_matches {
+    ($value:expr, $($pattern:tt)+) => {
+        assert!(matches!($value, $($pattern)+), "{:?}", $value)
+    };
+}

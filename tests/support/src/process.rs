@@ -67,6 +67,13 @@ impl Running {
         running
     }
 
+    /// Like [`Self::start`], and waits for a line that contains `text`.
+    pub fn start_until(command: Command, text: &str) -> Self {
+        let mut running = Self::start(command);
+        running.says(text);
+        running
+    }
+
     /// Like [`Self::start`], but the caller reads the standard output from `child`.
     pub fn start_piped(mut command: Command) -> Self {
         command.stdin(Stdio::piped()).stdout(Stdio::piped());

@@ -4,7 +4,7 @@ use quorate::protocol::{Input, ProcessId, ProcessSet, Protocol};
 use quorate::replicated_log::{Entries, Timer};
 use quorate::{multi_paxos, raft};
 
-use super::{Code, Mutant, SETTLES, with_rule};
+use super::{Code, Mutant, SETTLES, with_constant, with_rule};
 use crate::adapter::code::{Ranges, Timers};
 use crate::multi_paxos::MultiPaxos;
 use crate::raft::Raft;
@@ -33,14 +33,9 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "Pre-Vote: a candidate counts pre-votes as votes",
         )
         .at(sizes::DEPLOYED),
-        with_rule!(
-            raft::Rules,
-            fn leads_on(&self, _: u16, _: u16) -> bool {
-                true
-            }
-        )
-        .named("never-steps-down", SETTLES, STAYS)
-        .at(sizes::DEAF),
+        with_constant!(raft::Rules, fn leads_on(u16, u16) -> bool = true)
+            .named("never-steps-down", SETTLES, STAYS)
+            .at(sizes::DEAF),
         Code::<Raft, _>::retiming(|server, input, timers, range| {
             if let Input::Receive { message, .. } = input
                 && let RequestPreVote { .. } = message
@@ -102,14 +97,9 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
             "Pre-Vote: a candidate counts a late pre-vote as a promise",
         )
         .at(sizes::TWO_SLOTS),
-        with_rule!(
-            multi_paxos::Rules,
-            fn leads_on(&self, _: u16, _: u16) -> bool {
-                true
-            }
-        )
-        .named("never-steps-down", super::timers::APPLIES, STAYS)
-        .at(sizes::DEAF_BALLOT),
+        with_constant!(multi_paxos::Rules, fn leads_on(u16, u16) -> bool = true)
+            .named("never-steps-down", super::timers::APPLIES, STAYS)
+            .at(sizes::DEAF_BALLOT),
         Code::<MultiPaxos, _>::retiming(|server, input, timers, range| {
             if let Input::Receive { message, .. } = input
                 && let Message::RequestPreVoteHolding { .. } = message

@@ -4,7 +4,7 @@ use quorate::protocol::{Input, ProcessId, ProcessSet};
 use quorate::raft::{Configuration, Index, Position, Purpose, Role, Term};
 use quorate::{multi_paxos, paxos, raft};
 
-use super::{Code, Mutant, SETTLES, with_rule};
+use super::{Code, Mutant, SETTLES, with_constant, with_rule};
 use crate::multi_paxos::MultiPaxos;
 use crate::paxos::Paxos;
 use crate::raft::Raft;
@@ -30,18 +30,13 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
 
 pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
     vec![
-        with_rule!(
-            raft::Rules,
-            fn commits(&self, _: Term, _: Term) -> bool {
-                true
-            }
-        )
-        .named(
-            "figure-8",
-            "Leader Completeness",
-            "a leader commits an entry of an earlier term by counting its replicas",
-        )
-        .at(sizes::FOUR_TERMS),
+        with_constant!(raft::Rules, fn commits(Term, Term) -> bool = true)
+            .named(
+                "figure-8",
+                "Leader Completeness",
+                "a leader commits an entry of an earlier term by counting its replicas",
+            )
+            .at(sizes::FOUR_TERMS),
         // This mutant counts a duplicated vote twice. `votes` is a set and would ignore the
         // duplicate, so the mutant changes the vote's sender to a server that is not in the set.
         Code::<Raft, _>::tampering(|server, input| {

@@ -128,6 +128,15 @@ macro_rules! with_rule {
 
 use with_rule;
 
+/// Like `with_rule`, for a rule that ignores its arguments and always returns the same value.
+macro_rules! with_constant {
+    ($rules:path, fn $rule:ident($($argument:ty),*) -> $result:ty = $value:expr) => {
+        $crate::mutants::with_rule!($rules, fn $rule(&self $(, _: $argument)*) -> $result { $value })
+    };
+}
+
+use with_constant;
+
 /// Erases the disk whenever the process starts.
 fn forget<P: Protocol>(_: &mut P::State, input: &mut Input<P>) {
     if let Input::Start(disk) = input {
@@ -149,13 +158,7 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
             "agreement",
             "a participant in doubt aborts after a timeout",
         ),
-        with_rule!(
-            tpc::Rules,
-            fn epoch(&self, _: u64) -> u64 {
-                1
-            }
-        )
-        .named(
+        with_constant!(tpc::Rules, fn epoch(u64) -> u64 = 1).named(
             "reuses-ids",
             "stability",
             "a restarted coordinator uses a transaction's id again",
@@ -201,17 +204,12 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
 pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
     use paxos::{Ballot, Message, Quorums};
     let mut all = vec![
-        with_rule!(
-            paxos::Rules,
-            fn adopts(&self, _: Option<Ballot>, _: Ballot, _: usize) -> bool {
-                false
-            }
-        )
-        .named(
-            "keeps-own-value",
-            "agreement",
-            "a proposer ignores the values that promises report",
-        ),
+        with_constant!(paxos::Rules, fn adopts(Option<Ballot>, Ballot, usize) -> bool = false)
+            .named(
+                "keeps-own-value",
+                "agreement",
+                "a proposer ignores the values that promises report",
+            ),
         Code::tampering(forget).named("no-storage", "agreement", "a restart loses the disk"),
         Code::<Paxos, _>::tampering(|_, input| {
             if let Input::Receive {
@@ -305,13 +303,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "Log Matching",
             "a follower compares only the indexes of entries, not their terms",
         ),
-        with_rule!(
-            raft::Rules,
-            fn is_up_to_date(&self, _: Position, _: Position) -> bool {
-                true
-            }
-        )
-        .named(
+        with_constant!(raft::Rules, fn is_up_to_date(Position, Position) -> bool = true).named(
             "votes-for-stale-logs",
             "Leader Completeness",
             "a server votes without comparing logs",
@@ -327,13 +319,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "State Machine Safety",
             "a leader commits an entry that only it has",
         ),
-        with_rule!(
-            raft::Rules,
-            fn commits_to(&self, _: Index, _: Index) -> Index {
-                0
-            }
-        )
-        .named(
+        with_constant!(raft::Rules, fn commits_to(Index, Index) -> Index = 0).named(
             "ignores-commit-index",
             SETTLES,
             "a follower ignores the leader's commit index",

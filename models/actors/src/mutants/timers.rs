@@ -63,10 +63,7 @@ pub fn any_accept_restarts_election(
     timers: &mut Timers<MultiPaxos>,
     range: &Ranges<'_, MultiPaxos>,
 ) {
-    if let Input::Receive {
-        message: multi_paxos::Message::Accept { ballot, .. },
-        ..
-    } = input
+    if let Some(multi_paxos::Message::Accept { ballot, .. }) = received(input)
         && *ballot > server.promised
         && !matches!(server.role, multi_paxos::Role::Leader(_))
     {
@@ -105,11 +102,7 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
             "a rejected proposer waits ten times as long as its settings say",
         ),
         Code::<Paxos, _>::retiming(|_, input, timers, _| {
-            if let Input::Receive {
-                message: paxos::Message::Rejected { .. },
-                ..
-            } = input
-            {
+            if let Some(paxos::Message::Rejected { .. }) = received(input) {
                 timers.retain(|(timer, range)| *timer != paxos::Timer::Campaign || range.is_none());
             }
         })
@@ -126,13 +119,8 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
     use raft::Role::Leader;
     vec![
         Code::<Raft, _>::retiming(|server, input, timers, _| {
-            if matches!(
-                input,
-                Input::Receive {
-                    message: AppendEntries { .. },
-                    ..
-                }
-            ) && !matches!(server.role, Leader(_))
+            if matches!(received(input), Some(AppendEntries { .. }))
+                && !matches!(server.role, Leader(_))
             {
                 timers.retain(|(timer, _)| *timer != Timer::Election);
             }
@@ -144,11 +132,8 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
         ),
         Code::<Raft, _>::retiming(|server, input, timers, range| {
             if matches!(
-                input,
-                Input::Receive {
-                    message: RequestVote { .. } | RequestPreVote { .. },
-                    ..
-                }
+                received(input),
+                Some(RequestVote { .. } | RequestPreVote { .. })
             ) && !matches!(server.role, Leader(_))
             {
                 timers.push((Timer::Election, Some(range(&Timer::Election))));
@@ -184,14 +169,7 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
     use multi_paxos::Role::Leader;
     vec![
         Code::<MultiPaxos, _>::retiming(|server, input, timers, _| {
-            if matches!(
-                input,
-                Input::Receive {
-                    message: Accept { .. },
-                    ..
-                }
-            ) && !matches!(server.role, Leader(_))
-            {
+            if matches!(received(input), Some(Accept { .. })) && !matches!(server.role, Leader(_)) {
                 timers.retain(|(timer, _)| *timer != Timer::Election);
             }
         })
@@ -202,14 +180,13 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
         ),
         Code::<MultiPaxos, _>::retiming(|server, input, timers, range| {
             if matches!(
-                input,
-                Input::Receive {
-                    message: Prepare { .. }
+                received(input),
+                Some(
+                    Prepare { .. }
                         | PrepareHolding { .. }
                         | RequestPreVote { .. }
-                        | RequestPreVoteHolding { .. },
-                    ..
-                }
+                        | RequestPreVoteHolding { .. }
+                )
             ) && !matches!(server.role, Leader(_))
             {
                 timers.push((Timer::Election, Some(range(&Timer::Election))));
@@ -237,4 +214,11 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
             "a leader never frees a slot of a follower's window",
         ),
     ]
+}
+
+fn received<P: Protocol>(input: &Input<P>) -> Option<&P::Message> {
+    match input {
+        Input::Receive { message, .. } => Some(message),
+        _ => None,
+    }
 }

@@ -6,13 +6,12 @@
 use std::ops::ControlFlow;
 
 use super::child::{self, Finished};
-use super::interrupt;
 use super::layout::{count, counted, paragraph, print};
 use super::line::{CommandLine, Format};
 use super::output::Printer;
 use super::plan::Planned;
 use super::progress::{self, Watch};
-use super::{json, lanes, syntax};
+use super::{interrupt, json, lanes, syntax};
 use crate::families::request::Report;
 use crate::reports::ending::Stop;
 use crate::reports::listed::UsageError;

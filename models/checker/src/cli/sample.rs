@@ -14,8 +14,7 @@ use super::{AddedCommand, Format, Table, interrupt, json, paragraph, print};
 use crate::explorer::{About, DEFAULT_ADDRESS, Opened, Site};
 use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
-use crate::reports::samples::Sampling;
-use crate::reports::samples::{Distribution, SampleReport};
+use crate::reports::samples::{Distribution, SampleReport, Sampling};
 use crate::reports::times::milliseconds;
 
 /// The flags of `sample`.

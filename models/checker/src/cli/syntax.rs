@@ -58,9 +58,7 @@ pub fn command(line: &CommandLine) -> Command {
         ))
         .disable_help_subcommand(true)
         .arg(
-            Arg::new("format")
-                .long("format")
-                .value_name("FORMAT")
+            option("format", "FORMAT")
                 .help("Output format")
                 .global(true)
                 .value_parser(EnumValueParser::<Format>::new())
@@ -189,6 +187,16 @@ pub fn is_refused(line: &CommandLine, flag: &Arg, command: &str) -> bool {
     }
 }
 
+/// A flag that takes a value. Its id is its long name.
+fn option(name: &'static str, value_name: &'static str) -> Arg {
+    Arg::new(name).long(name).value_name(value_name)
+}
+
+/// A flag without a value. Its id is its long name.
+fn switch(name: &'static str) -> Arg {
+    Arg::new(name).long(name).action(ArgAction::SetTrue)
+}
+
 fn list() -> Command {
     Command::new("list")
         .about("List the models, or one model's instances and mutants")
@@ -198,11 +206,9 @@ fn list() -> Command {
                 .help("List this model's instances and mutants"),
         )
         .arg(
-            Arg::new("verbose")
-                .long("verbose")
+            switch("verbose")
                 .short('v')
-                .help("Add bounds, flags, and the property that each mutant violates")
-                .action(ArgAction::SetTrue),
+                .help("Add bounds, flags, and the property that each mutant violates"),
         )
 }
 
@@ -215,16 +221,9 @@ fn mutants(line: &CommandLine) -> Command {
                 .value_name("MODEL")
                 .help("Check only this model's mutants"),
         )
+        .arg(option("mutant", "NAME").help("Check only this mutant"))
         .arg(
-            Arg::new("mutant")
-                .long("mutant")
-                .value_name("NAME")
-                .help("Check only this mutant"),
-        )
-        .arg(
-            Arg::new("framework")
-                .long("framework")
-                .value_name("FRAMEWORK")
+            option("framework", "FRAMEWORK")
                 .help("Framework that models the environment")
                 .value_parser(["system", "actor-model"])
                 .default_value("system")
@@ -257,9 +256,7 @@ fn with_checked_models(line: &CommandLine, command: Command, arguments: &[Arg]) 
         .allow_external_subcommands(true)
         .arg(instance_argument())
         .arg(
-            Arg::new("except")
-                .long("except")
-                .value_name("MODEL")
+            option("except", "MODEL")
                 .help("Skip this model when all are checked; may be repeated")
                 .action(ArgAction::Append)
                 .value_parser(PossibleValuesParser::new((line.models.iter()).map(
@@ -295,15 +292,11 @@ fn simulate(line: &CommandLine) -> Command {
             .help("Seed of the first walk; each further walk takes the next number")
             .value_parser(value_parser!(u64))
             .default_value("0"),
-        Arg::new("seeds")
-            .long("seeds")
-            .value_name("COUNT")
+        option("seeds", "COUNT")
             .help("Number of walks")
             .value_parser(value_parser!(NonZeroU64))
             .default_value("1000"),
-        Arg::new("steps")
-            .long("steps")
-            .value_name("COUNT")
+        option("steps", "COUNT")
             .help("Maximum number of steps in a walk, over all its branches")
             .value_parser(value_parser!(NonZeroU32))
             .default_value("10000"),
@@ -321,9 +314,7 @@ fn explore(line: &CommandLine) -> Command {
         .about("Step through models and mutants in the browser")
         .subcommand_required(false)
         .arg_required_else_help(false);
-    let address = Arg::new("address")
-        .long("address")
-        .value_name("HOST:PORT")
+    let address = option("address", "HOST:PORT")
         .help("Address to listen on; port 0 picks a free port")
         .default_value(DEFAULT_ADDRESS)
         .global(true);
@@ -354,27 +345,18 @@ fn draw(line: &CommandLine) -> Command {
         .subcommand_required(true)
         .arg_required_else_help(true);
     let arguments = [
-        Arg::new("run")
-            .long("run")
-            .value_name("NUMBERS")
+        option("run", "NUMBERS")
             .help("The run, as in the Explorer's URL: 0/3/1, or 0/3/1?cycle=1")
             .value_parser(value_parser!(RunNumbers))
             .required(true),
-        Arg::new("svg")
-            .long("svg")
-            .value_name("FILE")
+        option("svg", "FILE")
             .help("Write the diagram to this file [default: standard output]")
             .value_parser(value_parser!(PathBuf)),
-        Arg::new("width")
-            .long("width")
-            .value_name("PIXELS")
+        option("width", "PIXELS")
             .help("Approximate width of the diagram")
             .value_parser(value_parser!(u16))
             .default_value("900"),
-        Arg::new("light")
-            .long("light")
-            .help("Use a light background")
-            .action(ArgAction::SetTrue),
+        switch("light").help("Use a light background"),
         liveness_argument(),
     ];
     with_models(line, draw, &arguments)
@@ -382,12 +364,9 @@ fn draw(line: &CommandLine) -> Command {
 
 fn with_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Command {
     let model = |entry: &&dyn Entry| {
-        let model = model_command(*entry).arg(instance_argument()).arg(
-            Arg::new("mutant")
-                .long("mutant")
-                .value_name("NAME")
-                .help("Use this mutant, in the instance that exposes it"),
-        );
+        let model = model_command(*entry)
+            .arg(instance_argument())
+            .arg(option("mutant", "NAME").help("Use this mutant, in the instance that exposes it"));
         with_flags(model, arguments.iter().cloned())
     };
     command
@@ -407,10 +386,7 @@ fn model_command(entry: &dyn Entry) -> Command {
 }
 
 fn instance_argument() -> Arg {
-    Arg::new("instance")
-        .long("instance")
-        .value_name("NAME")
-        .help("Use this instance; `list MODEL` prints their names")
+    option("instance", "NAME").help("Use this instance; `list MODEL` prints their names")
 }
 
 fn liveness_argument() -> Arg {
@@ -429,9 +405,7 @@ fn property_argument() -> Arg {
 }
 
 fn engine_argument() -> Arg {
-    Arg::new("engine")
-        .long("engine")
-        .value_name("ENGINE")
+    option("engine", "ENGINE")
         .help("Search engine [default: quorate]")
         .value_parser(EnumValueParser::<Engine>::new())
 }
@@ -456,9 +430,7 @@ fn coverage() -> Command {
                 .help("Print this model's matrix [default: the totals of each model]"),
         )
         .arg(
-            Arg::new("generate")
-                .long("generate")
-                .value_name("FILE")
+            option("generate", "FILE")
                 .help("Extend the covering array in this file, after a feature was added")
                 .value_parser(value_parser!(PathBuf))
                 .requires("model"),

@@ -115,20 +115,12 @@ impl Report {
     ) -> Self {
         let (named, engine) = (request.named.clone(), request.engine);
         let run = (request.target).and_then(|name| exploration.verdict(name)?.counterexample());
+        let check = report_of_parts(named, engine, parts, exploration, request.target, describe);
         Self {
-            check: report_of_parts(named, engine, parts, exploration, request.target, describe),
             stop: (!exploration.exhausted()).then_some(Stop::Search(exploration.end)),
             subsumption: None,
-            settled: Vec::new(),
-            worst_cases: Vec::new(),
-            restrictions: Vec::new(),
-            symmetry: None,
-            rounds: None,
-            timing: None,
-            growth: Vec::new(),
-            excused: Vec::new(),
             steps: run.map(|run| run.steps.len()),
-            walks_taken: None,
+            ..Self::from(check)
         }
     }
 

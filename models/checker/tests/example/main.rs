@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
+use quorate_test_support::Text;
+
 mod shards;
 
 /// The path of the example's executable, which Cargo builds together with the tests.
@@ -45,12 +47,10 @@ fn a_claim_that_fails_is_exit_code_1_and_its_run_is_told_with_the_programs_own_n
     let output = lock_server(&["check", "lock-server", "--server", "serves-the-last"]);
     assert_eq!(code(&output), Some(1));
     let told = String::from_utf8(output.stdout).expect("text");
-    for part in [
+    told.assert_contains_all(&[
         "no starvation: each client that waits gets the lock: violated",
         "Explore: lock-server explore lock-server --instance default --server serves-the-last",
-    ] {
-        assert!(told.contains(part), "{told}");
-    }
+    ]);
 }
 
 #[test]
@@ -58,12 +58,10 @@ fn a_mutants_counterexample_is_told_with_the_programs_own_name() {
     let output = lock_server(&["mutants", "--mutant", "serves-the-last"]);
     assert_eq!(code(&output), Some(0));
     let told = String::from_utf8(output.stdout).expect("text");
-    for part in [
+    told.assert_contains_all(&[
         "The following steps repeat forever:",
         "Explore: lock-server explore lock-server --mutant serves-the-last",
-    ] {
-        assert!(told.contains(part), "{told}");
-    }
+    ]);
 }
 
 #[test]
@@ -106,10 +104,7 @@ fn its_mutants_are_found_and_another_is_wrong_usage_that_names_it() {
     let output = lock_server(&["mutants", "lock-server", "--mutant", "blue"]);
     assert_eq!(code(&output), Some(2));
     let told = String::from_utf8(output.stderr).expect("text");
-    assert!(
-        told.contains("the known ones are: lends-twice, serves-the-last"),
-        "{told}"
-    );
+    told.assert_contains("the known ones are: lends-twice, serves-the-last");
 }
 
 #[test]

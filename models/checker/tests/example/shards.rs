@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::{Command, Output};
 
-use quorate_test_support::output_with_input;
+use quorate_test_support::{Text, output_with_input};
 use serde_json::Value;
 
 use super::{code, lock_server, program};
@@ -154,13 +154,11 @@ fn merge_prints_the_totals_and_each_unexpected_verdict() {
         "{passed}"
     );
     let failed = text(&merge("table", shards(STARVES, 2)).stdout);
-    for part in [
+    failed.assert_contains_all(&[
         "gets the lock: violated",
         "repeat forever",
         "1 instance FAILED",
-    ] {
-        assert!(failed.contains(part), "{failed}");
-    }
+    ]);
 }
 
 #[test]

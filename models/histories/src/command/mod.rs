@@ -82,16 +82,12 @@ impl AddedCommand for HistoryCommand {
                     .num_args(1..),
             )
             .arg(
-                Arg::new("object")
-                    .long("object")
-                    .value_name("OBJECT")
+                option("object", "OBJECT")
                     .help("Type of object [default: inferred from the operations]")
                     .value_parser(EnumValueParser::<ObjectKind>::new()),
             )
             .arg(
-                Arg::new("consistency")
-                    .long("consistency")
-                    .value_name("MODEL")
+                option("consistency", "MODEL")
                     .help("Consistency model, or `all` to find the strongest that hold")
                     .value_parser(clap::builder::PossibleValuesParser::new(models.chain([
                         DELTA_ATOMIC,
@@ -101,102 +97,74 @@ impl AddedCommand for HistoryCommand {
                     .default_value(Consistency::Linearizable.name()),
             )
             .arg(
-                Arg::new("workload")
-                    .long("workload")
-                    .value_name("WORKLOAD")
+                option("workload", "WORKLOAD")
                     .help("Check a set, counter or queue for eventual consistency instead")
                     .value_parser(EnumValueParser::<Workload>::new())
                     .conflicts_with_all(["consistency", "object", "svg"]),
             )
             .arg(
-                Arg::new("delta")
-                    .long("delta")
-                    .value_name("NANOSECONDS")
+                option("delta", "NANOSECONDS")
                     .help("Staleness bound for delta-atomic [default: find the smallest]")
                     .value_parser(value_parser!(u64)),
             )
             .arg(
-                Arg::new("k")
-                    .long("k")
-                    .value_name("COUNT")
+                option("k", "COUNT")
                     .help("Staleness bound for k-atomic, in writes [default: find the smallest]")
                     .value_parser(value_parser!(NonZeroU32)),
             )
             .arg(
-                Arg::new("keyed")
-                    .long("keyed")
-                    .help("Read values as [key value] pairs (independent keys) [default: inferred]")
-                    .action(ArgAction::SetTrue),
+                switch("keyed")
+                    .help("Read values as [key value] pairs (independent keys) [default: inferred]"),
             )
             .arg(
-                Arg::new("no-keys")
-                    .long("no-keys")
+                switch("no-keys")
                     .help("Read pairs as ordinary values")
-                    .conflicts_with("keyed")
-                    .action(ArgAction::SetTrue),
+                    .conflicts_with("keyed"),
             )
             .arg(
-                Arg::new("ignore-times")
-                    .long("ignore-times")
-                    .help("Order events by their lines, even if they have times")
-                    .action(ArgAction::SetTrue),
+                switch("ignore-times")
+                    .help("Order events by their lines, even if they have times"),
             )
             .arg(
-                Arg::new("overlap-ties")
-                    .long("overlap-ties")
+                switch("overlap-ties")
                     .help("Treat equal times as concurrent, even if the lines are in time order")
-                    .conflicts_with("ignore-times")
-                    .action(ArgAction::SetTrue),
+                    .conflicts_with("ignore-times"),
             )
             .arg(
-                Arg::new("initial")
-                    .long("initial")
-                    .value_name("VALUE")
+                option("initial", "VALUE")
                     .help("Initial value in EDN, or a map by register [default: nil; counter: 0]")
                     .allow_hyphen_values(true),
             )
             .arg(
-                Arg::new("failed-cas")
-                    .long("failed-cas")
-                    .value_name("MEANING")
+                option("failed-cas", "MEANING")
                     .help("How to interpret a failed compare-and-swap")
                     .value_parser(EnumValueParser::<FailedCas>::new())
                     .default_value("not-done"),
             )
             .arg(
-                Arg::new("ignore-nil-reads")
-                    .long("ignore-nil-reads")
+                switch("ignore-nil-reads")
                     .help("Accept a register's read of nil in any state, as Knossos does")
-                    .conflicts_with("workload")
-                    .action(ArgAction::SetTrue),
+                    .conflicts_with("workload"),
             )
             .arg(
-                Arg::new("steps")
-                    .long("steps")
-                    .value_name("COUNT")
+                option("steps", "COUNT")
                     .help("Limit on search steps, after which the verdict is undecided")
                     .value_parser(value_parser!(u64))
                     .default_value("10000000"),
             )
             .arg(
-                Arg::new("time")
-                    .long("time")
-                    .value_name("SECONDS")
+                option("time", "SECONDS")
                     .help("Stop the whole command after this many seconds")
                     .value_parser(value_parser!(NonZeroU64)),
             )
             .arg(
-                Arg::new("memory")
-                    .long("memory")
-                    .value_name("MIB")
+                option("memory", "MIB")
                     .help("Stop the whole command when resident memory has grown by this many MiB")
                     .value_parser(value_parser!(NonZeroU64))
                     .default_value("8192"),
             )
             .arg(
-                Arg::new("svg")
-                    .long("svg")
-                    .value_name("FILE")
+                option("svg", "FILE")
                     .help("Draw the violations in this SVG file")
                     .value_parser(value_parser!(PathBuf))
                     .action(ArgAction::Set),
@@ -235,6 +203,16 @@ impl AddedCommand for HistoryCommand {
         let paths: Vec<PathBuf> = paths.cloned().collect();
         watch::run(limits, format, move |output| judging.all(&paths, output))
     }
+}
+
+/// A flag that takes a value. Its id is its long name.
+fn option(name: &'static str, value_name: &'static str) -> Arg {
+    Arg::new(name).long(name).value_name(value_name)
+}
+
+/// A flag without a value. Its id is its long name.
+fn switch(name: &'static str) -> Arg {
+    Arg::new(name).long(name).action(ArgAction::SetTrue)
 }
 
 fn question(consistency: &str, matches: &ArgMatches) -> Result<Question, UsageError> {

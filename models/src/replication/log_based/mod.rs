@@ -8,8 +8,7 @@ use quorate::replication::log_based::{LogBased, Message, Replica, Rules, State, 
 use quorate::replication::{Operation, Ticket};
 use quorate_checker::shown::Fact;
 
-use super::object;
-use super::{BY_COPIES, BY_REQUEST, Key, Replicated, Value};
+use super::{BY_COPIES, BY_REQUEST, Key, Replicated, Value, object};
 use crate::mutant::Mutated;
 use crate::other_words::hold_back_in_other_words;
 use crate::raft::cut::canonical_on_each_side;
@@ -22,6 +21,9 @@ use crate::system::{Application, Envelope, Knowledge, Process, System, SystemSta
 
 pub mod mutants;
 pub mod parameters;
+
+/// A message with its sender and its receiver.
+type Posted = Envelope<Message<Key, Value>>;
 
 /// The type that selects this protocol on the command line.
 pub mod entry {
@@ -58,7 +60,7 @@ impl Replicated<object::Registers> for AnyLogBased {
         state.pending.contains_key(&ticket)
     }
 
-    fn request_of(envelope: &Envelope<Message<Key, Value>>) -> Option<(ProcessId, Ticket)> {
+    fn request_of(envelope: &Posted) -> Option<(ProcessId, Ticket)> {
         match &envelope.message {
             Message::Forward { request, .. } => Some((envelope.from, request.ticket)),
             Message::Version { ticket, .. } => Some((envelope.to, *ticket)),
@@ -70,11 +72,7 @@ impl Replicated<object::Registers> for AnyLogBased {
     /// then been committed and applied. However, a sender also stops waiting if it crashes. The
     /// message is therefore discarded only under [`BY_COPIES`], the rule for models without
     /// crashes.
-    fn is_past_for_sender(
-        rule: usize,
-        envelope: &Envelope<Message<Key, Value>>,
-        sender: Knowledge<'_, Self>,
-    ) -> bool {
+    fn is_past_for_sender(rule: usize, envelope: &Posted, sender: Knowledge<'_, Self>) -> bool {
         match &envelope.message {
             Message::Raft(_) | Message::Version { .. } => rule == BY_REQUEST,
             Message::Forward { request, .. } => {
@@ -89,11 +87,7 @@ impl Replicated<object::Registers> for AnyLogBased {
     /// Replicas forward client requests to the leader. The search keeps a forwarded write until the
     /// receiver has committed it, because a new leader could overwrite an uncommitted entry. The
     /// search always keeps a forwarded read, because a new leader would process the read again.
-    fn is_past_for_receiver(
-        _: usize,
-        envelope: &Envelope<Message<Key, Value>>,
-        receiver: Knowledge<'_, Self>,
-    ) -> bool {
+    fn is_past_for_receiver(_: usize, envelope: &Posted, receiver: Knowledge<'_, Self>) -> bool {
         match &envelope.message {
             Message::Raft(message) => {
                 let server = receiver.state.map(|state| &state.server);

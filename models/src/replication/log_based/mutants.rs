@@ -5,7 +5,7 @@ use quorate::raft::Durable;
 use quorate::replication::log_based::{Rules, Timer};
 
 use super::Registers;
-use crate::mutant::{self, rule};
+use crate::mutant::{self, constant_rule};
 
 /// A mutant of the log-based register protocol.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
@@ -17,27 +17,15 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("repeated-write-proposed")
         .summary("the leader proposes a resent write twice")
         .violates("linearizable", "lossy")
-        .bug(rule!(
-            fn is_repeated(&self, _: bool, _: bool) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn is_repeated(bool, bool) -> bool = false)),
     mutant::named("replica-lags-behind-read")
         .summary("a replica serves a read before it reaches the read index")
         .violates("linearizable", "lossy")
-        .bug(rule!(
-            fn may_answer(&self, _: u64, _: u64) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn may_answer(u64, u64) -> bool = true)),
     mutant::named("restarted-replica-read")
         .summary("a restarted replica serves reads before it has caught up")
         .violates("sequential", "local-reads-crash")
-        .bug(rule!(
-            fn may_answer_at_once(&self, _: bool) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn may_answer_at_once(bool) -> bool = true)),
     mutant::named("forwards-once")
         .summary("a process never resends a forwarded request")
         .violates("available", "lossy")

@@ -5,7 +5,7 @@ use quorate::replication::VectorClock;
 use quorate::replication::operation_based::{Durable, ObservedRemoveSet, Record, Rules, Timer};
 
 use super::Objects;
-use crate::mutant::{self, rule, unforced, wrong_rule};
+use crate::mutant::{self, constant_rule, not_forced, wrong_rule};
 
 /// The protocol that replicates observed-remove sets (OR-sets).
 ///
@@ -29,11 +29,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("delivered-twice")
         .summary("a process applies a duplicate update twice")
         .violates("convergent", "default")
-        .bug(rule!(
-            fn is_delivered(&self, _: u64, _: u64) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn is_delivered(u64, u64) -> bool = false)),
     mutant::named("delivered-before-its-causes")
         .summary("a process applies an update before its causal dependencies")
         .violates("causal", "memory")
@@ -45,17 +41,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("equal-tags")
         .summary("two adds share a tag, so removing one removes both")
         .violates("convergent", "default")
-        .bug(rule!(
-            fn number(&self, _: &VectorClock) -> u64 {
-                1
-            }
-        )),
+        .bug(constant_rule!(fn number(&VectorClock) -> u64 = 1)),
     mutant::named("writes-lazily")
         .summary("a process responds and sends an update before it is durable")
         .violates("sequential", "crash")
-        .bug(Bug::Effects(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Written { .. }))
-        })),
+        .bug(not_forced!(Record::Written { .. })),
     mutant::named("replica-forgets")
         .summary("a process restarts with an empty disk")
         .violates("sequential", "crash")

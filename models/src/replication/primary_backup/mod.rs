@@ -17,6 +17,9 @@ pub mod mutants;
 pub mod parameters;
 mod shown;
 
+/// A message with its sender and its receiver.
+type Posted = Envelope<Message<Key, Value>>;
+
 /// Holds the marker type that represents this protocol in the command line's list of models.
 pub mod entry {
     /// The primary–backup replication protocol.
@@ -69,7 +72,7 @@ impl Replicated<object::Registers> for AnyPrimaryBackup {
         }
     }
 
-    fn request_of(envelope: &Envelope<Message<Key, Value>>) -> Option<(ProcessId, Ticket)> {
+    fn request_of(envelope: &Posted) -> Option<(ProcessId, Ticket)> {
         match &envelope.message {
             Message::Forward { request, .. } => Some((envelope.from, request.ticket)),
             Message::Respond(output) => Some((envelope.to, output.ticket)),
@@ -77,11 +80,7 @@ impl Replicated<object::Registers> for AnyPrimaryBackup {
         }
     }
 
-    fn is_past_for_sender(
-        rule: usize,
-        envelope: &Envelope<Message<Key, Value>>,
-        sender: Knowledge<'_, Self>,
-    ) -> bool {
+    fn is_past_for_sender(rule: usize, envelope: &Posted, sender: Knowledge<'_, Self>) -> bool {
         match &envelope.message {
             Message::Forward { request, .. } => !is_pending(sender, request.ticket),
             Message::Respond(_) => true,
@@ -92,11 +91,7 @@ impl Replicated<object::Registers> for AnyPrimaryBackup {
         }
     }
 
-    fn is_past_for_receiver(
-        _: usize,
-        envelope: &Envelope<Message<Key, Value>>,
-        receiver: Knowledge<'_, Self>,
-    ) -> bool {
+    fn is_past_for_receiver(_: usize, envelope: &Posted, receiver: Knowledge<'_, Self>) -> bool {
         match &envelope.message {
             Message::Forward { request, .. } => match request.operation {
                 Operation::Read => true,

@@ -4,7 +4,7 @@ use quorate::replication::Ticket;
 use quorate::replication::primary_backup::{Durable, Record, Rules, Timer};
 
 use super::Registers;
-use crate::mutant::{self, rule, unforced};
+use crate::mutant::{self, constant_rule, not_forced, rule};
 use crate::reduction::SPENT;
 
 /// A mutant of primary–backup replication.
@@ -17,11 +17,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("repeated-write-applied")
         .summary("the primary applies a resent write twice")
         .violates("linearizable", "default")
-        .bug(rule!(
-            fn is_repeated(&self, _: Ticket, _: Ticket, _: bool) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn is_repeated(Ticket, Ticket, bool) -> bool = false)),
     mutant::named("late-write-applied")
         .summary("the primary reapplies a late duplicate of a completed write")
         .violates(SPENT, "lossy")
@@ -33,11 +29,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("backup-not-awaited")
         .summary("the primary responds before its backup has the write")
         .violates("regular-strong", "reads-anywhere")
-        .bug(rule!(
-            fn acknowledges(&self, _: u64, _: u64) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn acknowledges(u64, u64) -> bool = true)),
     mutant::named("gaps-skipped")
         .summary("a backup applies a write despite missing earlier ones")
         .violates("regular-strong", "reads-anywhere")
@@ -57,17 +49,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("read-while-catching-up")
         .summary("a backup serves reads while it is catching up")
         .violates("sequential", "catching-up")
-        .bug(rule!(
-            fn may_answer(&self, _: u64, _: u64) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn may_answer(u64, u64) -> bool = true)),
     mutant::named("primary-writes-lazily")
         .summary("the primary sends and acknowledges writes before they are durable")
         .violates("linearizable", "buffered")
-        .bug(Bug::Effects(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Write { .. }))
-        })),
+        .bug(not_forced!(Record::Write { .. })),
     mutant::named("primary-forgets")
         .summary("a process restarts with an empty disk")
         .violates("linearizable", "crash")

@@ -15,6 +15,9 @@ pub mod mutants;
 pub mod parameters;
 mod shown;
 
+/// A message with its sender and its receiver.
+type Posted = Envelope<Message<Key, Value>>;
+
 /// The type that selects this protocol on the command line.
 pub mod entry {
     /// Registers that are read and written through quorums of replicas.
@@ -55,7 +58,7 @@ impl Replicated<object::Registers> for AnyQuorumRegisters {
         state.pending.contains_key(&ticket)
     }
 
-    fn request_of(envelope: &Envelope<Message<Key, Value>>) -> Option<(ProcessId, Ticket)> {
+    fn request_of(envelope: &Posted) -> Option<(ProcessId, Ticket)> {
         Some(match envelope.message {
             Message::Query { ticket, .. } | Message::Store { ticket, .. } => {
                 (envelope.from, ticket)
@@ -64,11 +67,7 @@ impl Replicated<object::Registers> for AnyQuorumRegisters {
         })
     }
 
-    fn is_past_for_sender(
-        _: usize,
-        envelope: &Envelope<Message<Key, Value>>,
-        sender: Knowledge<'_, Self>,
-    ) -> bool {
+    fn is_past_for_sender(_: usize, envelope: &Posted, sender: Knowledge<'_, Self>) -> bool {
         match envelope.message {
             Message::Query { ticket, .. } => !awaits(sender, ticket, PhaseOf::Query, envelope.to),
             Message::Store { ticket, .. } => {
@@ -78,11 +77,7 @@ impl Replicated<object::Registers> for AnyQuorumRegisters {
         }
     }
 
-    fn is_past_for_receiver(
-        _: usize,
-        envelope: &Envelope<Message<Key, Value>>,
-        receiver: Knowledge<'_, Self>,
-    ) -> bool {
+    fn is_past_for_receiver(_: usize, envelope: &Posted, receiver: Knowledge<'_, Self>) -> bool {
         match &envelope.message {
             Message::Query { .. } => true,
             Message::Store { key, version, .. } => holds(receiver, *key, version.tag),

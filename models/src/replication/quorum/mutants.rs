@@ -5,7 +5,7 @@ use quorate::replication::Ticket;
 use quorate::replication::quorum::{Durable, Rules, Tag, Timer};
 
 use super::Registers;
-use crate::mutant::{self, rule, unforced};
+use crate::mutant::{self, constant_rule, rule, unforced};
 
 /// A mutant of the quorum registers.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
@@ -51,11 +51,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("no-write-back")
         .summary("a read returns a value without writing it back")
         .violates("linearizable", "default")
-        .bug(rule!(
-            fn writes_back(&self, _: ProcessSet, _: u16) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn writes_back(ProcessSet, u16) -> bool = false)),
     mutant::named("stores-lazily")
         .summary("a replica acknowledges a version before it is durable")
         .violates("linearizable", "buffered")
@@ -77,17 +73,9 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("hands-off-once")
         .summary("a restarted coordinator does not resume hinted handoff")
         .violates("convergent", "handed-off-crash")
-        .bug(rule!(
-            fn hands_off_again(&self, _: ProcessId, _: Tag) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn hands_off_again(ProcessId, Tag) -> bool = false)),
     mutant::named("late-acknowledgement-clears-hint")
         .summary("an acknowledgement of an older version clears a newer hint")
         .violates("convergent", "mix-19")
-        .bug(rule!(
-            fn clears_hint(&self, _: Ticket, _: Ticket) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn clears_hint(Ticket, Ticket) -> bool = true)),
 ];

@@ -1,11 +1,10 @@
 //! State-based CRDT mutants. Each names the property that it violates, and the instance to check.
 
-use quorate::replication::Durable;
-use quorate::replication::Tag;
 use quorate::replication::state_based::{ObservedRemoveSet, Rules, Timer};
+use quorate::replication::{Durable, Tag};
 
 use super::Objects;
-use crate::mutant::{self, rule, unforced};
+use crate::mutant::{self, constant_rule, rule, unforced};
 use crate::reduction::SPENT;
 
 /// The protocol that replicates observed-remove sets. A `Bug::Rule` can be injected into any CRDT,
@@ -21,11 +20,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("old-version-counted")
         .summary("a stale acknowledgement counts for the current version")
         .violates(SPENT, "lossy")
-        .bug(rule!(
-            fn is_current(&self, _: u64, _: u64) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn is_current(u64, u64) -> bool = true)),
     mutant::named("sum-overwritten")
         .summary("a merge overwrites a counter's sums instead of taking the maximum")
         .violates("pram", "one-counter")
@@ -45,19 +40,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("removal-forgotten")
         .summary("a merge restores removed elements")
         .violates("convergent", "three-processes")
-        .bug(rule!(
-            fn keeps(&self, _: bool) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn keeps(bool) -> bool = true)),
     mutant::named("concurrent-addition-lost")
         .summary("a merge drops a concurrent add as if it had been removed")
         .violates("sequential", "concurrent-removal")
-        .bug(rule!(
-            fn keeps(&self, _: bool) -> bool {
-                false
-            }
-        )),
+        .bug(constant_rule!(fn keeps(bool) -> bool = false)),
     mutant::named("writes-lazily")
         .summary("a process responds and sends its state before it is durable")
         .violates("sequential", "crash")

@@ -8,14 +8,16 @@ use quorate::replication::t_connected::{Message, Rules, State, TConnected};
 use quorate::replication::{Ticket, VectorClock};
 use quorate_checker::shown::Fact;
 
-use super::object;
-use super::{BY_COPIES, Key, Replicated, Value};
+use super::{BY_COPIES, Key, Replicated, Value, object};
 use crate::mutant::Mutated;
 use crate::system::{Envelope, Knowledge};
 
 pub mod mutants;
 pub mod parameters;
 mod shown;
+
+/// A message with its sender and its receiver.
+type Posted = Envelope<Message<Key, Value>>;
 
 /// The type that selects this protocol on the command line.
 pub mod entry {
@@ -48,7 +50,7 @@ impl Replicated<object::Registers> for AnyTConnected {
         state.pending.contains_key(&ticket)
     }
 
-    fn request_of(envelope: &Envelope<Message<Key, Value>>) -> Option<(ProcessId, Ticket)> {
+    fn request_of(envelope: &Posted) -> Option<(ProcessId, Ticket)> {
         match &envelope.message {
             Message::Ask { ticket, .. } => ticket.map(|ticket| (envelope.from, ticket)),
             Message::Version { ticket, .. } => ticket.map(|ticket| (envelope.to, ticket)),
@@ -56,11 +58,7 @@ impl Replicated<object::Registers> for AnyTConnected {
         }
     }
 
-    fn is_past_for_sender(
-        rule: usize,
-        envelope: &Envelope<Message<Key, Value>>,
-        sender: Knowledge<'_, Self>,
-    ) -> bool {
+    fn is_past_for_sender(rule: usize, envelope: &Posted, sender: Knowledge<'_, Self>) -> bool {
         match &envelope.message {
             Message::Ask { ticket, .. } => ticket.is_none_or(|ticket| !is_pending(sender, ticket)),
             Message::Version {
@@ -73,11 +71,7 @@ impl Replicated<object::Registers> for AnyTConnected {
         }
     }
 
-    fn is_past_for_receiver(
-        rule: usize,
-        envelope: &Envelope<Message<Key, Value>>,
-        receiver: Knowledge<'_, Self>,
-    ) -> bool {
+    fn is_past_for_receiver(rule: usize, envelope: &Posted, receiver: Knowledge<'_, Self>) -> bool {
         match &envelope.message {
             Message::Ask { key, own, .. } => own.as_ref().is_none_or(|own| {
                 let copy = receiver.durable.0.get(key);

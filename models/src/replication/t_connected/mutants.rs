@@ -5,7 +5,7 @@ use quorate::replication::t_connected::{Rules, Timer};
 use quorate::replication::{Durable, VectorClock};
 
 use super::Registers;
-use crate::mutant::{self, rule, unforced};
+use crate::mutant::{self, constant_rule, rule, unforced};
 use crate::reduction::SPENT;
 
 /// A mutant of the t-connected registers.
@@ -18,11 +18,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("repeated-own-write-applied")
         .summary("the central node applies a resent write twice")
         .violates(SPENT, "healed")
-        .bug(rule!(
-            fn applies(&self, _: u64, _: u64) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn applies(u64, u64) -> bool = true)),
     mutant::named("copy-goes-back")
         .summary("a process replaces its copy with an older version")
         .violates(SPENT, "one-register")
@@ -34,11 +30,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("own-write-forgotten")
         .summary("a process drops its own write on receiving a version without it")
         .violates("sequential", "healed")
-        .bug(rule!(
-            fn is_included(&self, _: u64, _: u64) -> bool {
-                true
-            }
-        )),
+        .bug(constant_rule!(fn is_included(u64, u64) -> bool = true)),
     mutant::named("registers-written-lazily")
         .summary("processes send and acknowledge writes before they are durable")
         .violates("sequential", "buffered")

@@ -20,6 +20,9 @@ use crate::system::{Envelope, Knowledge};
 pub mod mutants;
 pub mod parameters;
 
+/// A message with its sender and its receiver.
+type Posted = Envelope<Message<Key, Value>>;
+
 /// Defines the marker type that represents this protocol in the list of models.
 pub mod entry {
     /// Registers that are written once.
@@ -60,7 +63,7 @@ impl Replicated<WriteOnceRegisters> for AnyWriteOnce {
             .any(|register| matches!(register, Register::Open(decree) if decree.is_pending(ticket)))
     }
 
-    fn request_of(envelope: &Envelope<Message<Key, Value>>) -> Option<(ProcessId, Ticket)> {
+    fn request_of(envelope: &Posted) -> Option<(ProcessId, Ticket)> {
         match &envelope.message {
             Message::Poll { ticket, .. } => Some((envelope.from, *ticket)),
             Message::Vote { ticket, .. } => Some((envelope.to, *ticket)),
@@ -68,19 +71,11 @@ impl Replicated<WriteOnceRegisters> for AnyWriteOnce {
         }
     }
 
-    fn is_past_for_sender(
-        rule: usize,
-        envelope: &Envelope<Message<Key, Value>>,
-        sender: Knowledge<'_, Self>,
-    ) -> bool {
+    fn is_past_for_sender(rule: usize, envelope: &Posted, sender: Knowledge<'_, Self>) -> bool {
         spent::is_past_for_sender(rule, &envelope.message, sender, spent::has_written)
     }
 
-    fn is_past_for_receiver(
-        rule: usize,
-        envelope: &Envelope<Message<Key, Value>>,
-        receiver: Knowledge<'_, Self>,
-    ) -> bool {
+    fn is_past_for_receiver(rule: usize, envelope: &Posted, receiver: Knowledge<'_, Self>) -> bool {
         spent::is_past_for_receiver(rule, &envelope.message, receiver)
     }
 

@@ -20,9 +20,8 @@ use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
 use super::config::Cluster;
-use super::member_start;
 use super::roster_file::RosterFile;
-use super::{agreement, data_loss, last_cluster, relocation, store};
+use super::{agreement, data_loss, last_cluster, member_start, relocation, store};
 
 /// The place of a node: its flags, its cluster, and its socket.
 pub(crate) struct Host<'a> {

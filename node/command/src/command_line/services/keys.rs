@@ -24,8 +24,7 @@ use crate::command_line::host::Host;
 use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
 use crate::command_line::output::{Exit, Format, Rows, note, print_line};
 use crate::command_line::setting::WrongSetting;
-use crate::command_line::single_threaded;
-use crate::command_line::{ClientArguments, KeyArguments, services};
+use crate::command_line::{ClientArguments, KeyArguments, services, single_threaded};
 
 /// The default number of keys under load.
 const KEYS: u64 = 10_000;

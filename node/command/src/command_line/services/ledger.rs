@@ -20,14 +20,12 @@ use quorate_servers::Server;
 use tokio::time::{Instant, sleep};
 
 use super::{SERVES_WITHIN, Service, all_answer, disk};
-use crate::command_line::ClientArguments;
 use crate::command_line::config::{Cluster, CommitSettings};
 use crate::command_line::host::Host;
 use crate::command_line::measurement::{Bench, PATIENCE, for_each_key};
 use crate::command_line::output::{Exit, Format, Rows, note};
-use crate::command_line::services;
 use crate::command_line::setting::{WrongSetting, expect, expect_positive};
-use crate::command_line::single_threaded;
+use crate::command_line::{ClientArguments, services, single_threaded};
 
 /// The service, by its protocol of atomic commit.
 #[derive(Clone, Copy, Eq, PartialEq)]

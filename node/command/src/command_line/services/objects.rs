@@ -35,10 +35,8 @@ use crate::command_line::data::{self, ValueArguments};
 use crate::command_line::host::Host;
 use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
 use crate::command_line::output::{Exit, Format, Rows};
-use crate::command_line::services;
 use crate::command_line::setting::{WrongSetting, expect_positive};
-use crate::command_line::single_threaded;
-use crate::command_line::{ClientArguments, ObjectClientArguments};
+use crate::command_line::{ClientArguments, ObjectClientArguments, services, single_threaded};
 
 /// The service, by the protocol and the kind of its objects.
 pub(crate) enum Objects {

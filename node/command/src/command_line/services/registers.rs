@@ -14,15 +14,12 @@ use quorate_node::transport::CallError;
 use quorate_servers::Server;
 
 use super::{SERVES_WITHIN, Service, all_answer, disk};
-use crate::command_line::ClientArguments;
 use crate::command_line::config::{Cluster, PaxosSettings};
-use crate::command_line::data;
 use crate::command_line::host::Host;
 use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
 use crate::command_line::output::{Exit, Rows, note};
-use crate::command_line::services;
 use crate::command_line::setting::{WrongSetting, expect_positive};
-use crate::command_line::single_threaded;
+use crate::command_line::{ClientArguments, data, services, single_threaded};
 
 /// The service.
 pub(crate) struct Registers;
