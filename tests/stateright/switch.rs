@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use quorate_checker::{Condition, ModelCheck, Property, Quorate, QuorateBuilder, actors};
+use quorate_test_support::Text;
 use stateright::Expectation::{self, Always, Eventually, Sometimes};
 use stateright::report::WriteReporter;
 use stateright::util::HashableHashSet;
@@ -11,7 +12,7 @@ use stateright::{Checker, HasDiscoveries, Model};
 
 use crate::program::{output_of_test, with_captured_output};
 use crate::scripted::random;
-use crate::{assert_contains, panic_of, property};
+use crate::{panic_of, property};
 
 /// Starts in 0. An action names its target, and states from 100 on are outside the boundary. The
 /// property "p" is about the state 9: it is never, sometimes or eventually reached.
@@ -92,16 +93,15 @@ fn a_discovery_is_a_shortest_path_and_any_valid_one_can_be_asserted() {
         let mut report = Vec::new();
         let found = on(&steps, expectation).spawn_bfs();
         let found = found.join().report(&mut WriteReporter::new(&mut report));
-        assert_contains(&String::from_utf8(report).unwrap(), &["Discovered \"p\""]);
+        String::from_utf8(report)
+            .unwrap()
+            .assert_contains("Discovered \"p\"");
         assert_eq!(found.discovery("p").unwrap().into_states(), [0, 1, 9]);
         found.assert_discovery("p", vec![1, 2, 9]);
-        assert_contains(
-            &panic_of(|| found.assert_discovery("p", vec![1, 2])),
-            &["Invalid"],
-        );
+        panic_of(|| found.assert_discovery("p", vec![1, 2])).assert_contains("Invalid");
     }
-    assert_contains(&failure(on(&steps, Always)), &["Last state: 9"]);
-    assert_contains(&failure(on(&[], Sometimes)), &["not found"]);
+    failure(on(&steps, Always)).assert_contains("Last state: 9");
+    failure(on(&[], Sometimes)).assert_contains("not found");
 }
 
 #[test]
@@ -112,27 +112,18 @@ fn a_cycle_that_stateright_misses_is_part_of_the_discovery() {
     let found = on(&steps, Eventually).spawn_bfs().join();
     assert_eq!(found.discovery("p").unwrap().into_actions(), [1, 2, 1]);
     found.assert_discovery("p", vec![1, 2, 3, 1]);
-    assert_contains(
-        &panic_of(|| found.assert_discovery("p", vec![1, 2])),
-        &["Invalid"],
-    );
-    assert_contains(
-        &failure(on(&steps, Eventually)),
-        &["cycle begins with action 2"],
-    );
-    assert_contains(&failure(on(&[(0, 100)], Eventually)), &["ends at a bound"]);
+    panic_of(|| found.assert_discovery("p", vec![1, 2])).assert_contains("Invalid");
+    failure(on(&steps, Eventually)).assert_contains("cycle begins with action 2");
+    failure(on(&[(0, 100)], Eventually)).assert_contains("ends at a bound");
 }
 
 #[test]
 fn a_limit_on_states_or_time_fails_the_assertion_and_a_panic_fails_the_join() {
     let limited = |states| on(&CHAIN, Eventually).target_state_count(states);
-    assert_contains(&failure(limited(2)), &["undecided", "limit on states"]);
+    failure(limited(2)).assert_contains_all(&["undecided", "limit on states"]);
     limited(5).spawn_bfs().join().assert_properties();
-    assert_contains(
-        &failure(limited(0).timeout(Duration::ZERO)),
-        &["time limit"],
-    );
-    assert_contains(&failure(on(&[(0, 66)], Always)), &["Failed to join"]);
+    failure(limited(0).timeout(Duration::ZERO)).assert_contains("time limit");
+    failure(on(&[(0, 66)], Always)).assert_contains("Failed to join");
 }
 
 #[test]
@@ -161,7 +152,7 @@ fn each_pass_that_proves_less_than_it_seems_has_a_note() {
         "\"r\" tests nothing",
         "`eventually_always` or `leads_to`",
     ];
-    assert_contains(&text, &notes);
+    text.assert_contains_all(&notes);
     assert_eq!(text.matches("note: ").count(), 5, "{text}");
 }
 
@@ -229,17 +220,14 @@ fn a_goal_is_lost_exactly_where_a_naive_search_says() {
 #[test]
 fn a_goal_that_may_lie_beyond_a_bound_is_undecided() {
     let check = on(&[(0, 9), (9, 100)], Eventually).stays_reachable("goal", |_, it| *it == 0);
-    assert_contains(&failure(check), &["\"goal\" is undecided"]);
+    failure(check).assert_contains("\"goal\" is undecided");
     let check = ModelCheck::new(Graph(CHAIN.to_vec(), Eventually));
     let check = check.stays_reachable("goal", |_, it| *it == 1);
     assert_eq!(
         property(&check.clone().depth(2).check(), "goal").holds,
         None
     );
-    assert_contains(
-        &panic_of(|| check.assert_properties()),
-        &["No run from the last state"],
-    );
+    panic_of(|| check.assert_properties()).assert_contains("No run from the last state");
 }
 
 #[test]
@@ -261,8 +249,5 @@ fn the_searches_of_actors_agree_on_lost_goals_and_partial_synchrony_refuses_them
     }
     assert!(verdicts.len() > 1, "{verdicts:?}");
     let check = actors(random(0)).stays_reachable("goal", |_, _| true);
-    assert_contains(
-        &panic_of(|| check.partial_synchrony()),
-        &["cannot check that \"goal\""],
-    );
+    panic_of(|| check.partial_synchrony()).assert_contains("cannot check that \"goal\"");
 }
