@@ -49,7 +49,35 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
         "staterights_page_opens_each_protocol_with_three_and_in_words",
         |page| Box::pin(opens_in_words(page)),
     ),
+    ("both_pages_show_that_a_goal_is_lost", |page| {
+        Box::pin(loses_a_goal(page))
+    }),
 ];
+
+async fn loses_a_goal(page: &Page) -> Result {
+    use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
+    let (src, dst) = (0.into(), 0.into());
+    let network = Network::new_unordered_duplicating([Envelope { src, dst, msg: () }]);
+    let model = ActorModel::<()>::new((), ())
+        .actor(())
+        .init_network(network);
+    let check = quorate_checker::actors(model.lossy_network(LossyNetwork::Yes))
+        .stays_reachable("in flight", |_, it| it.network.len() == 1);
+    explore(page, check.clone(), None).await?;
+    assert_eq!(open_run(page, "Counterexample found").await?.len(), 1);
+    page.browser.picture("lost-goal-stateright").await?;
+    let (site, about) = (Site::claim("127.0.0.1:0")?, About::default());
+    let (url, exhibit) = (site.url(), check.exhibit(None));
+    std::thread::spawn(move || site.serve(Opened { about, exhibit }, &[]));
+    page.browser
+        .client
+        .goto(&format!("{url}#/steps/0/0"))
+        .await?;
+    page.browser
+        .see("no run from here reaches the goal")
+        .await?;
+    page.browser.picture("lost-goal").await
+}
 
 /// Opens the page that `cargo actors explore` serves.
 async fn explore(page: &Page, model: impl AnyModel, mutant: Option<MutantSummary>) -> Result {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use quorate_checker::{Condition, ModelCheck, Property, Quorate, QuorateBuilder, actors};
 use quorate_test_support::Text;
 use stateright::Expectation::{self, Always, Eventually, Sometimes};
+use stateright::actor::ActorModel;
 use stateright::report::WriteReporter;
 use stateright::util::HashableHashSet;
 use stateright::{Checker, HasDiscoveries, Model};
@@ -215,6 +216,16 @@ fn a_goal_is_lost_exactly_where_a_naive_search_says() {
         lengths.insert(shortest);
     }
     assert!(lengths.len() > 4 && lengths.contains(&None), "{lengths:?}");
+}
+
+#[test]
+fn neither_a_shared_name_nor_a_run_to_a_bound_makes_an_assertion_pass() {
+    let model = ActorModel::<()>::new((), ()).property(Always, "p", |_, _| true);
+    let model = model.property(Always, "p", |_, _| false).quorate();
+    panic_of(|| model.spawn_bfs().join().assert_properties()).assert_contains("Unexpected");
+    let bounded = Property::fails("q", Condition::eventually(|_, it| *it == 2));
+    let check = on(&CHAIN, Eventually).property(bounded.bounded(|_, it| *it == 1));
+    failure(check).assert_contains("\"q\" not found");
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Computes the status of each property at each state of a run.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
 use serde::Serialize;
 use stateright::Model;
 
@@ -96,6 +98,10 @@ fn of_claim<M: Model<State: PartialEq>>(model: &M, claim: &Property<M>, run: &Ru
         });
         std::iter::once(first).chain(steps).collect()
     };
+    // The model may panic in a later state, which must not hide this one.
+    let look_ahead = |state: &M::State| {
+        catch_unwind(AssertUnwindSafe(|| outlook(model, claim, state))).unwrap_or(Outlook::Unknown)
+    };
     match &claim.condition {
         Condition::Always(holds) => of_states(&|_, state| match holds(model, state) {
             true => Here::new(Standing::Holds, "true in this state"),
@@ -124,7 +130,7 @@ fn of_claim<M: Model<State: PartialEq>>(model: &M, claim: &Property<M>, run: &Ru
                 None => Here::new(Standing::Pending, "not true yet"),
             })
         }
-        it if it.is_stays_reachable() => of_states(&|_, state| match outlook(model, it, state) {
+        it if it.is_stays_reachable() => of_states(&|_, state| match look_ahead(state) {
             Outlook::Goal(0) => Here::new(Standing::Met, "the goal holds here"),
             Outlook::Goal(1) => Here::new(Standing::Holds, "the goal is 1 step away"),
             Outlook::Goal(far) => {

@@ -53,7 +53,9 @@ where
         Condition::SomeStep(condition) => steps(run)
             .last()
             .is_some_and(|(from, action, to)| condition(model, from, action, to)),
-        it if it.is_stays_reachable() => !matches!(outlook(model, it, last), Outlook::Goal(_)),
+        it if it.is_stays_reachable() => {
+            !matches!(outlook(model, property, last), Outlook::Goal(_))
+        }
         Condition::Eventually(_)
         | Condition::LeadsTo { .. }
         | Condition::InfinitelyOften(_)
@@ -74,14 +76,14 @@ pub enum Outlook {
     /// The nearest goal is this many steps away.
     Goal(usize),
     Lost,
-    /// The search stopped at the model's boundary or at [`OUTLOOK_MAX`].
+    /// The search stopped at a bound, at the model's boundary or at [`OUTLOOK_MAX`].
     Unknown,
 }
 
-/// Searches breadth-first from `state` for the goal of `condition`.
+/// Searches breadth-first from `state` for the goal of `property`.
 pub fn outlook<M: Model<State: PartialEq>>(
     model: &M,
-    condition: &Condition<M>,
+    property: &Property<M>,
     state: &M::State,
 ) -> Outlook {
     let (mut seen, mut without_goal) = (Vec::<(M::State, usize)>::new(), Outlook::Lost);
@@ -91,8 +93,11 @@ pub fn outlook<M: Model<State: PartialEq>>(
             Some(Some((from, steps))) => (from, *steps),
             Some(None) => return without_goal,
         };
-        if condition.is_goal(model, from, 0) {
+        if property.condition.is_goal(model, from, 0) {
             return Outlook::Goal(steps);
+        }
+        if property.bound.as_ref().is_some_and(|it| it(model, from)) {
+            without_goal = Outlook::Unknown;
         }
         for next in model.next_states(from) {
             if !model.within_boundary(&next) || seen.len() == OUTLOOK_MAX {

@@ -9,8 +9,8 @@ use stateright::{Checker, DiscoveryClassification, Model, Path};
 
 use crate::check::declaration::Declaration;
 use crate::check::stop::Stop;
-use crate::check::verdicts::{note, note_initial_goal};
-use crate::properties::validate::validate;
+use crate::check::verdicts::note;
+use crate::properties::validate::{Outlook, outlook, validate};
 use crate::properties::{
     Answer, Checkable, Condition, End, Exploration, Progress, Property, Run, Verdict,
 };
@@ -34,8 +34,13 @@ fn path<M: Checkable>(model: &M, run: &Run<M>) -> Path<M::State, M::Action> {
     path.expect("the search has replayed the run")
 }
 
-fn is_eventually<M: Model>(verdict: &Verdict<M>) -> bool {
-    matches!(verdict.property.condition, Condition::Eventually(_))
+/// Whether Stateright could state the property. Its rules for the boundary then apply.
+fn is_staterights<M: Model>(it: &Property<M>) -> bool {
+    matches!(it.condition, Condition::Eventually(_)) && it.expected && it.bound.is_none()
+}
+
+fn discovered<M: Model>(it: &Verdict<M>) -> Option<&Run<M>> {
+    (it.witness.as_ref()).filter(|_| it.answer != Answer::Undecided || is_staterights(&it.property))
 }
 
 impl<M: Checkable> QuorateChecker<M> {
@@ -62,11 +67,6 @@ impl<M: Checkable> QuorateChecker<M> {
                     .join("");
                 panic!("the model panicked{action}: {}\n{run}", it.message);
             }
-            let vacuous = result.verdicts.iter().filter(|it| it.is_vacuous);
-            // If no state was expanded, every goal looks vacuous.
-            let has_steps = result.progress.unique > result.progress.frontier;
-            (vacuous.filter(|it| has_steps && is_eventually(it)))
-                .for_each(|it| note_initial_goal(it.property.name));
             found.get_or_init(|| result);
         });
         Self {
@@ -82,7 +82,9 @@ impl<M: Checkable> QuorateChecker<M> {
     fn verdict(&self, name: &str) -> (&Exploration<M>, &Verdict<M>) {
         let found = self.found.get();
         let found = found.expect("the search has no result: call `join` first");
-        let Some(verdict) = found.verdict(name) else {
+        // Stateright lets several properties share a name.
+        let named = found.verdicts.iter().filter(|it| it.property.name == name);
+        let Some(verdict) = named.max_by_key(|it| discovered(it).is_some()) else {
             panic!("there is no property {name:?}");
         };
         (found, verdict)
@@ -107,6 +109,9 @@ impl<M: Checkable> QuorateChecker<M> {
             return false;
         };
         run.steps = Vec::from_iter(actions.iter().cloned().zip(path.into_states().split_off(1)));
+        if property.condition.is_stays_reachable() {
+            return matches!(outlook(self.model(), property, run.last()), Outlook::Lost);
+        }
         (0..=actions.len()).any(|begins| {
             run.cycle = Some(begins);
             validate(self.model(), property, &fairness, &run).is_ok()
@@ -133,7 +138,7 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
 
     fn discoveries(&self) -> HashMap<&'static str, Path<M::State, M::Action>> {
         let verdicts = self.found.get().into_iter().flat_map(|it| &it.verdicts);
-        let runs = verdicts.filter_map(|it| Some((it.property.name, it.witness.as_ref()?)));
+        let runs = verdicts.filter_map(|it| Some((it.property.name, discovered(it)?)));
         HashMap::from_iter(runs.map(|(name, run)| (name, path(self.model(), run))))
     }
 
@@ -156,7 +161,7 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
     fn assert_properties(&self) {
         // An unexpected discovery comes first, because it may have stopped the search.
         let mut properties = Vec::from_iter(&self.declaration.properties);
-        properties.sort_by_key(|it| self.verdict(it.name).1.witness.is_none());
+        properties.sort_by_key(|it| discovered(self.verdict(it.name).1).is_none());
         for it in properties {
             match it.expected == it.condition.witness_is_example() {
                 true => drop(self.assert_any_discovery(it.name)),
@@ -168,7 +173,7 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
     #[track_caller]
     fn assert_any_discovery(&self, name: &'static str) -> Path<M::State, M::Action> {
         let (found, verdict) = self.verdict(name);
-        match (&verdict.witness, self.stop(found)) {
+        match (discovered(verdict), self.stop(found)) {
             (Some(run), _) => path(self.model(), run),
             (None, None) => panic!("Discovery for {name:?} not found."),
             (None, Some(stop)) => {
@@ -180,7 +185,7 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
     #[track_caller]
     fn assert_no_discovery(&self, name: &'static str) {
         let (found, verdict) = self.verdict(name);
-        if let Some(run) = &verdict.witness {
+        if let Some(run) = discovered(verdict) {
             let end = match run.cycle {
                 _ if run.is_dead_end() => "The run stays in its last state forever.".to_owned(),
                 Some(at) => format!(
@@ -204,17 +209,13 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
             Some(Stop::Decided) => note(&format!("`finish_when` left {name:?} undecided")),
             Some(it) if it.is_requested() => note(&format!("the check of {name:?} stopped {it}")),
             Some(it) => panic!("{name:?} is undecided, because the search stopped {it}."),
-            None if is_open && is_eventually(verdict) => {
+            None if is_open && is_staterights(&verdict.property) => {
                 note(&format!(
                     "a run can leave the boundary before it satisfies {name:?}"
                 ));
             }
             None if is_open => panic!("{name:?} is undecided, because a bound cuts a run."),
-            None if verdict.is_vacuous
-                && (!is_eventually(verdict) || found.progress.unique == 0) =>
-            {
-                panic!("{name:?} holds vacuously.")
-            }
+            None if verdict.is_vacuous => panic!("{name:?} holds vacuously."),
             None => {}
         }
     }

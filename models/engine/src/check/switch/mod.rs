@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use stateright::{Expectation, HasDiscoveries, Model};
 
 use super::declaration::Declaration;
-use super::verdicts::note;
+use super::verdicts::{note, note_initial_goal};
 use crate::properties::{Checkable, Condition, Exploration, Fairness, Progress, Property};
 use crate::search::identities::Comparison;
 use crate::search::model_stepper::explore_model;
@@ -101,7 +101,7 @@ impl<M: Checkable> QuorateBuilder<M> {
         self
     }
 
-    /// Never compares states with `==`. Call this if `Hash` omits a field on purpose.
+    /// Merges states that have the same hash, as Stateright does.
     pub fn trust_hash(mut self) -> Self {
         self.comparison = Comparison::Never;
         self
@@ -142,9 +142,25 @@ impl<M: Checkable> QuorateBuilder<M> {
     }
 
     /// Starts a breadth-first search in the background. `Checker::join` waits for it.
-    pub fn spawn_bfs(self) -> QuorateChecker<M> {
+    pub fn spawn_bfs(mut self) -> QuorateChecker<M> {
+        self.skip_initial_goals();
         let (declaration, states) = (self.declaration.clone(), self.states);
         QuorateChecker::spawn(declaration, states, move |it| self.search(it))
+    }
+
+    /// An `eventually` whose goal holds initially is already decided, and needs no state graph.
+    fn skip_initial_goals(&mut self) {
+        let model = &*self.declaration.model;
+        let mut initial = model.init_states();
+        initial.retain(|it| model.within_boundary(it));
+        for it in &mut self.declaration.properties {
+            if let Condition::Eventually(goal) = &it.condition
+                && initial.iter().all(|state| goal(model, state))
+            {
+                note_initial_goal(it.name);
+                it.condition = Condition::always(|_, _| true);
+            }
+        }
     }
 
     fn search(&self, progress: &(dyn Fn(&Progress) + Sync)) -> Exploration<M> {
@@ -180,7 +196,8 @@ impl<M: Checkable> QuorateBuilder<M> {
             }
             note(
                 "hashes do not tell this model's states apart, so the search starts again and \
-                 keeps every state. If `Hash` omits a field on purpose, call `trust_hash`.",
+                 keeps every state. If `Hash` omits a field on purpose, the search may never \
+                 end: omit the field from `==` too, or call `trust_hash`.",
             );
             settings.comparison = Comparison::Always;
             settings.options.time_max = self.timeout.map(|it| it.saturating_sub(start.elapsed()));
