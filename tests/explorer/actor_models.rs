@@ -65,7 +65,9 @@ async fn loses_a_goal(page: &Page) -> Result {
         .stays_reachable("in flight", |_, it| it.network.len() == 1);
     explore(page, check.clone(), None).await?;
     assert_eq!(open_run(page, "Counterexample found").await?.len(), 1);
-    page.browser.picture("lost-goal-stateright").await?;
+    page.browser.see("Always reachable: in flight").await?;
+    // Stateright's page has no icon. Reading the console discards that error.
+    page.browser.console_errors().await?;
     let (site, about) = (Site::claim("127.0.0.1:0")?, About::default());
     let (url, exhibit) = (site.url(), check.exhibit(None));
     std::thread::spawn(move || site.serve(Opened { about, exhibit }, &[]));

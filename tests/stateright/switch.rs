@@ -220,9 +220,10 @@ fn a_goal_is_lost_exactly_where_a_naive_search_says() {
 
 #[test]
 fn neither_a_shared_name_nor_a_run_to_a_bound_makes_an_assertion_pass() {
-    let model = ActorModel::<()>::new((), ()).property(Always, "p", |_, _| true);
-    let model = model.property(Always, "p", |_, _| false).quorate();
-    panic_of(|| model.spawn_bfs().join().assert_properties()).assert_contains("Unexpected");
+    let mut model = ActorModel::<()>::new((), ()).property(Always, "p", |_, _| true);
+    (model.properties).push(stateright::Property::always("p", |_, _| false));
+    panic_of(|| model.quorate().spawn_bfs().join().assert_properties())
+        .assert_contains("Unexpected");
     let bounded = Property::fails("q", Condition::eventually(|_, it| *it == 2));
     let check = on(&CHAIN, Eventually).property(bounded.bounded(|_, it| *it == 1));
     failure(check).assert_contains("\"q\" not found");

@@ -52,7 +52,13 @@ impl Verdicts<'_> {
 
     fn row(&self, listed: &Listed<'_>) -> Value {
         let path = listed.run().map(|run| run.for_stateright().to_string());
-        json!([listed.expectation(), self.titles.title(listed.0.name), path])
+        let title = self.titles.title(listed.0.name);
+        // The page writes "Always" before the title.
+        let title = match listed.0.kind {
+            "stays reachable" => format!("reachable: {title}"),
+            _ => title.to_string(),
+        };
+        json!([listed.expectation(), title, path])
     }
 
     fn has_ended(&self) -> bool {
