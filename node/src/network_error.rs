@@ -51,6 +51,20 @@ pub enum Error {
          raise `bytes` in [clients]"
     )]
     Evicted,
+    /// All client slots were taken, so the node gave this silent client's slot to a new connection.
+    #[error("this client was silent for {seconds} s, so a new connection has taken its slot")]
+    Displaced {
+        /// How long the client had neither sent nor read anything.
+        seconds: u64,
+    },
+    /// The peer has stopped reading, although the connection is still open.
+    #[error(
+        "the peer has read nothing for {seconds} s: it hangs, or a proxy or firewall has stalled"
+    )]
+    Stalled {
+        /// How long sent bytes have stayed unread.
+        seconds: u64,
+    },
     /// A frame exceeds the size limit.
     #[error("a frame exceeds the limit of {max} bytes")]
     TooLong {

@@ -1,4 +1,4 @@
-//! Connections whose negotiation is interrupted, on a simulated clock.
+//! Connections between peers that are interrupted, slow or stalled, on a simulated clock.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use quorate::protocol::ProcessId;
 use quorate_node::environment::sleep;
 use quorate_node::key_value::MULTI_PAXOS;
 use quorate_node::transport::{Connection, Hello, Speaker};
-use quorate_simulation::harness::{CLUSTER, kill, levels};
+use quorate_simulation::harness::{CLUSTER, count_dials, kill, levels, stall, throttle};
 
 use crate::uneven_disks::{on_both_logs, on_log};
 
@@ -52,5 +52,20 @@ fn an_abandoned_handshake_does_not_erase_the_report_of_the_live_connection() {
         dial(&peer).await;
         sleep(Duration::from_secs(1)).await;
         assert!(!lacks_reports(2).await, "the report is gone");
+    });
+}
+
+#[test]
+fn a_slow_peer_keeps_its_connections_and_a_stalled_one_is_dialled_again() {
+    on_both_logs(async |mut session| {
+        let (slow, before) = (throttle(2, 20_000), count_dials(2));
+        let value = vec![0; 500_000].into();
+        session.put("key".into(), value).await.unwrap();
+        sleep(Duration::from_secs(60)).await;
+        assert_eq!(count_dials(2), before);
+        drop(slow);
+        let _stalled = stall(2);
+        sleep(Duration::from_secs(7)).await;
+        assert!(count_dials(2) > before);
     });
 }

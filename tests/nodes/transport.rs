@@ -845,6 +845,43 @@ async fn a_burst_of_connections_fits_into_the_backlog() {
 }
 
 #[tokio::test]
+async fn a_full_node_replaces_a_silent_client_but_not_an_older_one_that_reads() {
+    let settings = TransportSettings {
+        connections_max: 2,
+        stall_timeout: Duration::from_millis(200),
+        ..TransportSettings::default()
+    };
+    let (mut zero, address) = alone(&settings).await;
+    let mut reader = asking(&mut zero, address, 1).await;
+    let mut silent = dial(address, Speaker::Client).await.unwrap();
+    let replace = async {
+        reads_a_long_answer(&mut reader).await;
+        while dial(address, Speaker::Client).await.is_err() {
+            reads_a_long_answer(&mut reader).await;
+        }
+        silent.receiver.next::<()>().await
+    };
+    assert_eq!(timeout(PATIENCE, replace).await.unwrap().unwrap(), None);
+    reads_a_long_answer(&mut reader).await;
+}
+
+#[tokio::test]
+#[cfg(target_os = "linux")]
+async fn the_kernel_sends_little_after_a_node_has_stopped() {
+    let (mut zero, address) = alone(&TransportSettings::default()).await;
+    let (mut client, answers) = asking(&mut zero, address, 1).await;
+    (0..100).for_each(|_| answers.put(&vec![0_u8; 10_000]).unwrap());
+    // The node has begun to write, and has filled the socket, once this handshake is over.
+    dial(address, Speaker::Operator).await.unwrap();
+    drop(zero);
+    let mut count = 0;
+    while let Ok(Some(_)) = client.receiver.next::<Vec<u8>>().await {
+        count += 1;
+    }
+    assert!((1..50).contains(&count), "{count}");
+}
+
+#[tokio::test]
 async fn a_client_that_reads_late_keeps_its_connection() {
     let settings = TransportSettings {
         stall_timeout: Duration::from_millis(100),

@@ -60,6 +60,7 @@ pub(crate) async fn run(service: &impl Service, own: impl Future<Output = Option
         27..30 if settings.node.transport.idle_max < PATIENCE => {
             keep_busy_connection(service).await
         }
+        30 if fastrand::bool() => outages::stall(service).await,
         drill if (drill >= 12 || is_slow) && own.await.is_some() => Some(()),
         _ => outages::fail_over(service).await,
     };

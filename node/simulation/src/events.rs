@@ -108,6 +108,8 @@ events! {
     HighLatency: "elections with high latency checked",
     MovedLeader: "client of a moved leader checked",
     Eviction: "eviction of connections checked",
+    StalledConnections: "stalled connections checked",
+    VanishedClients: "vanished clients checked",
 }
 
 impl Event {

@@ -257,6 +257,17 @@ pub fn isolate(node: Machine) -> impl Sized {
     network::impose(Broken, peer_links(node))
 }
 
+/// Stalls the open connections between a node and its peers, until the result is dropped.
+pub fn stall(node: Machine) -> impl Sized {
+    network::impose(network::Condition::Stalled, peer_links(node))
+}
+
+/// How often the peers of a node have dialled it.
+pub fn count_dials(node: Machine) -> u64 {
+    let dials = |from| network::traffic((from, node)).dials;
+    (0..HARNESS).map(dials).sum()
+}
+
 /// Lengthens all round trips between nodes and all syncs of logs, until the result is dropped.
 pub fn add_latency(round_trip: Duration, sync_time: Duration) -> impl Sized {
     let disks =

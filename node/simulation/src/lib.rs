@@ -52,7 +52,9 @@ pub use world::scheduler::position;
 #[doc(hidden)]
 pub mod harness {
     pub use crate::cluster::{Boot, CLUSTER, Cluster, Exit, Running};
-    pub use crate::injection::{add_client_latency, add_latency, inject_faults, isolate, throttle};
+    pub use crate::injection::{
+        add_client_latency, add_latency, count_dials, inject_faults, isolate, stall, throttle,
+    };
     pub use crate::plan::directed_plan;
     pub use crate::raft::{MemberBoot, scenario as raft};
     pub use crate::scenarios::run_with;

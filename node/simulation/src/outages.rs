@@ -5,19 +5,35 @@ use std::time::Duration;
 use quorate_node::environment::sleep;
 
 use crate::events::Event;
-use crate::injection::peer_links;
+use crate::injection::{all_peer_links, peer_links};
 use crate::outcome::Violation::{ExcessTraffic, Late, Unavailable};
 use crate::outcome::{count, violate};
 use crate::rest::{are_connected, links_among, write_promptly};
 use crate::service::{PATIENCE, Service};
 use crate::workload::eventually;
-use crate::world::machine::{Machine, Undo};
-use crate::world::network::Condition::Partitioned;
+use crate::world::machine::{HARNESS, Machine, Undo};
+use crate::world::network::Condition::{Partitioned, Stalled};
 use crate::world::network::{self, links_of, traffic};
 use crate::world::{clock, disk, scheduler};
 
 /// The time within which a node stops after the signal.
 const STOP_MAX: Duration = Duration::from_millis(1100);
+
+/// The time within which service resumes after connections have died silently.
+pub(crate) const SILENCE_MAX: Duration = Duration::from_secs(30);
+
+/// The open connections of all nodes and of a client stall. Both must dial again.
+pub(crate) async fn stall(service: &impl Service) -> Option<()> {
+    let (client, workload) = (service.connect(PATIENCE), service.workload());
+    let write = async || service.write(&client).await;
+    workload.recovers(Unavailable, "a write", write).await?;
+    count(Event::StalledConnections);
+    tracing::warn!("all open connections stall");
+    let stalled = network::impose(Stalled, all_peer_links().chain(links_of(HARNESS)));
+    let bound = SILENCE_MAX + workload.bounds().failover(true);
+    eventually(Unavailable, "a write after a stall", bound, write).await;
+    end(service, stalled).await
+}
 
 /// One node fails. The others must take over, serve promptly, and readmit it.
 pub(crate) async fn fail_over(service: &impl Service) -> Option<()> {

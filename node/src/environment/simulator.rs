@@ -61,7 +61,7 @@ pub trait Simulator: FileSystem {
     fn spawn(&self, task: BoxFuture<'static, ()>);
     /// Listens on an address.
     fn bind(&self, address: &Address) -> io::Result<Listener>;
-    /// Opens a connection, which breaks once a partition has lasted for `stall_timeout`.
+    /// Opens a connection. The dialling side loses it once a partition has lasted for `stall_timeout`.
     fn connect(&self, address: &Address, stall_timeout: Duration) -> Pending<io::Result<Halves>>;
     /// The size of a store's cache in bytes, or `None` for the default.
     fn cache_bytes(&self) -> Option<usize>;

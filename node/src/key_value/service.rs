@@ -132,6 +132,17 @@ impl KeyValue {
                 // The target is this node, which already leads. Confirm that with a quorum, because
                 // the node may have been deposed without knowing it.
                 leader if leader == to => self.waiting.confirm(Purpose::Leadership, waiting),
+                // A transfer stops all writes, so do not start one that cannot succeed. While
+                // one is under way, a refusal would wrongly tell its client that it has failed.
+                _ if let Some(peer) = to.filter(|it| self.space.is_unreachable(*it))
+                    && self.transfers.is_idle() =>
+                {
+                    tracing::warn!(
+                        peer = peer.0,
+                        "leadership transfer refused: no connection to its target"
+                    );
+                    waiting.answer(Err(Refusal::NotTransferred));
+                }
                 _ => self.transfers.request(to, state.epoch, waiting),
             },
         }

@@ -78,6 +78,11 @@ impl Space {
         able.without(self.silence.silent).both(self.voters)
     }
 
+    pub(super) fn is_unreachable(&self, peer: ProcessId) -> bool {
+        let unreachable = self.neighbours.reports().unreachable;
+        unreachable.iter().any(|it| it == peer)
+    }
+
     fn has_quorum(&self, reports: Reports) -> bool {
         let own = !self.disk.is_low() && self.voters.contains(self.me);
         2 * (self.able(reports).len() + usize::from(own)) > self.voters.len()

@@ -46,6 +46,11 @@ impl Transfers {
         levels.empty("requests to transfer leadership", transfers);
     }
 
+    /// Whether no client waits for a transfer.
+    pub(super) fn is_idle(&self) -> bool {
+        self.waiting.is_empty()
+    }
+
     pub(super) fn has_requests(&self) -> bool {
         !self.requested.is_empty()
     }

@@ -14,6 +14,7 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
+use super::meter::Meter;
 use super::{
     Address, Connection, Error, Hello, Outbox, Receiver, Speaker, TransportSettings, Urgency,
     frame, lock,
@@ -266,6 +267,9 @@ pub(crate) struct Calling<A> {
     progress: Arc<Mutex<Option<Instant>>>,
     /// The size in bytes and the round-trip time of the latest large request.
     measured: Mutex<Option<(usize, Duration)>>,
+    read: Meter,
+    /// When a request was given up, and the count of `read` at that time.
+    unanswered: Mutex<Option<(Instant, u64)>>,
     _running: DropGuard,
 }
 
@@ -426,8 +430,15 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
 
     /// The connection to a node, if there is one.
     fn known(&self, node: ProcessId) -> Option<Arc<Calling<A>>> {
-        let known = lock(&self.connections).get(&node).cloned();
-        known.filter(|known| known.is_up())
+        let mut connections = lock(&self.connections);
+        // A stalled connection must close, because it may hold the node's last slot.
+        if connections
+            .get(&node)?
+            .is_stalled(self.settings.stall_timeout)
+        {
+            connections.remove(&node);
+        }
+        connections.get(&node).filter(|it| it.is_up()).cloned()
     }
 
     async fn connect(&self, node: ProcessId) -> Result<Arc<Calling<A>>, Arc<Error>> {
@@ -492,6 +503,13 @@ impl<A> Calling<A> {
         lock(&self.waiting).is_some()
     }
 
+    /// Whether a request was given up `time` ago, and nothing has arrived since. New requests then
+    /// use a new connection. Pending ones keep this one, because the node may only be slow.
+    fn is_stalled(&self, time: Duration) -> bool {
+        lock(&self.unanswered)
+            .is_some_and(|(since, read)| read == self.read.get() && elapsed(since.into()) >= time)
+    }
+
     /// Estimates the time to transmit a request, because the client cannot observe its progress.
     /// The estimate assumes the slowest supported bandwidth. For a large request, it assumes a
     /// quarter of the measured bandwidth if that is higher.
@@ -505,13 +523,19 @@ impl<A> Calling<A> {
 }
 
 /// A guard that removes a request from `waiting` on drop, so that a cancelled request does not
-/// leak.
-struct Awaited<'a, A>(&'a Calling<A>, u64);
+/// leak. The flag says whether the request was sent.
+struct Awaited<'a, A>(&'a Calling<A>, u64, bool);
 
 impl<A> Drop for Awaited<'_, A> {
     fn drop(&mut self) {
-        if let Some(waiting) = lock(&self.0.waiting).as_mut() {
-            waiting.remove(&self.1);
+        if let Some(waiting) = lock(&self.0.waiting).as_mut()
+            && waiting.remove(&self.1).is_some()
+            && self.2
+        {
+            let (mut unanswered, read) = (lock(&self.0.unanswered), self.0.read.get());
+            if unanswered.is_none_or(|it| it.1 != read) {
+                *unanswered = Some((now().into(), read));
+            }
         }
     }
 }
@@ -524,9 +548,10 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
             Some(waiting) => drop(waiting.insert(number, sender)),
             None => return Err(NoAnswer::NotConnected(Error::Closed.into())),
         }
-        let _entry = Awaited(self, number);
+        let mut entry = Awaited(self, number, false);
         let put = (self.outbox).put_with(&Request { number, query }, Urgency::Now, None);
         let bytes = put.map_err(|error| NoAnswer::NotConnected(error.into()))?;
+        entry.2 = true;
         // Extend the timeout by the transmission time. Use at most half of the time between the
         // timeout and the deadline, so that the client can still try other nodes.
         let (sent, spare) = (
@@ -559,7 +584,7 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
             receiver,
             mut sender,
         } = connection;
-        let outbox = Arc::new(Outbox::new(settings));
+        let (outbox, read) = (Arc::new(Outbox::new(settings)), receiver.meter());
         let waiting = Arc::new(Mutex::new(Some(PendingCalls::new())));
         let (stop, progress) = (CancellationToken::new(), Arc::new(Mutex::new(None)));
         let exchange = {
@@ -587,6 +612,8 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
             waiting,
             progress,
             measured: Mutex::default(),
+            read,
+            unanswered: Mutex::default(),
             _running: stop.drop_guard(),
         }
     }

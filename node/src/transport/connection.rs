@@ -14,11 +14,12 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 
 use super::control::{ADDITIONS, Control};
 use super::hello::{Answer, HELLO_MAX, first, read};
+use super::meter::{Meter, Metered};
 use super::room::FREE;
 use super::stream;
 use super::{Address, Error, Hello, Outbox, TransportSettings, frame};
 use crate::compatibility::{CONTROL, NAME};
-use crate::environment::{Halves, Reader, Stream, Writer, now, rarely, timeout};
+use crate::environment::{Halves, Stream, Writer, now, rarely, timeout};
 use crate::tls::{Authenticated, Principal, Tls, explain};
 
 /// The receiver reports its progress while it reads a frame of more than this many bytes. Only
@@ -55,7 +56,7 @@ pub struct Connection {
 /// The receiving half of a connection.
 #[derive(Debug)]
 pub struct Receiver {
-    stream: BufReader<Box<dyn Reader>>,
+    stream: BufReader<Metered>,
     /// The maximum size of an incoming frame, in bytes.
     frame_max: usize,
     /// The read buffer, which holds the most recently received frame.
@@ -66,7 +67,10 @@ pub struct Receiver {
 
 /// The sending half of a connection.
 #[derive(Debug)]
-pub struct Sender(Box<dyn Writer>);
+pub struct Sender {
+    stream: Box<dyn Writer>,
+    pub(super) written: Meter,
+}
 
 /// The first frame that a node sends after its hello.
 pub(super) enum Opening<Greeting> {
@@ -175,19 +179,22 @@ impl Connection {
         }
     }
 
-    /// Offers the wire extensions as the dialling side. Returns `false` if the peer closes the
-    /// connection instead, as older releases do.
-    pub(super) async fn offer(&mut self, settings: &TransportSettings) -> Result<bool, Error> {
-        self.sender.offer().await?;
+    /// Offers the wire extensions as the dialling side. Returns the peer's version of them, or
+    /// `None` if the peer closes the connection instead, as older releases do.
+    pub(super) async fn offer(
+        &mut self,
+        settings: &TransportSettings,
+    ) -> Result<Option<u16>, Error> {
+        self.sender.control(Control::Offer(ADDITIONS)).await?;
         match within(
             settings.hello_timeout,
             self.receiver.peer_frame(true, &|_, _| ()),
         )
         .await?
         {
-            Some(Frame::Control(Control::Offer(_))) => Ok(true),
+            Some(Frame::Control(Control::Offer(version))) => Ok(Some(version)),
             Some(_) => Err(Error::Foreign),
-            None => Ok(false),
+            None => Ok(None),
         }
     }
 
@@ -220,6 +227,10 @@ impl Receiver {
     /// The holder of the other side's certificate, or `None` for plain text.
     pub(super) fn principal(&self) -> Option<&Principal> {
         self.other.as_ref().map(|other| &other.principal)
+    }
+
+    pub(super) fn meter(&self) -> Meter {
+        self.stream.get_ref().1.clone()
     }
 
     /// Waits until the other side's certificate becomes invalid. Never completes without TLS.
@@ -283,7 +294,8 @@ impl Receiver {
         }
         let mut long = Vec::new();
         let grows = |from, to| client.resize(from, to);
-        let body = read_body(&mut self.stream, &mut long, length, grows, &|_, _| ());
+        let on_progress = |_: &[u8], _| client.note_activity();
+        let body = read_body(&mut self.stream, &mut long, length, grows, &on_progress);
         within(time.saturating_add(transmission(length)), body).await?;
         Ok(Some(Cow::Owned(long)))
     }
@@ -372,7 +384,7 @@ impl Receiver {
 /// Reads `length` bytes into `frame`. The length is untrusted, so the buffer grows only as bytes
 /// arrive. Before each reallocation, calls `grows` with the old and the new capacity.
 async fn read_body(
-    stream: &mut BufReader<Box<dyn Reader>>,
+    stream: &mut BufReader<Metered>,
     frame: &mut Vec<u8>,
     length: usize,
     grows: impl Fn(usize, usize),
@@ -405,8 +417,19 @@ async fn read_body(
 
 impl Sender {
     async fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.0.write_all(bytes).await?;
-        self.0.flush().await
+        self.write_with(bytes, || ()).await
+    }
+
+    /// Calls `on_progress` whenever the stream has accepted some of the bytes.
+    async fn write_with(&mut self, mut bytes: &[u8], on_progress: impl Fn()) -> io::Result<()> {
+        self.written.add(bytes.len());
+        while !bytes.is_empty() {
+            match self.stream.write_buf(&mut bytes).await? {
+                0 => return Err(io::ErrorKind::WriteZero.into()),
+                _ => on_progress(),
+            }
+        }
+        self.stream.flush().await
     }
 
     /// Sends a greeting, prefixed with [`NAME`] so that the peer can tell it from a message.
@@ -417,10 +440,9 @@ impl Sender {
         Ok(self.write(&bytes).await?)
     }
 
-    /// Offers or accepts the wire extensions.
-    pub(super) async fn offer(&mut self) -> Result<(), Error> {
+    pub(super) async fn control(&mut self, control: Control) -> Result<(), Error> {
         let mut bytes = Vec::new();
-        Control::Offer(ADDITIONS).put(&mut bytes);
+        control.put(&mut bytes);
         Ok(self.write(&bytes).await?)
     }
 
@@ -429,7 +451,7 @@ impl Sender {
         let mut frames = Vec::new();
         loop {
             frames = outbox.take(frames).await;
-            if let Err(error) = self.write(&frames).await {
+            if let Err(error) = self.write_with(&frames, || outbox.note_activity()).await {
                 return Error::Network(error);
             }
         }
@@ -438,14 +460,15 @@ impl Sender {
 
 /// Wraps the halves of a stream. Frames are limited to [`HELLO_MAX`] until the handshake is
 /// complete.
-fn ends((reader, writer): Halves) -> (Receiver, Sender) {
+fn ends((reader, stream): Halves) -> (Receiver, Sender) {
     let receiver = Receiver {
-        stream: BufReader::with_capacity(FREE.get(), reader),
+        stream: BufReader::with_capacity(FREE.get(), Metered(reader, Meter::default())),
         frame_max: HELLO_MAX,
         frame: Vec::new(),
         other: None,
     };
-    (receiver, Sender(writer))
+    let written = Meter::default();
+    (receiver, Sender { stream, written })
 }
 
 pub(super) async fn within<T>(

@@ -14,7 +14,9 @@ use super::{Error, frame};
 use crate::compatibility::CONTROL;
 
 /// The version of the wire extensions that this release supports.
-pub(super) const ADDITIONS: u16 = 1;
+pub(super) const ADDITIONS: u16 = 2;
+/// The first version with [`Control::Receipt`].
+pub(super) const RECEIPTS: u16 = 2;
 
 /// A node's report to its peers about disk space.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -37,6 +39,8 @@ pub(super) enum Control {
     Echo(u64),
     /// The state of the sender's disk.
     Disk(Report),
+    /// The listener has read this many bytes of the connection. See [`super::receipts`].
+    Receipt(u64),
 }
 
 impl Control {

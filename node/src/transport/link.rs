@@ -5,12 +5,13 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::control::RECEIPTS;
 use super::peers::Direction;
 use super::{
     Address, Agreement, Checks, Connection, Counters, Error, Hello, Outbox, Peers, Program,
-    Speaker, TransportSettings, count,
+    Speaker, TransportSettings, count, receipts,
 };
-use crate::environment::{rarely, sleep};
+use crate::environment::{elapsed, now, rarely, sleep};
 use quorate::protocol::ProcessId;
 use quorate::roster::Route;
 
@@ -48,7 +49,8 @@ impl Link {
         let mut told = String::new();
         loop {
             let error = match self.negotiate(address, member).await {
-                Ok((connection, program, has_additions)) => {
+                Ok((connection, program, additions)) => {
+                    let (opened, has_additions) = (now(), additions.is_some());
                     count(&self.counters.dialled);
                     tracing::info!(peer, %address, "connected to peer");
                     wait = self.settings.redial_min;
@@ -56,15 +58,18 @@ impl Link {
                     let error = tokio::select! {
                         biased;
                         never = rarely(self.share_disks(has_additions)) => match never {},
-                        error = self.send(connection, program, member) => error,
+                        error = self.send(connection, program, additions, member) => error,
                     };
-                    self.close();
+                    if elapsed(opened) >= self.settings.stall_timeout {
+                        told.clear();
+                    }
                     error
                 }
                 Err(error) => error,
             }
             .to_string();
-            // Log only when the error changes.
+            self.close();
+            // Log only when the error changes, or a connection has lasted in between.
             if error != told {
                 tracing::warn!(peer, %address, %error, "no connection to peer, retrying");
                 told = error;
@@ -74,7 +79,7 @@ impl Link {
         }
     }
 
-    /// Connects to the peer. The returned flag is `true` if the peer accepted the wire extensions.
+    /// Connects to the peer. Also returns its version of the wire extensions, if it has any.
     ///
     /// If the peer seems to run an older release, negotiates once more to confirm. An older release
     /// reveals itself by closing the connection, but a restarting peer closes the connection too.
@@ -82,15 +87,15 @@ impl Link {
         &self,
         address: &Address,
         member: Option<(&Peers, &Route)>,
-    ) -> Result<(Connection, Program, bool), Error> {
+    ) -> Result<(Connection, Program, Option<u16>), Error> {
         let greets = member.is_some() || self.checks.agreement.is_some();
         let mut is_first = true;
         loop {
-            let (connection, program, has_additions) = self.negotiate_once(address, member).await?;
+            let (connection, program, additions) = self.negotiate_once(address, member).await?;
             let seems_older = greets && matches!(program, Program::Outdated)
-                || self.checks.features.negotiates() && !has_additions;
+                || self.checks.features.negotiates && additions.is_none();
             if !(seems_older && std::mem::take(&mut is_first)) {
-                return Ok((connection, program, has_additions));
+                return Ok((connection, program, additions));
             }
         }
     }
@@ -99,16 +104,19 @@ impl Link {
         &self,
         address: &Address,
         member: Option<(&Peers, &Route)>,
-    ) -> Result<(Connection, Program, bool), Error> {
-        let mut offers = self.checks.features.negotiates();
+    ) -> Result<(Connection, Program, Option<u16>), Error> {
+        let mut offers = self.checks.features.negotiates;
         loop {
             let (mut connection, program) = match (member, &self.checks.agreement) {
                 (Some((peers, route)), _) => self.greet(address, peers, route).await,
                 (None, Some(agreement)) => self.compare(address, agreement).await,
                 (None, None) => self.dial_without_greeting(address).await,
             }?;
-            if !offers || connection.offer(&self.settings).await? {
-                return Ok((connection, program, offers));
+            if !offers {
+                return Ok((connection, program, None));
+            }
+            if let Some(version) = connection.offer(&self.settings).await? {
+                return Ok((connection, program, Some(version)));
             }
             offers = false;
         }
@@ -137,9 +145,19 @@ impl Link {
         &self,
         connection: Connection,
         program: Program,
+        additions: Option<u16>,
         member: Option<(&Peers, &Route)>,
     ) -> Error {
-        let sending = send_until_it_breaks(connection, &self.outbox);
+        let (mut receiver, mut sender) = (connection.receiver, connection.sender);
+        let written = (additions >= Some(RECEIPTS)).then(|| sender.written.clone());
+        let sending = async {
+            tokio::select! {
+                biased;
+                error = receiver.until_invalid() => error,
+                error = sender.send_all(&self.outbox) => error,
+                error = rarely(receipts::watch(&mut receiver, written, self.settings.stall_timeout)) => error,
+            }
+        };
         let Some((peers, route)) = member else {
             return sending.await;
         };
@@ -203,21 +221,6 @@ impl Link {
                 expected: self.peer,
             }),
         }
-    }
-}
-
-async fn send_until_it_breaks(connection: Connection, outbox: &Outbox) -> Error {
-    let Connection {
-        mut receiver,
-        mut sender,
-        ..
-    } = connection;
-    tokio::select! {
-        biased;
-        error = receiver.until_invalid() => error,
-        error = sender.send_all(outbox) => error,
-        // The peer sends nothing here. The read only detects the end of the connection.
-        end = rarely(receiver.next::<()>()) => end.err().unwrap_or(Error::Closed),
     }
 }
 

@@ -1,7 +1,7 @@
 //! Inbound connections from peers and clients.
 
 use std::collections::{BTreeMap, HashMap};
-use std::future::poll_fn;
+use std::future::{pending, poll_fn};
 use std::hash::Hash;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -10,19 +10,20 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use tokio::net::TcpListener;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{Semaphore, SetOnce};
 use tokio::task::coop::{consume_budget, unconstrained};
 use tokio::task::yield_now;
 use tokio_util::sync::CancellationToken;
 
 use super::connection::{Frame, Opening};
-use super::control::{Control, Report};
+use super::control::{ADDITIONS, Control, RECEIPTS, Report};
+use super::outbox::ClientSlot;
 use super::peers::Direction;
 use super::room::FREE;
 use super::slots::{Slots, host, occupy};
 use super::{
     Address, Checks, Connection, Counters, Error, Hello, Limit, Outbox, Peers, Receiver, Recipient,
-    ReplyTo, Room, Sender, Speaker, TransportSettings, count, lock,
+    ReplyTo, Room, Sender, Speaker, TransportSettings, count, lock, receipts,
 };
 use crate::environment::{
     Accept, Listener, Stream, Tunable, bind_tcp, elapsed, look_up, now, rarely, simulator, sleep,
@@ -45,6 +46,8 @@ pub(super) const OPERATORS_MAX: Tunable = Tunable::new("connections of operators
 const HANDSHAKE_BATCH: Tunable = Tunable::new("handshakes in a batch", 1, 4);
 /// One TLS identity may hold at most `1 / SHARES` of the connection slots for clients, rounded up.
 const SHARES: usize = 4;
+/// A client that is silent for this many stall timeouts may lose its slot to a new connection.
+const SILENCES: Tunable = Tunable::new("stall timeouts of a silent client", 3, 3);
 
 /// Whether a message that is still arriving keeps its sender alive. It needs half the slowest
 /// supported rate, after one second for TCP's slow start. A slower leader would block a majority
@@ -119,10 +122,6 @@ pub(super) async fn accept(listener: &dyn Accept, failures: &Limit) -> (Stream, 
         }
     }
 }
-
-/// A client connection's permits: one for the overall limit and, with TLS, one for the limit per
-/// identity.
-type ClientSlot = (OwnedSemaphorePermit, Option<OwnedSemaphorePermit>);
 
 /// The state shared by the tasks that accept and serve inbound connections.
 pub(super) struct Reception {
@@ -203,7 +202,33 @@ impl Reception {
         }
     }
 
+    /// Takes a free slot, or else that of the client that has been silent longest. A vanished host
+    /// looks like an idle one, because TCP retransmits a response to it for a quarter of an hour.
+    /// An identity that has used up its quota can replace only its own connections, and a caller
+    /// without TLS only others without TLS.
     fn client_slot(&self, principal: Option<&Principal>) -> Result<ClientSlot, Error> {
+        self.free_slot(principal).or_else(|error| {
+            let mut clients = self.room.outboxes();
+            clients.retain(|it| match (&error, &it.principal) {
+                (Error::TooManyOfIdentity { identity, .. }, own) => {
+                    own.as_ref().is_some_and(|it| it.to_string() == *identity)
+                }
+                (_, own) => principal.is_some() || own.is_none(),
+            });
+            let silences = clients.iter().filter_map(|it| Some((it.silence()?, it)));
+            let least = self
+                .settings
+                .stall_timeout
+                .saturating_mul(SILENCES.get() as u32);
+            let longest = silences.max_by_key(|it| it.0).filter(|it| it.0 >= least);
+            let (silence, client) = longest.ok_or(error)?;
+            let seconds = silence.as_secs();
+            client.evict(Error::Displaced { seconds });
+            self.free_slot(principal)
+        })
+    }
+
+    fn free_slot(&self, principal: Option<&Principal>) -> Result<ClientSlot, Error> {
         let max = self.settings.connections_max;
         let own = principal.map(|principal| {
             let (identity, max) = (principal.to_string(), max.div_ceil(SHARES));
@@ -320,9 +345,8 @@ impl Reception {
             Speaker::Client | Speaker::Operator => {
                 let identity = receiver.principal().map(Principal::to_string);
                 let task = self.spawn(async move {
-                    let end = reception.serve(receiver, sender).await;
+                    let end = reception.serve(receiver, sender, place.into_inner()).await;
                     reception.end(from, end);
-                    drop(place);
                 });
                 if hello.speaker == Speaker::Operator {
                     self.keep(&mut lock(&self.operators), identity, from, task);
@@ -396,12 +420,18 @@ impl Reception {
     }
 
     /// Receives a client's requests, and sends it the answers.
-    async fn serve(&self, receiver: Receiver, mut sender: Sender) -> Result<(), Error> {
-        let outbox = Outbox::of_client(&self.settings, &self.room, receiver.principal().cloned());
+    async fn serve(
+        &self,
+        receiver: Receiver,
+        mut sender: Sender,
+        slot: Option<ClientSlot>,
+    ) -> Result<(), Error> {
+        let principal = receiver.principal().cloned();
+        let outbox = Outbox::of_client(&self.settings, &self.room, principal, slot);
         let ended = tokio::select! {
             biased;
             error = receiver.until_invalid() => Err(error),
-            () = rarely(outbox.evicted()) => Err(Error::Evicted),
+            error = rarely(outbox.evicted()) => Err(error),
             error = sender.send_all(&outbox) => Err(error),
             ended = self.receive_requests(&outbox, receiver) => ended,
         };
@@ -412,9 +442,34 @@ impl Reception {
     async fn receive_messages(
         &self,
         from: ProcessId,
+        first: Option<Vec<u8>>,
+        receiver: Receiver,
+        sender: &mut Sender,
+    ) -> Result<(), Error> {
+        let (offered, read) = (SetOnce::new(), receiver.meter());
+        let respond = async {
+            let version: u16 = *offered.wait().await;
+            sender.control(Control::Offer(ADDITIONS)).await?;
+            if version >= RECEIPTS {
+                receipts::send(sender, &read, self.settings.stall_timeout).await;
+            }
+            // Even if a write has failed, the peer's last messages may still be unread.
+            pending().await
+        };
+        tokio::select! {
+            biased;
+            ended = rarely(respond) => ended,
+            ended = self.deliver_messages(from, first, receiver, &offered) => ended,
+        }
+    }
+
+    /// Sets `offered` when the peer offers its version of the wire extensions.
+    async fn deliver_messages(
+        &self,
+        from: ProcessId,
         mut first: Option<Vec<u8>>,
         mut receiver: Receiver,
-        sender: &mut Sender,
+        offered: &SetOnce<u16>,
     ) -> Result<(), Error> {
         // Deliver keep-alives only while the outbound connection is open too. Arriving bytes do not
         // prove that the peer is alive: a kernel keeps sending a dead process's buffered data.
@@ -423,7 +478,7 @@ impl Reception {
                 self.inboxes.deliver_keep_alive(from, head);
             }
         };
-        let has_controls = self.checks.features.negotiates();
+        let has_controls = self.checks.features.negotiates;
         let (opened, mut is_first) = (now(), true);
         loop {
             let delivery = match first.take() {
@@ -432,7 +487,7 @@ impl Reception {
                     Some(Frame::Message(frame)) => self.inboxes.deliver_message(from, frame)?,
                     Some(Frame::Control(control)) => {
                         is_first = false;
-                        self.on_control(from, opened, control, sender).await?;
+                        self.on_control(from, opened, control, offered);
                         consume_budget().await;
                         continue;
                     }
@@ -453,20 +508,15 @@ impl Reception {
         }
     }
 
-    async fn on_control(
-        &self,
-        from: ProcessId,
-        opened: Instant,
-        control: Control,
-        sender: &mut Sender,
-    ) -> Result<(), Error> {
-        match control {
-            Control::Offer(_) => sender.offer().await?,
+    fn on_control(&self, from: ProcessId, opened: Instant, it: Control, offered: &SetOnce<u16>) {
+        match it {
+            Control::Offer(version) => _ = offered.set(version),
+            // Only a listener sends receipts.
+            Control::Receipt(_) => {}
             Control::Mark(number) => self.outboxes[&from].put_control(Control::Echo(number)),
             Control::Echo(number) => self.outboxes[&from].on_echo(number),
             Control::Disk(report) => self.on_disk_report(from, opened, Some(report)),
         }
-        Ok(())
     }
 
     fn on_disk_report(&self, from: ProcessId, opened: Instant, report: Option<Report>) {
@@ -497,6 +547,7 @@ impl Reception {
                 }
             };
             let Some(frame) = frame else { return Ok(()) };
+            outbox.note_activity();
             let reply_to = self.admit(outbox, frame.len()).await;
             let delivery = self.inboxes.deliver_request(reply_to, &frame)?;
             drop(frame);

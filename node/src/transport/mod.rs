@@ -23,8 +23,8 @@
 //! 1. The dialling side sends its [`Hello`].
 //! 2. The listener responds with its own hello. To refuse, it sends a reason and closes the
 //!    connection instead.
-//! 3. If the [`Wire`] needs control frames, the nodes negotiate their use, because older releases
-//!    have no control frames.
+//! 3. Nodes negotiate the use of control frames, because older releases have none. A bare
+//!    [`Transport::start`] offers none.
 //! 4. Each message, request or response travels as one frame, encoded with [postcard].
 //!
 //! An oversized or malformed frame is logged, and closes only its own connection.
@@ -42,6 +42,14 @@
 //!   lost.
 //! - The other built-in services rely on the transport to [drop
 //!   retransmissions](Wire::without_repeats) while the first copy is in flight.
+//!
+//! # Connections that die silently
+//!
+//! - A node dials a peer again if the peer's receipts stop while bytes are outstanding.
+//! - A listener without a free slot closes the client connection that has been silent longest.
+//! - A client dials again if an unanswered request is followed by silence.
+//!
+//! [`TransportSettings::stall_timeout`] sets the times.
 //!
 //! [postcard]: https://docs.rs/postcard
 
@@ -75,9 +83,11 @@ mod introduction;
 mod limit;
 mod link;
 mod listener;
+mod meter;
 mod neighbours;
 mod outbox;
 mod peers;
+mod receipts;
 mod repeats;
 mod room;
 mod slots;
@@ -134,7 +144,8 @@ pub struct TransportSettings {
     pub idle_max: Duration,
     /// The timeout for connecting and exchanging [`Hello`]s.
     pub hello_timeout: Duration,
-    /// How long sent data may stay unacknowledged before the dialling side closes the connection.
+    /// How long sent data may stay unacknowledged or unread before the dialling side gives up the
+    /// connection. A client that is silent for three times as long may lose its slot to a new one.
     pub stall_timeout: Duration,
     /// The initial delay before redialling a peer. It doubles after each failure, and has jitter.
     pub redial_min: Duration,

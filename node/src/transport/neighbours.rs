@@ -15,6 +15,8 @@ use super::{Outbox, lock};
 pub(crate) struct Reports {
     /// The peers to which the node has a connection.
     pub(crate) connected: ProcessSet,
+    /// The peers whose connection has ended or failed, and that have not reported since.
+    pub(crate) unreachable: ProcessSet,
     /// The peers whose disks are nearly full.
     pub(crate) low: ProcessSet,
     /// The peers that have reported enough free space.
@@ -43,7 +45,9 @@ impl Neighbours {
     }
 
     pub(super) fn on_connection(&self, peer: ProcessId, is_open: bool) {
-        set(&mut lock(&self.reports).connected, peer, is_open);
+        let reports = &mut *lock(&self.reports);
+        set(&mut reports.connected, peer, is_open);
+        set(&mut reports.unreachable, peer, !is_open);
     }
 
     /// Records a peer's report. `None` erases the peer's previous report.
@@ -57,6 +61,8 @@ impl Neighbours {
         }
         sources.insert(peer, opened);
         let reports = &mut *lock(&self.reports);
+        // A restarted peer reports at once, before this node's next attempt to dial it.
+        reports.unreachable.remove(peer);
         set(&mut reports.low, peer, report.is_some_and(|it| it.is_low));
         set(
             &mut reports.with_space,

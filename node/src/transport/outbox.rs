@@ -1,21 +1,26 @@
 //! The bounded send queue of a connection.
 
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::{Duration, Instant};
 
 use serde::Serialize;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, OwnedSemaphorePermit};
 use twox_hash::XxHash3_64;
 
 use super::control::Control;
 use super::repeats::{Identity, Repeats};
 use super::room::{FREE, Room, Share};
 use super::{Error, TransportSettings, frame, lock};
-use crate::environment::Tunable;
+use crate::environment::{Tunable, elapsed, now};
 use crate::tls::Principal;
 
 /// The buffer capacity that an idle outbox keeps, in bytes. An outbox for a client keeps only
 /// [`FREE`].
 const CAPACITY_MAX: Tunable = Tunable::new("bytes in an idle outbox", 0, 1 << 20);
+
+/// A client connection's permits: one for the overall limit and, with TLS, one for the limit per
+/// identity.
+pub(super) type ClientSlot = (OwnedSemaphorePermit, Option<OwnedSemaphorePermit>);
 
 /// Appends a frame to the buffer. On an error, the buffer is unchanged.
 type Encode<'a> = dyn Fn(&mut Vec<u8>) -> Result<(), Error> + 'a;
@@ -46,6 +51,9 @@ struct Queue {
     repeats: Option<Box<Repeats>>,
     /// Whether the queued frames already include a [`Control::Mark`].
     is_marked: bool,
+    /// A client's slot, and when the client last sent a request or accepted bytes.
+    slot: Option<(ClientSlot, Instant)>,
+    eviction: Option<Error>,
 }
 
 impl Queue {
@@ -89,14 +97,17 @@ impl Outbox {
         settings: &TransportSettings,
         room: &Room,
         principal: Option<Principal>,
+        slot: Option<ClientSlot>,
     ) -> Arc<Self> {
+        let open = Self::new(settings);
+        open.lock().slot = slot.map(|it| (it, now()));
         Arc::new_cyclic(|outbox| Self {
             bytes_max: settings
                 .outbox_max
                 .min(FREE.get().max(settings.clients_bytes_max / 8)),
             share: Some(room.share(outbox.clone())),
             principal,
-            ..Self::new(settings)
+            ..open
         })
     }
 
@@ -115,6 +126,8 @@ impl Outbox {
             has_additions: false,
             repeats: None,
             is_marked: false,
+            slot: None,
+            eviction: None,
         };
         Self {
             waiting: Mutex::new(waiting),
@@ -146,25 +159,39 @@ impl Outbox {
         self.lock().has_additions
     }
 
-    /// Stops accepting frames, and drops the queued ones.
+    /// Stops accepting frames, drops the queued ones, and frees the slot.
     pub(super) fn close(&self) {
         let mut waiting = self.lock();
         waiting.is_open = false;
         waiting.frames = Vec::new();
         waiting.is_marked = false;
+        waiting.slot = None;
         waiting.repeats.iter_mut().for_each(|it| it.clear());
         self.share.iter().for_each(Share::release);
     }
 
-    /// Closes the outbox, because other clients need its memory.
-    pub(super) fn evict(&self) {
+    /// Closes the outbox, because other clients need its memory or its slot.
+    pub(super) fn evict(&self, why: Error) {
         self.close();
+        self.lock().eviction = Some(why);
         self.evicted.notify_one();
     }
 
-    /// Waits until [`Outbox::evict`] is called.
-    pub(super) async fn evicted(&self) {
+    /// Waits until [`Outbox::evict`] is called, and returns the reason.
+    pub(super) async fn evicted(&self) -> Error {
         self.evicted.notified().await;
+        self.lock().eviction.take().unwrap_or(Error::Evicted)
+    }
+
+    pub(super) fn note_activity(&self) {
+        if let Some((_, active)) = &mut self.lock().slot {
+            *active = now();
+        }
+    }
+
+    /// The time since the last activity, if the connection holds a client's slot.
+    pub(super) fn silence(&self) -> Option<Duration> {
+        self.lock().slot.as_ref().map(|it| elapsed(it.1))
     }
 
     /// Charges a change in a buffer's capacity to the memory budget. Growth may evict connections.

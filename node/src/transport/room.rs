@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Instant;
 
-use super::{Outbox, lock};
+use super::{Error, Outbox, lock};
 use crate::environment::{Levels, Tunable, now};
 
 /// Each buffer's free allowance, in bytes. Only capacity above it counts against the budget.
@@ -58,6 +58,17 @@ impl Room {
         let outboxes = Arc::strong_count(&self.0) as u64 - 1;
         levels.at_most("outboxes of clients", outboxes, connections);
         connections
+    }
+
+    /// The outboxes of the open connections.
+    pub(super) fn outboxes(&self) -> Vec<Arc<Outbox>> {
+        let holders = lock(&self.0);
+        Vec::from_iter(
+            holders
+                .connections
+                .values()
+                .filter_map(|it| it.outbox.upgrade()),
+        )
     }
 
     /// Registers a new connection, with an empty share.
@@ -114,7 +125,7 @@ impl Share {
     pub(super) fn make_room(&self) {
         while let Some(slowest) = self.remove_slowest() {
             if let Some(outbox) = slowest.outbox.upgrade() {
-                outbox.evict();
+                outbox.evict(Error::Evicted);
             }
         }
     }

@@ -18,6 +18,11 @@ use crate::tls::{Authenticated, Mode, Tls, linger};
 /// The other side's certificate, or `None` for plain text.
 type Credential = Option<Authenticated>;
 
+/// The most bytes that the kernel queues without sending them, which is a quarter of a second on
+/// the slowest link. Bytes in flight do not count, so long links keep their throughput.
+#[cfg(target_os = "linux")]
+const UNSENT_MAX: u32 = 1 << 16;
+
 pub(super) async fn dial(
     address: &Address,
     settings: &TransportSettings,
@@ -100,6 +105,9 @@ fn boxed((reader, writer): (impl Reader + 'static, impl Writer + 'static)) -> Ha
 fn configure(stream: &TcpStream, settings: &TransportSettings) -> Result<(), Error> {
     // The outbox already batches frames, so Nagle's algorithm would only add delay.
     stream.set_nodelay(true)?;
+    // The kernel goes on sending after the process has hung, and those bytes look like a live node.
+    #[cfg(target_os = "linux")]
+    SockRef::from(stream).set_tcp_notsent_lowat(UNSENT_MAX)?;
     // Use at least one second, which is the resolution of TCP keepalive.
     let silence = settings.stall_timeout.max(Duration::from_secs(1));
     let keepalive = TcpKeepalive::new()

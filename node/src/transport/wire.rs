@@ -26,15 +26,10 @@ pub struct Wire<M> {
 /// The part of a [`Wire`] that does not depend on the messages' type.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Features {
+    /// Whether the node offers [control frames](super::control) to its peers. The runtime sets this.
+    pub(crate) negotiates: bool,
     pub(crate) drops_repeats: bool,
     pub(crate) neighbours: Option<Arc<Neighbours>>,
-}
-
-impl Features {
-    /// Whether the node offers [control frames](super::control) to its peers.
-    pub(super) fn negotiates(&self) -> bool {
-        self.drops_repeats || self.neighbours.is_some()
-    }
 }
 
 impl<M> Wire<M> {

@@ -1,8 +1,8 @@
-//! Nodes without their defences against failed syncs, full disks and overload.
+//! Nodes without their defences against failed syncs, full disks, overload and silent connections.
 
 use libtest_mimic::Trial;
 use quorate_simulation::Protocol::{self, Paxos, Raft, TwoPhaseCommit};
-use quorate_simulation::Violation::{self, Collapse, NodeFailure, ReserveUsedUp};
+use quorate_simulation::Violation::{self, Collapse, NodeFailure, ReserveUsedUp, Unavailable};
 use quorate_simulation::harness::{self, Defects};
 use quorate_simulation::{Plan, run};
 
@@ -28,6 +28,18 @@ const LACKS_WINDOWS: Planted = (
     |it| it.lacks_windows = true,
     Collapse,
     "only",
+);
+const KEEPS_SILENT_CLIENTS: Planted = (
+    "KeepsSilentClients",
+    |it| it.keeps_silent_clients = true,
+    Unavailable,
+    "clients have vanished",
+);
+const IGNORES_RECEIPTS: Planted = (
+    "IgnoresReceipts",
+    |it| it.ignores_receipts = true,
+    Unavailable,
+    "after a stall",
 );
 
 fn trial(((name, plant, expected, text), protocol): (Planted, Protocol)) -> Trial {
@@ -56,6 +68,9 @@ pub fn trials() -> impl Iterator<Item = Trial> {
         (IGNORES_SPACE, Paxos),
         (LACKS_WINDOWS, Paxos),
         (LACKS_WINDOWS, TwoPhaseCommit),
+        (KEEPS_SILENT_CLIENTS, Raft),
+        (IGNORES_RECEIPTS, Raft),
+        (IGNORES_RECEIPTS, TwoPhaseCommit),
     ];
     cases.into_iter().map(trial)
 }

@@ -3,6 +3,7 @@
 use std::io::Write;
 use std::net::TcpStream;
 
+use futures_util::FutureExt;
 use futures_util::future::join_all;
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Limits, Origin};
@@ -86,6 +87,22 @@ async fn a_client_cannot_take_the_connection_slots_of_another() {
         error = operator.sender.send_all(&requests) => panic!("{error}"),
         response = operator.receiver.next::<Response<Reply>>() => assert!(response.unwrap().is_some()),
     }
+}
+
+#[tokio::test]
+#[ignore = "slow: .ci/nightly runs it"]
+async fn a_client_at_its_quota_replaces_only_its_own_silent_connection() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    cluster.edit("connections = 1024", "connections = 4");
+    cluster.does("certificate client vanishes --role read");
+    let _node = cluster.start(0);
+    let [other, own] = ["admin", "vanishes"].map(|it| cluster.credentials_of(it));
+    let mut oldest = cluster.dial(Speaker::Client, Some(&other)).await.unwrap();
+    let mut silent = cluster.dial(Speaker::Client, Some(&own)).await.unwrap();
+    let replace = async { while cluster.dial(Speaker::Client, Some(&own)).await.is_err() {} };
+    tokio::time::timeout(PATIENCE, replace).await.unwrap();
+    until_closed(&mut silent).await;
+    assert!(oldest.receiver.next::<()>().now_or_never().is_none());
 }
 
 #[test]

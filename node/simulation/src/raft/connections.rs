@@ -5,17 +5,20 @@ use quorate::protocol::ProcessId;
 use quorate::roster::{Address, Change, Disks};
 use quorate::timing::transmission;
 use quorate_node::environment::{now, sleep};
+use quorate_node::key_value::{Answer, Operation, Refusal};
 use quorate_node::transport::{Calls, Connection, Hello, NoAnswer, Speaker};
 
 use super::healing::write;
 use super::run::Run;
 use crate::cluster::CLUSTER;
 use crate::events::Event;
+use crate::outages::SILENCE_MAX;
 use crate::outcome::Violation::{Leak, Unavailable};
 use crate::outcome::{count, violate};
 use crate::service::{PATIENCE, Service};
+use crate::workload::eventually;
 use crate::world::machine::{HARNESS, Machine};
-use crate::world::network::Condition::{Broken, Throttled};
+use crate::world::network::Condition::{Broken, Throttled, Vanished};
 use crate::world::network::{self, links_of, traffic};
 use crate::world::pipe;
 
@@ -41,6 +44,29 @@ pub(super) async fn client_follows_moved_leader(run: &Run, leader: Machine) -> O
     (run.workload)
         .recovers(Unavailable, "a write at a moved leader", write)
         .await
+}
+
+/// Clients take all slots of the leader, and their host vanishes while responses are on their way.
+pub(super) async fn vanished_clients_yield(run: &Run, node: Machine) -> Option<()> {
+    count(Event::VanishedClients);
+    tracing::warn!("clients take all slots of node {node}, and vanish");
+    let addresses = vec![run.roster().address(ProcessId(node))?.clone(); usize::from(node) + 1];
+    let ask = async |calls: &Calls<Result<Answer, Refusal>>| {
+        let deadline = now() + 3 * run.workload.bounds().round();
+        calls
+            .ask(ProcessId(node), Operation::Hashes, deadline.into())
+            .await
+    };
+    let mut clients = Vec::new();
+    for _ in 0..run.cluster.plan.settings.node.transport.connections_max {
+        let calls = Calls::new(CLUSTER, run.handshake(), addresses.clone());
+        clients.extend(ask(&calls).await.ok().and(Some(calls)));
+    }
+    let _responses = network::impose(Vanished, [(node, HARNESS)]);
+    join_all(clients.iter().map(ask)).await;
+    let _requests = network::impose(Vanished, [(HARNESS, node)]);
+    let goal = "a write after clients have vanished";
+    eventually(Unavailable, goal, SILENCE_MAX, async || write(run).await).await
 }
 
 pub(super) fn has_low_budget(run: &Run) -> bool {

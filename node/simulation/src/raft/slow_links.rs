@@ -118,6 +118,7 @@ async fn overwrite_stale_votes(run: &Run) -> Option<()> {
     let last = |node: Machine| Some(run.monitor().views.get(&ProcessId(node))?.last);
     let end = run.members().into_iter().filter_map(last).max();
     while Some(run.monitor().committed.index) < end {
+        tracing::warn!("a write replaces stale votes");
         run.workload
             .recovers(Unavailable, "a short write", async || write(run).await)
             .await?;

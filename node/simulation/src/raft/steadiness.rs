@@ -37,6 +37,7 @@ pub(super) async fn check(run: &Run) -> Option<()> {
             connections::client_follows_moved_leader(run, leader).await
         }
         12 if has_bandwidth => slow_links::restart_sends_no_values(run, follower).await,
+        13 if fastrand::bool() => connections::vanished_clients_yield(run, leader).await,
         12 | 13 => connections::excess_is_evicted(run, leader).await,
         4 | 5 | 10 if connections::has_low_budget(run) => {
             connections::excess_is_evicted(run, leader).await

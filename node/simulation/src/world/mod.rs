@@ -46,6 +46,10 @@ pub struct Defects {
     /// Nodes accept and start 65,536 requests at once, and resend after a fixed time. Their
     /// transport lets nearly all retransmissions through.
     pub lacks_windows: bool,
+    /// A full listener never gives the slot of a silent client to a new one.
+    pub keeps_silent_clients: bool,
+    /// A node never gives up a connection to a peer that has stopped sending receipts.
+    pub ignores_receipts: bool,
 }
 
 thread_local! {

@@ -26,6 +26,11 @@ pub(crate) enum Condition {
     Resets,
     /// The connections that the sender has dialled end. Those of the receiver stay.
     Dropped,
+    /// A partition of the open connections, as if their host had vanished. New connections work.
+    Vanished,
+    /// The open connections deliver nothing, but a proxy acknowledges their bytes, so they never time
+    /// out. New connections work.
+    Stalled,
 }
 
 /// The use of a link.
@@ -126,6 +131,17 @@ pub(super) fn partitioned_since(link: Link) -> Option<Duration> {
         matches!(it, Condition::Partitioned | Condition::Broken).then_some(Reverse(since))
     };
     worst(link, select).map(|Reverse(since)| since)
+}
+
+/// Since when `condition` affects a connection that was opened at this time.
+pub(super) fn affected_since(
+    link: Link,
+    condition: Condition,
+    opened: Duration,
+) -> Option<Duration> {
+    worst(link, |it, since| {
+        (it == condition && opened <= since).then_some(since)
+    })
 }
 
 pub(super) fn has(link: Link, condition: Condition) -> bool {

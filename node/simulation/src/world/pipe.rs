@@ -18,9 +18,10 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::clock::{self, Alarm};
 use super::machine::{self, Machine, Undo};
-use super::network::Condition::{Broken, Dropped};
+use super::network::Condition::{Broken, Dropped, Stalled, Vanished};
 use super::network::{
-    Link, Watch, account, draw_latency, draw_reset, has, partitioned_since, time_of_byte,
+    Link, Watch, account, affected_since, draw_latency, draw_reset, has, partitioned_since,
+    time_of_byte,
 };
 use super::scheduler::is_killed;
 use crate::events::Event;
@@ -32,6 +33,9 @@ const WINDOW: usize = 256 << 10;
 const SEGMENT_MAX: usize = 4 << 10;
 /// The time after which a lost request to connect is repeated.
 pub(crate) const RETRANSMISSION: Duration = Duration::from_secs(1);
+/// How long Linux retransmits unacknowledged bytes on an accepted socket. Keepalive does not run
+/// meanwhile.
+const RETRIES: Duration = Duration::from_secs(924);
 
 type Accepted = (Stream, SocketAddr);
 
@@ -113,10 +117,11 @@ pub(crate) async fn connect(address: Address, stall_timeout: Duration) -> io::Re
         }
         sleep(RETRANSMISSION).await;
     };
-    let (their_reader, writer) = pipe((from, to), stall_timeout, false);
-    let (reader, their_writer) = pipe((to, from), stall_timeout, true);
+    let (forth, back) = (pipe((from, to), false), pipe((to, from), true));
+    let (reader, writer) = halves(&back, &forth, stall_timeout);
+    let theirs = halves(&forth, &back, stall_timeout);
     let source = SocketAddr::from(([127, 1, 0, from as u8], 1));
-    let accepted = listener.send((Stream::Simulated((their_reader, their_writer)), source));
+    let accepted = listener.send((Stream::Simulated(theirs), source));
     accepted.map_err(|_| ErrorKind::ConnectionRefused)?;
     Ok((reader, writer))
 }
@@ -125,6 +130,7 @@ pub(crate) async fn connect(address: Address, stall_timeout: Duration) -> io::Re
 #[derive(Debug, Default)]
 struct Pipe {
     link: Link,
+    opened: Duration,
     /// Each with its earliest time of arrival. An empty one ends the stream.
     segments: VecDeque<(Duration, Bytes)>,
     unread: usize,
@@ -140,24 +146,31 @@ struct Pipe {
     busy_until: Duration,
 }
 
-fn pipe(link: Link, stall_timeout: Duration, is_from_listener: bool) -> Halves {
-    let pipe = Arc::new(Mutex::new(Pipe {
-        link,
-        is_from_listener,
-        ..Pipe::default()
-    }));
+type Shared = Arc<Mutex<Pipe>>;
+
+fn pipe(link: Link, is_from_listener: bool) -> Shared {
     account(link, |it| {
         it.dialled += usize::from(!is_from_listener);
         it.writers += 1;
         it.readers += 1;
     });
+    Arc::new(Mutex::new(Pipe {
+        link,
+        opened: clock::time(),
+        is_from_listener,
+        ..Pipe::default()
+    }))
+}
+
+fn halves(inbound: &Shared, outbound: &Shared, stall_timeout: Duration) -> Halves {
     let reader = Reader {
-        pipe: Arc::clone(&pipe),
+        pipe: Arc::clone(inbound),
+        outbound: Arc::clone(outbound),
         stall_timeout,
         stall: Alarm::default(),
         watch: Watch::default(),
     };
-    (Box::new(reader), Box::new(Writer(pipe)))
+    (Box::new(reader), Box::new(Writer(Arc::clone(outbound))))
 }
 
 impl Pipe {
@@ -183,7 +196,8 @@ impl Pipe {
 
 #[derive(Debug)]
 struct Reader {
-    pipe: Arc<Mutex<Pipe>>,
+    pipe: Shared,
+    outbound: Shared,
     stall_timeout: Duration,
     stall: Alarm,
     watch: Watch,
@@ -201,16 +215,26 @@ impl AsyncRead for Reader {
         if pipe.is_from_listener && has((to, from), Dropped) {
             return Poll::Ready(Err(ErrorKind::ConnectionReset.into()));
         }
-        let (inbound, outbound) = (partitioned_since((from, to)), partitioned_since((to, from)));
+        let [inbound, outbound] = [(from, to), (to, from)]
+            .map(|it| partitioned_since(it).or(affected_since(it, Vanished, pipe.opened)));
         if let Some(since) = inbound.into_iter().chain(outbound).min() {
-            if since + reader.stall_timeout <= clock::time() || has(pipe.link, Broken) {
+            let end = since
+                + match lock(&reader.outbound).busy_until {
+                    _ if pipe.is_from_listener => reader.stall_timeout,
+                    written if written >= since => RETRIES,
+                    // Keepalive gives up after the idle time and two probes.
+                    _ => 3 * reader.stall_timeout,
+                };
+            if end <= clock::time() || has(pipe.link, Broken) {
                 count(Event::ConnectionTimeout);
                 return Poll::Ready(Err(ErrorKind::TimedOut.into()));
             }
-            reader.stall.set(since + reader.stall_timeout, waker);
+            reader.stall.set(end, waker);
         }
         match pipe.segments.front_mut() {
-            _ if inbound.is_some() => {}
+            _ if inbound
+                .or(affected_since((from, to), Stalled, pipe.opened))
+                .is_some() => {}
             None => pipe.reader = Some(waker.clone()),
             Some((at, _)) if *at > clock::time() => pipe.arrival.set(*at, waker),
             Some((_, bytes)) if bytes.is_empty() && pipe.is_reset => {
@@ -241,7 +265,7 @@ impl Drop for Reader {
 }
 
 #[derive(Debug)]
-struct Writer(Arc<Mutex<Pipe>>);
+struct Writer(Shared);
 
 impl AsyncWrite for Writer {
     fn poll_write(

@@ -45,6 +45,11 @@ pub(super) fn value(tunable: Tunable) -> usize {
             _ => {}
         }
     }
+    if defects().keeps_silent_clients && name == "stall timeouts of a silent client"
+        || defects().ignores_receipts && name == "checks without a receipt"
+    {
+        return 1 << 30;
+    }
     TUNING.with_borrow_mut(|tuning| {
         if tuning.percent_lowered == 0 {
             return default;
