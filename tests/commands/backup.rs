@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use quorate::protocol::ProcessId;
 use quorate_node::key_value::{Backup, Client, PROTOCOL};
-use quorate_node::storage::{Identity, Store};
+use quorate_node::storage::Store;
 use quorate_test_support::{Cluster, Running, fails, quorate, serve, succeeds};
 use serde_json::Value;
 use tokio::sync::mpsc;
@@ -29,8 +29,7 @@ fn restore(backup: &Path, directory: &Path) -> Command {
 fn run(directory: &Path) -> Running {
     let mut command = quorate(["cluster", "--directory"]);
     command.arg(directory);
-    let mut running = Running::start_until(command, "3 nodes serve");
-    running
+    Running::start_until(command, "3 nodes serve")
 }
 
 fn ask(arguments: &[&str], directory: &Path) -> Output {

@@ -34,10 +34,7 @@ fn while_the_disk_is_nearly_full_reads_are_answered_and_writes_are_refused() {
     running.stop();
     let text = fill_disks(&cluster);
     let nodes: Vec<_> = (0..3)
-        .map(|node| {
-            let mut running = Running::start_until(cluster.serve(node), "the disk is nearly full");
-            running
-        })
+        .map(|node| Running::start_until(cluster.serve(node), "the disk is nearly full"))
         .collect();
     // A leader is elected all the same.
     assert_eq!(cluster.prints(0, ["get", "key"]), "value\n");

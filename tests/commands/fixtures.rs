@@ -230,8 +230,7 @@ impl Site<'_> {
     fn run(&self, flags: &str) -> Running {
         let mut command = command_of(self.program, ["cluster", "--directory"]);
         command.arg(&self.directory).args(flags.split_whitespace());
-        let mut running = Running::start_until(command, "Ctrl-C stops");
-        running
+        Running::start_until(command, "Ctrl-C stops")
     }
 
     /// Gives the first nodes ports that are free now, in every file that names their addresses.
@@ -606,7 +605,7 @@ fn serve_sole_member(site: &Site<'_>) {
     fs::write(file, moved).unwrap();
     let mut serve = serve_with(site.program, &site.file(), 1, &site.node(1));
     serve.args(["--listen", &address]);
-    let mut node = Running::start_until(serve, "serving");
+    let _node = Running::start_until(serve, "serving");
     site.succeeds(&format!("member set-address 1 {address}"));
     assert_eq!(site.ask("range").stdout, b"after\t2\nbefore\t1\n");
     let added = site.ask(&format!("member add {} --no-wait", free_address()));

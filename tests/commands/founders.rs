@@ -23,7 +23,7 @@ fn found(cluster: &Cluster, file: &Path) -> Command {
 fn with_wiped_founder() -> (Cluster, [Running; 2]) {
     let cluster = Cluster::new();
     write_file(&cluster, &cluster.addresses()[..1], "");
-    let mut founder = Running::start_until(found(&cluster, &cluster.file()), "serving");
+    let founder = Running::start_until(found(&cluster, &cluster.file()), "serving");
     cluster.rows("put k old");
     let peers = [1, 2].map(|node| cluster.enlist(&format!("member add {}", free_address()), node));
     cluster.converges();

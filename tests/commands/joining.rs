@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 
 use quorate_node::key_value::PROTOCOL;
-use quorate_node::storage::{Identity, Store};
+use quorate_node::storage::Store;
 use quorate_test_support::{Cluster, fails, free_address};
 
 use crate::identities::identity_of;

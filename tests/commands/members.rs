@@ -240,7 +240,7 @@ fn a_sole_voter_cannot_move_and_cluster_finds_its_replacement_without_the_roster
     cluster.rows(&format!("member replace 0 --address {address}"));
     running.stop();
     fs::remove_file(cluster.roster_file()).unwrap();
-    let mut running = Running::start_until(cluster.command(), "nodes serve");
+    let _running = Running::start_until(cluster.command(), "nodes serve");
     assert_eq!(cluster.members(), [1]);
 }
 
@@ -252,7 +252,7 @@ fn cluster_starts_without_a_member_that_was_moved_to_a_busy_port() {
     let address = busy.local_addr().unwrap().to_string();
     eventually(|| (cluster.ask(["member", "set-address", "1", &address]).status).success());
     running.stop();
-    let mut running = Running::start_until(cluster.command(), "the cluster runs without it");
+    let _running = Running::start_until(cluster.command(), "the cluster runs without it");
     cluster.rows(&format!("member set-address 1 {}", free_address()));
 }
 

@@ -125,7 +125,7 @@ fn the_only_surviving_store_is_backed_up_and_recovered_as_multi_paxos() {
     succeeds(&mut recover(&old.node(1), &new.data()));
     let mut run = quorate(["cluster", FLAGS[0], FLAGS[1], "--directory"]);
     run.arg(new.data());
-    let mut running = Running::start_until(run, "3 nodes serve");
+    let _running = Running::start_until(run, "3 nodes serve");
     assert_eq!(new.prints(0, ["range"]), "a\t1\nb\t2\n");
 }
 

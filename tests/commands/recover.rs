@@ -11,7 +11,7 @@ use std::time::SystemTime;
 use quorate::protocol::ProcessId;
 use quorate::raft::{Batch, ClientId, Entry, Origin, Record};
 use quorate_node::key_value::{self, PROTOCOL, Protocol};
-use quorate_node::storage::{self, Identity, Store};
+use quorate_node::storage::{self, Store};
 use quorate_test_support::{Cluster, Running, assert_matches, fails, quorate, serve, succeeds};
 use serde_json::Value;
 
@@ -26,8 +26,7 @@ pub fn recover(from: &Path, to: &Path) -> Command {
 fn run(directory: &Path) -> Running {
     let mut command = quorate(["cluster", "--directory"]);
     command.arg(directory);
-    let mut running = Running::start_until(command, "nodes serve");
-    running
+    Running::start_until(command, "nodes serve")
 }
 
 fn prints(arguments: &[&str], directory: &Path) -> String {

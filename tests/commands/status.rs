@@ -45,10 +45,7 @@ fn a_follower_whose_disk_is_an_older_copy_is_reported() {
         let file = file.unwrap();
         fs::copy(file.path(), copy.join(file.file_name())).unwrap();
     }
-    let start = || {
-        let mut running = Running::start_until(cluster.serve(2), "serving");
-        running
-    };
+    let start = || Running::start_until(cluster.serve(2), "serving");
     let last = start();
     // Without node 0, node 2 must acknowledge this write.
     nodes[0].child.signal(Signal::STOP);

@@ -37,8 +37,7 @@ pub fn led_by_the_first(election: u32) -> (Cluster, Vec<Running>) {
                 0 => cluster.file(),
                 _ => others.to_owned(),
             };
-            let mut running = Running::start_until(serve(&file, node, &data), "serving");
-            running
+            Running::start_until(serve(&file, node, &data), "serving")
         }))
     };
     // Only node 0 will campaign, so its log must not lag: it leads, and stops after the others.

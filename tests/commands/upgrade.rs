@@ -36,7 +36,7 @@ pub fn created_by(old: &Path, protocol: &str) -> (Cluster, Running) {
     make.arg(cluster.data())
         .args(["--protocol", protocol])
         .args(["--port", &cluster.addresses()[0].port().to_string()]);
-    let mut made = Running::start_until(make, "3 nodes serve");
+    let made = Running::start_until(make, "3 nodes serve");
     (cluster, made)
 }
 

@@ -3,7 +3,6 @@
 //! `tests/actors/check.rs` shows that for the lines about `ActorModel`.
 
 use quorate_checker::Settings;
-use quorate_checker::entry::MutantSummary;
 use quorate_models::catalogue::MODELS;
 
 use crate::setters::MutantSummarySetters;

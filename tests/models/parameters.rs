@@ -56,7 +56,7 @@ fn environments(disks: &[Disk], drops: &[u8]) -> Vec<Environment> {
 
 /// The same with a partition: it heals, or it is for good.
 fn with_a_partition(environments: Vec<Environment>) -> Vec<Environment> {
-    let parts = |(environment, heals)| environment.with_partitions(1).with_heals(heals);
+    let parts = |(it, heals): (Environment, bool)| it.with_partitions(1).with_heals(heals);
     let makes_sense = |environment: &Environment| environment.heals || !environment.stabilises;
     iproduct!(environments, BOTH)
         .map(parts)

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use quorate::protocol::{Effect, Protocol};
 use quorate::{paxos as synod, raft as consensus, two_phase_commit as commit};
-use quorate_checker::entry::MutantSummary;
 use quorate_checker::instances::instance;
 use quorate_checker::{Options, Settings};
 use quorate_models::catalogue::model;

@@ -15,7 +15,7 @@ use quorate_models::raft::parameters::Parameters;
 use quorate_models::raft::properties::AnyRaft;
 use quorate_models::raft::{Model, application::Clients, model};
 use quorate_models::reduction::SPENT;
-use quorate_models::system::{Action, Environment, SystemState};
+use quorate_models::system::{Action, SystemState};
 use stateright::Model as _;
 
 use crate::setters::EnvironmentSetters;

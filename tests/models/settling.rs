@@ -7,7 +7,7 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::{Arc, Mutex};
 
 use quorate::protocol::{ProcessId, Protocol};
-use quorate_checker::entry::{MutantSummary, parsed_flags};
+use quorate_checker::entry::parsed_flags;
 use quorate_checker::instances::with_flags;
 use quorate_checker::report::{Engine, MutantReport, Outcome};
 use quorate_checker::{Claimed, Condition, Options, Property, Search, Settings};

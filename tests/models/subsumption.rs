@@ -10,7 +10,7 @@ use itertools::Itertools;
 use quorate::protocol::{Permutation, Permute, ProcessId, ProcessSet};
 use quorate::raft::{Message, Output, Register, Request, Role, State, Term, Timer};
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Entry, MutantSummary, parsed_flags};
+use quorate_checker::entry::{Entry, parsed_flags};
 use quorate_checker::instances::{instance, with_flags};
 use quorate_checker::quotient::SAME_STEPS;
 use quorate_checker::report::{CheckReport, Engine, Outcome, PropertyReport};
@@ -231,9 +231,8 @@ fn subsumption_finds_every_mutant_whose_instance_allows_it() {
 fn finds(entry: &dyn Entry, mutant: &str, instance: &'static str, breaks: Option<&'static str>) {
     let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
     let listed = listed.unwrap();
-    let moved = listed
-        .with_instance(instance)
-        .with_breaks(breaks.unwrap_or(listed.breaks));
+    let breaks = breaks.unwrap_or(listed.breaks);
+    let moved = listed.with_instance(instance).with_breaks(breaks);
     let report = (entry.check_mutant_in(&moved, "", &Settings::default())).unwrap();
     assert!(
         report.counterexample.is_some(),

@@ -5,7 +5,7 @@ use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::COORDINATOR;
 use quorate_checker::{Answer, Claimed, Exploration, Fairness, Options, Property, Run};
 use quorate_models::atomic_commit::ALL_COMMIT;
-use quorate_models::system::{Action, Environment, explore};
+use quorate_models::system::{Action, explore};
 use quorate_models::two_phase_commit::liveness::{
     self, COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
 };

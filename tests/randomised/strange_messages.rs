@@ -14,7 +14,7 @@ use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::{self, ClientId, Limits, Origin, Proposal, Raft};
 use quorate::registers::Registers;
 use quorate::replication::log_based::{self, LogBased};
-use quorate::replication::primary_backup::{self, PrimaryBackup, Reads, Replication};
+use quorate::replication::primary_backup::{PrimaryBackup, Reads, Replication};
 use quorate::replication::quorum::{self, QuorumRegisters, Repair, Tags};
 use quorate::replication::t_connected::TConnected;
 use quorate::replication::{self, Operation, SetWrite};

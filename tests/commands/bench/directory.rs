@@ -10,8 +10,7 @@ use super::Site;
 
 /// A benchmark that is measuring, and goes on for long.
 fn endless(site: &Site, flags: &str, progress: &str) -> Running {
-    let mut bench = Running::start_until(site.command(&format!("{flags} --seconds 19")), progress);
-    bench
+    Running::start_until(site.command(&format!("{flags} --seconds 19")), progress)
 }
 
 #[track_caller]
@@ -50,7 +49,7 @@ fn every_experiment_removes_its_directory_when_it_is_terminated() {
         command
             .args(experiment.split(' '))
             .current_dir(site.path(""));
-        let mut bench = Running::start_until(command, "measuring");
+        let bench = Running::start_until(command, "measuring");
         assert_interrupted(&site, bench, Signal::TERM);
     }
 }
