@@ -259,6 +259,6 @@ fn flags_that_select_nothing_are_refused_with_the_cause() {
 
 #[test]
 fn stale_votes_of_a_deposed_leader_do_not_count_as_excess_traffic() {
-    let [_, log] = simulate(0, "--protocol multi-paxos --seed 20270101017175 --log");
+    let [_, log] = simulate(0, "--protocol multi-paxos --seed 5 --log");
     assert!(log.contains("restart on slow links"), "{log}");
 }
