@@ -53,9 +53,13 @@ fn forbidden_paths(path: &Path, allowed: &[&str]) -> Vec<String> {
         return Vec::new();
     }
     let is_forbidden = |line: &&str| {
-        let mut paths = line.split("crate::").skip(1);
-        !line.starts_with("//")
-            && paths.any(|path| !allowed.contains(&path.split([':', ';', ')']).next().unwrap()))
+        let mut paths = (line.split("crate::").skip(1)).flat_map(|it| match it.strip_prefix('{') {
+            Some(list) => list.split(", ").collect(),
+            None => vec![it],
+        });
+        let is_allowed =
+            |it: &str| allowed.contains(&it.split([':', ';', ')', '}']).next().unwrap());
+        !line.starts_with("//") && !paths.all(is_allowed)
     };
     let text = fs::read_to_string(path).unwrap();
     let lines = text.lines().take_while(|line| *line != "mod tests {");
