@@ -431,14 +431,13 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
     /// The connection to a node, if there is one.
     fn known(&self, node: ProcessId) -> Option<Arc<Calling<A>>> {
         let mut connections = lock(&self.connections);
+        let known = connections.get(&node)?;
         // A stalled connection must close, because it may hold the node's last slot.
-        if connections
-            .get(&node)?
-            .is_stalled(self.settings.stall_timeout)
-        {
+        if known.is_stalled(self.settings.stall_timeout) {
             connections.remove(&node);
+            return None;
         }
-        connections.get(&node).filter(|it| it.is_up()).cloned()
+        known.is_up().then(|| Arc::clone(known))
     }
 
     async fn connect(&self, node: ProcessId) -> Result<Arc<Calling<A>>, Arc<Error>> {

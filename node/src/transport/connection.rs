@@ -424,10 +424,12 @@ impl Sender {
     async fn write_with(&mut self, mut bytes: &[u8], on_progress: impl Fn()) -> io::Result<()> {
         self.written.add(bytes.len());
         while !bytes.is_empty() {
-            match self.stream.write_buf(&mut bytes).await? {
+            // `write_buf` would call `writev`, which is slower than `send` and can raise SIGPIPE.
+            match self.stream.write(bytes).await? {
                 0 => return Err(io::ErrorKind::WriteZero.into()),
-                _ => on_progress(),
+                count => bytes = &bytes[count..],
             }
+            on_progress();
         }
         self.stream.flush().await
     }

@@ -534,6 +534,7 @@ impl Reception {
         // Reuse one idle timer instead of resetting it for each request. If it fires too early, it
         // is set again for the remaining time.
         let mut idle = pin!(sleep(idle_max));
+        let (read, mut noted) = (receiver.meter(), 0);
         loop {
             let (since, mut request) = (now(), pin!(receiver.request(outbox, stall_timeout)));
             let frame = loop {
@@ -547,7 +548,11 @@ impl Reception {
                 }
             };
             let Some(frame) = frame else { return Ok(()) };
-            outbox.note_activity();
+            // One read from the socket often holds many requests. Read the clock once for all.
+            if read.get() != noted {
+                noted = read.get();
+                outbox.note_activity();
+            }
             let reply_to = self.admit(outbox, frame.len()).await;
             let delivery = self.inboxes.deliver_request(reply_to, &frame)?;
             drop(frame);
