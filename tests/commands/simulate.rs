@@ -259,6 +259,12 @@ fn flags_that_select_nothing_are_refused_with_the_cause() {
 
 #[test]
 fn stale_votes_of_a_deposed_leader_do_not_count_as_excess_traffic() {
-    let [_, log] = simulate(0, "--protocol multi-paxos --seed 5 --log");
-    assert!(log.contains("restart on slow links"), "{log}");
+    let violations = |seed, keeps_stale_votes| {
+        let mut defects = Defects::default();
+        defects.keeps_stale_votes = keeps_stale_votes;
+        harness::simulate(seed, defects, harness::restart_with_stale_votes()).violations
+    };
+    // The votes are transferred only if the deposed leader takes part in the next election.
+    let seed = (0..20).find(|it| violations(*it, true).contains_key(&Violation::ExcessTraffic));
+    assert_eq!(violations(seed.unwrap(), false), [].into());
 }

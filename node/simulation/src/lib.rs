@@ -56,7 +56,7 @@ pub mod harness {
         add_client_latency, add_latency, count_dials, inject_faults, isolate, stall, throttle,
     };
     pub use crate::plan::directed_plan;
-    pub use crate::raft::{MemberBoot, scenario as raft};
+    pub use crate::raft::{MemberBoot, restart_with_stale_votes, scenario as raft};
     pub use crate::scenarios::run_with;
     pub use crate::world::disk::space::leave_free;
     pub use crate::world::disk::{count_writes, crash_after, cut_power};

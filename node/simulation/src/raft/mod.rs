@@ -20,16 +20,16 @@ mod multi_paxos;
 mod operator;
 mod run;
 mod slow_links;
+mod stale_votes;
 mod steadiness;
 
 pub use member::MemberBoot;
 pub(crate) use member::serve;
 pub(crate) use multi_paxos::serve as serve_multi_paxos;
+pub use stale_votes::restart_with_stale_votes;
 
-/// Runs a plan on nodes with this program. Returns `None` if a check has timed out.
-pub async fn scenario(plan: Plan, program: impl Fn(MemberBoot) -> Running + 'static) -> Option<()> {
+fn start(plan: Plan, program: impl Fn(MemberBoot) -> Running + 'static) -> run::Run {
     let (workload, size) = (Workload::new(&plan), plan.settings.nodes);
-    let _slow = impose_climate(&plan);
     let shared = Rc::<run::Shared>::default();
     let of_nodes = Rc::clone(&shared);
     let cluster = Cluster::start(plan, size, move |boot| {
@@ -38,11 +38,17 @@ pub async fn scenario(plan: Plan, program: impl Fn(MemberBoot) -> Running + 'sta
             shared: Rc::clone(&of_nodes),
         })
     });
-    let run = run::Run {
+    run::Run {
         cluster,
         workload,
         shared,
-    };
+    }
+}
+
+/// Runs a plan on nodes with this program. Returns `None` if a check has timed out.
+pub async fn scenario(plan: Plan, program: impl Fn(MemberBoot) -> Running + 'static) -> Option<()> {
+    let _slow = impose_climate(&plan);
+    let run = start(plan, program);
     let clients = start_clients(&run.cluster.plan, |number, rng| {
         clients::work(run.clone(), number, rng)
     });

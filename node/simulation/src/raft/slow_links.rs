@@ -18,7 +18,7 @@ use crate::workload::eventually;
 use crate::world::disk::{self, Condition::Lags};
 use crate::world::machine::Machine;
 use crate::world::network::Condition::{Delayed, Partitioned, Throttled};
-use crate::world::{clock, inspection, network, triggers};
+use crate::world::{clock, defects, inspection, network, triggers};
 
 /// The time for each byte on the slowest supported link, which has 2 Mbit/s.
 const SLOWEST: Duration = Duration::from_micros(4);
@@ -118,7 +118,6 @@ async fn overwrite_stale_votes(run: &Run) -> Option<()> {
     let last = |node: Machine| Some(run.monitor().views.get(&ProcessId(node))?.last);
     let end = run.members().into_iter().filter_map(last).max();
     while Some(run.monitor().committed.index) < end {
-        tracing::warn!("a write replaces stale votes");
         run.workload
             .recovers(Unavailable, "a short write", async || write(run).await)
             .await?;
@@ -139,7 +138,9 @@ pub(super) async fn restart_sends_no_values(run: &Run, follower: Machine) -> Opt
         sleep(run.workload.bounds().installation()).await;
         write_until_snapshot(run).await?;
     }
-    overwrite_stale_votes(run).await?;
+    if !defects().keeps_stale_votes {
+        overwrite_stale_votes(run).await?;
+    }
     let (members, index) = (run.members(), run.monitor().committed.index);
     let have_all = async || has_caught_up(run, index);
     run.workload

@@ -50,13 +50,15 @@ pub struct Defects {
     pub keeps_silent_clients: bool,
     /// A node never gives up a connection to a peer that has stopped sending receipts.
     pub ignores_receipts: bool,
+    /// The drill of a restart on slow links does not first overwrite a deposed leader's votes.
+    pub keeps_stale_votes: bool,
 }
 
 thread_local! {
     static DEFECTS: Cell<Defects> = Cell::default();
 }
 
-fn defects() -> Defects {
+pub(crate) fn defects() -> Defects {
     DEFECTS.get()
 }
 
