@@ -1,10 +1,7 @@
 //! Clusters with their default timeouts, whose nodes reach each other through links of a limited rate.
 
-use std::collections::BTreeMap;
 use std::fs;
-use std::net::SocketAddr;
 use std::num::NonZeroU64;
-use std::path::PathBuf;
 use std::process::Output;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,117 +9,17 @@ use std::time::Duration;
 use futures_util::future::{join_all, try_join_all};
 use quorate::protocol::ProcessId;
 use quorate_command::links::{Condition, Link};
-use quorate_node::key_value::{Client, Role, Session, Status, VALUE_MAX};
+use quorate_node::key_value::{Client, Role, Session, VALUE_MAX};
 use quorate_node::{registers, replication};
-use quorate_test_support::{Cluster, PATIENCE, Running, eventually, mesh, quorate, serve, words};
+use quorate_test_support::{Cluster, PATIENCE, eventually, quorate};
 use tokio::runtime::Runtime;
-use toml::{Table, Value};
+
+use crate::linked::Linked;
 
 const MIB: u64 = 1 << 20;
 const LOGS: [&str; 2] = ["raft", "multi-paxos"];
 
-/// A cluster with a link from each node to each other node. Clients connect directly.
-struct Linked {
-    nodes: Vec<Option<Running>>,
-    links: BTreeMap<(usize, usize), Link>,
-    settings: Table,
-    addresses: Vec<SocketAddr>,
-    cluster: Cluster,
-    runtime: Runtime,
-}
-
 impl Linked {
-    /// Creates a cluster with these flags after `--protocol`. No node runs yet.
-    fn new(flags: &str) -> Self {
-        let cluster = Cluster::made(&words(&format!("--protocol {flags}")));
-        let settings: Table = fs::read_to_string(cluster.file()).unwrap().parse().unwrap();
-        let addresses: Vec<SocketAddr> = settings["nodes"].clone().try_into().unwrap();
-        let runtime = Runtime::new().unwrap();
-        let links = runtime.block_on(mesh(&addresses, Link::to));
-        Self {
-            nodes: addresses.iter().map(|_| None).collect(),
-            links,
-            settings,
-            addresses,
-            cluster,
-            runtime,
-        }
-    }
-
-    /// Writes a cluster file that has these links in place of the nodes' addresses.
-    fn file<'a>(&self, name: &str, links: impl Iterator<Item = (usize, &'a Link)>) -> PathBuf {
-        let (mut settings, file) = (self.settings.clone(), self.cluster.data().join(name));
-        for (to, link) in links {
-            settings["nodes"][to] = Value::from(link.address.to_string());
-        }
-        fs::write(&file, settings.to_string()).unwrap();
-        file
-    }
-
-    fn start(&mut self, nodes: impl IntoIterator<Item = usize>) {
-        for node in nodes {
-            let own = self.links.iter().filter(|((from, _), _)| *from == node);
-            let file = self.file(&format!("{node}.toml"), own.map(|(it, link)| (it.1, link)));
-            let mut running = Running::start(serve(&file, node, &self.cluster.node(node)));
-            running.says("serving");
-            self.nodes[node] = Some(running);
-        }
-    }
-
-    /// Sets the rate of the links from and to a node, or of all links.
-    fn limit(&self, node: Option<usize>, megabits: u64, delay: u64) {
-        for ((from, to), link) in &self.links {
-            if node.is_none_or(|node| node == *from || node == *to) {
-                link.limit(NonZeroU64::new(megabits * 125_000));
-                link.set(Condition::Slow(Duration::from_millis(delay)));
-            }
-        }
-    }
-
-    /// The bytes that a node has received from its peers.
-    fn received(&self, node: usize) -> u64 {
-        let links = self.links.iter().filter(|((_, to), _)| *to == node);
-        links.map(|(_, link)| link.bytes()).sum()
-    }
-
-    fn total(&self) -> u64 {
-        self.links.values().map(Link::bytes).sum()
-    }
-
-    fn client(&self) -> Arc<Client> {
-        let new = match self.settings["protocol"].as_str() {
-            Some("raft") => Client::new,
-            _ => Client::of_multi_paxos,
-        };
-        Arc::new(new(&self.cluster.name(), self.addresses.clone(), PATIENCE))
-    }
-
-    /// Writes this many values of this size, each to its own key.
-    fn put(&self, count: u64, bytes: usize) {
-        self.runtime.block_on(async {
-            let mut session = self.client().session().await.unwrap();
-            for key in 0..count {
-                let (key, value) = (format!("{bytes}-{key}"), vec![b'x'; bytes]);
-                session.put(key.into(), value.into()).await.unwrap();
-            }
-        });
-    }
-
-    fn status(&self, node: usize) -> Option<Status> {
-        let (client, node) = (self.client(), ProcessId(node as u16));
-        self.runtime.block_on(client.status(node)).ok()
-    }
-
-    fn leader(&self) -> Status {
-        let mut leader = None;
-        eventually(|| {
-            let mut all = (0..self.nodes.len()).filter_map(|node| self.status(node));
-            leader = all.find(|it| it.role == Role::Leader);
-            leader.is_some()
-        });
-        leader.unwrap()
-    }
-
     /// Waits until a node has applied the leader's log, or `may_go_on` fails.
     fn catches_up(&self, node: usize, may_go_on: impl Fn()) {
         let last = self.leader().last;

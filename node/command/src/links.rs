@@ -49,6 +49,8 @@ struct Direction {
     rate: AtomicU64,
     /// The bytes that have been forwarded.
     bytes: AtomicU64,
+    /// The number of calls of [`Link::stall`].
+    stalls: AtomicU64,
     busy_until: Mutex<Option<Instant>>,
 }
 
@@ -122,6 +124,14 @@ impl Link {
         }
     }
 
+    /// Stops forwarding on the open connections permanently, but keeps them open and acknowledges
+    /// their bytes. New connections work.
+    pub fn stall(&self) {
+        for direction in &self.directions {
+            direction.stalls.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
     /// The number of bytes that the link has forwarded to its target.
     pub fn bytes(&self) -> u64 {
         self.directions[0].bytes.load(Ordering::Relaxed)
@@ -191,9 +201,13 @@ async fn copy(
             }
         }
     };
+    let stalls = direction.stalls.load(Ordering::Relaxed);
     let write = async move {
         while let Some((due, bytes)) = on_its_way.recv().await {
             precise_sleep::until(due).await;
+            if direction.stalls.load(Ordering::Relaxed) != stalls {
+                continue;
+            }
             // From the moment of the cut on nothing goes on.
             if *condition.borrow() == Condition::Cut || to.write_all(&bytes).await.is_err() {
                 return;

@@ -9,7 +9,7 @@ use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Limits, Origin};
 use quorate_node::key_value::{Answer, Command, Operation, Refusal};
 use quorate_node::transport::{Calls, Outbox, Request, Response, Speaker, TransportSettings};
-use quorate_test_support::{Cluster, PATIENCE};
+use quorate_test_support::{Cluster, PATIENCE, succeeds};
 use tokio::time::Instant;
 
 use super::{Secured, until_closed};
@@ -103,6 +103,20 @@ async fn a_client_at_its_quota_replaces_only_its_own_silent_connection() {
     tokio::time::timeout(PATIENCE, replace).await.unwrap();
     until_closed(&mut silent).await;
     assert!(oldest.receiver.next::<()>().now_or_never().is_none());
+}
+
+#[tokio::test]
+#[ignore = "slow: .ci/nightly runs it"]
+async fn silent_clients_that_fill_the_default_quota_do_not_lock_out_a_command() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let (mut node, admin) = (cluster.start(0), cluster.credentials_of("admin"));
+    let mut silent = Vec::new();
+    for _ in 0..256 {
+        silent.push(cluster.dial(Speaker::Client, Some(&admin)).await.unwrap());
+    }
+    succeeds(&mut cluster.client("put key value"));
+    let warning = node.says("a new connection has taken its slot");
+    assert!(warning.contains("from=127.0.0.1:"), "{warning}");
 }
 
 #[test]
