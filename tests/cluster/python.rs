@@ -30,6 +30,7 @@ pub async fn is_served() -> Result<(), String> {
         ("eb2cc6d9", true),
         ("ce0721a3", true),
         ("e88237df", true),
+        ("753c2fcc", true),
     ] {
         let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
         let archive = format!("{fixtures}/{release}.tar.gz");

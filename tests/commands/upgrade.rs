@@ -106,6 +106,14 @@ fn a_rolling_upgrade_and_downgrade_of_e88237df_lose_no_write_with_either_protoco
 
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
+fn a_rolling_upgrade_and_downgrade_of_753c2fcc_lose_no_write_with_either_protocol() {
+    upgrade_and_downgrade("753c2fcc", "raft", false);
+    upgrade_and_downgrade("753c2fcc", "raft", true);
+    upgrade_and_downgrade("753c2fcc", "multi-paxos", false);
+}
+
+#[test]
+#[ignore = "builds the released program from git history: .ci/nightly runs it"]
 fn a_leader_of_multi_paxos_hands_over_only_to_an_upgraded_node() {
     let cluster = Cluster::made(&["--protocol", "multi-paxos"]);
     let old = serve_with(
