@@ -8,8 +8,14 @@ use serde_json::Value;
 mod check;
 mod explore;
 mod sample;
+mod scenarios;
 mod spawn;
 mod summary;
+
+/// A user's copy of the service compiles outside its package.
+#[path = "../../models/actors/src/service/mod.rs"]
+#[allow(dead_code, unused_imports, unfulfilled_lint_expectations)]
+mod copied_service;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate-actors");
 const SCRATCH: &str = env!("CARGO_TARGET_TMPDIR");

@@ -10,15 +10,13 @@ use serde_json::Value;
 /// Lines, each with mutants that it detects besides those that have its size as their default.
 const ALSO_DETECTED: &str = "
 raft --commands=1: votes-twice overwrites-its-log compares-no-terms votes-for-stale-logs commits-alone ignores-commit-index needs-all-servers no-timer-reset refusal-resets-timer slow-heartbeat leaks-window
-raft --rounds --deployed --terms=1 --commands=0 --early-timers: counts-pre-votes
 raft --any-terms --servers=5 --commands=0 --entries=1: counts-a-vote-twice commits-two-copies
 raft --any-terms --entries=2 --single-entries: counts-old-votes elects-the-longest-log figure-8
 multi-paxos --any-ballots --slots=1: keeps-the-old-ballot
 multi-paxos --deployed --commands=0: no-timer-reset refusal-resets-timer slow-heartbeat
-multi-paxos --deployed --ballots=2 --commands=1: leaks-window
-multi-paxos --servers=5 --ballots=1 --commands=1: needs-prepare
+multi-paxos --servers=5 --ballots=1 --commands=1: needs-prepare leaks-window
 multi-paxos --rounds --deployed: adopts-no-ops adopts-the-lowest-vote adopts-another-command
-multi-paxos --rounds --deployed --ballots=2 --slots=1 --early-timers: skips-phase-1
+multi-paxos --rounds --ballots=4 --commands=3 --slots=1 --lost-writes=lazy: counts-unsynced-votes skips-phase-1
 ";
 
 /// Whether a check finds a run in which the model's mutant violates the property that it should.
@@ -64,10 +62,9 @@ fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can
                 broken.insert(planted.mutant().unwrap().unwrap().breaks);
             }
         }
-        assert_eq!(
-            detected,
-            model.mutants().iter().map(|it| it.mutant).collect()
-        );
+        let mut without_clients = model.mutant_sizes();
+        without_clients.retain(|it| !it.1.contains("--scenario"));
+        assert_eq!(detected, without_clients.iter().map(|it| it.0).collect());
         let claims = model.check().unwrap().exhibit(None).claims().into_iter();
         let holding = claims.filter(|it| it.expected && it.kind != "sometimes");
         assert_eq!(broken, holding.map(|it| it.name).collect());
@@ -106,7 +103,7 @@ fn the_readme_has_the_output_of_the_default_run() {
     let readme = include_str!("../../README.md");
     let printed = String::from_utf8(crate::command("").output().unwrap().stdout).unwrap();
     assert!(
-        printed.contains("Passed") && printed.lines().count() <= 64,
+        printed.contains("Passed") && printed.lines().count() <= 50,
         "{printed}"
     );
     assert!(
@@ -135,6 +132,10 @@ fn json_has_the_lines_of_the_table_and_begins_with_one_of_each_model() {
             .into_iter()
             .map(|it| format!("actors {}", it.1));
         expected.extend(instances.map(|it| (first.0.clone(), it.trim_end().to_owned())));
+    }
+    for (flags, logs) in Model::scenario_lines(true) {
+        let names = logs.iter().map(|it| it.names().report.to_owned());
+        expected.extend(names.map(|name| (name, format!("actors {flags}"))));
     }
     assert_eq!(BTreeSet::from_iter(lines), expected);
 }

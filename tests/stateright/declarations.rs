@@ -94,6 +94,7 @@ fn before(it: ModelCheck<Scripts>, call: &str) -> Option<ModelCheck<Scripts>> {
         "trust_hash" => it.trust_hash(),
         "name" => it.name("named"),
         "actor_names" => it.actor_names(["Alice", "Bob"]),
+        "describe_history" => it.describe_history(|_| vec!["described".to_owned()]),
         "endless" => it,
         _ => return None,
     })
@@ -132,6 +133,7 @@ fn after(it: Check, call: &str) -> Check {
         "bound" => it.bound(|own| *own != 3),
         "postpone" => it.postpone("late timers", |timer| *timer == 1),
         "spent" => it.spent(|_, _| true),
+        "merging" => it.merging(),
         "interchangeable" => it.interchangeable(0..2),
         "without_symmetry" => it.without_symmetry(),
         "history_key" => it.history_key(|_| ()),

@@ -22,10 +22,10 @@ use crate::{property, steps_to_violate};
 
 const SAFE: &str = "safe";
 
-type Seen = Arc<Mutex<BTreeSet<String>>>;
+pub type Seen = Arc<Mutex<BTreeSet<String>>>;
 
 /// Adds an invariant that notes each pair of states, and each state with each history.
-fn noting<A, H>(model: ActorModel<A, (), H>, seen: &Seen) -> ModelCheck<ActorModel<A, (), H>>
+pub fn noting<A, H>(model: ActorModel<A, (), H>, seen: &Seen) -> ModelCheck<ActorModel<A, (), H>>
 where
     A: CheckableActor,
     H: Clone + std::fmt::Debug + std::hash::Hash + PartialEq + std::marker::Send + Sync + 'static,
@@ -77,7 +77,7 @@ where
 }
 
 /// Three actors, whose states 0 to 5 seldom leave their pair downwards.
-fn random_model(random: &mut fastrand::Rng) -> Scripts {
+pub fn random_model(random: &mut fastrand::Rng) -> Scripts {
     let restarts = random.bool();
     let actor = |me: usize| {
         let mut rules = BTreeMap::from([((0, Start), vec![Set(0)])]);

@@ -21,8 +21,10 @@ use crate::spawn::Cluster;
 use crate::{multi_paxos, paxos, raft, two_phase_commit};
 
 mod lines;
+mod scenarios;
 
 pub use lines::SampledLine;
+use scenarios::{NoScenarios, ScenarioFlags};
 
 /// `cargo models` lists each actor model as an instance of its protocol, under this name.
 pub const INSTANCE: &str = "actors";
@@ -36,14 +38,17 @@ pub enum Model {
     /// Single-decree Paxos
     Paxos(Flags<paxos::Size>),
     /// Raft
-    Raft(Flags<raft::Size>),
+    Raft(Flags<raft::Size, ScenarioFlags>),
     /// Multi-Paxos
-    MultiPaxos(Flags<multi_paxos::Size>),
+    MultiPaxos(Flags<multi_paxos::Size, ScenarioFlags>),
 }
 
 /// The flags of a model.
 #[derive(Args, Clone, Debug, Default)]
-pub struct Flags<S: Args> {
+pub struct Flags<S: Args, C: Args = NoScenarios> {
+    // This comes first, because parsing `size` removes values that a scenario reads.
+    #[command(flatten)]
+    scenario: C,
     #[command(flatten)]
     size: S,
     /// Plant a bug from `cargo actors mutants`, by default at a size that detects the bug
@@ -78,7 +83,7 @@ macro_rules! default_sizes {
 }
 default_sizes!(two_phase_commit, paxos, raft, multi_paxos);
 
-impl Flags<multi_paxos::Size> {
+impl Flags<multi_paxos::Size, ScenarioFlags> {
     fn size(&self) -> multi_paxos::Size {
         let (mut size, mut all) = (self.size, mutants::multi_paxos().into_iter());
         size.settings.deployed |=
@@ -160,8 +165,12 @@ impl Model {
         match self {
             Self::TwoPhaseCommit(_) => of(&mutants::two_phase_commit()),
             Self::Paxos(_) => of(&mutants::paxos()),
-            Self::Raft(_) => of(&mutants::raft()),
-            Self::MultiPaxos(_) => of(&mutants::multi_paxos()),
+            Self::Raft(_) => [of(&mutants::raft()), of(&mutants::scenarios::raft())].concat(),
+            Self::MultiPaxos(_) => [
+                of(&mutants::multi_paxos()),
+                of(&mutants::scenarios::multi_paxos()),
+            ]
+            .concat(),
         }
     }
 
@@ -175,6 +184,12 @@ impl Model {
             Self::Raft(flags) => &mut flags.size.early_safety,
             Self::MultiPaxos(flags) => &mut flags.size.early_safety,
         } = is_early;
+        if let Self::Raft(Flags { scenario, .. }) | Self::MultiPaxos(Flags { scenario, .. }) =
+            &mut self
+            && let Some((_, scenario)) = &mut scenario.0
+        {
+            scenario.early_safety = is_early;
+        }
         self
     }
 
@@ -195,6 +210,11 @@ impl Model {
 
     /// The model's size, as a JSON object with one entry for each flag.
     pub fn parameters(&self) -> Value {
+        if let Some((name, scenario)) = self.scenario() {
+            let mut parameters = json!(scenario);
+            parameters["scenario"] = json!(name);
+            return parameters;
+        }
         match self {
             Self::TwoPhaseCommit(flags) => json!(flags.size),
             Self::Paxos(flags) => json!(flags.size),
@@ -205,6 +225,10 @@ impl Model {
 
     /// The model's size in words, such as "3 servers, 2 terms, 1 command".
     pub fn bounds(&self) -> String {
+        if let Some((name, scenario)) = self.scenario() {
+            let servers = counted(scenario.servers, "server");
+            return format!("{servers}, {}", scenarios::bounds(*name, scenario));
+        }
         match self {
             Self::TwoPhaseCommit(Flags { size, .. }) => {
                 let restarts = counted(size.restarts, "restart");
@@ -247,8 +271,16 @@ impl Model {
         match self {
             Self::TwoPhaseCommit(_) => self.summaries(&mutants::two_phase_commit()),
             Self::Paxos(_) => self.summaries(&mutants::paxos()),
-            Self::Raft(_) => self.summaries(&mutants::raft()),
-            Self::MultiPaxos(_) => self.summaries(&mutants::multi_paxos()),
+            Self::Raft(_) => [
+                self.summaries(&mutants::raft()),
+                self.summaries(&mutants::scenarios::raft()),
+            ]
+            .concat(),
+            Self::MultiPaxos(_) => [
+                self.summaries(&mutants::multi_paxos()),
+                self.summaries(&mutants::scenarios::multi_paxos()),
+            ]
+            .concat(),
         }
     }
 
@@ -299,14 +331,17 @@ impl Model {
     /// `", plain"` if the model lacks options that the nodes use, and otherwise nothing.
     pub fn plain(&self) -> &'static str {
         match self.log() {
-            Some((_, settings, _)) if !settings.deployed => ", plain",
+            Some((_, settings, _)) if !settings.deployed && self.scenario().is_none() => ", plain",
             _ => "",
         }
     }
 
     /// Whether the liveness verdicts assume FIFO links.
     pub fn orders_links(&self) -> bool {
-        self.log().is_some_and(|it| it.0 >= 5)
+        match self.scenario() {
+            Some((_, scenario)) => scenario.orders_links(),
+            None => self.log().is_some_and(|it| it.0 >= 5),
+        }
     }
 
     fn code<P: Protocol, R: ?Sized>(
@@ -334,7 +369,14 @@ impl Model {
             .into_iter()
             .chain(sampled)
             .find(|it| Some(it.name) == name);
-        Ok(chosen.map(|it| it.code).unwrap_or_default())
+        match (chosen, name) {
+            (Some(mutant), _) => Ok(mutant.code),
+            (None, None) => Ok(Code::default()),
+            (None, Some(name)) if self.scenario().is_some() => Err(UsageError(format!(
+                "the mutant {name} belongs to the model without clients: omit --scenario"
+            ))),
+            (None, Some(name)) => Err(UsageError(format!("the mutant {name} needs --scenario"))),
+        }
     }
 
     /// The model with its properties.
@@ -343,6 +385,12 @@ impl Model {
     ///
     /// If `--mutant` names an unknown mutant.
     pub fn check(&self) -> Result<Box<dyn AnyModel>, UsageError> {
+        if let Some((_, scenario)) = self.scenario() {
+            return match self {
+                Self::Raft(_) => self.check_service(scenario, mutants::scenarios::raft()),
+                _ => self.check_service(scenario, mutants::scenarios::multi_paxos()),
+            };
+        }
         Ok(match self {
             Self::TwoPhaseCommit(flags) => Box::new(two_phase_commit::check(
                 flags.size,
@@ -369,6 +417,7 @@ impl Model {
     ///
     /// If `--mutant` names an unknown mutant, or a setting is invalid.
     pub fn sample(&self, settings: &Sampling, sync: Duration) -> Result<SampleReport, UsageError> {
+        self.refuse_scenario()?;
         if self.log().is_some_and(|it| it.2.lost_writes.is_some()) && !sync.is_zero() {
             return Err(UsageError(
                 "choose either --lost-writes or --sync-ms".to_owned(),
@@ -432,6 +481,7 @@ impl Model {
         addresses: impl Fn(usize) -> Result<Vec<SocketAddrV4>, String>,
     ) -> Result<Cluster, String> {
         let text = |error: UsageError| error.0;
+        self.refuse_scenario().map_err(text)?;
         match self {
             Self::TwoPhaseCommit(flags) => {
                 let model = two_phase_commit::model(

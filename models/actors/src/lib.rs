@@ -43,8 +43,8 @@
 //! of real nodes, and most lines of the summary have it. [`faults`] adds lost writes and a deaf
 //! server.
 //!
-//! The Raft and Multi-Paxos models here have no snapshots, reads, sessions or membership changes.
-//! `cargo models` checks those features.
+//! [`raft`] and [`multi_paxos`] model only the log. [`service`] adds clients, reads, sessions,
+//! snapshots, transfers and membership changes.
 
 // Users may copy a model file, such as `raft.rs`, into their own package. The model files import
 // from `quorate_actors` instead of `crate`, so that they compile there too.
@@ -62,6 +62,7 @@ pub mod paxos;
 pub mod raft;
 pub mod renumber;
 mod sampling;
+pub mod service;
 pub mod settings;
 mod sizes;
 pub mod spawn;

@@ -35,7 +35,7 @@ use clap::Parser;
 use itertools::Itertools;
 use quorate::multi_paxos::{self as paxos, Ballot, Output, Published, Role, Rules, Slot};
 use quorate::protocol::{ProcessId, RAISE_MAX};
-use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, Timer};
+use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, StateMachine, Timer};
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
 use quorate_actors::faults::Faults;
@@ -153,10 +153,23 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
 // The client and the history
 
 /// The entries that servers have reported as chosen, with their slots. A crash does not erase them.
-pub type History = BTreeSet<(Slot, Entry<u8>)>;
+pub type History = Chosen<u8>;
+
+type Chosen<C> = BTreeSet<(Slot, Entry<C>)>;
 
 fn record(_: &(), history: &History, sent: Envelope<&MessageOf<MultiPaxos>>) -> Option<History> {
-    let Message::Output(Output::Chosen { first, entries }) = sent.msg else {
+    let Message::Output(output) = sent.msg else {
+        return None;
+    };
+    with_chosen(history, output)
+}
+
+/// Adds the entries that `output` reports as chosen. Returns `None` for any other output.
+pub fn with_chosen<M: StateMachine>(
+    history: &Chosen<M::Command>,
+    output: &Output<M>,
+) -> Option<Chosen<M::Command>> {
+    let Output::Chosen { first, entries } = output else {
         return None;
     };
     let chosen = (*first..).zip(entries.batches().flat_map(|batch| batch.to_vec()));
@@ -221,12 +234,12 @@ fn target_ballot(server: &Server, size: Size) -> Ballot {
 
 // Safety (§2.1)
 
-fn chosen(history: &History) -> impl Iterator<Item = &(Slot, Entry<u8>)> {
+fn chosen<C>(history: &Chosen<C>) -> impl Iterator<Item = &(Slot, Entry<C>)> {
     history.iter().filter(|(slot, _)| *slot != SUBMITTED)
 }
 
 /// No two servers ever report different values for one slot.
-fn agreement(history: &History) -> bool {
+pub fn agreement<C>(history: &Chosen<C>) -> bool {
     chosen(history).map(|(slot, _)| slot).all_unique()
 }
 
@@ -315,20 +328,7 @@ pub struct Size {
 /// Adds hints that speed up the search. The checker verifies them, so none can cause a wrong pass.
 fn with_hints(check: Check<MultiPaxos, History>, size: Size) -> Check<MultiPaxos, History> {
     let check = check
-        // The search can drop obsolete responses, because the server will always ignore them.
-        .spent(|server, message| {
-            use paxos::Message::{Accepted, Missing, Promise, Rejected};
-            let is_candidate = matches!(server.role, Role::Candidate(_));
-            let (ballot, is_awaited) = match *message {
-                Message::Peer(Promise { ballot, .. }) => (ballot, is_candidate),
-                Message::Peer(Accepted { ballot, .. } | Missing { ballot, .. }) => {
-                    (ballot, leads(server))
-                }
-                Message::Peer(Rejected { ballot }) => (ballot, false),
-                _ => return false,
-            };
-            ballot < server.promised || ballot == server.promised && !is_awaited
-        })
+        .spent(|server, message| matches!(message, Message::Peer(it) if is_spent(server, it)))
         // Only a server's log and commit index affect later ballots.
         .rounds(
             |server| server.promised,
@@ -343,4 +343,18 @@ fn with_hints(check: Check<MultiPaxos, History>, size: Size) -> Check<MultiPaxos
     } else {
         check
     }
+}
+
+/// Whether `server` will always ignore a response. The search may then discard it.
+pub fn is_spent<M: StateMachine>(server: &paxos::State<M>, message: &paxos::Message<M>) -> bool {
+    use paxos::Message::{Accepted, Missing, Promise, Received, Rejected};
+    let (ballot, is_awaited) = match *message {
+        Promise { ballot, .. } => (ballot, matches!(server.role, Role::Candidate(_))),
+        Accepted { ballot, .. } | Missing { ballot, .. } | Received { ballot, .. } => {
+            (ballot, matches!(server.role, Role::Leader(_)))
+        }
+        Rejected { ballot } => (ballot, false),
+        _ => return false,
+    };
+    ballot < server.promised || ballot == server.promised && !is_awaited
 }

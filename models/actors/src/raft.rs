@@ -34,7 +34,8 @@ use clap::Parser;
 use itertools::{Itertools, iproduct};
 use quorate::protocol::{ProcessId, RAISE_MAX};
 use quorate::raft::{
-    self, Entry, Index, Limits, Output, Proposal, Register, Request, Role, Rules, Term, Timer,
+    self, Entry, Index, Limits, Log, Output, Proposal, Register, Request, Role, Rules,
+    StateMachine, Term, Timer,
 };
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names, renamed};
@@ -48,8 +49,7 @@ use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 /// The protocol that the nodes run. Its state machine, `Register`, records every applied command.
 pub type Raft = raft::Raft<Register, &'static dyn Rules>;
 
-type Server = raft::State<Register>;
-type Log = raft::Log<u8>;
+type Server<M = Register> = raft::State<M>;
 
 const SETTLES: &str = "all running servers commit one leader's log";
 const APPLIES: &str = "all running servers apply a new command";
@@ -103,7 +103,7 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         .stop_early(true)
         .actor_names(names)
         .invariant("Election Safety", |it| {
-            it.each_round(|history| &history.leaders, election_safety)
+            it.each_round(History::leaders, election_safety)
         })
         .every_change("Leader Append-Only", leader_append_only)
         .invariant("Log Matching", |it| it.each_pair(log, log_matching))
@@ -177,25 +177,37 @@ fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Op
     let Message::Output(output) = envelope.msg else {
         return None;
     };
-    let mut next = history.clone();
-    match *output {
-        Output::Leads { term } => next.leaders.insert(term, envelope.src),
-        Output::Committed {
-            by,
-            term,
-            first,
-            last,
-        } => {
-            // A server in term `by` has committed the log entries `first..=last`, which were
-            // created in `term`.
-            for index in first..=last {
-                let earliest = next.committed.entry((index, term)).or_insert(by);
-                *earliest = by.min(*earliest);
-            }
-        }
-        _ => return None,
+    history.after(envelope.src, output)
+}
+
+impl History {
+    /// The leaders of each term.
+    pub fn leaders(&self) -> &PerRound<Id> {
+        &self.leaders
     }
-    Some(next)
+
+    /// The history after a server's output, or `None` if that is neither an election nor a commit.
+    pub fn after<M: StateMachine>(&self, server: Id, output: &Output<M>) -> Option<Self> {
+        let mut next = self.clone();
+        match *output {
+            Output::Leads { term } => next.leaders.insert(term, server),
+            Output::Committed {
+                by,
+                term,
+                first,
+                last,
+            } => {
+                // A server in term `by` has committed the log entries `first..=last`, which were
+                // created in `term`.
+                for index in first..=last {
+                    let earliest = next.committed.entry((index, term)).or_insert(by);
+                    *earliest = by.min(*earliest);
+                }
+            }
+            _ => return None,
+        }
+        Some(next)
+    }
 }
 
 /// Accepts a command only if `server` leads and has not logged it yet. This keeps the logs finite.
@@ -215,7 +227,7 @@ fn minority(size: Size) -> usize {
     usize::from(size.servers - 1) / 2
 }
 
-pub(crate) fn leads(server: &Server) -> bool {
+pub(crate) fn leads<M: StateMachine>(server: &Server<M>) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
@@ -231,35 +243,53 @@ fn target_term(server: &Server) -> Term {
     }
 }
 
-// Safety (Figure 3)
+// Safety (Figure 3). The service shares these predicates, so they allow for compacted logs.
 
 /// At most one leader is elected in each term.
-fn election_safety(leaders: &[&Id]) -> bool {
+pub fn election_safety(leaders: &[&Id]) -> bool {
     leaders.len() <= 1
 }
 
 /// A leader never overwrites or deletes entries in its log.
-fn leader_append_only(before: &Server, after: &Server) -> bool {
+pub fn leader_append_only<M: StateMachine>(before: &Server<M>, after: &Server<M>) -> bool {
     let stays_leader = leads(before) && leads(after) && before.term == after.term;
-    let kept = after.log.entries().take(before.log.entries().count());
-    !stays_leader || kept.eq(before.log.entries())
+    let is_as_long = before.log.last().index <= after.log.last().index;
+    let [old, new] = aligned(&before.log, &after.log);
+    !stays_leader || is_as_long && old.zip(new).all(|(old, new)| old == new)
 }
 
 /// If two logs have an entry with the same index and term, they are identical up to that index.
-fn log_matching(one: &Log, other: &Log) -> bool {
-    let pairs = one.entries().zip(other.entries());
-    let mut after_common_prefix = pairs.skip_while(|(its, theirs)| its == theirs);
+pub fn log_matching<C: PartialEq>(one: &Log<C>, other: &Log<C>) -> bool {
+    let compacted = one.before().index.max(other.before().index);
+    let begin_alike = one.term(compacted) == other.term(compacted);
+    let [own, others] = aligned(one, other);
+    let pairs = own.zip(others);
+    let mut after_common_prefix = pairs.skip_while(|(its, theirs)| begin_alike && its == theirs);
     after_common_prefix.all(|((term, _), (other_term, _))| term != other_term)
 }
 
+/// The entries of two logs, from the first index that neither has compacted.
+fn aligned<'a, C>(
+    one: &'a Log<C>,
+    other: &'a Log<C>,
+) -> [impl Iterator<Item = (Term, &'a Entry<C>)>; 2] {
+    let compacted = one.before().index.max(other.before().index);
+    [one, other].map(|log| {
+        log.entries()
+            .skip((compacted - log.before().index) as usize)
+    })
+}
+
 /// An entry that is committed in a term is in the logs of the leaders of all higher terms.
-fn leader_completeness(leader: &Option<(Term, Log)>, history: &History) -> bool {
-    iproduct!(leader, &history.committed)
-        .all(|((own, log), ((index, term), by))| own <= by || log.term(*index) == Some(*term))
+pub fn leader_completeness<C>(leader: &Option<(Term, Log<C>)>, history: &History) -> bool {
+    iproduct!(leader, &history.committed).all(|((own, log), ((index, term), by))| {
+        let is_compacted = *index < log.before().index;
+        own <= by || is_compacted || log.term(*index) == Some(*term)
+    })
 }
 
 /// No two servers ever commit different entries at one index.
-fn commits_agree(history: &History) -> bool {
+pub fn commits_agree(history: &History) -> bool {
     history
         .committed
         .keys()
@@ -272,18 +302,19 @@ fn machines_agree(one: &Register, other: &Register) -> bool {
     one.0.starts_with(&other.0) || other.0.starts_with(&one.0)
 }
 
-fn has_conflict(log: &Log, history: &History) -> bool {
+fn has_conflict(log: &Log<u8>, history: &History) -> bool {
     (history.committed.keys()).any(|(index, term)| log.term(*index).is_some_and(|own| own != *term))
 }
 
 // Projections of a server's state for the safety properties
 
-fn log(server: &Server) -> Log {
+fn log(server: &Server) -> Log<u8> {
     server.log.clone()
 }
 
-fn leader(server: &Server) -> Option<(Term, Log)> {
-    leads(server).then(|| (server.term, log(server)))
+/// A leader's term and log, for [`leader_completeness`].
+pub fn leader<M: StateMachine>(server: &Server<M>) -> Option<(Term, Log<M::Command>)> {
+    leads(server).then(|| (server.term, server.log.clone()))
 }
 
 fn applied(server: &Server) -> Register {
@@ -396,22 +427,7 @@ fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, Histor
         });
     }
     let check = check
-        // The search may discard a response that its receiver will always ignore, such as a vote
-        // from an earlier term.
-        .spent(|server, message| {
-            use raft::Message::{Appended, NotAppended, StaleTerm, Vote};
-            let is_candidate = matches!(server.role, Role::Candidate { .. });
-            match *message {
-                Message::Peer(Vote { term, granted }) => {
-                    term < server.term || term == server.term && !(granted && is_candidate)
-                }
-                Message::Peer(StaleTerm { term }) => term <= server.term,
-                Message::Peer(Appended { term, .. } | NotAppended { term, .. }) => {
-                    term < server.term
-                }
-                _ => false,
-            }
-        })
+        .spent(|server, message| matches!(message, Message::Peer(it) if is_spent(server, it)))
         // `--rounds` searches one term at a time. It needs each server's term, and the data that
         // later terms depend on: the logs, the commit indexes and the committed entries.
         .rounds(|server| server.term, |server| (log(server), server.commit))
@@ -424,5 +440,22 @@ fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, Histor
         check.by_rounds()
     } else {
         check
+    }
+}
+
+/// Whether `server` will always ignore a response, such as a vote from an earlier term. The search
+/// may then discard it.
+pub fn is_spent<M: StateMachine>(server: &Server<M>, message: &raft::Message<M>) -> bool {
+    use raft::Message::{Appended, NotAppended, Received, StaleTerm, Vote};
+    let is_candidate = matches!(server.role, Role::Candidate { .. });
+    match *message {
+        Vote { term, granted } => {
+            term < server.term || term == server.term && !(granted && is_candidate)
+        }
+        StaleTerm { term } => term <= server.term,
+        Appended { term, .. } | NotAppended { term, .. } | Received { term, .. } => {
+            term < server.term
+        }
+        _ => false,
     }
 }

@@ -15,7 +15,6 @@ pub const RAFT: Sizes = [
         DEPLOYED,
         DEAF,
         LOST_WRITES,
-        "--rounds --deployed --terms=1 --commands=0 --early-timers",
         "--commands=1",
         HEARTBEATS,
         "--any-terms --servers=5 --commands=0 --entries=1",
@@ -25,6 +24,7 @@ pub const RAFT: Sizes = [
         "",
         FIVE_SERVERS,
         FOUR_TERMS,
+        "--rounds --deployed --terms=1 --commands=0 --early-timers",
         "--rounds --deployed",
         "--deployed --terms=1 --commands=0 --entries=1 --lost-writes=all",
         "--servers=5 --terms=1 --commands=0",
@@ -47,17 +47,19 @@ pub const FOUR_TERMS: &str = "--rounds --terms=4 --commands=0 --entries=2 --sing
 pub const MULTI_PAXOS: Sizes = [
     &[
         DEPLOYED,
-        "--deployed --ballots=2 --commands=1",
         DEAF_BALLOT,
         TWO_SLOTS,
         LOST_VOTES,
-        "--rounds --deployed --ballots=2 --slots=1 --early-timers",
+        "--rounds --ballots=4 --commands=3 --slots=1 --lost-writes=lazy",
         FIVE_ACCEPTORS,
         "--any-ballots --slots=1",
     ],
     &[
         "",
         FIVE_BALLOTS,
+        "--deployed --ballots=2 --commands=1",
+        "--rounds --deployed --ballots=4 --commands=3 --slots=1 --lost-writes=lazy",
+        "--rounds --deployed --ballots=2 --slots=1 --early-timers",
         "--ballots=2 --slots=1 --lost-writes=all",
         "--rounds --ballots=5",
     ],
@@ -67,3 +69,48 @@ pub const TWO_SLOTS: &str = "--rounds --deployed";
 pub const LOST_VOTES: &str = "--rounds --deployed --commands=3 --slots=1 --lost-writes=lazy";
 pub const FIVE_ACCEPTORS: &str = "--servers=5 --ballots=1 --commands=1";
 pub const FIVE_BALLOTS: &str = "--rounds --ballots=5 --slots=1";
+
+/// The sizes of the scenarios with clients. Both logs run each, except that only Raft has
+/// `membership`.
+pub mod scenarios {
+    pub const ALL: super::Sizes = [
+        &[
+            READS,
+            TWO_READS,
+            LIVE_READS,
+            RETRIES,
+            LATE_RETRIES,
+            EVICTION,
+            EVICTED_RETRY,
+            SNAPSHOTS,
+            TWO_SNAPSHOTS,
+            LIVE_SNAPSHOTS,
+            TRANSFER,
+            ABORTED_TRANSFER,
+            LIVE_TRANSFER,
+            MEMBERSHIP,
+            LIVE_MEMBERSHIP,
+        ],
+        &[/*DEEP*/],
+    ];
+
+    pub const READS: &str = "--scenario=reads";
+    pub const TWO_READS: &str = "--scenario=reads --clients=rwr";
+    /// The summary checks this size's safety after stabilisation too.
+    pub const LIVE_READS: &str = "--scenario=reads --clients=wr --owners=1 --live";
+    pub const RETRIES: &str = "--scenario=retries";
+    pub const LATE_RETRIES: &str = "--scenario=retries --clients=ww --absent=3";
+    pub const EVICTION: &str = "--scenario=eviction";
+    pub const EVICTED_RETRY: &str =
+        "--scenario=eviction --clients=w,oo --copies=2 --compacting=2 --absent=3";
+    pub const SNAPSHOTS: &str = "--scenario=snapshots";
+    pub const TWO_SNAPSHOTS: &str = "--scenario=snapshots --owners=1 --compacting=1,3";
+    pub const LIVE_SNAPSHOTS: &str = "--scenario=snapshots --clients=w --owners=1 --live";
+    pub const TRANSFER: &str = "--scenario=transfer";
+    /// A leader counts heartbeats until it aborts a transfer. With this interval, one is enough.
+    pub const ABORTED_TRANSFER: &str =
+        "--scenario=transfer --owners=1 --early-timers --heartbeat-milliseconds=600";
+    pub const LIVE_TRANSFER: &str = "--scenario=transfer --owners=1 --absent=2 --live";
+    pub const MEMBERSHIP: &str = "--scenario=membership";
+    pub const LIVE_MEMBERSHIP: &str = "--scenario=membership --compacting=0 --owners=1 --live";
+}

@@ -7,6 +7,7 @@ use quorate::raft::{
     Chunk, Durable, Index, Members, Membership, OrMembership, Published, Purpose, Raft, Record,
     Rules, Snapshot, Stage, State, Timer,
 };
+use quorate_actors::mutants::wrong_rules;
 
 use super::Machine;
 use super::liveness::{ENDS, FOLLOW_ONE};
@@ -114,27 +115,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("stays-joint")
         .summary("a new leader does not leave the joint configuration")
         .violates(ENDS, "move-live")
-        .bug(rule!(
-            fn continues_change(&self, members: &Members, is_new_leader: bool) -> bool {
-                members.is_committed && !(is_new_leader && members.latest.stage == Stage::Joint)
-            }
-        )),
+        .bug(Bug::Rule("continues_change", &wrong_rules::StaysJoint)),
     mutant::named("old-majority-commits")
         .summary("the old voters alone commit a joint entry")
         .violates(TWO_MAJORITIES, "one-to-two")
-        .bug(rule!(
-            fn has_quorum(
-                &self,
-                membership: Membership,
-                purpose: Purpose,
-                servers: ProcessSet,
-            ) -> bool {
-                match purpose {
-                    Purpose::Commitment => is_majority(membership.voters, purpose, servers),
-                    _ => Published.has_quorum(membership, purpose, servers),
-                }
-            }
-        )),
+        .bug(Bug::Rule("has_quorum", &wrong_rules::OldMajorityCommits)),
     mutant::named("new-majority-reads")
         .summary("the new voters alone confirm a read in a joint configuration")
         .violates(LINEARIZABLE, "reads")

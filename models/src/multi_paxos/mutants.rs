@@ -5,8 +5,9 @@ use quorate::multi_paxos::{
 };
 use quorate::protocol::{DiskState, Effect, ProcessId};
 use quorate::replicated_log::{
-    Batch, ClientId, Entries, Entry, Position, Register, Sending, Timer, is_probe,
+    Batch, ClientId, Entries, Entry, Register, Sending, Timer, is_probe,
 };
+use quorate_actors::mutants::wrong_rules;
 
 use super::promises::{
     ASKS, DEFERS, FORCES, KEEPS_VOTES, NAMES, NEVER_WAITS, NO_LATE_TRANSFER, REPORTS,
@@ -178,7 +179,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     mutant::named("accepts-below-promise")
         .summary("an acceptor accepts in a lower ballot than it has promised")
         .violates(AGREEMENT, "two-commands")
-        .bug(constant_rule!(fn accepts(Ballot, Ballot) -> bool = true)),
+        .bug(Bug::Rule("accepts", &wrong_rules::AcceptsBelowPromise)),
     mutant::named("needs-prepare")
         .summary("an acceptor that has missed Prepare never follows the leader")
         .violates(SETTLES, "two-commands")
@@ -250,15 +251,11 @@ pub(super) const MUTANTS: &[Mutant] = &[
     mutant::named("reads-before-recovery")
         .summary("a new leader reads before the recovered slots are applied")
         .violates(LINEARIZABLE, "reads")
-        .bug(rule!(
-            fn read_slot(&self, commit: Slot, _: Slot) -> Slot {
-                commit
-            }
-        )),
+        .bug(Bug::Rule("read_slot", &wrong_rules::ReadsBeforeRecovery)),
     mutant::named("reads-without-quorum")
         .summary("a leader reads without confirming its ballot")
         .violates(LINEARIZABLE, "reads")
-        .bug(constant_rule!(fn is_confirmed(u64, u64) -> bool = true)),
+        .bug(Bug::Rule("is_confirmed", &wrong_rules::ReadsWithoutQuorum)),
     mutant::named("grants-any-pre-vote")
         .summary("a server with a live leader grants pre-votes")
         .violates(STAYS, "returns")
@@ -290,11 +287,17 @@ pub(super) const MUTANTS: &[Mutant] = &[
     mutant::named("installs-old-snapshots")
         .summary("a server installs an outdated snapshot")
         .violates(GROWS, "two-snapshots")
-        .bug(constant_rule!(fn is_old_snapshot(Slot, Slot) -> bool = false)),
+        .bug(Bug::Rule(
+            "is_old_snapshot",
+            &wrong_rules::InstallsOldSnapshots,
+        )),
     mutant::named("mixes-snapshot-chunks")
         .summary("a server mixes the chunks of two snapshots")
         .violates(REPLICAS_AGREE, "two-snapshots")
-        .bug(constant_rule!(fn continues_snapshot(Position, Position) -> bool = true)),
+        .bug(Bug::Rule(
+            "continues_snapshot",
+            &wrong_rules::MixesSnapshotChunks,
+        )),
     mutant::named("lets-strangers-in")
         .summary("any client can use a session that it guesses")
         .violates(NOT_FORGED, "stranger")
@@ -302,7 +305,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     mutant::named("applies-again")
         .summary("a retried command is applied again")
         .violates(APPLIED_ONCE, "sessions")
-        .bug(constant_rule!(fn is_repeated(u64, u64) -> bool = false)),
+        .bug(Bug::Rule("is_repeated", &wrong_rules::AppliesAgain)),
     mutant::named("promise-omits-compacted")
         .summary("a promise omits the slots that a snapshot has replaced")
         .violates(LATER_LEADERS, "snapshot")
@@ -379,7 +382,10 @@ pub(super) const MUTANTS: &[Mutant] = &[
     mutant::named("never-aborts-transfers")
         .summary("a leader waits forever for the target of a transfer")
         .violates(ENDS, "transfer")
-        .bug(constant_rule!(fn gives_up_transfer(u16, u16) -> bool = false)),
+        .bug(Bug::Rule(
+            "gives_up_transfer",
+            &wrong_rules::NeverAbortsTransfers,
+        )),
     mutant::named("resends-without-asking")
         .summary("a leader resends a chunk at each heartbeat, in place of a probe")
         .violates(ASKS, "two-snapshots")
@@ -403,10 +409,9 @@ pub(super) const MUTANTS: &[Mutant] = &[
     mutant::named("compacts-the-whole-log")
         .summary("a server also discards the votes that its snapshot does not cover")
         .violates(KEEPS_VOTES, "snapshot-keeps-votes")
-        .bug(rule!(
-            fn discards_through(&self, _: Slot, last: Slot) -> Slot {
-                last
-            }
+        .bug(Bug::Rule(
+            "discards_through",
+            &wrong_rules::CompactsTheWholeLog,
         )),
     mutant::named("names-one-vote-more")
         .summary("a candidate claims a vote that it lacks")

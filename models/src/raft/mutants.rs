@@ -9,6 +9,7 @@ use quorate::raft::{
     Purpose, Raft, Record, Register, Role, Rules, Sending, Sessions, State, Term, Timer,
 };
 use quorate::replicated_log::is_probe;
+use quorate_actors::mutants::wrong_rules;
 use quorate_checker::quotient::SAME_STEPS;
 
 use super::parameters::Parameters;
@@ -310,11 +311,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("ignores-voted-for")
         .summary("a server ignores votedFor when it votes")
         .violates(properties::ELECTION_SAFETY, "election")
-        .bug(rule!(
-            fn may_vote(&self, current: Term, asked: Term, _: Option<ProcessId>, _: ProcessId) -> bool {
-                asked == current
-            }
-        )),
+        .bug(Bug::Rule("may_vote", &wrong_rules::IgnoresVotedFor)),
     mutant::named("counts-earlier-votes")
         .summary("a candidate counts votes from earlier terms")
         .violates(SPENT, "overlap-two")
@@ -393,7 +390,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("any-log-will-do")
         .summary("a voter skips the up-to-date check of the candidate's log")
         .violates(properties::LEADER_COMPLETENESS, "replication")
-        .bug(constant_rule!(fn is_up_to_date(Position, Position) -> bool = true)),
+        .bug(Bug::Rule("is_up_to_date", &wrong_rules::AnyLogWillDo)),
     mutant::named("longer-log-wins")
         .summary("the up-to-date check compares only log lengths")
         .violates(properties::LEADER_COMPLETENESS, "figure-8")
@@ -466,7 +463,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("installs-old-snapshots")
         .summary("a follower installs an outdated snapshot")
         .violates(properties::COMMITS_GROW, "snapshot-late")
-        .bug(constant_rule!(fn is_old_snapshot(Index, Index) -> bool = false)),
+        .bug(Bug::Rule("is_old_snapshot", &wrong_rules::InstallsOldSnapshots)),
     mutant::named("sends-no-sessions")
         .summary("a leader sends snapshots without client sessions")
         .violates(properties::REPLICAS_AGREE, "snapshot-sessions")
@@ -486,15 +483,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("reads-without-quorum")
         .summary("a leader serves reads without a quorum check")
         .violates(properties::LINEARIZABLE, "reads")
-        .bug(constant_rule!(fn is_confirmed(u64, u64) -> bool = true)),
+        .bug(Bug::Rule("is_confirmed", &wrong_rules::ReadsWithoutQuorum)),
     mutant::named("reads-before-own-entry")
         .summary("a new leader serves reads before its first commit")
         .violates(properties::LINEARIZABLE, "reads")
-        .bug(rule!(
-            fn read_index(&self, commit: Index, _: Index) -> Index {
-                commit
-            }
-        )),
+        .bug(Bug::Rule("read_index", &wrong_rules::ReadsBeforeOwnEntry)),
     mutant::named("marks-all")
         .summary("a server marks uncommitted entries as committed")
         .violates(properties::STATE_MACHINE_SAFETY, "crash-marked")
@@ -510,7 +503,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("applies-again")
         .summary("a retried command is applied again")
         .violates(properties::APPLIED_ONCE, "sessions")
-        .bug(constant_rule!(fn is_repeated(u64, u64) -> bool = false)),
+        .bug(Bug::Rule("is_repeated", &wrong_rules::AppliesAgain)),
     mutant::named("does-not-count-itself")
         .summary("a candidate does not count its own vote")
         .violates(liveness::ELECTED, "elected-without-one")
@@ -607,7 +600,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("never-gives-up")
         .summary("a leader never aborts a failed leadership transfer")
         .violates(transfers::ENDS, "transfer-crash")
-        .bug(constant_rule!(fn gives_up_transfer(u16, u16) -> bool = false)),
+        .bug(Bug::Rule("gives_up_transfer", &wrong_rules::NeverAbortsTransfers)),
     mutant::named("never-refuses")
         .summary("a follower never reports a log mismatch")
         .violates(bounded_liveness::CATCHES_UP, "catches-up")
@@ -660,7 +653,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("transfer-skips-log-check")
         .summary("votes in a leadership transfer skip the log comparison")
         .violates(local_rules::ELECTION_RESTRICTION, "mix-78")
-        .bug(constant_rule!(fn compares_logs_in_transfer() -> bool = false)),
+        .bug(Bug::Rule("compares_logs_in_transfer", &wrong_rules::TransferSkipsLogCheck)),
     mutant::named("transfer-compares-length")
         .summary("a transfer compares the match index with the log's length")
         .violates(transfers::SUCCEEDS, "mix-37")
@@ -676,7 +669,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("mixes-snapshot-chunks")
         .summary("a follower mixes the chunks of two snapshots")
         .violates(local_rules::APPLIES_THE_LOG, "mix-31")
-        .bug(constant_rule!(fn continues_snapshot(Position, Position) -> bool = true)),
+        .bug(Bug::Rule("continues_snapshot", &wrong_rules::MixesSnapshotChunks)),
     mutant::named("repeats-first-reply")
         .summary("a session answers every command with its first reply")
         .violates(properties::LINEARIZABLE, "mix-29")

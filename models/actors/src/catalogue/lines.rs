@@ -65,6 +65,26 @@ impl Model {
         .collect()
     }
 
+    /// The sizes of the scenarios that `cargo actors` checks. Each item holds the flags, and the model
+    /// of each log that has the scenario.
+    pub fn scenario_lines(is_deep: bool) -> Vec<(&'static str, Vec<Self>)> {
+        let [usual, deep] = sizes::scenarios::ALL;
+        let [_, _, raft, multi_paxos] = Self::all();
+        let mut lines = Vec::new();
+        for &flags in usual.iter().chain(if is_deep { deep } else { &[] }) {
+            let is_early = flags != sizes::scenarios::LIVE_READS;
+            let mut logs = vec![raft.at(flags).with_early_safety(is_early)];
+            if logs[0]
+                .scenario()
+                .is_some_and(|(_, it)| it.replace.is_none())
+            {
+                logs.push(multi_paxos.at(flags).with_early_safety(is_early));
+            }
+            lines.push((flags, logs));
+        }
+        lines
+    }
+
     /// The [lines](Self::lines) of the default run, without that of the default size.
     pub fn larger(&self) -> Vec<(Self, &'static str, bool)> {
         let all = self.lines(false).into_iter();

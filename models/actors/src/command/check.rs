@@ -102,7 +102,11 @@ impl Search {
 
     /// Applies `--early-safety` to the model.
     pub fn scoped(&self, model: &Model) -> Model {
-        model.clone().with_early_safety(self.early_safety)
+        if self.early_safety {
+            model.clone().with_early_safety(true)
+        } else {
+            model.clone()
+        }
     }
 
     /// The default command prints one summary line per check. Returns true if the flags need the
@@ -259,8 +263,12 @@ pub fn check(
             .iter()
             .all(|it| it.name != mutant.breaks)
     {
+        let remedy = match model.scenario() {
+            Some(_) => "it needs a client",
+            None => "omit --rounds, --entries and --slots",
+        };
         return Err(format!(
-            "this size cannot check '{}': omit --rounds, --entries and --slots",
+            "this size cannot check '{}': {remedy}",
             mutant.breaks
         ));
     }
@@ -284,7 +292,8 @@ pub fn check(
         INSTANCE.to_owned(),
         model.parameters(),
     );
-    let report = check.report(named, search.engine, &settings);
+    let mut report = check.report(named, search.engine, &settings);
+    report.restrictions.extend(model.assumptions());
     watch.finish();
     Ok(report)
 }
@@ -311,7 +320,7 @@ fn lines(text: &str) -> impl Iterator<Item = String> {
     })
 }
 
-pub fn item(label: &str, text: &str) {
+fn item(label: &str, text: &str) {
     let mut lines = lines(text);
     paragraph(&format!(
         "  {label:<11} {}",
@@ -363,14 +372,17 @@ pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
     }
     if !report.unchecked.is_empty() {
         item("not checked", &report.unchecked.join("; "));
+        if model.scenario().is_some_and(|(_, it)| !it.live) {
+            detail("(--live checks liveness)");
+        }
     }
     for line in &report.restrictions {
         paragraph(&format!("  assumption  {line}"));
     }
-    // `restrictions` normally says which timers start only at stabilisation. That list is empty if
-    // the search stopped early, so take the timers from the parameters in that case.
+    // `restrictions` normally says which timers start only at stabilisation. The search adds none if
+    // it stopped early, so take the timers from the parameters in that case.
     let postponed = report.parameters["postponed_timers"].as_str();
-    if let Some(timers) = postponed.filter(|_| report.restrictions.is_empty()) {
+    if let Some(timers) = postponed.filter(|_| report.restrictions == model.assumptions()) {
         paragraph(&format!("  assumption  {timers} start at stabilisation"));
     }
     report.symmetry.iter().for_each(|it| item("symmetry", it));
@@ -431,9 +443,11 @@ fn print_verdict(
             // * The violation is expected, so the run is printed without states.
             // * The run misses a deadline, which is not visible in a state.
             // * It names the false condition of an invariant.
+            // * It has the clients' history.
             let is_late = kind(property.kind) == "liveness" && run.cycle.is_none();
             let facts = property.reason.iter().take(
-                if is_expected || is_late || property.kind == "always" {
+                if is_expected || is_late || property.kind == "always" || model.scenario().is_some()
+                {
                     usize::MAX
                 } else {
                     0

@@ -58,6 +58,9 @@ enum Command {
         /// The address to serve; port 0 takes a free one
         #[arg(long, global = true, value_name = "HOST:PORT", default_value = DEFAULT_ADDRESS)]
         address: String,
+        /// Use Quorate's own Explorer instead of Stateright's
+        #[arg(long, global = true, conflicts_with_all = ["threads", "time", "memory"])]
+        quorate: bool,
     },
     /// Run a model's actors over UDP on loopback
     Spawn {
@@ -79,7 +82,12 @@ fn name() -> &'static str {
     }
 }
 
-fn explore(model: &Model, address: &str, limits: &Options<'_>) -> Result<Outcome, String> {
+fn explore(
+    model: &Model,
+    address: &str,
+    is_quorate: bool,
+    limits: &Options<'_>,
+) -> Result<Outcome, String> {
     let mutant = model.mutant().map_err(|error| error.0)?;
     let exhibit = model
         .check()
@@ -98,6 +106,9 @@ fn explore(model: &Model, address: &str, limits: &Options<'_>) -> Result<Outcome
         summary: INSTANCE,
         mutant,
     };
+    if is_quorate {
+        site.serve(Opened { about, exhibit }, &[]);
+    }
     site.serve_stateright_within(Opened { about, exhibit }, limits)
 }
 
@@ -288,9 +299,14 @@ fn main() -> ExitCode {
             model: Some(model),
             search,
         }) => check::run(&[model], &search),
-        Some(Command::Explore { model, address }) => explore(
+        Some(Command::Explore {
+            model,
+            address,
+            quorate,
+        }) => explore(
             &arguments.search.scoped(&model),
             &address,
+            quorate,
             &arguments.search.options(),
         ),
         Some(Command::Sample {

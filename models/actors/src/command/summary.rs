@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use console::style;
+use console::{StyledObject, style};
 use itertools::Itertools;
 use quorate_actors::catalogue::{INSTANCE, Model, SampledLine};
 use quorate_checker::Sampling;
@@ -11,87 +11,145 @@ use quorate_checker::cli::{Format, interrupt, paragraph};
 use quorate_checker::report::Outcome;
 use quorate_checker::request::Report;
 
-use super::check::{self, Search, item, kind};
+use super::check::{self, Search, kind};
 
-const LEGEND: &str = "✓ is exhaustive, and ≈ is sampled. \"Safe\" holds while messages are lost, \
-    duplicated and reordered, processes restart, and timers fire at any moment (heartbeats only \
-    where stated, a Paxos learner's inquiries never). \"Live\" holds once these faults end, even if \
-    a minority of servers or acceptors stays down. Its time is the exact worst case if messages \
-    take no time. Raft and Multi-Paxos have the options of deployed nodes, such as Pre-Vote, \
-    except where a line checks the paper's \"plain\" protocol. A \"deaf\" server still sends, but \
-    receives nothing. \"All terms\" or ballots assumes that the code only compares them, which the \
-    search tests.";
-const MORE: &str = "`check MODEL` and `sample MODEL` have details. `--deep` adds larger sizes.";
+const LEGEND: &str = "✓ is exhaustive, and ≈ is 95% of sampled runs. \"Live\" is safe too, and \
+    meets its goals this soon after faults end, even with a minority down. A log has 3 servers and \
+    the nodes' options, unless stated. A client writes (w), reads (r) or opens a session (o). \
+    `check MODEL` lists the assumptions; `--deep` adds sizes.";
+
+const SERVICE: &str = "linearizable, commands apply at most once; every client is served, every \
+    member catches up (membership: Raft only)";
+
+/// The width of a row's verdict, without its mark.
+const VERDICT_WIDTH: usize = 13;
 
 /// The number of random runs for each beginning of a sampled line, without and with slow disks.
 const RUNS: [u32; 2] = [200, 80];
 /// A sampled run outlasts its deadline by this time, so that a relapse shows.
 const AFTERMATH: Duration = Duration::from_secs(1);
 
+/// A run in progress.
+struct Summary<'a> {
+    search: &'a Search,
+    outcome: Outcome,
+    has_stopped: bool,
+}
+
 pub fn run(search: &Search) -> Result<Outcome, String> {
-    let (models, is_table) = (Model::all(), search.format == Format::Table);
+    let models = Model::all();
     if search.is_special() {
         return check::run(&models, search);
     }
-    let lines = |model: &Model| {
-        let all = model.lines(search.deep).into_iter();
-        all.with_position().collect_vec()
-    };
-    let mut all = models.iter().flat_map(lines).collect_vec();
-    if is_table {
-        paragraph(LEGEND);
-    } else {
+    let lines = |model: &Model| model.lines(search.deep).into_iter().with_position();
+    let mut lines = models.iter().flat_map(lines).collect_vec();
+    if search.format == Format::Json {
         // Consumers of the JSON expect one line of each model to come first.
-        all.sort_by_key(|it| !it.0.is_first);
+        lines.sort_by_key(|(position, _)| !position.is_first);
     }
+    let scenarios = Model::scenario_lines(search.deep);
+    let with_clients: usize = scenarios.iter().map(|(_, logs)| logs.len()).sum();
     interrupt::listen();
-    interrupt::begin("size", all.len());
-    let (mut outcome, mut has_stopped) = (Outcome::AsExpected, false);
-    for (position, (model, flags, has_liveness)) in all.iter().take_while(|_| !interrupt::is_set())
-    {
-        let model = &if flags.is_empty() {
-            search.scoped(model)
-        } else {
-            model.clone()
-        };
-        let check = model.check().map_err(|error| error.0)?;
-        let claims = check.exhibit(None).claims();
-        let names = |wanted: &str| {
-            let own = claims
-                .iter()
-                .filter(|it| it.expected && kind(it.kind) == wanted);
-            own.map(|it| it.name).collect_vec()
-        };
-        if is_table && position.is_first {
-            paragraph(&style(model.names().heading).bold().to_string());
-            item("safety", &names("safety").join(", "));
-            item("liveness", &names("liveness").join("; "));
+    interrupt::begin("size", lines.len() + with_clients);
+
+    let mut summary = Summary {
+        search,
+        outcome: Outcome::AsExpected,
+        has_stopped: false,
+    };
+    for (position, (model, flags, has_liveness)) in lines {
+        if position.is_first {
+            summary.heading(model.names().heading, properties(&model));
         }
-        let selected = (!has_liveness).then(|| [names("safety"), names("witness")].concat());
-        let mut report = check::check(model, selected.as_deref(), search)?;
-        report.check.instance = format!("{INSTANCE} {flags}").trim_end().to_owned();
-        interrupt::note(report.outcome());
-        has_stopped |= report.stopped.is_some();
-        outcome = outcome.max(report.outcome());
-        match report.outcome() {
-            _ if !is_table => check::print_json(&report),
-            Outcome::AsExpected => print_row(model, &report),
-            _ => {
+        summary.row(std::slice::from_ref(&model), flags, has_liveness)?;
+        if position.is_last {
+            summary.samples(&model)?;
+        }
+    }
+    summary.heading("Raft and Multi-Paxos with clients", SERVICE);
+    for (flags, logs) in scenarios {
+        summary.row(&logs, flags, true)?;
+    }
+    Ok(check::conclude(
+        search,
+        LEGEND,
+        summary.outcome,
+        summary.has_stopped,
+    ))
+}
+
+/// A model's safety properties and then its goals, in brief.
+fn properties(model: &Model) -> &'static str {
+    match model {
+        Model::TwoPhaseCommit(_) => "agreement, stability, validity; nobody stays in doubt",
+        Model::Paxos(_) => "agreement, validity; a proposed value leads to a decision",
+        Model::Raft(_) => "the five invariants of its paper; all commit one log and a new command",
+        Model::MultiPaxos(_) => "one proposed value per slot; all commit one log and a new command",
+    }
+}
+
+impl Summary<'_> {
+    fn heading(&self, name: &str, properties: &str) {
+        if self.search.format == Format::Table && !interrupt::is_set() {
+            paragraph(&format!("{}: {properties}", style(name).bold()));
+        }
+    }
+
+    /// Checks models of one size, which share a row if all of them pass.
+    fn row(&mut self, models: &[Model], flags: &str, has_liveness: bool) -> Result<(), String> {
+        let mut passed = Vec::new();
+        for model in models.iter().take_while(|_| !interrupt::is_set()) {
+            let model = &self.search.scoped(model);
+            let report = self.check(model, flags, has_liveness)?;
+            if self.search.format == Format::Json {
+                check::print_json(&report);
+            } else if report.outcome() == Outcome::AsExpected {
+                passed.push((model.names().heading, report));
+            } else {
                 let command = format!("check {} {flags}", model.names().command);
                 paragraph(&format!("  {} (`{}`):", model.bounds(), command.trim_end()));
                 check::print_report(model, &report, false);
             }
         }
-        let samples = position.is_last.then(|| model.sampled_lines());
-        for line in samples
-            .iter()
-            .flatten()
-            .take_while(|_| !interrupt::is_set())
-        {
-            outcome = outcome.max(sample(&model.at(line.size), line, search)?);
+        let (names, reports): (Vec<&str>, Vec<Report>) = passed.into_iter().unzip();
+        let mut bounds = labelled(&models[0], &models[0].bounds());
+        if reports.len() < models.len() {
+            bounds = format!("only {}, {bounds}", names.join(" and "));
         }
+        if !reports.is_empty() {
+            print_verdicts(&reports, &bounds, models[0].orders_links());
+        }
+        Ok(())
     }
-    Ok(check::conclude(search, MORE, outcome, has_stopped))
+
+    fn check(&mut self, model: &Model, flags: &str, has_liveness: bool) -> Result<Report, String> {
+        let mut selected = None;
+        if !has_liveness {
+            let claims = model
+                .check()
+                .map_err(|error| error.0)?
+                .exhibit(None)
+                .claims();
+            let others = claims.iter().filter(|it| kind(it.kind) != "liveness");
+            selected = Some(others.map(|it| it.name).collect_vec());
+        }
+        let mut report = check::check(model, selected.as_deref(), self.search)?;
+        report.check.instance = format!("{INSTANCE} {flags}").trim_end().to_owned();
+        interrupt::note(report.outcome());
+        self.has_stopped |= report.stopped.is_some();
+        self.outcome = self.outcome.max(report.outcome());
+        Ok(report)
+    }
+
+    fn samples(&mut self, model: &Model) -> Result<(), String> {
+        for line in model.sampled_lines() {
+            if !interrupt::is_set() {
+                let outcome = sample(&model.at(line.size), &line, self.search)?;
+                self.outcome = self.outcome.max(outcome);
+            }
+        }
+        Ok(())
+    }
 }
 
 /// Samples a line, and prints the quantile of its slowest beginning, such as a failover. JSON omits
@@ -122,8 +180,8 @@ fn sample(model: &Model, line: &SampledLine, search: &Search) -> Result<Outcome,
     } else {
         format!(", syncs {sync} ms")
     };
-    let size = labelled(model, &model.processes());
-    let times = format!("messages take {least} to {most} ms{syncs}");
+    let size = model.processes();
+    let times = format!("delays {least}–{most} ms{syncs}");
     match (search.format, slowest) {
         (Format::Json, Some(_)) => {}
         (Format::Json, None) => eprintln!(
@@ -131,42 +189,50 @@ fn sample(model: &Model, line: &SampledLine, search: &Search) -> Result<Outcome,
             model.names().heading
         ),
         (Format::Table, Some((time, down))) => {
-            paragraph(&format!("  ≈ {size}, {down} down, {times}:"));
-            let (percent, goal, time) = (SampledLine::PERCENT, line.goal, rounded(time));
-            paragraph(&format!(
-                "    {percent}% of the runs {goal} within {time} ms (demanded: {within} ms)"
-            ));
+            let bounds = labelled(model, &format!("{size}, {down} down, {times}"));
+            let verdict = format!("live {:>5} ms", rounded(time));
+            print_row(
+                style("≈"),
+                &verdict,
+                &format!("{bounds} (limit {within} ms)"),
+            );
         }
         (Format::Table, None) => {
-            paragraph(&format!("  {size}, {times}:"));
+            paragraph(&format!("  {size}{}, {times}:", model.plain()));
             print_sample(&report, false);
         }
     }
     Ok(report.outcome())
 }
 
-/// Marks the plain protocol instead of the deployed one, which the legend makes the default.
+/// Omits what the legend makes the default: three servers, and the deployed options.
 fn labelled(model: &Model, size: &str) -> String {
-    size.replace(", as deployed", "") + model.plain()
+    let size = size.replace(", as deployed", "") + model.plain();
+    size.trim_start_matches("3 servers, ").to_owned()
 }
 
-fn print_row(model: &Model, report: &Report) {
-    let links = if model.orders_links() {
-        " on FIFO links"
-    } else {
-        ""
-    };
-    let liveness = match report.worst_cases.iter().filter_map(|it| it.time).max() {
-        None => String::new(),
-        time => format!(", live within {} ms{links}", rounded(time)),
-    };
-    let (mark, size) = (style("✓").green(), labelled(model, &model.bounds()));
-    paragraph(&format!("  {mark} {size}: safe{liveness}"));
-    for it in report
-        .properties
-        .iter()
-        .filter(|it| it.holds == Some(false))
-    {
-        paragraph(&format!("  ✗ {} (violated, as expected)", it.name));
+/// Prints the row of checks that have passed, with the longest of their worst cases.
+fn print_verdicts(reports: &[Report], bounds: &str, orders_links: bool) {
+    let worst_cases = reports.iter().flat_map(|it| &it.worst_cases);
+    match worst_cases.filter_map(|it| it.time).max() {
+        None => print_row(style("✓").green(), "safe", bounds),
+        time => {
+            let links = if orders_links { ", FIFO links" } else { "" };
+            let verdict = format!("live {:>5} ms", rounded(time));
+            print_row(style("✓").green(), &verdict, &format!("{bounds}{links}"));
+        }
     }
+    for property in reports.iter().flat_map(|it| &it.properties) {
+        if property.holds == Some(false) {
+            print_row(
+                style("✗"),
+                "violated",
+                &format!("{} (expected)", property.name),
+            );
+        }
+    }
+}
+
+fn print_row(mark: StyledObject<&str>, verdict: &str, bounds: &str) {
+    paragraph(&format!("  {mark} {verdict:VERDICT_WIDTH$}  {bounds}"));
 }

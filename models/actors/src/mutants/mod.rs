@@ -1,7 +1,7 @@
 //! Planted bugs, which show that each property can fail.
 
-use quorate::protocol::{Input, ProcessId, ProcessSet, Protocol};
-use quorate::raft::{Batch, Configuration, Entry, Index, Position, Purpose, Role, Term};
+use quorate::protocol::{Input, ProcessSet, Protocol};
+use quorate::raft::{Batch, Configuration, Entry, Index, Purpose, Role, StateMachine, Term};
 use quorate::two_phase_commit::{self as tpc, Decision, Phase};
 use quorate::{multi_paxos, paxos, raft};
 
@@ -16,7 +16,10 @@ use crate::two_phase_commit::TwoPhaseCommit;
 pub(crate) mod delays;
 mod deployed;
 mod larger;
+pub(crate) mod scenarios;
 mod timers;
+#[doc(hidden)]
+pub mod wrong_rules;
 
 const DECIDES: &str = "a proposed value leads to a decision";
 const SETTLES: &str = "all running servers commit one leader's log";
@@ -103,13 +106,15 @@ impl Default for Code<Paxos, dyn paxos::Rules> {
     }
 }
 
-impl Default for Code<Raft, dyn raft::Rules> {
+impl<M: StateMachine> Default for Code<raft::Raft<M, &'static dyn raft::Rules>, dyn raft::Rules> {
     fn default() -> Self {
         Self::with_rules(&raft::Published)
     }
 }
 
-impl Default for Code<MultiPaxos, dyn multi_paxos::Rules> {
+impl<M: StateMachine> Default
+    for Code<multi_paxos::MultiPaxos<M, &'static dyn multi_paxos::Rules>, dyn multi_paxos::Rules>
+{
     fn default() -> Self {
         Self::with_rules(&multi_paxos::Published)
     }
@@ -256,19 +261,7 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
 /// The mutants of Raft.
 pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
     let mut all = vec![
-        with_rule!(
-            raft::Rules,
-            fn may_vote(
-                &self,
-                current: Term,
-                asked: Term,
-                _: Option<ProcessId>,
-                _: ProcessId,
-            ) -> bool {
-                asked == current
-            }
-        )
-        .named(
+        Code::<Raft, dyn raft::Rules>::with_rules(&wrong_rules::IgnoresVotedFor).named(
             "votes-twice",
             "Election Safety",
             "a server votes for every candidate of its term",
@@ -303,7 +296,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "Log Matching",
             "a follower compares only the indexes of entries, not their terms",
         ),
-        with_constant!(raft::Rules, fn is_up_to_date(Position, Position) -> bool = true).named(
+        Code::<Raft, dyn raft::Rules>::with_rules(&wrong_rules::AnyLogWillDo).named(
             "votes-for-stale-logs",
             "Leader Completeness",
             "a server votes without comparing logs",

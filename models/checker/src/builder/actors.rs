@@ -17,7 +17,7 @@ use super::ModelCheck;
 use crate::properties::{Claimed, Condition, Property};
 use crate::search::actors::{
     Action, CheckableActor, Clause, Durations, Invariant, Liveness, LivenessOf, PartialSynchrony,
-    Renaming, Running, Witness,
+    Renaming, Running, Witness, reader,
 };
 use crate::search::as_stateright::AsStateright;
 use crate::search::erased::ErasedState;
@@ -131,9 +131,20 @@ where
         )
     }
 
-    #[track_caller]
-    fn scoped(mut self, name: &'static str, clauses: Vec<Clause>, is_witness: bool) -> Self {
-        assert!(!clauses.is_empty(), "{name:?} has no condition");
+    /// Ends each counterexample with the lines that `describe` returns for its last history, for
+    /// example to list the clients' operations. A run that has stabilised has a history only with
+    /// [`safety_after_stabilisation`](ModelCheck::safety_after_stabilisation).
+    pub fn describe_history(
+        mut self,
+        describe: impl Fn(&H) -> Vec<String> + Send + Sync + 'static,
+    ) -> Self {
+        self.reveal_parts();
+        self.check.scopes.describe_history = Some(reader(describe));
+        self
+    }
+
+    /// Lets reports read the actors' states and the history.
+    fn reveal_parts(&mut self) {
         self.check.scopes.split = Some(|state| {
             let state: &ActorModelState<A, H> = state.revealed();
             (
@@ -141,6 +152,12 @@ where
                 &state.history,
             )
         });
+    }
+
+    #[track_caller]
+    fn scoped(mut self, name: &'static str, clauses: Vec<Clause>, is_witness: bool) -> Self {
+        assert!(!clauses.is_empty(), "{name:?} has no condition");
+        self.reveal_parts();
         (self.check.scopes.clauses).extend(clauses.iter().map(|it| (name, it.clone())));
         let holds = move |states: &[Arc<A::State>], history: &H| {
             let states = Vec::from_iter(states.iter().map(|it| &**it as &dyn Any));
@@ -416,6 +433,18 @@ where
         is_spent: impl Fn(&A::State, &A::Msg) -> bool + Send + Sync + 'static,
     ) -> Self {
         self.model_mut().obsolete.push(Arc::new(is_spent));
+        self
+    }
+
+    /// Lets subsumption merge the states that differ only in their messages, which often makes it
+    /// several times as fast. Unlike [`by_rounds`](Self::by_rounds), it keeps the order of steps, so
+    /// it suits a history of clients' operations.
+    ///
+    /// This hint changes no verdict. A merged state may be unreachable, so a real run must confirm
+    /// each example and counterexample. Otherwise the search starts again without merging. A search
+    /// that continues after stabilisation does not merge.
+    pub fn merging(mut self) -> Self {
+        self.check.scopes.merges = true;
         self
     }
 

@@ -60,13 +60,9 @@ impl Explanation<'_> {
         self.suggest_durations(&mut report.check);
     }
 
-    /// Names the false conditions of each violated invariant.
+    /// Names the false conditions of each violated invariant, and describes each violation's history.
     fn blame(&self, report: &mut CheckReport) {
-        for it in report
-            .properties
-            .iter_mut()
-            .filter(|it| it.kind == "always")
-        {
+        for it in &mut report.properties {
             let run = self
                 .checked
                 .found
@@ -347,7 +343,7 @@ impl Explanation<'_> {
         }
         let first = report.properties.len();
         if let Some(tuples) = facts.tuples {
-            report.note_subsumption(tuples, false);
+            report.note_subsumption(tuples, facts.is_merged);
             report.symmetry.clone_from(&facts.symmetry);
         }
         let checks_later = matches!(self.checked.method, Method::Timed)

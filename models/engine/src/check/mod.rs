@@ -148,7 +148,12 @@ impl Check {
 
     /// Says which conditions of the invariant `name` are false in `state`, and for which actors.
     pub fn blame(&self, name: &str, state: &ErasedState, actors: &[String]) -> Vec<String> {
-        let phased = state.as_any().downcast_ref().map(|it: &State| &it.actors);
+        let phased: Option<&State> = state.as_any().downcast_ref();
+        // The history stops at stabilisation unless an invariant reads it, so it would mislead.
+        if phased.is_some_and(|it| !it.has_history) {
+            return Vec::new();
+        }
+        let phased = phased.map(|it| &it.actors);
         let erased = phased.or(state.as_any().downcast_ref()).map(split);
         let parts = erased.or_else(|| Some(self.scopes.split?(state)));
         parts.map_or_else(Vec::new, |it| self.scopes.blame(name, it, actors))

@@ -29,7 +29,7 @@ pub(super) fn sequence(names: &[String], run: &ReadRun) -> Sequence {
         names,
         sequence: Sequence {
             has_application: false,
-            lanes: names[..run.initial.actors.len()].to_vec(),
+            lanes: names[..lanes(names, run)].to_vec(),
             beats: Vec::new(),
             flights: Vec::new(),
             outages: Vec::new(),
@@ -59,6 +59,18 @@ pub(super) fn sequence(names: &[String], run: &ReadRun) -> Sequence {
     builder.sequence
 }
 
+/// The number of lifelines. A named client that is not an actor has one too, if it sends a message.
+fn lanes(names: &[String], run: &ReadRun) -> usize {
+    let mut senders: Vec<usize> = run.initial.in_flight.iter().map(|it| it.from).collect();
+    for (_, action, _) in run.transitions() {
+        if let Action::Deliver(envelope) = action {
+            senders.push(envelope.from);
+        }
+    }
+    let named = senders.into_iter().filter(|id| *id < names.len());
+    named.fold(run.initial.actors.len(), |count, id| count.max(id + 1))
+}
+
 impl Builder<'_> {
     fn begin_beat(&mut self, step: usize) -> &mut Beat {
         let beats = &mut self.sequence.beats;
@@ -79,7 +91,7 @@ impl Builder<'_> {
     }
 
     /// Chooses the lifeline beside which a message's text appears. This is normally the sender's
-    /// lifeline. If the sender's id belongs to no actor in the model, the receiver's is used.
+    /// lifeline. If the sender has none, the receiver's is used.
     fn lane_of(&self, envelope: &Envelope) -> usize {
         let mut ends = [envelope.from, envelope.to].into_iter();
         ends.find(|id| self.has_lane(*id)).unwrap_or(0)
@@ -117,10 +129,9 @@ impl Builder<'_> {
         (beat.lane, beat.mark) = (Some(lane), mark);
         let kind = mark.map_or(LineKind::Lost, LineKind::Heading);
         beat.lines.push(Line { kind, text });
-        let storage = &next.actors[lane].storage;
-        if let Some(saved) = storage
-            .as_ref()
-            .filter(|_| *storage != before.actors[lane].storage)
+        if let Some(actor) = next.actors.get(lane)
+            && let Some(saved) = &actor.storage
+            && actor.storage != before.actors[lane].storage
         {
             let (kind, text) = (LineKind::Durable, saved.to_string());
             beat.lines.push(Line { kind, text });
@@ -162,7 +173,7 @@ impl Builder<'_> {
             .filter(|it| !it.was_delivered)
         {
             let (message, to) = (lost.envelope.message.to_string(), lost.envelope.to);
-            let kind = match to < self.sequence.lanes.len() {
+            let kind = match to < next.actors.len() {
                 true => LineKind::Lost,
                 false => LineKind::InFlight,
             };

@@ -68,9 +68,10 @@ struct Phases<'a, 'b> {
 pub fn search(
     mut cache: Cache,
     plan: &Plan,
-    settings: &Settings<'_>,
+    monitor: Monitor<'_>,
     publish: Publish<'_>,
 ) -> Result<Searched, Declined> {
+    let settings = monitor.settings;
     let initial = cache.model.initial().0.to_vec();
     if !plan
         .downs
@@ -84,7 +85,7 @@ pub fn search(
     let mut phases = Phases {
         plan,
         settings,
-        monitor: Monitor::start(settings),
+        monitor,
         publish,
         stable: Searches::new(&cache, plan),
         prefix: Prefix::new(cache, plan, None)?,

@@ -104,6 +104,8 @@ pub struct Plan {
     /// answer each other's messages forever. Empty if the model's timers have no durations.
     pub goals: Vec<Goal>,
     pub rounds: Option<RoundHints>,
+    /// Whether to try the search that merges states first. It cannot continue after stabilisation.
+    pub merges: bool,
 }
 
 pub fn mask(indexes: impl Iterator<Item = usize>) -> Mask {
@@ -279,6 +281,7 @@ impl Plan {
             goals: goals
                 .map(|own| goal(model, ids, (own, bit(own) & ending != 0)))
                 .collect(),
+            merges: scopes.merges && (throughout | those(&|it| it.condition.is_liveness())) == 0,
             methods,
             rounds: scopes.rounds.clone(),
         })

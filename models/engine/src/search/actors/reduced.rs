@@ -11,6 +11,7 @@ use itertools::Itertools;
 use stateright::actor::Network;
 
 use super::Declined;
+use super::asynchronous::merging;
 use super::ids::group::Group;
 use super::ids::{Cache, IdModel, locals};
 use super::model::scopes::Scopes;
@@ -22,8 +23,9 @@ use crate::properties::{Exploration, Parts};
 use crate::search::Settings;
 use crate::search::actors::erased::Synchrony;
 use crate::search::explore::panic_message;
+use crate::search::monitor::Monitor;
 use crate::search::short::Short;
-use crate::search::synchronous::each;
+use crate::search::synchronous::{Mask, each};
 
 /// A callback that receives verdicts before the search ends.
 pub type Early<'a, M> = Option<&'a dyn Fn(Reduced<M>)>;
@@ -85,6 +87,29 @@ fn check_symmetry(cache: &mut Cache, plan: &Plan) {
     }
 }
 
+/// Searches with merging if the plan allows it, and without if that leaves any doubt. The limits
+/// apply to both searches together.
+fn by_subsumption(
+    cache: Cache,
+    plan: &Plan,
+    settings: &Settings<'_>,
+    publish: Publish<'_>,
+    restart: &dyn Fn(),
+) -> Result<Searched, Declined> {
+    let monitor = Monitor::start(settings);
+    if plan.merges {
+        match guarded(|| merging::search(cache.fork(Mask::MAX), plan, &monitor, publish)) {
+            Ok(searched) => return Ok(searched),
+            Err(Declined(why)) => {
+                cache.group.check()?;
+                eprintln!("note: merging is not used, because {why}");
+                restart();
+            }
+        }
+    }
+    phases::search(cache, plan, monitor, publish)
+}
+
 /// Searches with symmetry reduction over `sets` of interchangeable actors. If the search ends in an
 /// error that the reduction may have caused, searches again without the reduction.
 ///
@@ -107,7 +132,7 @@ fn search(
         cache.group.check()?;
         conclude(match &plan.rounds {
             Some(hints) => super::rounds::search(&cache, (plan, hints), settings, publish)?,
-            None => phases::search(cache, plan, settings, publish)?,
+            None => by_subsumption(cache, plan, settings, publish, restart)?,
         })
     };
     let symmetric = cache(sets);

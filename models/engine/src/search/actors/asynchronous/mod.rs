@@ -9,6 +9,7 @@
 
 pub mod bits;
 mod conditions;
+pub mod merging;
 pub mod moves;
 pub mod obligations;
 pub mod prefix;

@@ -19,6 +19,11 @@ use crate::search::actors::plan::Plan;
 use crate::search::subsumption::Number;
 use crate::search::synchronous::{Mask, each};
 
+/// A search that merges evaluates the boundary for this many tuples, and then for one in
+/// `BOUNDARY_EVERY`.
+const BOUNDARY_EXACT: TupleId = 1024;
+const BOUNDARY_EVERY: TupleId = 64;
+
 /// The end of an example or a counterexample. The first field is the id of a state. If a step from
 /// that state violates the property, the second field is that step.
 #[derive(Clone, Copy)]
@@ -129,7 +134,18 @@ impl<'a> Prefix<'a> {
 
     fn evaluate_tuple(&mut self, id: TupleId) -> Result<(), Declined> {
         let (cache, tuple) = (&mut self.steps.cache, self.search.tuple.clone());
-        let (is_within, witnessed) = cache.evaluate((&tuple, &[]), &[], !self.witnessed);
+        // Rebuilding a state for the boundary is slow. A search that merges may reach too many
+        // tuples anyway, so a sample is enough to notice that it leaves the boundary.
+        let skips_boundary = self.search.merges
+            && !self.plan.has_ignore_network
+            && self.plan.properties.unscoped == 0
+            && id >= BOUNDARY_EXACT
+            && !id.is_multiple_of(BOUNDARY_EVERY);
+        let (is_within, witnessed) = if skips_boundary {
+            (true, 0)
+        } else {
+            cache.evaluate((&tuple, &[]), &[], !self.witnessed)
+        };
         if let Some(distance) = &mut self.distance {
             self.search.set_distance(distance(cache, &tuple));
         }

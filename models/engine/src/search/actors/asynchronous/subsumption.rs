@@ -321,6 +321,16 @@ impl Subsumption {
         false
     }
 
+    /// The tuples of a state and of its ancestors, up to the initial state.
+    pub fn path_back_from(&self, mut number: Number) -> Vec<&[Id]> {
+        let mut path = Vec::new();
+        while number != NO_PARENT {
+            path.push(self.tuples.get(self.nodes[number as usize].tuple));
+            number = self.causes[number as usize].0;
+        }
+        path
+    }
+
     /// Whether the storage for states or message sets is about to outgrow its `u32` offsets.
     pub fn is_full(&self) -> bool {
         self.tuples.is_full() || self.message_sets.len() > (u32::MAX / 2) as usize

@@ -202,10 +202,14 @@ impl Cache {
         self.views.joint.get(&key).copied().unwrap_or_else(|| {
             let witnessed = self.invariantly(&|cache, by| {
                 let image = cache.tuple_image(tuple, by);
-                let states = Vec::from_iter(locals(&image).iter().map(|it| cache.model.state(*it)));
-                witnessed(&cache.views.of_actors, |_, it| {
-                    matches!(it, Clause::Joint(..))
-                        && it.is_shown_by(&states, cache.model.history(image[HISTORY]))
+                let classes = Tuple::from_iter(locals(&image).iter().map(|it| cache.class(*it)));
+                witnessed(&cache.views.of_actors, |at, clause| {
+                    let Clause::Joint(_, is_witness) = clause else {
+                        return false;
+                    };
+                    let view = |class: &Class| cache.views.of(*class, IDENTITY)[at].clone();
+                    let views = classes.iter().map(view).collect_vec();
+                    is_witness(&views, cache.model.history(image[HISTORY]))
                 })
             });
             *self.views.joint.entry(key).or_insert(witnessed)

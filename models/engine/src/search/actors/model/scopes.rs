@@ -189,6 +189,15 @@ impl<S: 'static, H: 'static> Witness<S, H> {
         )
     }
 
+    /// Looks for a state in which `holds(view(one), view(other))` is true for two different actors.
+    pub fn some_pair<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
+        self,
+        view: impl Fn(&S) -> V + Send + Sync + 'static,
+        holds: impl Fn(&V, &V) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        Self(self.0.each_pair(view, move |one, other| !holds(one, other)))
+    }
+
     /// Looks for a state in which every actor satisfies `holds`.
     pub fn all_actors(mut self, holds: impl Fn(&S) -> bool + Send + Sync + 'static) -> Self {
         let view = reader(move |state| ErasedState::new(holds(state)));
@@ -238,6 +247,10 @@ pub struct Scopes {
     pub reads_network: Vec<&'static str>,
     /// The hints for a search that explores one round (term or ballot) at a time.
     pub rounds: Option<RoundHints>,
+    /// Whether the user has called `ModelCheck::merging`.
+    pub merges: bool,
+    /// Describes the history at the end of a counterexample.
+    pub describe_history: Option<Reader<Vec<String>>>,
     /// Splits a state of the typed `ActorModel`. It is set if there are clauses.
     pub split: Option<fn(&ErasedState) -> Split<'_>>,
 }
@@ -274,7 +287,11 @@ impl Scopes {
                 "Its condition {number} (`{method}`) is false for {whom}."
             ))
         });
-        lines.collect()
+        let mut lines: Vec<String> = lines.collect();
+        if let Some(describe) = &self.describe_history {
+            lines.extend(describe(history));
+        }
+        lines
     }
 
     /// Whether none of `properties` can read the network. Liveness counts only if it is checked.

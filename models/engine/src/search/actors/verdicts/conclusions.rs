@@ -41,6 +41,8 @@ pub fn empty_exploration<M: stateright::Model>() -> Exploration<M> {
 pub struct Facts {
     /// The number of distinct states when messages are ignored. `None` with `--search full`.
     pub tuples: Option<usize>,
+    /// Whether the states of each tuple were merged, so that the counts include unreachable ones.
+    pub is_merged: bool,
     /// Describes the symmetry reduction, or says why it was not used.
     pub symmetry: Option<String>,
     /// Says how far the round-by-round search (`--rounds`) got, or why it was not used.

@@ -1,0 +1,309 @@
+//! The flags that select and resize a scenario with clients, and that scenario's bounds in words.
+
+use clap::error::ErrorKind;
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
+use itertools::Itertools;
+use quorate::replicated_log::Register;
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::UsageError;
+
+use super::{Model, counted};
+use crate::mutants::{Code, Mutant};
+use crate::service::{self, Log, Name, Scenario, Workload};
+use crate::settings::LogSettings;
+
+/// The flags of the logs' own models that a scenario cannot honour, each with its advice.
+const REFUSED: [(&str, &str); 8] = [
+    ("commands", "use --clients"),
+    ("entries", "--clients and --copies bound its logs"),
+    ("slots", "--clients and --copies bound its logs"),
+    ("rounds", "sorting a run by rounds would hide stale reads"),
+    ("any_terms", "use --terms"),
+    ("any_ballots", "use --ballots"),
+    ("lost_writes", "its disks are atomic"),
+    ("deaf", "its servers only crash"),
+];
+
+#[derive(Args, Clone, Debug, Default)]
+#[command(about = None, long_about = None, next_help_heading = "Scenarios with clients")]
+struct Given {
+    /// Check a service with clients, with the nodes' options; the flags below resize it
+    #[arg(long, value_name = "NAME")]
+    scenario: Option<Name>,
+    /// Also check liveness
+    #[arg(long)]
+    live: bool,
+    /// One script for each client, such as wr,ow: w writes, r reads, o opens a session; or none
+    #[arg(long, value_name = "SCRIPTS", value_delimiter = ',')]
+    clients: Option<Vec<String>>,
+    /// For each term or ballot, the only server that may time out for it, such as 1,2,1
+    #[arg(long, value_name = "SERVERS", value_delimiter = ',')]
+    owners: Option<Vec<u8>>,
+    /// How many read requests each leader accepts [default: as many as the scripts have]
+    #[arg(long, value_name = "COUNT")]
+    reads: Option<u8>,
+    /// How often a command may be in a log
+    #[arg(long, value_name = "COUNT")]
+    copies: Option<u8>,
+    /// The servers that take snapshots; 0 means none
+    #[arg(long, value_name = "SERVERS", value_delimiter = ',')]
+    compacting: Option<Vec<u8>>,
+    /// How many compacted entries a leader keeps for lagging followers
+    #[arg(long, value_name = "ENTRIES")]
+    tail: Option<u8>,
+    /// Let server 1 transfer its leadership to this server
+    #[arg(long, value_name = "SERVER")]
+    transfer_to: Option<u8>,
+    /// Let a new server replace this one (Raft only)
+    #[arg(long, value_name = "SERVER")]
+    replace: Option<u8>,
+    /// This follower is down until stabilisation; 0 means none
+    #[arg(long, value_name = "SERVER")]
+    absent: Option<u8>,
+}
+
+/// The flags of a scenario. They are parsed by hand, because a scenario also reads flags of the
+/// log's own model, whose defaults do not apply to it.
+#[derive(Clone, Debug, Default)]
+pub struct ScenarioFlags(pub(super) Option<(Name, Scenario)>);
+
+/// Stands in for [`ScenarioFlags`] in the models that have no scenarios.
+#[derive(Args, Clone, Debug, Default)]
+#[command(about = None, long_about = None)]
+pub struct NoScenarios {}
+
+fn is_given(matches: &ArgMatches, id: &str) -> bool {
+    matches.ids().any(|it| it == id) && matches.value_source(id) == Some(ValueSource::CommandLine)
+}
+
+fn refusal(id: &str, why: &str) -> Error {
+    let flag = id.replace('_', "-");
+    Error::raw(ErrorKind::ArgumentConflict, format!("--{flag} {why}\n"))
+}
+
+impl Given {
+    fn resize(self, scenario: &mut Scenario) {
+        if let Some(mut scripts) = self.clients {
+            if scripts == ["none"] {
+                scripts.clear();
+            }
+            let reads = scripts.concat().matches('r').count();
+            scenario.reads = u8::try_from(reads.max(1)).unwrap_or(u8::MAX);
+            scenario.scripts = scripts;
+        }
+        if let Some(owners) = self.owners {
+            scenario.owners = owners;
+        }
+        if let Some(compacting) = self.compacting {
+            scenario.compacting = compacting;
+            scenario.compacting.retain(|it| *it != 0);
+        }
+        scenario.live = self.live;
+        scenario.reads = self.reads.unwrap_or(scenario.reads);
+        scenario.copies = self.copies.unwrap_or(scenario.copies);
+        scenario.tail = self.tail.unwrap_or(scenario.tail);
+        scenario.transfer_to = self.transfer_to.or(scenario.transfer_to);
+        scenario.replace = self.replace.or(scenario.replace);
+        scenario.absent = self.absent.or(scenario.absent).filter(|it| *it != 0);
+    }
+}
+
+/// Applies the flags that a scenario shares with the log's own model.
+fn apply_shared(matches: &ArgMatches, scenario: &mut Scenario) -> Result<(), Error> {
+    if let Some((id, advice)) = REFUSED.iter().find(|(id, _)| is_given(matches, id)) {
+        return Err(refusal(
+            id,
+            &format!("does not apply to a scenario: {advice}"),
+        ));
+    }
+    let number = |id: &str| *matches.get_one::<u8>(id).expect("the flag has a default");
+    scenario.servers = number("servers");
+    scenario.early_heartbeats = matches.get_flag("early_timers");
+    scenario.single_entries |= is_given(matches, "single_entries");
+    scenario.settings = LogSettings::from_arg_matches(matches)?;
+    scenario.settings.deployed = true;
+    if let Some(id) = ["terms", "ballots"].iter().find(|id| is_given(matches, id)) {
+        if is_given(matches, "owners") {
+            return Err(refusal(
+                id,
+                "cannot be used with --owners, which has a server for each",
+            ));
+        }
+        let in_turn = (1..=scenario.servers)
+            .filter(|it| scenario.absent != Some(*it))
+            .cycle();
+        scenario.owners = in_turn.take(number(id).into()).collect();
+    }
+    Ok(())
+}
+
+impl FromArgMatches for ScenarioFlags {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, Error> {
+        let given = Given::from_arg_matches(matches)?;
+        let Some(name) = given.scenario else {
+            let own = Given::augment_args(Command::new(""));
+            let mut ids = own.get_arguments().map(|it| it.get_id().as_str());
+            return match ids.find(|id| is_given(matches, id)) {
+                Some(id) => Err(refusal(id, "needs --scenario")),
+                None => Ok(Self(None)),
+            };
+        };
+        let mut scenario = Scenario::named(name);
+        given.resize(&mut scenario);
+        apply_shared(matches, &mut scenario)?;
+        Ok(Self(Some((name, scenario))))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+impl Args for ScenarioFlags {
+    fn augment_args(command: Command) -> Command {
+        Given::augment_args(command).next_help_heading(None)
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl Model {
+    /// The scenario that `--scenario` has chosen, at the size that the flags give it.
+    pub fn scenario(&self) -> Option<&(Name, Scenario)> {
+        match self {
+            Self::Raft(flags) => flags.scenario.0.as_ref(),
+            Self::MultiPaxos(flags) => flags.scenario.0.as_ref(),
+            Self::TwoPhaseCommit(_) | Self::Paxos(_) => None,
+        }
+    }
+
+    /// The restrictions of the scenario, if there is one, as lines for its report.
+    pub fn assumptions(&self) -> Vec<String> {
+        match (self, self.scenario()) {
+            (_, None) => Vec::new(),
+            (Self::Raft(_), Some((_, scenario))) => assumptions(scenario, "term"),
+            (_, Some((_, scenario))) => assumptions(scenario, "ballot"),
+        }
+    }
+
+    pub(super) fn check_service<L: Log<Machine = Register>>(
+        &self,
+        scenario: &Scenario,
+        mutants: Vec<Mutant<L, L::Rules>>,
+    ) -> Result<Box<dyn AnyModel>, UsageError>
+    where
+        Code<L, L::Rules>: Default,
+    {
+        let workload = Workload::new((1..=u8::MAX).collect(), vec![()]);
+        match service::check(scenario, &workload, &self.code(mutants, Vec::new())?) {
+            Ok(check) => Ok(Box::new(check)),
+            Err(error) => Err(UsageError(error.to_string())),
+        }
+    }
+
+    pub(super) fn refuse_scenario(&self) -> Result<(), UsageError> {
+        match self.scenario() {
+            Some(_) => Err(UsageError(
+                "only `check` and `explore` run a scenario".to_owned(),
+            )),
+            None => Ok(()),
+        }
+    }
+}
+
+/// The bounds apart from the number of servers, such as "reads: wr, leaders 1 2".
+pub fn bounds(name: Name, scenario: &Scenario) -> String {
+    let plural = |count: usize| if count == 1 { "" } else { "s" };
+    let Scenario {
+        scripts, owners, ..
+    } = scenario;
+    let mut parts = Vec::new();
+    if !scripts.is_empty() {
+        parts.push(scripts.join("|"));
+    }
+    parts.push(format!(
+        "leader{} {}",
+        plural(owners.len()),
+        owners.iter().join(" ")
+    ));
+    if usize::from(scenario.reads) != scripts.concat().matches('r').count().max(1) {
+        parts.push(counted(scenario.reads, "read") + " each");
+    }
+    if scenario.copies > 1 {
+        parts.push(format!("{} copies", scenario.copies));
+    }
+    match scenario.compacting.as_slice() {
+        [] => {}
+        [server] => parts.push(format!("{server} compacts")),
+        servers => parts.push(format!("{} compact", servers.iter().join(" "))),
+    }
+    if scenario.tail > 0 {
+        parts.push(format!("tail of {}", scenario.tail));
+    }
+    if let Some(target) = scenario.transfer_to {
+        parts.push(format!("target {target}"));
+    }
+    if let Some(replaced) = scenario.replace {
+        parts.push(format!(
+            "{} replaces {replaced}",
+            u16::from(scenario.servers) + 1
+        ));
+    }
+    if let Some(absent) = scenario.absent {
+        parts.push(format!("{absent} absent"));
+    }
+    if scenario.single_entries {
+        parts.push("unbatched".to_owned());
+    }
+    if scenario.early_heartbeats {
+        parts.push(format!(
+            "heartbeats of {} ms",
+            scenario.settings.heartbeat_milliseconds
+        ));
+    }
+    format!(
+        "{}: {}",
+        format!("{name:?}").to_lowercase(),
+        parts.join(", ")
+    )
+}
+
+/// The restrictions that the checker cannot see, because the actors enforce them. `term` is the
+/// log's word for its rounds.
+fn assumptions(scenario: &Scenario, term: &str) -> Vec<String> {
+    let mut lines = vec![
+        "the search continues a run that has elected server 1, opened one session for each \
+         client, which is the limit, and compacted the logs"
+            .to_owned(),
+    ];
+    lines.push(match &scenario.owners[1..] {
+        [] => format!("until stabilisation, no timeout begins a {term}"),
+        later => format!(
+            "until stabilisation, only server {} may time out for a new {term}",
+            later.iter().join(", then server ")
+        ),
+    });
+    lines.push(format!(
+        "timed retries aside, a leader accepts at most {}, and its log has at most {} of each \
+         command and 1 of each request for a session",
+        counted(scenario.reads, "read"),
+        scenario.copies,
+    ));
+    if !scenario.compacting.is_empty() {
+        lines.push(format!(
+            "a server takes a snapshot only of a changed machine, and in the {term} of its last \
+             committed entry"
+        ));
+    }
+    if scenario.transfer_to.is_some() {
+        lines.push(format!("a transfer begins only in the first {term}"));
+    }
+    if scenario.replace.is_some() {
+        lines.push("only server 1 begins the membership change".to_owned());
+    }
+    lines
+}

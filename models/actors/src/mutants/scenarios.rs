@@ -1,0 +1,466 @@
+//! Bugs in reads, sessions, snapshots, transfers and membership changes. Each needs a scenario.
+
+use std::sync::Arc;
+
+use quorate::protocol::{Input, Protocol};
+use quorate::raft::OrMembership;
+use quorate::replicated_log::{
+    Applied, Batch, Chunk, Entry, Proposal, Register, Request, SESSIONS_MAX, Sessions, Snapshot,
+};
+use quorate::{multi_paxos, raft};
+
+use super::wrong_rules::{self as wrong, wrong_rule};
+use super::{Code, Mutant};
+use crate::service::{self, Log, Replicated};
+use crate::sizes::scenarios as sizes;
+
+type Raft = service::Raft<Register>;
+type MultiPaxos = service::MultiPaxos<Register>;
+type Machine = Replicated<Register>;
+type Saved = Option<Arc<Snapshot<Machine>>>;
+
+const LINEARIZABLE: &str = "linearizable";
+const ONCE: &str = "applied at most once";
+const AGREE: &str = "replicas agree";
+const SESSIONS: &str = "no session is lost";
+const QUORUM: &str = "only quorums decide";
+const ADVANCES: &str = "terms and snapshots only advance";
+const PANICS: &str = "no server panics";
+const RESPONDS: &str = "every operation gets its response";
+const CATCHES_UP: &str = "every running member catches up";
+
+/// The parts of a server that the bugs of both logs change.
+trait Parts: Log<Machine = Register> {
+    fn applied(state: &mut Self::State) -> &mut Applied<Machine>;
+    fn taken(state: &mut Self::State) -> &mut Saved;
+    /// The leader's latest round, if exactly one read is pending.
+    fn pending_round(state: &mut Self::State) -> Option<&mut u64>;
+    fn snapshot(disk: &mut Self::Durable) -> &mut Saved;
+    fn term(disk: &mut Self::Durable) -> &mut u64;
+}
+
+macro_rules! parts {
+    ($log:ty, $protocol:ident, $term:ident) => {
+        impl Parts for $log {
+            fn applied(state: &mut Self::State) -> &mut Applied<Machine> {
+                &mut state.applied
+            }
+
+            fn taken(state: &mut Self::State) -> &mut Saved {
+                &mut state.taken
+            }
+
+            fn pending_round(state: &mut Self::State) -> Option<&mut u64> {
+                match &mut state.role {
+                    $protocol::Role::Leader(it) if it.reads.len() == 1 => Some(&mut it.round),
+                    _ => None,
+                }
+            }
+
+            fn snapshot(disk: &mut Self::Durable) -> &mut Saved {
+                &mut disk.snapshot
+            }
+
+            fn term(disk: &mut Self::Durable) -> &mut u64 {
+                &mut disk.$term
+            }
+        }
+    };
+}
+parts!(Raft, raft, term);
+parts!(MultiPaxos, multi_paxos, promised);
+
+/// After etcd#21399, where a retried read reused its id.
+fn reuses_round<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
+    if let (Input::Submit(Request::Read(_)), Some(round)) = (input, L::pending_round(state)) {
+        *round -= 1;
+    }
+}
+
+/// After apache/ratis#915, where a retry was applied again once its cache entry had expired.
+fn reopens_session<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
+    let sessions = &mut L::applied(state).sessions;
+    if let Input::Submit(Request::Propose(proposals)) = input
+        && let [Proposal::Command { origin, .. }] = proposals[..]
+        && let Some(origin) = origin
+        && sessions.iter().all(|(id, _)| id != origin.session)
+    {
+        sessions.open(origin.session, origin.client, SESSIONS_MAX);
+    }
+}
+
+fn ignores_applied_retries<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
+    let mut sessions = L::applied(state).sessions.iter();
+    if let Input::Submit(Request::Propose(proposals)) = input
+        && let [Proposal::Command { origin, .. }] = proposals[..]
+        && let Some(origin) = origin
+        && sessions.any(|(id, it)| id == origin.session && it.sequence == origin.sequence)
+    {
+        proposals.clear();
+    }
+}
+
+fn restores_no_sessions<L: Parts>(_: &mut L::State, input: &mut Input<L>) {
+    if let Input::Start(disk) = input
+        && let Some(snapshot) = L::snapshot(disk)
+    {
+        Arc::make_mut(snapshot).chunks[0] = Chunk::Sessions(Sessions::default());
+    }
+}
+
+fn evicts_early<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
+    if let Input::Submit(Request::Propose(proposals)) = input
+        && let [Proposal::OpenSession { .. }] = proposals[..]
+    {
+        L::applied(state).sessions = Sessions::default();
+    }
+}
+
+fn lowers_term<L: Parts>(_: &mut L::State, input: &mut Input<L>) {
+    if let Input::Start(disk) = input
+        && let Some(snapshot) = L::snapshot(disk)
+    {
+        *L::term(disk) = snapshot.last.term;
+    }
+}
+
+fn omits_first_chunk<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
+    if let (Input::Submit(Request::Compact), Some(taken)) = (input, L::taken(state)) {
+        Arc::make_mut(taken).chunks.remove(0);
+    }
+}
+
+/// The mutants that tamper with either log in the same way.
+fn shared<L: Parts>() -> Vec<Mutant<L, L::Rules>>
+where
+    Code<L, L::Rules>: Default,
+{
+    vec![
+        Code::tampering(reuses_round::<L>)
+            .named(
+                "reuses-a-read-round",
+                LINEARIZABLE,
+                "a read joins the round of a pending read, so late responses confirm it",
+            )
+            .at(sizes::TWO_READS),
+        Code::tampering(ignores_applied_retries::<L>)
+            .named(
+                "ignores-applied-retries",
+                RESPONDS,
+                "a leader drops the retry of an applied command, and sends no cached reply",
+            )
+            .at(sizes::LIVE_READS),
+        Code::tampering(reopens_session::<L>)
+            .named(
+                "reopens-evicted-sessions",
+                ONCE,
+                "a command revives its evicted session, without the cached reply",
+            )
+            .at(sizes::EVICTED_RETRY),
+        Code::tampering(evicts_early::<L>)
+            .named(
+                "evicts-early",
+                SESSIONS,
+                "a leader evicts sessions when a client asks for one, before that commits",
+            )
+            .at(sizes::EVICTION),
+        Code::tampering(restores_no_sessions::<L>)
+            .named(
+                "restores-no-sessions",
+                SESSIONS,
+                "a restart loses the snapshot's sessions",
+            )
+            .at(sizes::RETRIES),
+        Code::tampering(lowers_term::<L>)
+            .named(
+                "snapshot-lowers-term",
+                ADVANCES,
+                "loading a snapshot sets the term or ballot to that of the snapshot",
+            )
+            .at(sizes::SNAPSHOTS),
+        Code::tampering(omits_first_chunk::<L>)
+            .named(
+                "omits-a-chunk",
+                PANICS,
+                "a server saves its snapshot without the first chunk",
+            )
+            .at(sizes::TWO_SNAPSHOTS),
+    ]
+}
+
+/// The mutants whose wrong rule is the same in both logs. A function could not convert a rule to
+/// either log's trait object.
+macro_rules! shared_rules {
+    ($code:ty) => {
+        [
+            <$code>::with_rules(&wrong::ReadsWithoutQuorum)
+                .named(
+                    "reads-without-quorum",
+                    LINEARIZABLE,
+                    "a leader serves reads without confirming that it leads",
+                )
+                .at(sizes::READS),
+            <$code>::with_rules(&AnswersOneRoundLate)
+                .named(
+                    "answers-one-round-late",
+                    RESPONDS,
+                    "a leader answers a read only after another read, which retries would hide",
+                )
+                .at(sizes::LIVE_READS),
+            <$code>::with_rules(&wrong::AppliesAgain)
+                .named("applies-again", ONCE, "a retried command is applied again")
+                .at(sizes::RETRIES),
+            <$code>::with_rules(&DetectsOnlyTheLast)
+                .named(
+                    "applies-older-commands",
+                    ONCE,
+                    "a session detects only a retry of its last command",
+                )
+                .at(sizes::LATE_RETRIES),
+            <$code>::with_rules(&wrong::InstallsOldSnapshots)
+                .named(
+                    "installs-old-snapshots",
+                    ADVANCES,
+                    "a follower installs an outdated snapshot",
+                )
+                .at(sizes::SNAPSHOTS),
+            <$code>::with_rules(&wrong::MixesSnapshotChunks)
+                .named(
+                    "mixes-snapshot-chunks",
+                    AGREE,
+                    "a follower mixes the chunks of two snapshots",
+                )
+                .at(sizes::SNAPSHOTS),
+            <$code>::with_rules(&wrong::NeverAbortsTransfers)
+                .named(
+                    "never-aborts-transfers",
+                    RESPONDS,
+                    "a leader waits forever for the target of a transfer",
+                )
+                .at(sizes::LIVE_TRANSFER),
+        ]
+    };
+}
+
+wrong_rule!(AnswersOneRoundLate for raft, multi_paxos:
+    fn is_confirmed(&self, round: u64, confirmed: u64) -> bool {
+        confirmed > round
+    }
+);
+
+wrong_rule!(DetectsOnlyTheLast for raft, multi_paxos:
+    fn is_repeated(&self, applied: u64, sequence: u64) -> bool {
+        sequence == applied
+    }
+);
+
+/// After openraft#1828.
+const IDLES: &str =
+    "an idle leader with a fully compacted log sends a lagging follower no snapshot";
+
+fn raft_idles(server: &mut <Raft as Protocol>::State, input: &mut Input<Raft>) {
+    if let Input::Receive { message, .. } = input
+        && let raft::Message::NotAppended { .. } = message
+        && server.log.before() == server.log.last()
+    {
+        // Every server ignores this message.
+        *message = raft::Message::StaleTerm { term: 0 };
+    }
+}
+
+/// After openraft#1808.
+fn keeps_old_membership(server: &mut <Raft as Protocol>::State, input: &mut Input<Raft>) {
+    if let Input::Receive { message, .. } = input
+        && let raft::Message::InstallSnapshot { chunk, .. } = message
+        && let Chunk::Machine(OrMembership::Membership(new)) = chunk
+    {
+        *new = server.members(new.voters).latest;
+    }
+}
+
+fn overwrites_for_a_retry(server: &mut <Raft as Protocol>::State, input: &mut Input<Raft>) {
+    let last = server.log.last();
+    if let (Input::Submit(Request::Propose(_)), raft::Role::Leader(_)) = (input, &server.role)
+        && last.index > server.commit
+    {
+        server.log.truncate(last.index - 1);
+        server.log.append(Batch::new(last.term, vec![Entry::NoOp]));
+    }
+}
+
+fn replicates_no_origins(_: &mut <Raft as Protocol>::State, input: &mut Input<Raft>) {
+    if let Input::Receive { message, .. } = input
+        && let raft::Message::AppendEntries { entries, .. } = message
+    {
+        let mut stripped = Vec::new();
+        for batch in entries.batches() {
+            let mut own = batch.to_vec();
+            for entry in &mut own {
+                if let Entry::Command { origin, .. } = entry {
+                    *origin = None;
+                }
+            }
+            stripped.push(Batch::new(batch.term(), own));
+        }
+        *entries = stripped.into_iter().collect();
+    }
+}
+
+pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
+    type Own = Code<Raft, dyn raft::Rules>;
+    let mut all = Vec::from(shared_rules!(Own));
+    all.extend(shared::<Raft>());
+    all.extend([
+        Own::with_rules(&wrong::ReadsBeforeOwnEntry)
+            .named(
+                "reads-before-own-entry",
+                LINEARIZABLE,
+                "a new leader serves reads before its first commit",
+            )
+            .at(sizes::READS),
+        Own::tampering(overwrites_for_a_retry)
+            .named(
+                "overwrites-for-a-retry",
+                "Leader Append-Only",
+                "a leader replaces the first copy of a retried command by a no-op",
+            )
+            .at(sizes::RETRIES),
+        Own::tampering(raft_idles)
+            .named("idles-after-compaction", CATCHES_UP, IDLES)
+            .at(sizes::LIVE_SNAPSHOTS),
+        Own::tampering(replicates_no_origins)
+            .named(
+                "replicates-no-origins",
+                "Log Matching",
+                "a follower stores commands without their sessions",
+            )
+            .at(sizes::RETRIES),
+        Own::with_rules(&wrong::AnyLogWillDo)
+            .named(
+                "any-log-will-do",
+                "State Machine Safety",
+                "a voter skips the comparison of logs",
+            )
+            .at(sizes::SNAPSHOTS),
+        Own::with_rules(&wrong::IgnoresVotedFor)
+            .named(
+                "ignores-voted-for",
+                "Election Safety",
+                "a server votes for both the target of a transfer and its rival",
+            )
+            .at(sizes::TRANSFER),
+        Own::with_rules(&wrong::TransferSkipsLogCheck)
+            .named(
+                "transfer-skips-log-check",
+                "Leader Completeness",
+                "votes in a leadership transfer skip the comparison of logs",
+            )
+            .at(sizes::ABORTED_TRANSFER),
+        Own::with_rules(&wrong::OldMajorityCommits)
+            .named(
+                "old-majority-commits",
+                QUORUM,
+                "the old voters alone commit a joint membership",
+            )
+            .at(sizes::MEMBERSHIP),
+        Own::with_rules(&wrong::StaysJoint)
+            .named(
+                "stays-joint",
+                CATCHES_UP,
+                "a new leader does not leave the joint membership",
+            )
+            .at(sizes::LIVE_MEMBERSHIP),
+        Own::tampering(keeps_old_membership)
+            .named(
+                "keeps-old-membership",
+                AGREE,
+                "a server's membership survives the installation of a snapshot",
+            )
+            .at(sizes::MEMBERSHIP),
+    ]);
+    all
+}
+
+fn multi_paxos_idles(server: &mut <MultiPaxos as Protocol>::State, input: &mut Input<MultiPaxos>) {
+    if let Input::Receive { message, .. } = input
+        && let multi_paxos::Message::Missing { .. } = message
+        && server.log.before() == server.log.last()
+    {
+        // Every server ignores this message.
+        *message = multi_paxos::Message::Rejected { ballot: 0 };
+    }
+}
+
+fn recovers_no_ops(_: &mut <MultiPaxos as Protocol>::State, input: &mut Input<MultiPaxos>) {
+    if let Input::Receive { message, .. } = input
+        && let multi_paxos::Message::Promise { votes, .. } = message
+        && let Some(ballot) = votes.last_term()
+    {
+        *votes = Batch::new(ballot, vec![Entry::NoOp; votes.len()]).into();
+    }
+}
+
+/// The target counts the leader's repeated `TimeoutNow` as that leader's promise.
+fn transfer_is_a_promise(
+    server: &mut <MultiPaxos as Protocol>::State,
+    input: &mut Input<MultiPaxos>,
+) {
+    if let Input::Receive { message, .. } = input
+        && let multi_paxos::Message::TimeoutNow { .. } = message
+        && let multi_paxos::Role::Candidate(_) = server.role
+    {
+        *message = multi_paxos::Message::Promise {
+            ballot: server.promised,
+            after: server.commit,
+            votes: Default::default(),
+            last: server.commit,
+        };
+    }
+}
+
+pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
+    type Own = Code<MultiPaxos, dyn multi_paxos::Rules>;
+    let mut all = Vec::from(shared_rules!(Own));
+    all.extend(shared::<MultiPaxos>());
+    all.extend([
+        Own::with_rules(&wrong::ReadsBeforeRecovery)
+            .named(
+                "reads-before-recovery",
+                LINEARIZABLE,
+                "a new leader serves reads before it has applied the recovered slots",
+            )
+            .at(sizes::READS),
+        Own::tampering(multi_paxos_idles)
+            .named("idles-after-compaction", CATCHES_UP, IDLES)
+            .at(sizes::LIVE_SNAPSHOTS),
+        Own::with_rules(&wrong::CompactsTheWholeLog)
+            .named(
+                "compacts-the-whole-log",
+                PANICS,
+                "a server also discards the votes that its snapshot does not cover",
+            )
+            .at(sizes::SNAPSHOTS),
+        Own::with_rules(&wrong::AcceptsBelowPromise)
+            .named(
+                "accepts-below-promise",
+                "one value in each slot",
+                "an acceptor accepts in a lower ballot than it has promised",
+            )
+            .at(sizes::READS),
+        Own::tampering(transfer_is_a_promise)
+            .named(
+                "transfer-is-a-promise",
+                QUORUM,
+                "the target of a transfer counts TimeoutNow as the leader's promise",
+            )
+            .at(sizes::ABORTED_TRANSFER),
+        Own::tampering(recovers_no_ops)
+            .named(
+                "recovers-no-ops",
+                "only proposed values",
+                "the winner of a race for leadership fills the reported slots with no-ops",
+            )
+            .at(sizes::TRANSFER),
+    ]);
+    all
+}

@@ -1,0 +1,105 @@
+//! The wrong rules that both `cargo actors` and `cargo models` plant.
+//!
+//! This module is public for `quorate-models`, and may change in any release.
+
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::raft::{Configuration, Index, Members, Membership, Position, Purpose, Stage, Term};
+use quorate::{multi_paxos, raft};
+
+/// Defines a type that implements the `Rules` of the given protocols with one wrong method.
+macro_rules! wrong_rule {
+    ($name:ident for $($protocol:ident),+: $rule:item) => {
+        #[derive(Clone, Copy, Debug)]
+        pub struct $name;
+        $(impl $protocol::Rules for $name { $rule })+
+    };
+}
+pub(super) use wrong_rule;
+
+wrong_rule!(ReadsWithoutQuorum for raft, multi_paxos:
+    fn is_confirmed(&self, _: u64, _: u64) -> bool {
+        true
+    }
+);
+
+wrong_rule!(ReadsBeforeOwnEntry for raft:
+    fn read_index(&self, commit: Index, _: Index) -> Index {
+        commit
+    }
+);
+
+wrong_rule!(ReadsBeforeRecovery for multi_paxos:
+    fn read_slot(&self, commit: Index, _: Index) -> Index {
+        commit
+    }
+);
+
+wrong_rule!(AppliesAgain for raft, multi_paxos:
+    fn is_repeated(&self, _: u64, _: u64) -> bool {
+        false
+    }
+);
+
+wrong_rule!(InstallsOldSnapshots for raft, multi_paxos:
+    fn is_old_snapshot(&self, _: Index, _: Index) -> bool {
+        false
+    }
+);
+
+wrong_rule!(MixesSnapshotChunks for raft, multi_paxos:
+    fn continues_snapshot(&self, _: Position, _: Position) -> bool {
+        true
+    }
+);
+
+wrong_rule!(CompactsTheWholeLog for multi_paxos:
+    fn discards_through(&self, _: Index, last: Index) -> Index {
+        last
+    }
+);
+
+wrong_rule!(NeverAbortsTransfers for raft, multi_paxos:
+    fn gives_up_transfer(&self, _: u16, _: u16) -> bool {
+        false
+    }
+);
+
+wrong_rule!(TransferSkipsLogCheck for raft:
+    fn compares_logs_in_transfer(&self) -> bool {
+        false
+    }
+);
+
+wrong_rule!(IgnoresVotedFor for raft:
+    fn may_vote(&self, current: Term, asked: Term, _: Option<ProcessId>, _: ProcessId) -> bool {
+        asked == current
+    }
+);
+
+wrong_rule!(AnyLogWillDo for raft:
+    fn is_up_to_date(&self, _: Position, _: Position) -> bool {
+        true
+    }
+);
+
+wrong_rule!(AcceptsBelowPromise for multi_paxos:
+    fn accepts(&self, _: Term, _: Term) -> bool {
+        true
+    }
+);
+
+wrong_rule!(OldMajorityCommits for raft:
+    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
+        let voters = membership.voters;
+        match purpose {
+            Purpose::Commitment => Configuration { voters }.is_quorum(servers),
+            _ => raft::Published.has_quorum(membership, purpose, servers),
+        }
+    }
+);
+
+wrong_rule!(StaysJoint for raft:
+    fn continues_change(&self, members: &Members, is_new_leader: bool) -> bool {
+        members.is_committed && !(is_new_leader && members.latest.stage == Stage::Joint)
+    }
+);

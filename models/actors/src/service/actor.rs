@@ -1,0 +1,223 @@
+//! Joins servers and clients into one type, because an `ActorModel` has only one type of actor.
+
+use std::borrow::Cow;
+use std::fmt::{self, Debug};
+
+use derive_where::derive_where;
+use quorate::protocol::ProcessId;
+use stateright::actor::{Actor, Id, Out};
+
+use super::client::{Client, Progress};
+use super::logs::Log;
+use super::machine::{Output, Request};
+use super::server::Server;
+use super::view::View;
+
+/// An actor of the service. The servers have the first ids.
+#[derive_where(Clone, Debug)]
+#[non_exhaustive]
+pub enum Participant<L: Log> {
+    /// A server, which runs the nodes' code.
+    Server(Server<L>),
+    /// A client, which follows a script.
+    Client(Client<L>),
+}
+
+/// An actor's state.
+#[derive_where(Clone, Eq, Hash, PartialEq)]
+#[non_exhaustive]
+pub enum State<L: Log> {
+    /// A server's id and its protocol state.
+    Server(ProcessId, L::State),
+    /// A client's place in its script.
+    Client(Progress),
+    /// The server is down until stabilisation.
+    Absent,
+    /// The server's code has panicked, with this message.
+    Panicked(String),
+}
+
+/// What survives an actor's crash.
+#[derive_where(Clone, Eq, Hash, PartialEq)]
+pub enum Storage<L: Log> {
+    Server(L::Durable),
+    Client(Progress),
+}
+
+/// A message of the service.
+#[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
+#[non_exhaustive]
+pub enum Message<L: Log> {
+    /// A message between servers.
+    Peer(L::Message),
+    /// A request of a client or the operator. The scenario limits how often a leader accepts it.
+    Request(Request<L::Machine>),
+    /// A client's request that is repeated after stabilisation, when those limits do not apply.
+    Retry(Request<L::Machine>),
+    /// A server's response to a client.
+    Response(Output<L::Machine>),
+    /// A server's report of an election or a commit. Only the history reads it.
+    Report(L::Output),
+}
+
+/// An actor's timers.
+#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
+#[non_exhaustive]
+pub enum Timer {
+    /// A server starts an election.
+    Election,
+    /// A leader sends heartbeats.
+    Heartbeat,
+    /// A follower has not heard from its leader for the minimum election timeout.
+    Silence,
+    /// The same in the scenario's last term, where no election can follow before stabilisation.
+    LateSilence,
+    /// An absent server restarts.
+    Return,
+    /// A client begins its next operation.
+    Begin,
+    /// A client repeats its request while there is no stable leader.
+    Retry,
+    /// A client repeats its request to a stable leader, and then only waits.
+    LastRetry,
+}
+
+impl<L: Log> State<L> {
+    pub(super) fn protocol(&self) -> Option<&L::State> {
+        match self {
+            Self::Server(_, state) => Some(state),
+            Self::Client(_) | Self::Absent | Self::Panicked(_) => None,
+        }
+    }
+
+    pub(super) fn server(&self) -> Option<View<'_, L::Machine>> {
+        match self {
+            Self::Server(id, state) => Some(L::view(*id, state)),
+            Self::Client(_) | Self::Absent | Self::Panicked(_) => None,
+        }
+    }
+
+    /// Whether this is a client with operations left.
+    pub(super) fn is_unfinished(&self) -> bool {
+        matches!(self, Self::Client(progress) if !progress.is_finished())
+    }
+
+    /// Lets the search discard obsolete messages. The checker verifies this hint.
+    pub(super) fn ignores_forever(&self, message: &Message<L>) -> bool {
+        match (self, message) {
+            (Self::Server(_, state), Message::Peer(message)) => L::is_spent(state, message),
+            (Self::Client(progress), _) => progress.is_finished(),
+            _ => false,
+        }
+    }
+}
+
+impl<L: Log> Actor for Participant<L> {
+    type Msg = Message<L>;
+    type State = State<L>;
+    type Storage = Storage<L>;
+    type Timer = Timer;
+    type Random = ();
+
+    fn on_start(&self, _: Id, storage: &Option<Storage<L>>, out: &mut Out<Self>) -> State<L> {
+        match (self, storage) {
+            (Self::Server(server), Some(Storage::Server(disk))) => server.restart(disk, out),
+            (Self::Server(server), _) => server.start(out),
+            (Self::Client(client), Some(Storage::Client(saved))) => client.enter(*saved, out),
+            (Self::Client(client), _) => client.start(out),
+        }
+    }
+
+    fn on_msg(
+        &self,
+        _: Id,
+        state: &mut Cow<State<L>>,
+        src: Id,
+        message: Message<L>,
+        out: &mut Out<Self>,
+    ) {
+        let next = match (self, state.as_ref(), message) {
+            (Self::Server(server), State::Server(_, own), message) => {
+                server.on_message(own, src, message, out)
+            }
+            (Self::Client(client), State::Client(own), Message::Response(response)) => {
+                client.on_response(*own, &response, out)
+            }
+            _ => None,
+        };
+        if let Some(next) = next {
+            *state = Cow::Owned(next);
+        }
+    }
+
+    fn on_timeout(&self, _: Id, state: &mut Cow<State<L>>, timer: &Timer, out: &mut Out<Self>) {
+        let next = match (self, state.as_ref()) {
+            (Self::Server(server), State::Server(_, own)) => server.on_timeout(own, *timer, out),
+            (Self::Server(server), State::Absent) => Some(server.on_return(out)),
+            (Self::Client(client), State::Client(own)) => client.on_timeout(*own, *timer, out),
+            _ => None,
+        };
+        if let Some(next) = next {
+            *state = Cow::Owned(next);
+        }
+    }
+
+    fn name(&self) -> String {
+        match self {
+            Self::Server(server) => server.name(),
+            Self::Client(client) => client.name(),
+        }
+    }
+}
+
+impl<L: Log> Debug for State<L> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Server(id, state) => {
+                let server = L::view(*id, state);
+                write!(f, "{state:?}, {:?}, sessions", server.audited().machine)?;
+                for (id, session) in server.applied.sessions.iter() {
+                    write!(f, " {id}#{}", session.sequence)?;
+                }
+                Ok(())
+            }
+            Self::Client(progress) => progress.fmt(f),
+            Self::Absent => f.write_str("absent"),
+            Self::Panicked(message) => write!(f, "panicked: {message}"),
+        }
+    }
+}
+
+impl<L: Log> Debug for Storage<L> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Server(disk) => disk.fmt(f),
+            Self::Client(_) => f.write_str("its progress"),
+        }
+    }
+}
+
+impl<L: Log> Debug for Message<L> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Peer(message) => message.fmt(f),
+            Self::Request(Request::Transfer(Some(to))) => {
+                write!(f, "Transfer(to server {})", to.index() + 1)
+            }
+            Self::Request(request) => request.fmt(f),
+            Self::Retry(request) => write!(f, "Retry({request:?})"),
+            Self::Response(Output::Replied { origin, reply }) => {
+                write!(
+                    f,
+                    "Replied({reply:?} to {}#{})",
+                    origin.session, origin.sequence
+                )
+            }
+            Self::Response(Output::Ended { origin }) => {
+                write!(f, "Ended({}#{})", origin.session, origin.sequence)
+            }
+            Self::Response(response) => response.fmt(f),
+            Self::Report(output) => output.fmt(f),
+        }
+    }
+}

@@ -1,0 +1,203 @@
+//! The history has the clients' requests and responses, and what the servers report about the log.
+
+use std::collections::BTreeMap;
+use std::fmt::{self, Debug};
+
+use derive_where::derive_where;
+use itertools::Itertools;
+use quorate::raft::OrMembership;
+use quorate::replicated_log::{Proposal, Ticket};
+use stateright::actor::Envelope;
+use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
+
+use super::actor::Message;
+use super::client::{addressee, owner};
+use super::logs::Log;
+use super::machine::{Machine, Operation, Output, Reply, Request, Specification};
+
+/// Stateright's history variable. A crash does not erase it.
+#[derive_where(Clone, Hash, PartialEq)]
+pub struct History<L: Log> {
+    /// Each operation is a thread of its own, named by its ticket. An operation with an unknown
+    /// outcome can thus stay pending while its client continues.
+    tester: LinearizabilityTester<Ticket, Specification<L::Machine>>,
+    /// The tester does not reveal its contents, so properties and reports read this record.
+    pub(super) calls: BTreeMap<Ticket, Call<L::Machine>>,
+    pub(super) log: L::History,
+}
+
+/// A client's request, and its outcome so far.
+#[derive_where(Clone, Hash, PartialEq)]
+pub struct Call<M: Machine> {
+    /// `None` if the request opens a session.
+    pub operation: Option<Operation<M>>,
+    /// The operations that had returned when this operation began.
+    pub after: Vec<Ticket>,
+    pub outcome: Outcome<M>,
+}
+
+#[derive_where(Clone, Hash, PartialEq)]
+pub enum Outcome<M: Machine> {
+    Pending,
+    Opened,
+    Returned(Reply<M>),
+    /// The history was linearizable until the client received this reply.
+    Impossible(Reply<M>),
+    /// The session has ended, and the command may or may not have been applied.
+    Unknown,
+}
+
+impl<L: Log> History<L> {
+    pub(super) fn new() -> Self {
+        Self {
+            tester: LinearizabilityTester::default(),
+            calls: BTreeMap::new(),
+            log: L::first_history(),
+        }
+    }
+
+    /// Whether one copy of the machine could have given all replies, if each operation took effect
+    /// at some moment between its request and its response (Herlihy and Wing, 1990).
+    pub fn is_linearizable(&self) -> bool {
+        self.tester.is_consistent()
+    }
+
+    pub(super) fn record_sent(_: &(), history: &Self, sent: Envelope<&Message<L>>) -> Option<Self> {
+        match sent.msg {
+            Message::Request(request) => history.with_request(request),
+            Message::Report(output) => Some(Self {
+                log: L::record(&history.log, sent.src, output)?,
+                ..history.clone()
+            }),
+            _ => None,
+        }
+    }
+
+    /// Stateright calls this only if the receiver reacts, so a client has accepted the response.
+    pub(super) fn record_received(
+        _: &(),
+        history: &Self,
+        received: Envelope<&Message<L>>,
+    ) -> Option<Self> {
+        match received.msg {
+            Message::Response(response) => history.with_response(response),
+            _ => None,
+        }
+    }
+
+    fn with_request(&self, request: &Request<L::Machine>) -> Option<Self> {
+        let (ticket, operation) = contents(request)?;
+        // The client sends its request to every server.
+        if self.calls.contains_key(&ticket) {
+            return None;
+        }
+        let mut next = self.clone();
+        let mut after = Vec::new();
+        if let Some(operation) = &operation {
+            let invoked = next.tester.on_invoke(ticket, operation.clone());
+            invoked.expect("the ticket is new");
+            for (earlier, call) in &self.calls {
+                if let Outcome::Returned(_) | Outcome::Impossible(_) = call.outcome {
+                    after.push(*earlier);
+                }
+            }
+        }
+        let call = Call {
+            operation,
+            after,
+            outcome: Outcome::Pending,
+        };
+        next.calls.insert(ticket, call);
+        Some(next)
+    }
+
+    fn with_response(&self, response: &Output<L::Machine>) -> Option<Self> {
+        let client = addressee(response)?;
+        let ticket = *self.calls.keys().rfind(|it| owner(**it) == client)?;
+        let mut next = self.clone();
+        let outcome = match response {
+            Output::Replied { reply, .. } | Output::Answered { reply, .. } => {
+                // An error makes the tester inconsistent, which the invariant reports.
+                let _ = next.tester.on_return(ticket, reply.clone());
+                if !next.is_linearizable() && self.is_linearizable() {
+                    Outcome::Impossible(reply.clone())
+                } else {
+                    Outcome::Returned(reply.clone())
+                }
+            }
+            Output::Ended { .. } => Outcome::Unknown,
+            _ => Outcome::Opened,
+        };
+        next.calls.get_mut(&ticket)?.outcome = outcome;
+        Some(next)
+    }
+
+    /// The lines that end a counterexample.
+    pub(super) fn describe(&self) -> Vec<String> {
+        if self.calls.is_empty() {
+            return vec!["No client has sent a request.".to_owned()];
+        }
+        let mut lines = vec!["The clients' history:".to_owned()];
+        for (ticket, call) in &self.calls {
+            let mut line = format!("  client {}, request {ticket}", owner(*ticket));
+            if !call.after.is_empty() {
+                line += &format!(" (after {})", call.after.iter().join(", "));
+            }
+            lines.push(format!("{line}: {call:?}"));
+        }
+        for (ticket, call) in &self.calls {
+            if let Outcome::Impossible(reply) = &call.outcome {
+                lines.push(format!(
+                    "The response to request {ticket} is impossible: a single machine returns \
+                     {reply:?} in no order that fits this history."
+                ));
+            }
+        }
+        lines
+    }
+}
+
+/// The ticket and the operation of a client's request.
+fn contents<M: Machine>(request: &Request<M>) -> Option<(Ticket, Option<Operation<M>>)> {
+    match request {
+        Request::Read(reads) => {
+            let (ticket, query) = reads.first()?;
+            Some((*ticket, Some(Operation::Query(query.clone()))))
+        }
+        Request::Propose(proposals) => match proposals.first()?.clone() {
+            Proposal::OpenSession { ticket, .. } => Some((ticket, None)),
+            Proposal::Command {
+                command: OrMembership::Machine(tagged),
+                ..
+            } => Some((tagged.ticket, Some(Operation::Command(tagged.command)))),
+            Proposal::Command { .. } => None,
+        },
+        _ => None,
+    }
+}
+
+impl<M: Machine> Debug for Call<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.operation {
+            Some(Operation::Command(command)) => write!(f, "command {command:?}")?,
+            Some(Operation::Query(query)) => write!(f, "query {query:?}")?,
+            None => write!(f, "a new session")?,
+        }
+        match &self.outcome {
+            Outcome::Pending => write!(f, " is pending"),
+            Outcome::Opened => write!(f, " is open"),
+            Outcome::Returned(reply) => write!(f, " returned {reply:?}"),
+            Outcome::Impossible(reply) => write!(f, " returned the impossible {reply:?}"),
+            Outcome::Unknown => write!(f, " found its session ended"),
+        }
+    }
+}
+
+impl<L: Log> Debug for History<L> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("History")
+            .field("requests", &self.calls)
+            .field("log", &self.log)
+            .finish()
+    }
+}

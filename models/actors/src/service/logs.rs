@@ -1,0 +1,269 @@
+//! Everything in which the service's two logs differ.
+
+use std::collections::BTreeSet;
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::panic::RefUnwindSafe;
+
+use quorate::protocol::{ProcessId, Protocol};
+use quorate::raft::OrMembership;
+use quorate::replicated_log::{self, Index, Position, Term, Timer};
+use quorate::timing::Timeouts;
+use quorate::{multi_paxos, raft};
+use quorate_actors::{multi_paxos as paxos_model, raft as raft_model};
+use quorate_checker::ModelCheck;
+use stateright::actor::Id;
+
+use super::Model;
+use super::actor::State;
+use super::history::History;
+use super::machine::{Entry, Machine, Operation, Output, Replicated, Request};
+use super::prefix::{FIRST_LEADER, FIRST_TERM};
+use super::scenario::Scenario;
+use super::view::{Leader, View};
+
+/// Raft as the log of a service with the machine `M`.
+pub type Raft<M> = raft::Raft<Replicated<M>, &'static dyn raft::Rules>;
+
+/// Multi-Paxos as the log of a service with the machine `M`.
+pub type MultiPaxos<M> = multi_paxos::MultiPaxos<Replicated<M>, &'static dyn multi_paxos::Rules>;
+
+/// [`Raft`] or [`MultiPaxos`]. Other packages cannot implement this trait.
+pub trait Log:
+    Protocol<
+        State: Send + Sync,
+        Durable: Send + Sync,
+        Request = Request<Self::Machine>,
+        Output: Into<Output<Self::Machine>>,
+        Timer = Timer,
+    > + Clone
+    + Send
+    + Sync
+    + 'static
+{
+    /// The service's state machine.
+    type Machine: Machine;
+    /// The protocol's `Rules`, as a trait object.
+    type Rules: ?Sized;
+    /// The past elections and commits, as far as the log's invariants need them.
+    type History: Clone + Debug + Hash + PartialEq + Send + Sync;
+
+    /// Whether the log supports membership changes.
+    const CHANGES_MEMBERS: bool;
+
+    /// One server's protocol, with the nodes' options.
+    fn of_server(id: ProcessId, scenario: &Scenario, rules: &'static Self::Rules) -> Self;
+
+    /// The durations of the timers.
+    fn timeouts(
+        scenario: &Scenario,
+    ) -> impl Timeouts<Self::State, Timer> + Debug + RefUnwindSafe + Send + Sync + 'static;
+
+    /// The term for which the server `id` campaigns if it is in `term`.
+    fn next_term(term: Term, id: ProcessId, servers: u8) -> Term;
+
+    /// The parts of a state that both logs have.
+    fn view(id: ProcessId, state: &Self::State) -> View<'_, Self::Machine>;
+
+    /// Whether a server ignores a message in this state and in all later ones.
+    fn is_spent(state: &Self::State, message: &Self::Message) -> bool;
+
+    /// The history when the search begins.
+    fn first_history() -> Self::History;
+
+    /// The history after a server's output, or `None` if the output does not concern it.
+    fn record(history: &Self::History, server: Id, output: &Self::Output) -> Option<Self::History>;
+
+    /// Adds the invariants of the log's own model.
+    fn add_invariants(check: ModelCheck<Model<Self>>) -> ModelCheck<Model<Self>>;
+}
+
+impl<M: Machine> Log for Raft<M> {
+    type Machine = M;
+    type Rules = dyn raft::Rules;
+    type History = raft_model::History;
+
+    const CHANGES_MEMBERS: bool = true;
+
+    fn of_server(id: ProcessId, scenario: &Scenario, rules: &'static Self::Rules) -> Self {
+        Self::with_rules(scenario.all_servers(), scenario.limits(id), rules)
+            .and_then(|it| it.with_voters(scenario.first_voters()))
+            .expect("the scenario is valid")
+            .deployed(&scenario.settings.timeouts())
+    }
+
+    fn timeouts(
+        scenario: &Scenario,
+    ) -> impl Timeouts<Self::State, Timer> + Debug + RefUnwindSafe + Send + Sync + 'static {
+        scenario.settings
+    }
+
+    fn next_term(term: Term, _: ProcessId, _: u8) -> Term {
+        term + 1
+    }
+
+    fn view(id: ProcessId, state: &Self::State) -> View<'_, M> {
+        let leader = match &state.role {
+            raft::Role::Leader(leader) => Some(Leader {
+                inherited: leader.first - 1,
+                progress: &leader.progress,
+                reads_begun: leader.round,
+                pending_reads: &leader.reads,
+                is_transferring: leader.transfer.is_some(),
+            }),
+            _ => None,
+        };
+        let entries = (state.log.before().index + 1..).zip(state.log.entries());
+        let entries = entries.map(|(index, (term, entry))| (Position { term, index }, entry));
+        View {
+            id,
+            term: state.term,
+            is_pre_candidate: matches!(state.role, raft::Role::PreCandidate { .. }),
+            is_candidate: matches!(state.role, raft::Role::Candidate { .. }),
+            leader,
+            snapshot: state.snapshot.as_deref(),
+            taken: state.taken.as_ref().map(|it| it.last),
+            entries: entries.collect(),
+            last: state.log.last().index,
+            commit: state.commit,
+            applied: &state.applied,
+        }
+    }
+
+    fn is_spent(state: &Self::State, message: &Self::Message) -> bool {
+        raft_model::is_spent(state, message)
+    }
+
+    fn first_history() -> Self::History {
+        let elected = Output::<M>::Leads { term: FIRST_TERM };
+        Self::record(&Default::default(), FIRST_LEADER.index().into(), &elected)
+            .expect("the history records elections")
+    }
+
+    fn record(history: &Self::History, server: Id, output: &Output<M>) -> Option<Self::History> {
+        history.after(server, output)
+    }
+
+    fn add_invariants(check: ModelCheck<Model<Self>>) -> ModelCheck<Model<Self>> {
+        let log = |state: &State<Self>| Some(state.protocol()?.log.clone());
+        let leader = |state: &State<Self>| raft_model::leader(state.protocol()?);
+        check
+            .invariant("Election Safety", |it| {
+                it.each_round(|history| history.log.leaders(), raft_model::election_safety)
+            })
+            .every_change("Leader Append-Only", |before, after| {
+                match (before.protocol(), after.protocol()) {
+                    (Some(before), Some(after)) => raft_model::leader_append_only(before, after),
+                    _ => true,
+                }
+            })
+            .invariant("Log Matching", |it| {
+                it.each_pair(log, |one, other| match (one, other) {
+                    (Some(one), Some(other)) => raft_model::log_matching(one, other),
+                    _ => true,
+                })
+            })
+            .invariant("Leader Completeness", |it| {
+                it.each_actor(leader, |leader, history| {
+                    raft_model::leader_completeness(leader, &history.log)
+                })
+            })
+            .invariant("State Machine Safety", |it| {
+                it.history(|history| raft_model::commits_agree(&history.log))
+            })
+    }
+}
+
+impl<M: Machine> Log for MultiPaxos<M> {
+    type Machine = M;
+    type Rules = dyn multi_paxos::Rules;
+    type History = BTreeSet<(Index, Entry<M>)>;
+
+    const CHANGES_MEMBERS: bool = false;
+
+    fn of_server(id: ProcessId, scenario: &Scenario, rules: &'static Self::Rules) -> Self {
+        multi_paxos::MultiPaxos::new(scenario.all_servers(), scenario.limits(id))
+            .expect("the scenario is valid")
+            .by_rules(rules)
+            .deployed(&scenario.settings.timeouts())
+    }
+
+    fn timeouts(
+        scenario: &Scenario,
+    ) -> impl Timeouts<Self::State, Timer> + Debug + RefUnwindSafe + Send + Sync + 'static {
+        scenario.settings
+    }
+
+    fn next_term(term: Term, id: ProcessId, servers: u8) -> Term {
+        multi_paxos::Rules::ballot(&multi_paxos::Published, term, id, servers.into())
+    }
+
+    fn view(id: ProcessId, state: &Self::State) -> View<'_, M> {
+        let leader = match &state.role {
+            multi_paxos::Role::Leader(leader) => Some(Leader {
+                inherited: leader.recovered,
+                progress: &leader.progress,
+                reads_begun: leader.round,
+                pending_reads: &leader.reads,
+                is_transferring: leader.transfer.is_some(),
+            }),
+            _ => None,
+        };
+        let votes = state
+            .log
+            .votes()
+            .filter(|(slot, ..)| *slot > state.log.before());
+        let entries = votes.map(|(index, term, entry)| (Position { term, index }, entry));
+        View {
+            id,
+            term: state.promised,
+            is_pre_candidate: matches!(state.role, multi_paxos::Role::PreCandidate(_)),
+            is_candidate: matches!(state.role, multi_paxos::Role::Candidate(_)),
+            leader,
+            snapshot: state.snapshot.as_deref(),
+            taken: state.taken.as_ref().map(|it| it.last),
+            entries: entries.collect(),
+            last: state.log.last(),
+            commit: state.commit,
+            applied: &state.applied,
+        }
+    }
+
+    fn is_spent(state: &Self::State, message: &Self::Message) -> bool {
+        paxos_model::is_spent(state, message)
+    }
+
+    fn first_history() -> Self::History {
+        BTreeSet::new()
+    }
+
+    fn record(history: &Self::History, _: Id, output: &Self::Output) -> Option<Self::History> {
+        paxos_model::with_chosen(history, output)
+    }
+
+    fn add_invariants(check: ModelCheck<Model<Self>>) -> ModelCheck<Model<Self>> {
+        check
+            .invariant("one value in each slot", |it| {
+                it.history(|history| paxos_model::agreement(&history.log))
+            })
+            .invariant("only proposed values", |it| it.history(validity))
+    }
+}
+
+/// Each chosen value is a request that a client has sent.
+fn validity<M: Machine>(history: &History<MultiPaxos<M>>) -> bool {
+    history.log.iter().all(|(_, entry)| {
+        let (ticket, operation) = match entry.clone() {
+            replicated_log::Entry::OpenSession { ticket, .. } => (ticket, None),
+            replicated_log::Entry::Command {
+                command: OrMembership::Machine(tagged),
+                ..
+            } => (tagged.ticket, Some(Operation::Command(tagged.command))),
+            _ => return false,
+        };
+        history
+            .calls
+            .get(&ticket)
+            .is_some_and(|it| it.operation == operation)
+    })
+}

@@ -1,0 +1,149 @@
+//! A replicated service as its clients see it, on Raft or Multi-Paxos (Ongaro's thesis, chapter 6).
+//!
+//! The servers replicate a state machine. The service is correct if the clients cannot tell it from
+//! a single copy of that machine, so the machine is also the specification.
+//!
+//! ```text
+//! client ── Propose(session, sequence, command) ─▶ leader: commits it, and applies it unless
+//!        ◀─ Replied, or Ended after an eviction ──         the session has that sequence number
+//!        ── Read(query) ─────────────────────────▶ leader: waits until a quorum confirms that it
+//!        ◀─ Answered ─────────────────────────────         leads, and earlier entries are applied
+//! ```
+//!
+//! Servers and clients are Stateright actors. The servers run the nodes' code with the nodes'
+//! options. Stateright's `LinearizabilityTester` judges the clients' operations. A [`Scenario`]
+//! bounds the runs, and lets an operator request snapshots, a transfer or a membership change.
+//!
+//! ```
+//! use quorate::replicated_log::Register;
+//! use quorate_actors::service::{self, Name, Scenario, Workload};
+//!
+//! // Any `StateMachine` can take the place of `Register`.
+//! let workload = Workload::<Register>::new(vec![1, 2], vec![()]);
+//! let mut scenario = Scenario::named(Name::Retries);
+//! scenario.owners = vec![1];
+//! service::on_raft(&scenario, &workload)?.assert_properties();
+//! # Ok::<(), service::ScenarioError>(())
+//! ```
+//!
+//! Read [`check`] first, and then `client.rs`, `server.rs`, `history.rs`, `safety.rs` and
+//! `liveness.rs`. This directory uses only public items, so you can copy it into your own package.
+
+use quorate_actors::adapter::Code;
+use quorate_checker::{ModelCheck, PartialSynchrony};
+use stateright::actor::{Actor, ActorModel, LossyNetwork, Network};
+
+mod actor;
+mod client;
+mod history;
+mod liveness;
+mod logs;
+mod machine;
+mod operator;
+mod prefix;
+mod quorums;
+mod safety;
+mod scenario;
+mod server;
+mod situations;
+mod view;
+
+pub use actor::{Message, Participant, State, Timer};
+pub use client::Workload;
+pub use history::History;
+pub use logs::{Log, MultiPaxos, Raft};
+pub use machine::{Machine, Replicated};
+pub use scenario::{Name, Scenario, ScenarioError};
+
+use client::Client;
+use prefix::Prefix;
+use server::Server;
+
+/// The actors of a service on the log `L`, with their network and their history.
+pub type Model<L> = ActorModel<Participant<L>, (), History<L>>;
+
+/// A [`Model`] with its properties and bounds.
+pub type Check<L> = ModelCheck<PartialSynchrony<Participant<L>, (), History<L>>>;
+
+/// Builds the model of a scenario, with its properties. `code` may have a planted bug.
+///
+/// # Errors
+///
+/// If the scenario is invalid, or the workload lacks a kind of operation that a script needs.
+pub fn check<L: Log>(
+    scenario: &Scenario,
+    workload: &Workload<L::Machine>,
+    code: &Code<L, L::Rules>,
+) -> Result<Check<L>, ScenarioError> {
+    scenario.validate::<L>()?;
+    let prefix = Prefix::run(scenario, code.rules);
+    let servers = Server::all(scenario, code, &prefix);
+    let clients = Client::all(scenario, workload, &prefix.sessions)?;
+    let requests = operator::requests(scenario);
+    let model = ActorModel::new((), History::new())
+        .actors(servers.into_iter().map(Participant::Server))
+        .actors(clients.into_iter().map(Participant::Client))
+        .init_network(Network::new_unordered_duplicating(requests))
+        .lossy_network(LossyNetwork::Yes)
+        .max_crashes(scenario.minority())
+        .record_msg_out(History::record_sent)
+        .record_msg_in(History::record_received);
+
+    let mut names: Vec<String> = model.actors.iter().map(Actor::name).collect();
+    names.push("operator".to_owned());
+    let mut check = ModelCheck::erased(model)
+        .stop_early(true)
+        .actor_names(names)
+        .describe_history(History::describe);
+    check = safety::add_invariants(check, scenario);
+    check = L::add_invariants(check);
+    check = situations::add_witnesses(check, scenario, prefix.last);
+
+    let check = add_bounds(check.partial_synchrony(), scenario);
+    Ok(liveness::add_goals(check, scenario))
+}
+
+/// Calls [`check`] with the nodes' Raft.
+///
+/// # Errors
+///
+/// See [`check`].
+pub fn on_raft<M: Machine>(
+    scenario: &Scenario,
+    workload: &Workload<M>,
+) -> Result<Check<Raft<M>>, ScenarioError> {
+    check(scenario, workload, &Code::default())
+}
+
+/// Calls [`check`] with the nodes' Multi-Paxos.
+///
+/// # Errors
+///
+/// See [`check`].
+pub fn on_multi_paxos<M: Machine>(
+    scenario: &Scenario,
+    workload: &Workload<M>,
+) -> Result<Check<MultiPaxos<M>>, ScenarioError> {
+    check(scenario, workload, &Code::default())
+}
+
+/// Bounds the timeouts before stabilisation. `Server::admits` bounds the requests.
+fn add_bounds<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
+    let terms = scenario.terms::<L>();
+    let mut check = check
+        .bound(move |state| state.server().is_none_or(|it| terms.allow(&it)))
+        // Until stabilisation, the network's duplicates stand for retries.
+        .postpone("timed retries", |timer| {
+            matches!(timer, Timer::Retry | Timer::LastRetry)
+        })
+        .spent(State::ignores_forever);
+    if scenario.absent.is_some() {
+        check = check.postpone("absent servers", |timer| *timer == Timer::Return);
+    }
+    if !scenario.early_heartbeats {
+        check = check.postpone("heartbeats", |timer| {
+            matches!(timer, Timer::Heartbeat | Timer::LateSilence)
+        });
+    }
+    check
+}

@@ -1,0 +1,43 @@
+//! The operator is not an actor. Its requests are in the initial network, so each can arrive at any
+//! moment before stabilisation, or never.
+
+use quorate::protocol::ProcessId;
+use quorate::raft::OrMembership;
+use quorate::replicated_log::{Membership, Proposal};
+use stateright::actor::{Envelope, Id};
+
+use super::actor::Message;
+use super::logs::Log;
+use super::machine::Request;
+use super::prefix::FIRST_LEADER;
+use super::scenario::{Scenario, server_id};
+
+pub fn requests<L: Log>(scenario: &Scenario) -> Vec<Envelope<Message<L>>> {
+    let mut envelopes = Vec::new();
+    let mut send = |to: ProcessId, request: Request<L::Machine>| {
+        envelopes.push(Envelope {
+            src: scenario.operator_id(),
+            dst: Id::from(to.index()),
+            msg: Message::Request(request),
+        });
+    };
+    for server in &scenario.compacting {
+        send(server_id(*server), Request::TakeSnapshot);
+        send(server_id(*server), Request::Compact);
+    }
+    if let Some(target) = scenario.transfer_to {
+        send(FIRST_LEADER, Request::Transfer(Some(server_id(target))));
+    }
+    if let Some(replaced) = scenario.replace {
+        let mut next = scenario.first_voters();
+        next.remove(server_id(replaced));
+        next.insert(server_id(scenario.servers + 1));
+        let change = Membership::new(scenario.first_voters()).change_to(next);
+        let proposal = Proposal::Command {
+            origin: None,
+            command: OrMembership::Membership(change.expect("the new server has a new id")),
+        };
+        send(FIRST_LEADER, Request::Propose(vec![proposal]));
+    }
+    envelopes
+}

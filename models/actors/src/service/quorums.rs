@@ -1,0 +1,110 @@
+//! Each election and each commit has left its trace on a quorum (Raft §5 and §6). This invariant
+//! reveals that an entry is at risk, without the further elections that would lose it.
+
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::replicated_log::{Index, Membership, Stage, Term};
+
+use super::actor::State;
+use super::logs::Log;
+
+/// The parts of a server that the invariant reads.
+#[derive(Debug, Hash, PartialEq)]
+pub struct Voter {
+    id: ProcessId,
+    term: Term,
+    commit: Index,
+    last: Index,
+    /// For a leader, the membership at the time of its election.
+    electorate: Option<Membership>,
+    committed: Membership,
+    latest: Membership,
+}
+
+#[derive(Debug, Hash, PartialEq)]
+pub enum Seat {
+    Taken(Voter),
+    /// A client, or an absent server.
+    Empty,
+    /// The server has panicked, which another invariant reports.
+    Unknown,
+}
+
+impl Seat {
+    pub fn of<L: Log>(state: &State<L>, first_voters: ProcessSet) -> Self {
+        if let State::Panicked(_) = state {
+            return Self::Unknown;
+        }
+        let Some(server) = state.server() else {
+            return Self::Empty;
+        };
+        let at = |index: Index| {
+            server
+                .membership_at(index)
+                .unwrap_or(Membership::new(first_voters))
+        };
+        Self::Taken(Voter {
+            id: server.id,
+            term: server.term,
+            commit: server.commit,
+            last: server.last,
+            electorate: server.leader.map(|leader| at(leader.inherited)),
+            committed: at(server.commit),
+            latest: at(server.last),
+        })
+    }
+}
+
+pub fn only_quorums_decide(seats: &[&Seat]) -> bool {
+    let mut all = Vec::new();
+    for seat in seats {
+        match seat {
+            Seat::Taken(voter) => all.push(voter),
+            Seat::Empty => {}
+            Seat::Unknown => return true,
+        }
+    }
+    all.iter()
+        .all(|it| is_elected(it, &all) && commits_are_stored(it, &all))
+}
+
+fn is_elected(server: &Voter, all: &[&Voter]) -> bool {
+    let in_its_term = those(all, |it| it.term >= server.term);
+    server
+        .electorate
+        .is_none_or(|it| is_quorum(in_its_term, it))
+}
+
+fn commits_are_stored(server: &Voter, all: &[&Voter]) -> bool {
+    let committed = server.committed;
+    let with_membership = those(all, |it| progress(it.latest) >= progress(committed));
+    let with_index = those(all, |it| it.last >= server.commit);
+    // Once a joint membership is committed, the new voters alone may commit later commands.
+    let deciding = match committed.stage {
+        Stage::Joint => committed.next,
+        _ => committed.voters,
+    };
+    is_quorum(with_membership, committed) && is_majority(with_index, deciding)
+}
+
+fn those(all: &[&Voter], holds: impl Fn(&Voter) -> bool) -> ProcessSet {
+    all.iter().filter(|it| holds(it)).map(|it| it.id).collect()
+}
+
+fn is_quorum(servers: ProcessSet, membership: Membership) -> bool {
+    is_majority(servers, membership.voters)
+        && (membership.stage != Stage::Joint || is_majority(servers, membership.next))
+}
+
+fn is_majority(servers: ProcessSet, voters: ProcessSet) -> bool {
+    2 * servers.both(voters).len() > voters.len()
+}
+
+/// How far a scenario's only membership change has come.
+fn progress(membership: Membership) -> u8 {
+    match membership.stage {
+        Stage::Stable if membership.used == membership.voters => 0,
+        Stage::CatchingUp => 1,
+        Stage::Joint => 2,
+        _ => 3,
+    }
+}

@@ -1,0 +1,167 @@
+//! The invariants of the service. `logs.rs` adds those of each log.
+
+use std::cmp::Reverse;
+
+use itertools::Itertools;
+use quorate::replicated_log::{Applied, Chunk, ClientId, Entry, Index};
+use quorate_checker::ModelCheck;
+
+use super::Model;
+use super::actor::State;
+use super::history::{History, Outcome};
+use super::logs::Log;
+use super::machine::{Machine, Replicated};
+use super::quorums::{Seat, only_quorums_decide};
+use super::scenario::Scenario;
+use super::view::View;
+
+pub fn add_invariants<L: Log>(
+    check: ModelCheck<Model<L>>,
+    scenario: &Scenario,
+) -> ModelCheck<Model<L>> {
+    let voters = scenario.first_voters();
+    check
+        .invariant("linearizable", |it| it.history(History::is_linearizable))
+        .invariant("applied at most once", |it| {
+            it.each_actor(applies_at_most_once, |holds, _| *holds)
+        })
+        .invariant("replicas agree", |it| it.each_pair(replica, replicas_agree))
+        .invariant("no session is lost", |it| {
+            it.history(ends_only_beyond_the_limit)
+                .each_actor(keeps_sessions, |holds, _| *holds)
+        })
+        .invariant("only quorums decide", |it| {
+            it.jointly(
+                move |state| Seat::of(state, voters),
+                |all, _| only_quorums_decide(all),
+            )
+        })
+        .every_change("terms and snapshots only advance", only_advances)
+        .invariant("no server panics", |it| {
+            it.each_actor(
+                |state| !matches!(state, State::Panicked(_)),
+                |holds, _| *holds,
+            )
+        })
+}
+
+fn applies_at_most_once<L: Log>(state: &State<L>) -> bool {
+    state
+        .server()
+        .is_none_or(|it| it.audited().tickets.iter().all_unique())
+}
+
+/// This holds across restarts too.
+fn only_advances<L: Log>(before: &State<L>, after: &State<L>) -> bool {
+    let (Some(before), Some(after)) = (before.server(), after.server()) else {
+        return true;
+    };
+    before.term <= after.term && before.compacted() <= after.compacted()
+}
+
+// Replicas
+
+#[derive(Debug, Hash, PartialEq)]
+struct Replica<M: Machine> {
+    commit: Index,
+    applied: Applied<Replicated<M>>,
+}
+
+fn replica<L: Log>(state: &State<L>) -> Option<Replica<L::Machine>> {
+    let server = state.server()?;
+    Some(Replica {
+        commit: server.commit,
+        applied: server.applied.clone(),
+    })
+}
+
+/// Equal commit indexes imply equal machines, sessions and members. A server that is behind has
+/// applied a prefix of the other's commands.
+fn replicas_agree<M: Machine>(one: &Option<Replica<M>>, other: &Option<Replica<M>>) -> bool {
+    let (Some(one), Some(other)) = (one, other) else {
+        return true;
+    };
+    if one.commit == other.commit {
+        return one.applied == other.applied;
+    }
+    let [own, others] = [one, other].map(|it| &it.applied.machine.machine.tickets);
+    one.commit > other.commit || others.starts_with(own)
+}
+
+// Sessions
+
+/// An unknown outcome is always linearizable, so a lost session needs a condition of its own. The
+/// first sessions just fit the limit, and none may end before a client requests another.
+fn ends_only_beyond_the_limit<L: Log>(history: &History<L>) -> bool {
+    let has_ended = history
+        .calls
+        .values()
+        .any(|it| it.outcome == Outcome::Unknown);
+    let has_opened = history.calls.values().any(|it| it.operation.is_none());
+    !has_ended || has_opened
+}
+
+fn keeps_sessions<L: Log>(state: &State<L>) -> bool {
+    let Some(server) = state.server() else {
+        return true;
+    };
+    let open: Vec<Index> = server.applied.sessions.iter().map(|(id, _)| id).collect();
+    expected_sessions(&server)
+        .iter()
+        .all(|it| open.contains(&it.id))
+}
+
+struct Session {
+    id: Index,
+    client: ClientId,
+    used: Index,
+}
+
+/// The sessions that must be open, according to the snapshot and the committed entries.
+fn expected_sessions<M: Machine>(server: &View<'_, M>) -> Vec<Session> {
+    let mut open = Vec::new();
+    if let Some(Chunk::Sessions(sessions)) = server.chunks().first() {
+        open.extend(sessions.iter().map(|(id, session)| Session {
+            id,
+            client: session.client,
+            used: session.used,
+        }));
+    }
+    for (position, entry) in server.committed() {
+        match *entry {
+            Entry::OpenSession {
+                client,
+                sessions_max,
+                ..
+            } => {
+                open.push(Session {
+                    id: position.index,
+                    client,
+                    used: position.index,
+                });
+                while open.len() as u64 > sessions_max {
+                    open.remove(next_evicted(&open));
+                }
+            }
+            Entry::Command {
+                origin: Some(origin),
+                ..
+            } => {
+                if let Some(session) = open.iter_mut().find(|it| it.id == origin.session) {
+                    session.used = position.index;
+                }
+            }
+            _ => {}
+        }
+    }
+    open
+}
+
+/// The least recently used session of the clients that have the most. This is the policy for limits
+/// below eight, which evict no more sessions than they must.
+fn next_evicted(open: &[Session]) -> usize {
+    let held = |client: ClientId| open.iter().filter(|it| it.client == client).count();
+    open.iter()
+        .position_max_by_key(|it| (held(it.client), Reverse(it.used)))
+        .expect("the limit is exceeded")
+}

@@ -1,0 +1,320 @@
+//! A scenario says what the clients and the operator do, and bounds the runs before stabilisation.
+
+use clap::ValueEnum;
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::replicated_log::{ENTRY_BYTES, Limits, Term};
+use quorate_actors::settings::{LogSettings, MESSAGE_BYTES_MAX};
+use serde::Serialize;
+use stateright::actor::Id;
+use thiserror::Error;
+
+use super::logs::Log;
+use super::machine::Machine;
+use super::view::View;
+
+/// More clients would raise the limit on sessions to eight, where servers evict in bulk.
+const CLIENTS_MAX: usize = 6;
+const STEPS_MAX: usize = 16;
+
+/// The named scenarios.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Name {
+    /// A deposed leader and a new leader get a read
+    Reads,
+    /// A command is in a log twice, across a change of leader
+    Retries,
+    /// A command arrives after its session was evicted
+    Eviction,
+    /// A server compacts its log, and a follower installs the snapshot
+    Snapshots,
+    /// A leadership transfer races with an election
+    Transfer,
+    /// A server is replaced while the leader changes (Raft only)
+    Membership,
+}
+
+/// The size of a service's model. Servers count from 1.
+///
+/// Initially, server 1 leads, each client has a session, and the logs are compacted. The limit on
+/// sessions is the number of clients.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Scenario {
+    /// The number of voters, from 3 to 9.
+    pub servers: u8,
+    /// One script for each client. Its letters are `w` for a command, `r` for a query, and `o` for
+    /// a new session under a new identity.
+    pub scripts: Vec<String>,
+    /// For each term or ballot, the only server that may time out for it. The first is server 1.
+    /// This excludes split votes, except against the target of a transfer.
+    pub owners: Vec<u8>,
+    /// How many read requests a leader accepts in its term, including duplicates.
+    pub reads: u8,
+    /// How often a command may be in a log.
+    pub copies: u8,
+    /// The servers that take snapshots and compact their logs.
+    pub compacting: Vec<u8>,
+    /// How many compacted entries a leader keeps for lagging followers.
+    pub tail: u8,
+    /// The server to which the first leader may transfer its leadership.
+    pub transfer_to: Option<u8>,
+    /// The server that the first leader may begin to replace by a new one.
+    pub replace: Option<u8>,
+    /// A follower that is down until stabilisation. This makes far longer runs affordable.
+    pub absent: Option<u8>,
+    /// Whether each message has at most one entry.
+    pub single_entries: bool,
+    /// Whether leaders send periodic heartbeats before stabilisation too.
+    pub early_heartbeats: bool,
+    /// Whether the search continues after stabilisation, and checks liveness.
+    pub live: bool,
+    /// Whether a check of liveness skips the invariants after stabilisation.
+    pub early_safety: bool,
+    /// The nodes' timeouts.
+    #[serde(flatten)]
+    pub settings: LogSettings,
+}
+
+/// Why a scenario cannot be checked.
+#[derive(Clone, Debug, Eq, Error, PartialEq)]
+#[non_exhaustive]
+#[expect(missing_docs, reason = "each message describes its variant")]
+pub enum ScenarioError {
+    #[error("a scenario needs 3 to 9 servers, not {0}")]
+    Servers(u8),
+    #[error("`{setting}` names server {server}, but the servers are 1 to {last}")]
+    UnknownServer {
+        setting: &'static str,
+        server: u8,
+        last: u8,
+    },
+    #[error("the first owner must be server 1, which leads initially")]
+    FirstOwner,
+    #[error("server 1 leads initially, so it cannot be the target of the transfer")]
+    TransferToLeader,
+    #[error("server {0} is absent, so it can neither own a term nor compact")]
+    Absent(u8),
+    #[error("a scenario has at most {CLIENTS_MAX} clients, not {0}")]
+    Clients(usize),
+    #[error(
+        "the script {0:?} must have 1 to {STEPS_MAX} of the letters w (write), r (read) and o (open a session)"
+    )]
+    Script(String),
+    #[error("`reads` and `copies` must be at least 1")]
+    NoRequests,
+    #[error("Multi-Paxos has fixed members: only Raft can replace a server")]
+    FixedMembers,
+    #[error("a script writes, but the workload has no command")]
+    NoCommand,
+    #[error("a script reads, but the workload has no query")]
+    NoQuery,
+}
+
+pub fn server_id(number: u8) -> ProcessId {
+    ProcessId(u16::from(number) - 1)
+}
+
+impl Scenario {
+    /// A scenario at its default size, which checks only safety.
+    pub fn named(name: Name) -> Self {
+        let mut settings = quorate_actors::raft::Size::default().settings;
+        settings.deployed = true;
+        let base = Self {
+            servers: 3,
+            scripts: vec!["w".to_owned()],
+            owners: vec![1, 2],
+            reads: 1,
+            copies: 1,
+            compacting: Vec::new(),
+            tail: 0,
+            transfer_to: None,
+            replace: None,
+            absent: None,
+            single_entries: false,
+            early_heartbeats: false,
+            live: false,
+            early_safety: false,
+            settings,
+        };
+        match name {
+            Name::Reads => Self {
+                scripts: vec!["wwr".to_owned()],
+                single_entries: true,
+                ..base
+            },
+            Name::Retries => Self { copies: 2, ..base },
+            Name::Eviction => Self {
+                scripts: vec!["ww".to_owned(), "o".to_owned()],
+                owners: vec![1],
+                ..base
+            },
+            Name::Snapshots => Self {
+                scripts: vec!["ww".to_owned()],
+                compacting: vec![1],
+                ..base
+            },
+            Name::Transfer => Self {
+                transfer_to: Some(3),
+                ..base
+            },
+            Name::Membership => Self {
+                scripts: Vec::new(),
+                compacting: vec![1],
+                replace: Some(1),
+                absent: Some(3),
+                ..base
+            },
+        }
+    }
+
+    /// Whether the check of liveness assumes FIFO links, because more than three servers have too
+    /// many orders of delivery. The invariants are then checked only before stabilisation.
+    pub fn orders_links(&self) -> bool {
+        self.all_servers() > 3
+    }
+
+    pub(super) fn validate<L: Log>(&self) -> Result<(), ScenarioError> {
+        if !(3..=9).contains(&self.servers) {
+            return Err(ScenarioError::Servers(self.servers));
+        }
+        if self.replace.is_some() && !L::CHANGES_MEMBERS {
+            return Err(ScenarioError::FixedMembers);
+        }
+        let all = self.all_servers() as u8;
+        for (setting, named, last) in [
+            ("owners", self.owners.as_slice(), all),
+            ("compacting", self.compacting.as_slice(), all),
+            ("transfer-to", self.transfer_to.as_slice(), self.servers),
+            ("replace", self.replace.as_slice(), self.servers),
+            ("absent", self.absent.as_slice(), self.servers),
+        ] {
+            if let Some(&server) = named.iter().find(|it| !(1..=last).contains(*it)) {
+                return Err(ScenarioError::UnknownServer {
+                    setting,
+                    server,
+                    last,
+                });
+            }
+        }
+        if self.owners.first() != Some(&1) {
+            return Err(ScenarioError::FirstOwner);
+        }
+        if self.transfer_to == Some(1) {
+            return Err(ScenarioError::TransferToLeader);
+        }
+        if let Some(absent) = self.absent
+            && (self.owners.contains(&absent) || self.compacting.contains(&absent))
+        {
+            return Err(ScenarioError::Absent(absent));
+        }
+        if self.reads == 0 || self.copies == 0 {
+            return Err(ScenarioError::NoRequests);
+        }
+        if self.scripts.len() > CLIENTS_MAX {
+            return Err(ScenarioError::Clients(self.scripts.len()));
+        }
+        for script in &self.scripts {
+            let has_known_letters = script.chars().all(|it| "wro".contains(it));
+            if !has_known_letters || !(1..=STEPS_MAX).contains(&script.len()) {
+                return Err(ScenarioError::Script(script.clone()));
+            }
+        }
+        Ok(())
+    }
+
+    /// The number of servers, including one that replaces another.
+    pub(super) fn all_servers(&self) -> usize {
+        usize::from(self.servers) + usize::from(self.replace.is_some())
+    }
+
+    pub(super) fn first_voters(&self) -> ProcessSet {
+        (1..=self.servers).map(server_id).collect()
+    }
+
+    pub(super) fn minority(&self) -> usize {
+        usize::from(self.servers - 1) / 2
+    }
+
+    pub(super) fn client_id(&self, number: u8) -> Id {
+        Id::from(self.all_servers() + usize::from(number) - 1)
+    }
+
+    pub(super) fn operator_id(&self) -> Id {
+        Id::from(self.all_servers() + self.scripts.len())
+    }
+
+    /// The owner of the second term, unless that is the first leader again.
+    pub(super) fn successor(&self) -> Option<u8> {
+        self.owners.get(1).copied().filter(|it| *it != 1)
+    }
+
+    /// How often the scripts have a letter.
+    pub(super) fn count(&self, letter: char) -> usize {
+        self.scripts.concat().matches(letter).count()
+    }
+
+    /// The most commands that can return before some query begins.
+    pub(super) fn writes_before_a_read(&self) -> usize {
+        let ends = self.scripts.iter().filter_map(|it| it.rsplit_once('r'));
+        let later = ends.map(|(_, rest)| rest.matches('w').count()).min();
+        later.map_or(0, |later| self.count('w') - later)
+    }
+
+    pub(super) fn limits(&self, id: ProcessId) -> Limits {
+        let mut limits = Limits {
+            // If a bug leaks the window's only slot, the leader stalls at once.
+            in_flight_messages_max: 1,
+            message_bytes_max: MESSAGE_BYTES_MAX,
+            tail_bytes_max: usize::from(self.tail) * ENTRY_BYTES,
+            sessions_max: self.scripts.len().max(1),
+            ..Limits::default()
+        };
+        if self.single_entries {
+            limits.message_bytes_max = ENTRY_BYTES;
+        }
+        // Servers must evict the same sessions even if their settings differ.
+        if id == server_id(2) {
+            limits.sessions_max += 1;
+        }
+        limits
+    }
+
+    pub(super) fn terms<L: Log>(&self) -> Terms {
+        let mut owned = Vec::new();
+        let mut term = 0;
+        for owner in self.owners.iter().copied().map(server_id) {
+            term = L::next_term(term, owner, self.servers);
+            owned.push((term, owner));
+        }
+        Terms {
+            owned,
+            last: term,
+            servers: self.servers,
+            next_term: L::next_term,
+        }
+    }
+}
+
+/// The bound on terms or ballots.
+pub struct Terms {
+    owned: Vec<(Term, ProcessId)>,
+    /// The last term that has an owner.
+    pub last: Term,
+    servers: u8,
+    next_term: fn(Term, ProcessId, u8) -> Term,
+}
+
+impl Terms {
+    /// The bound applies to pre-candidates, so it disables timeouts. Liveness could not be checked
+    /// if it disabled a delivery.
+    pub fn allow<M: Machine>(&self, server: &View<'_, M>) -> bool {
+        if !server.is_pre_candidate {
+            // A transfer begins a term without a timeout. Only a bug goes further.
+            return server.term <= self.last + Term::from(self.servers);
+        }
+        let next = (self.next_term)(server.term, server.id, self.servers);
+        self.owned.contains(&(next, server.id))
+    }
+}

@@ -1,0 +1,254 @@
+//! Witnesses, which show that a scenario's bounds allow the situations that it is meant to check.
+//! Each witness is demanded whenever the scenario has what that situation needs.
+
+use itertools::Itertools;
+use quorate::replicated_log::{Index, Stage, Ticket};
+use quorate_checker::ModelCheck;
+
+use super::Model;
+use super::actor::State;
+use super::history::{History, Outcome};
+use super::logs::Log;
+use super::machine::{Machine, Operation, membership_in, ticket_of};
+use super::prefix::FIRST_TERM;
+use super::scenario::{Scenario, server_id};
+use super::view::View;
+
+type Check<L> = ModelCheck<Model<L>>;
+
+/// `prefix` is the index at which all logs end initially.
+pub fn add_witnesses<L: Log>(mut check: Check<L>, scenario: &Scenario, prefix: Index) -> Check<L> {
+    if !scenario.scripts.is_empty() && scenario.count('r') <= scenario.reads.into() {
+        check = check.witness("every client finishes", |it| {
+            it.all_actors(|state| !state.is_unfinished())
+        });
+    }
+    check = reads(check, scenario);
+    check = retries(check, scenario);
+    check = eviction(check, scenario);
+    check = snapshots(check, scenario, prefix);
+    check = transfer(check, scenario);
+    membership(check, scenario)
+}
+
+type Condition<M> = Box<dyn Fn(&View<'_, M>) -> bool + Send + Sync>;
+
+fn some_server<L: Log>(
+    check: Check<L>,
+    name: &'static str,
+    holds: Condition<L::Machine>,
+) -> Check<L> {
+    let is_shown = move |state: &State<L>| state.server().is_some_and(|it| holds(&it));
+    check.witness(name, |it| it.some_actor(is_shown, |is_shown, _| *is_shown))
+}
+
+fn reads<L: Log>(mut check: Check<L>, scenario: &Scenario) -> Check<L> {
+    // Both situations need a quorum that excludes one of the leaders.
+    let has_rivals = scenario.successor().is_some() && scenario.absent.is_none();
+    if !has_rivals || scenario.count('r') > scenario.reads.into() {
+        return check;
+    }
+    if scenario.writes_before_a_read() >= 1 {
+        check = check.witness("a deposed leader gets a read", |it| {
+            it.some_actor(first_leader, would_read_stale_data)
+        });
+    }
+    if scenario.writes_before_a_read() >= 2 {
+        let name = "a new leader gets a read while it recovers several entries";
+        check = some_server(check, name, Box::new(reads_while_recovering));
+    }
+    check
+}
+
+#[derive(Debug, Hash, PartialEq)]
+struct Reader {
+    pending: Vec<Ticket>,
+    applied: Vec<Ticket>,
+}
+
+fn first_leader<L: Log>(state: &State<L>) -> Option<Reader> {
+    let server = state.server().filter(|it| it.term == FIRST_TERM)?;
+    let reads = server.leader?.pending_reads.iter().flat_map(|it| &it.reads);
+    Some(Reader {
+        pending: reads.map(|(ticket, _)| *ticket).collect(),
+        applied: server.audited().tickets.clone(),
+    })
+}
+
+/// Whether the leader lacks a command that returned before one of its pending reads began.
+fn would_read_stale_data<L: Log>(leader: &Option<Reader>, history: &History<L>) -> bool {
+    let Some(leader) = leader else {
+        return false;
+    };
+    let reads = leader.pending.iter().filter_map(|it| history.calls.get(it));
+    reads.flat_map(|read| &read.after).any(|earlier| {
+        let is_command = matches!(
+            history.calls[earlier].operation,
+            Some(Operation::Command(_))
+        );
+        is_command && !leader.applied.contains(earlier)
+    })
+}
+
+fn reads_while_recovering<M: Machine>(server: &View<'_, M>) -> bool {
+    server.leader.is_some_and(|leader| {
+        !leader.pending_reads.is_empty() && leader.inherited >= server.commit + 2
+    })
+}
+
+fn retries<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
+    if scenario.copies < 2 || scenario.count('w') == 0 {
+        check
+    } else if scenario.successor().is_some() {
+        let name = "a command is committed twice across a change of leader";
+        some_server(check, name, Box::new(repeats_an_inherited_command))
+    } else {
+        some_server(
+            check,
+            "a command is committed twice",
+            Box::new(repeats_a_command),
+        )
+    }
+}
+
+fn repeats_a_command<M: Machine>(server: &View<'_, M>) -> bool {
+    let entries = server.committed();
+    !entries
+        .filter_map(|(_, it)| ticket_of::<M>(it))
+        .all_unique()
+}
+
+fn repeats_an_inherited_command<M: Machine>(server: &View<'_, M>) -> bool {
+    let Some(leader) = server.leader else {
+        return false;
+    };
+    let mut inherited = Vec::new();
+    for (position, entry) in server.committed() {
+        match ticket_of::<M>(entry) {
+            Some(ticket) if position.index <= leader.inherited => inherited.push(ticket),
+            Some(ticket) if inherited.contains(&ticket) => return true,
+            _ => {}
+        }
+    }
+    false
+}
+
+fn eviction<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
+    // The first client has the oldest session.
+    let Some((first, others)) = scenario.scripts.split_first() else {
+        return check;
+    };
+    if !first.starts_with('w') || !others.iter().any(|it| it.starts_with('o')) {
+        return check;
+    }
+    check.witness("a command arrives after its session was evicted", |it| {
+        it.history(|history| {
+            history
+                .calls
+                .values()
+                .any(|it| it.outcome == Outcome::Unknown)
+        })
+    })
+}
+
+fn snapshots<L: Log>(mut check: Check<L>, scenario: &Scenario, prefix: Index) -> Check<L> {
+    let writes = scenario.count('w');
+    if scenario.compacting.contains(&1) && (writes > 0 || scenario.replace.is_some()) {
+        let name = "a leader compacts entries that a follower has not acknowledged";
+        let outruns =
+            move |it: &View<'_, L::Machine>| it.compacted() > prefix && outruns_a_follower(it);
+        check = some_server(check, name, Box::new(outruns));
+    }
+    if scenario.compacting.is_empty() || writes == 0 {
+        return check;
+    }
+    let entries = writes * usize::from(scenario.copies);
+    // A newer snapshot on a server that never compacts can only have come from a peer.
+    let passive = (1..=scenario.servers).rfind(|it| !scenario.compacting.contains(it));
+    if let Some(passive) = passive.map(server_id)
+        && scenario.compacting.contains(&1)
+        && scenario.absent.is_none()
+        && entries > 1 + usize::from(scenario.tail)
+    {
+        let has_installed = move |server: &View<'_, L::Machine>| {
+            server.id == passive && server.term == FIRST_TERM && server.compacted() > prefix
+        };
+        check = some_server(
+            check,
+            "a follower installs a snapshot",
+            Box::new(has_installed),
+        );
+    }
+    if entries > 1 {
+        let name = "a server commits before it compacts";
+        check = some_server(check, name, Box::new(commits_before_compacting));
+    }
+    if scenario.successor().is_some() {
+        let name = "a server changes its term before it compacts";
+        check = some_server(check, name, Box::new(changes_term_before_compacting));
+    }
+    check
+}
+
+fn outruns_a_follower<M: Machine>(server: &View<'_, M>) -> bool {
+    let Some(leader) = server.leader else {
+        return false;
+    };
+    let mut all = leader.progress.iter().enumerate();
+    all.any(|(id, progress)| id != server.id.index() && progress.matched < server.compacted())
+}
+
+fn commits_before_compacting<M: Machine>(server: &View<'_, M>) -> bool {
+    server
+        .taken
+        .is_some_and(|taken| taken.index < server.commit)
+}
+
+/// `Server::admits` takes a snapshot only in the term of its last entry.
+fn changes_term_before_compacting<M: Machine>(server: &View<'_, M>) -> bool {
+    server.taken.is_some_and(|taken| taken.term < server.term)
+}
+
+fn transfer<L: Log>(mut check: Check<L>, scenario: &Scenario) -> Check<L> {
+    // A server that owns no term can campaign only because of the transfer.
+    let target = scenario
+        .transfer_to
+        .filter(|it| !scenario.owners.contains(it) && scenario.absent != Some(*it));
+    let Some(target) = target.map(server_id) else {
+        return check;
+    };
+    if scenario.successor().is_some() {
+        let candidate = |state: &State<L>| Some(state.server().filter(|it| it.is_candidate)?.id);
+        check = check.witness("a transfer races with an election", |it| {
+            it.some_pair(candidate, move |one, other| {
+                *one == Some(target) && other.is_some()
+            })
+        });
+    }
+    let leads = move |it: &View<'_, L::Machine>| it.id == target && it.leader.is_some();
+    some_server(check, "a transfer succeeds", Box::new(leads))
+}
+
+fn membership<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
+    if scenario.replace.is_none() {
+        check
+    } else if scenario.successor().is_some() {
+        let name = "a server is replaced while the leader changes";
+        some_server(check, name, Box::new(is_replaced_by_a_later_leader))
+    } else {
+        some_server(check, "a server is replaced", Box::new(is_replaced))
+    }
+}
+
+fn is_replaced<M: Machine>(server: &View<'_, M>) -> bool {
+    let committed = server.applied.machine.membership;
+    committed.is_some_and(|it| it.stage == Stage::Stable)
+}
+
+/// Only the first leader gets the operator's request, so a later leader has finished its work.
+fn is_replaced_by_a_later_leader<M: Machine>(server: &View<'_, M>) -> bool {
+    let mut later = server
+        .committed()
+        .filter(|(position, _)| position.term > FIRST_TERM);
+    is_replaced(server) && later.any(|(_, entry)| membership_in::<M>(entry).is_some())
+}

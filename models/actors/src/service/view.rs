@@ -1,0 +1,98 @@
+//! The parts of a server's state that Raft and Multi-Paxos have in common. For Multi-Paxos, read
+//! *ballot* for *term* and *slot* for *index*.
+
+use std::collections::VecDeque;
+
+use derive_where::derive_where;
+use quorate::protocol::{PerProcess, ProcessId};
+use quorate::replicated_log::{
+    Applied, Chunk, Index, Membership, PendingReads, Position, Progress, Snapshot, StateMachine,
+    Term, Ticket,
+};
+
+use super::machine::{Audited, Entry, Machine, Replicated, membership_in, ticket_of};
+
+#[derive_where(Debug)]
+pub struct View<'a, M: Machine> {
+    pub id: ProcessId,
+    pub term: Term,
+    pub is_pre_candidate: bool,
+    pub is_candidate: bool,
+    pub leader: Option<Leader<'a, M>>,
+    pub snapshot: Option<&'a Snapshot<Replicated<M>>>,
+    /// The end of a snapshot that the server has taken, but not yet used to compact its log.
+    pub taken: Option<Position>,
+    /// The entries after the snapshot.
+    pub entries: Vec<(Position, &'a Entry<M>)>,
+    pub last: Index,
+    pub commit: Index,
+    pub applied: &'a Applied<Replicated<M>>,
+}
+
+#[derive_where(Clone, Copy, Debug)]
+pub struct Leader<'a, M: Machine> {
+    /// The index of the last entry that comes from an earlier leader.
+    pub inherited: Index,
+    pub progress: &'a PerProcess<Progress<Replicated<M>>>,
+    pub reads_begun: u64,
+    pub pending_reads: &'a VecDeque<PendingReads<Replicated<M>>>,
+    pub is_transferring: bool,
+}
+
+impl<M: Machine> View<'_, M> {
+    pub fn audited(&self) -> &Audited<M> {
+        &self.applied.machine.machine
+    }
+
+    /// The index at which the snapshot ends.
+    pub fn compacted(&self) -> Index {
+        self.snapshot.map_or(0, |snapshot| snapshot.last.index)
+    }
+
+    pub fn chunks(&self) -> &[Chunk<Replicated<M>>] {
+        self.snapshot.map_or(&[], |snapshot| &snapshot.chunks)
+    }
+
+    /// The machine in the snapshot.
+    pub fn compacted_machine(&self) -> Replicated<M> {
+        let mut own = Vec::new();
+        for chunk in self.chunks() {
+            if let Chunk::Machine(chunk) = chunk {
+                own.push(chunk.clone());
+            }
+        }
+        Replicated::restore(&own).unwrap_or_default()
+    }
+
+    /// The committed entries after the snapshot.
+    pub fn committed(&self) -> impl Iterator<Item = (Position, &Entry<M>)> {
+        let entries = self.entries.iter().copied();
+        entries.take_while(|(position, _)| position.index <= self.commit)
+    }
+
+    pub fn has_committed_in_term(&self) -> bool {
+        self.committed()
+            .any(|(position, _)| position.term == self.term)
+    }
+
+    /// How often a request is in the log. A snapshot that has applied it counts once.
+    pub fn copies(&self, ticket: Ticket) -> usize {
+        let tickets = self.entries.iter().map(|(_, entry)| ticket_of::<M>(entry));
+        let logged = tickets.filter(|it| *it == Some(ticket)).count();
+        let is_compacted = self.compacted_machine().machine.tickets.contains(&ticket);
+        logged + usize::from(is_compacted)
+    }
+
+    /// The last membership in the snapshot or in the entries up to `index`. `None` stands for the
+    /// first voters.
+    pub fn membership_at(&self, index: Index) -> Option<Membership> {
+        let entries = self
+            .entries
+            .iter()
+            .filter(|(position, _)| position.index <= index);
+        let logged = entries
+            .rev()
+            .find_map(|(_, entry)| membership_in::<M>(entry));
+        logged.or_else(|| self.compacted_machine().membership)
+    }
+}

@@ -1,0 +1,198 @@
+//! The scenarios with clients.
+
+use std::collections::BTreeSet;
+
+use quorate::raft::{Batch, Entry, Log, Position};
+use quorate_actors::catalogue::Model;
+use quorate_actors::raft::log_matching;
+use quorate_test_support::{Text, http};
+
+use crate::summary::detects;
+use crate::{exits_with, report, start};
+
+fn claims(model: &Model, is_witness: bool) -> Vec<&'static str> {
+    let all = model.check().unwrap().exhibit(None).claims().into_iter();
+    let wanted = all.filter(|it| (it.kind == "sometimes") == is_witness);
+    wanted.map(|it| it.name).collect()
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fail() {
+    let [mut expected, mut detected, mut claimed, mut broken] = [(); 4].map(|()| BTreeSet::new());
+    for (flags, logs) in Model::scenario_lines(false) {
+        for model in logs {
+            let log = model.names().command;
+            claimed.extend(claims(&model, false).into_iter().map(|it| (log, it)));
+            let mut mutants = model.mutant_sizes();
+            mutants.retain(|it| it.1.contains("--scenario"));
+            expected.extend(mutants.iter().map(|it| (log, it.0)));
+            mutants.retain(|it| it.1 == flags);
+            assert!(!mutants.is_empty(), "{log} {flags} has no mutant");
+            for (mutant, _) in mutants {
+                let planted = model.at(&format!("{flags} --mutant={mutant}"));
+                assert!(detects(&planted), "{log} {mutant}");
+                detected.insert((log, mutant));
+                broken.insert((log, planted.mutant().unwrap().unwrap().breaks));
+            }
+        }
+    }
+    assert_eq!((detected, broken), (expected, claimed));
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn each_deep_scenario_can_fail() {
+    let usual = Model::scenario_lines(false).len();
+    for (flags, logs) in &Model::scenario_lines(true)[usual..] {
+        for model in logs {
+            let (_, scenario) = model.scenario().unwrap();
+            let mutant = match (scenario.replace, scenario.live) {
+                (Some(_), true) => "stays-joint",
+                (Some(_), false) => "old-majority-commits",
+                (None, true) => "ignores-applied-retries",
+                (None, false) => "restores-no-sessions",
+            };
+            let planted = model.at(&format!("{flags} --mutant={mutant}"));
+            assert!(detects(&planted), "{} {flags}", model.names().command);
+        }
+    }
+}
+
+#[test]
+fn the_default_run_demands_the_situation_of_each_scenario() {
+    let lines = Model::scenario_lines(false);
+    for (name, witness) in [
+        ("reads", "a deposed leader gets a read"),
+        ("reads", "while it recovers several entries"),
+        ("retries", "twice across a change of leader"),
+        ("eviction", "after its session was evicted"),
+        ("snapshots", "a follower installs a snapshot"),
+        ("snapshots", "commits before it compacts"),
+        ("snapshots", "changes its term before it compacts"),
+        ("transfer", "races with an election"),
+        ("membership", "replaced while the leader changes"),
+    ] {
+        let flags = format!("--scenario={name}");
+        let (_, logs) = lines.iter().find(|it| it.0 == flags).unwrap();
+        assert_eq!(logs.len(), if name == "membership" { 1 } else { 2 });
+        for model in logs {
+            claims(model, true).join("\n").assert_contains(witness);
+        }
+    }
+}
+
+#[test]
+fn a_stale_read_ends_with_the_history_and_names_the_impossible_response() {
+    for log in ["raft", "multi-paxos"] {
+        let command = format!("check {log} --mutant reads-without-quorum --clients wr");
+        exits_with(1, &command).assert_contains_all(&[
+            "client 1, request 101: command 1 returned 1",
+            "client 1, request 102 (after 101): query () returned the impossible 0",
+            "The response to request 102 is impossible",
+        ]);
+    }
+}
+
+#[test]
+fn a_read_must_see_the_write_of_another_client() {
+    exits_with(
+        1,
+        "check multi-paxos --mutant reads-without-quorum --clients w,r",
+    )
+    .assert_contains("client 2, request 201 (after 101): query () returned the impossible 0");
+}
+
+#[test]
+fn a_repeated_command_after_stabilisation_is_found_unless_safety_stops_there() {
+    // Only a timed retry brings a second copy.
+    let command = "check raft --mutant applies-again --copies 1 --terms 1 --absent 3 --live";
+    exits_with(1, command).assert_contains("the system stabilises");
+    exits_with(0, &format!("{command} --early-safety"));
+}
+
+#[test]
+fn a_verdict_states_the_prefix_the_owners_and_the_quotas() {
+    let text = exits_with(0, "check raft --scenario retries --absent 3 --terms 3");
+    let text = Vec::from_iter(text.split_whitespace()).join(" ");
+    text.assert_contains_all(&[
+        "retries: w, leaders 1 2 1, 2 copies, 3 absent",
+        "has elected server 1",
+        "only server 2, then server 1 may time out",
+        "at most 2 of each command",
+        "not checked every operation gets its response",
+        "merged states",
+    ]);
+}
+
+#[test]
+fn stateright_gives_the_same_verdicts_on_a_small_scenario() {
+    let size = "raft --scenario retries --absent 3 --terms 1";
+    for engine in ["quorate", "stateright-bfs"] {
+        assert_eq!(report(&format!("{size} --engine {engine}")).0, 0);
+        exits_with(
+            1,
+            &format!("check {size} --engine {engine} --mutant applies-again"),
+        )
+        .assert_contains("applied at most once (violated)");
+    }
+}
+
+#[test]
+fn a_bad_scenario_is_refused_with_its_cause() {
+    for (flags, cause) in [
+        ("--servers 2", "3 to 9 servers"),
+        ("--clients wx", "\"wx\""),
+        ("--clients w,,r", "\"\""),
+        ("--clients w,w,w,w,w,w,w", "at most 6 clients"),
+        ("--owners 2", "first owner"),
+        ("--owners 1,0", "names server 0"),
+        ("--owners 1 --terms 2", "cannot be used with --owners"),
+        ("--compacting 4", "names server 4"),
+        ("--transfer-to 1", "cannot be the target"),
+        ("--absent 2", "server 2 is absent"),
+        ("--copies 0", "at least 1"),
+        ("--rounds", "would hide stale reads"),
+        ("--commands 2", "use --clients"),
+        ("--lost-writes", "disks are atomic"),
+        ("--mutant figure-8", "omit --scenario"),
+    ] {
+        exits_with(2, &format!("check raft --scenario reads {flags}")).assert_contains(cause);
+    }
+    for (arguments, cause) in [
+        ("check raft --scenario nothing", "eviction"),
+        ("check raft --live", "--live needs --scenario"),
+        ("check multi-paxos --scenario membership", "only Raft"),
+        ("sample raft --scenario reads", "only `check` and `explore`"),
+        ("spawn raft --scenario reads --port 0", "only `check`"),
+    ] {
+        exits_with(2, arguments).assert_contains(cause);
+    }
+}
+
+#[test]
+fn each_client_has_a_lifeline() {
+    for (model, names) in [
+        ("raft", &[">client<"][..]),
+        ("raft --scenario eviction", &[">client 1<", ">client 2<"]),
+        ("raft --scenario transfer", &[">client 1<", ">operator<"]),
+    ] {
+        let mut server = start(&format!("explore {model} --address 127.0.0.1:0"));
+        http::get(&server.announced_host(), "/.states").assert_contains_all(names);
+    }
+}
+
+#[test]
+fn log_matching_compares_equal_indexes_of_compacted_logs() {
+    let log = |term, index, terms: &[u64]| {
+        let mut log = Log::<u8>::after(Position { term, index });
+        for term in terms {
+            log.append(Batch::new(*term, vec![Entry::NoOp]));
+        }
+        log
+    };
+    let whole = log(0, 0, &[1, 3, 3]);
+    assert!(log_matching(&whole, &log(1, 1, &[3, 3])));
+    assert!(!log_matching(&whole, &log(1, 1, &[2, 3])));
+    assert!(!log_matching(&whole, &log(2, 1, &[3, 3])));
+}

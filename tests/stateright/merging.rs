@@ -1,0 +1,104 @@
+//! The search that merges states, compared with the search that does not.
+
+use std::collections::BTreeSet;
+
+use itertools::iproduct;
+use quorate_checker::{Liveness, ModelCheck, Search};
+
+use crate::durations::report_of;
+use crate::property;
+use crate::rounds::{Seen, noting, random_model};
+use crate::scripted::Do::*;
+use crate::scripted::On::*;
+use crate::scripted::{Scripts, lossy, script};
+
+const NAMES: [&str; 4] = ["safe", "pair", "step", "joint"];
+
+fn compare_random(seeds: std::ops::Range<u64>) {
+    let mut cases = BTreeSet::new();
+    for seed in seeds {
+        let make = |seen: &Seen| {
+            let random = &mut fastrand::Rng::with_seed(seed);
+            let model = random_model(random);
+            let [one, two] = [(); 2].map(|()| random.u32(1..6));
+            noting(model, seen)
+                .invariant("safe", |it| {
+                    it.each_pair(|own| *own, move |a, b| (*a, *b) != (one, two))
+                })
+                .witness("pair", |it| {
+                    it.some_pair(|own| *own, move |a, b| (*a, *b) == (one, two))
+                })
+                .every_change("step", move |before, after| (*before, *after) != (one, two))
+                .invariant("joint", |it| {
+                    it.jointly(|own| *own, move |all, _| all.iter().any(|it| **it < one))
+                })
+                .partial_synchrony()
+        };
+        let [real, met] = [(); 2].map(|()| Seen::default());
+        let exact = report_of(&make(&real), Search::Automatic);
+        let merged = report_of(&make(&met).merging(), Search::Automatic);
+        assert!(
+            real.lock().unwrap().is_subset(&met.lock().unwrap()),
+            "seed {seed}"
+        );
+        assert_ne!(
+            property(&exact, "safe").holds,
+            property(&exact, "pair").holds
+        );
+        for name in NAMES {
+            let holds = property(&merged, name).holds;
+            assert_eq!(holds, property(&exact, name).holds, "seed {seed}: {name}");
+            if merged.is_merged() {
+                cases.insert((name, holds));
+            }
+        }
+    }
+    assert_eq!(cases, iproduct!(NAMES, [Some(false), Some(true)]).collect());
+}
+
+#[test]
+fn merging_loses_no_state_and_changes_no_verdict_of_random_models() {
+    compare_random(0..60);
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn merging_loses_no_state_and_changes_no_verdict_of_many_random_models() {
+    compare_random(60..4000);
+}
+
+/// The first actor sends one of two messages, and forgets which. The second needs both for state 5.
+fn either_message() -> Scripts {
+    lossy([
+        script(&[
+            (0, Start, &[Set(0), Set(1)]),
+            (0, Timer(0), &[Become(1), Send(1, 0)]),
+            (0, Timer(1), &[Become(1), Send(1, 1)]),
+        ]),
+        script(&[(0, Message(0), &[Become(4)]), (4, Message(1), &[Become(5)])]),
+    ])
+}
+
+#[test]
+fn a_state_that_only_merging_reaches_is_neither_a_violation_nor_an_example() {
+    let safe = ModelCheck::new(either_message())
+        .invariant("it", |it| it.each_actor(|own| *own, |own, _| *own != 5));
+    let unreachable = ModelCheck::new(either_message())
+        .witness("it", |it| it.some_actor(|own| *own, |own, _| *own == 5));
+    for (check, holds) in [(safe, true), (unreachable, false)] {
+        let report = report_of(&check.partial_synchrony().merging(), Search::Automatic);
+        assert_eq!(property(&report, "it").holds, Some(holds));
+        assert!(!report.is_merged());
+    }
+}
+
+#[test]
+fn merging_leaves_liveness_to_the_exact_search() {
+    let check = ModelCheck::new(either_message())
+        .partial_synchrony()
+        .liveness(Liveness::eventually_always("it", |all| *all[1].1 == 4))
+        .merging();
+    let report = report_of(&check, Search::Automatic);
+    assert_eq!(property(&report, "it").holds, Some(false));
+    assert!(!report.is_merged());
+}
