@@ -47,11 +47,11 @@ fn each_deep_scenario_can_fail() {
     for (flags, logs) in &Model::scenario_lines(true)[usual..] {
         for model in logs {
             let (_, scenario) = model.scenario().unwrap();
-            let mutant = match (scenario.replace, scenario.live) {
-                (Some(_), true) => "stays-joint",
-                (Some(_), false) => "old-majority-commits",
-                (None, true) => "ignores-applied-retries",
-                (None, false) => "restores-no-sessions",
+            let mutant = match (scenario.changes_members(), scenario.live) {
+                (true, true) => "stays-joint",
+                (true, false) => "old-majority-commits",
+                (false, true) => "ignores-applied-retries",
+                (false, false) => "restores-no-sessions",
             };
             let planted = model.at(&format!("{flags} --mutant={mutant}"));
             assert!(detects(&planted), "{} {flags}", model.names().command);
@@ -151,6 +151,9 @@ fn a_bad_scenario_is_refused_with_its_cause() {
         ("--compacting 4", "names server 4"),
         ("--transfer-to 1", "cannot be the target"),
         ("--absent 2", "server 2 is absent"),
+        ("--next-voters 3,2,1", "must differ"),
+        ("--next-voters 1,200", "names server 200"),
+        ("--next-voters 1,3 --absent 3", "no majority"),
         ("--copies 0", "at least 1"),
         ("--rounds", "would hide stale reads"),
         ("--commands 2", "use --clients"),
@@ -178,7 +181,7 @@ fn each_client_has_a_lifeline() {
         ("raft --scenario transfer", &[">client 1<", ">operator<"]),
     ] {
         let mut server = start(&format!("explore {model} --address 127.0.0.1:0"));
-        http::get(&server.announced_host(), "/.states").assert_contains_all(names);
+        http::get(server.announced_host(), "/.states").assert_contains_all(names);
     }
 }
 

@@ -49,7 +49,6 @@ pub const MULTI_PAXOS: Sizes = [
         DEPLOYED,
         DEAF_BALLOT,
         TWO_SLOTS,
-        LOST_VOTES,
         "--rounds --ballots=4 --commands=3 --slots=1 --lost-writes=lazy",
         FIVE_ACCEPTORS,
         "--any-ballots --slots=1",
@@ -57,6 +56,7 @@ pub const MULTI_PAXOS: Sizes = [
     &[
         "",
         FIVE_BALLOTS,
+        LOST_VOTES,
         "--deployed --ballots=2 --commands=1",
         "--rounds --deployed --ballots=4 --commands=3 --slots=1 --lost-writes=lazy",
         "--rounds --deployed --ballots=2 --slots=1 --early-timers",
@@ -82,6 +82,7 @@ pub mod scenarios {
             LATE_RETRIES,
             EVICTION,
             EVICTED_RETRY,
+            NEW_SESSION,
             SNAPSHOTS,
             TWO_SNAPSHOTS,
             LIVE_SNAPSHOTS,
@@ -89,6 +90,7 @@ pub mod scenarios {
             ABORTED_TRANSFER,
             LIVE_TRANSFER,
             MEMBERSHIP,
+            REMOVAL,
             LIVE_MEMBERSHIP,
         ],
         &[/*DEEP*/],
@@ -103,6 +105,7 @@ pub mod scenarios {
     pub const EVICTION: &str = "--scenario=eviction";
     pub const EVICTED_RETRY: &str =
         "--scenario=eviction --clients=w,oo --copies=2 --compacting=2 --absent=3";
+    pub const NEW_SESSION: &str = "--scenario=eviction --clients=ow --owners=1,2";
     pub const SNAPSHOTS: &str = "--scenario=snapshots";
     pub const TWO_SNAPSHOTS: &str = "--scenario=snapshots --owners=1 --compacting=1,3";
     pub const LIVE_SNAPSHOTS: &str = "--scenario=snapshots --clients=w --owners=1 --live";
@@ -112,5 +115,6 @@ pub mod scenarios {
         "--scenario=transfer --owners=1 --early-timers --heartbeat-milliseconds=600";
     pub const LIVE_TRANSFER: &str = "--scenario=transfer --owners=1 --absent=2 --live";
     pub const MEMBERSHIP: &str = "--scenario=membership";
+    pub const REMOVAL: &str = "--scenario=membership --next-voters=1,2 --compacting=0 --absent=0";
     pub const LIVE_MEMBERSHIP: &str = "--scenario=membership --compacting=0 --owners=1 --live";
 }

@@ -87,11 +87,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("skips-joint")
         .summary("the new voters replace the old ones in one step")
         .violates(LEADER_COMPLETENESS, "three-to-one")
-        .bug(rule!(
-            fn after_catch_up(&self, membership: Membership) -> Membership {
-                membership.finished()
-            }
-        )),
+        .bug(Bug::Rule("after_catch_up", &wrong_rules::SkipsJoint)),
     mutant::named("single-server-change")
         .summary("a new leader changes a single server directly, before its no-op is committed")
         .violates(ELECTABLE, "competing-changes")

@@ -76,7 +76,7 @@ impl Model {
             let mut logs = vec![raft.at(flags).with_early_safety(is_early)];
             if logs[0]
                 .scenario()
-                .is_some_and(|(_, it)| it.replace.is_none())
+                .is_some_and(|(_, it)| !it.changes_members())
             {
                 logs.push(multi_paxos.at(flags).with_early_safety(is_early));
             }

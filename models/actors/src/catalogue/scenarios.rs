@@ -55,9 +55,9 @@ struct Given {
     /// Let server 1 transfer its leadership to this server
     #[arg(long, value_name = "SERVER")]
     transfer_to: Option<u8>,
-    /// Let a new server replace this one (Raft only)
-    #[arg(long, value_name = "SERVER")]
-    replace: Option<u8>,
+    /// Let the voters change to these, such as 1,2,4 to replace server 3 (Raft only)
+    #[arg(long, value_name = "SERVERS", value_delimiter = ',')]
+    next_voters: Option<Vec<u8>>,
     /// This follower is down until stabilisation; 0 means none
     #[arg(long, value_name = "SERVER")]
     absent: Option<u8>,
@@ -99,12 +99,14 @@ impl Given {
             scenario.compacting = compacting;
             scenario.compacting.retain(|it| *it != 0);
         }
+        if let Some(voters) = self.next_voters {
+            scenario.next_voters = voters;
+        }
         scenario.live = self.live;
         scenario.reads = self.reads.unwrap_or(scenario.reads);
         scenario.copies = self.copies.unwrap_or(scenario.copies);
         scenario.tail = self.tail.unwrap_or(scenario.tail);
         scenario.transfer_to = self.transfer_to.or(scenario.transfer_to);
-        scenario.replace = self.replace.or(scenario.replace);
         scenario.absent = self.absent.or(scenario.absent).filter(|it| *it != 0);
     }
 }
@@ -247,11 +249,8 @@ pub fn bounds(name: Name, scenario: &Scenario) -> String {
     if let Some(target) = scenario.transfer_to {
         parts.push(format!("target {target}"));
     }
-    if let Some(replaced) = scenario.replace {
-        parts.push(format!(
-            "{} replaces {replaced}",
-            u16::from(scenario.servers) + 1
-        ));
+    if scenario.changes_members() {
+        parts.push(format!("to {}", scenario.next_voters.iter().join(" ")));
     }
     if let Some(absent) = scenario.absent {
         parts.push(format!("{absent} absent"));
@@ -302,7 +301,7 @@ fn assumptions(scenario: &Scenario, term: &str) -> Vec<String> {
     if scenario.transfer_to.is_some() {
         lines.push(format!("a transfer begins only in the first {term}"));
     }
-    if scenario.replace.is_some() {
+    if scenario.changes_members() {
         lines.push("only server 1 begins the membership change".to_owned());
     }
     lines

@@ -18,8 +18,7 @@ const LEGEND: &str = "✓ is exhaustive, and ≈ is 95% of sampled runs. \"Live\
     the nodes' options, unless stated. A client writes (w), reads (r) or opens a session (o). \
     `check MODEL` lists the assumptions; `--deep` adds sizes.";
 
-const SERVICE: &str = "linearizable, commands apply at most once; every client is served, every \
-    member catches up (membership: Raft only)";
+const SERVICE: &str = "linearizable; all are served, all catch up";
 
 /// The width of a row's verdict, without its mark.
 const VERDICT_WIDTH: usize = 13;
@@ -113,8 +112,8 @@ impl Summary<'_> {
         }
         let (names, reports): (Vec<&str>, Vec<Report>) = passed.into_iter().unzip();
         let mut bounds = labelled(&models[0], &models[0].bounds());
-        if reports.len() < models.len() {
-            bounds = format!("only {}, {bounds}", names.join(" and "));
+        if let ([log], Some(_)) = (names.as_slice(), models[0].scenario()) {
+            bounds = format!("{log} {bounds}");
         }
         if !reports.is_empty() {
             print_verdicts(&reports, &bounds, models[0].orders_links());

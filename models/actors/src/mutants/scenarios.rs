@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use quorate::protocol::{Input, Protocol};
+use quorate::protocol::{Input, ProcessId, Protocol};
 use quorate::raft::OrMembership;
 use quorate::replicated_log::{
     Applied, Batch, Chunk, Entry, Proposal, Register, Request, SESSIONS_MAX, Sessions, Snapshot,
@@ -89,6 +89,16 @@ fn reopens_session<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
     }
 }
 
+fn opens_session_early<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
+    let is_recovering = {
+        let server = L::view(ProcessId(0), state);
+        server.leader.is_some_and(|it| server.commit < it.inherited)
+    };
+    if is_recovering {
+        reopens_session(state, input);
+    }
+}
+
 fn ignores_applied_retries<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
     let mut sessions = L::applied(state).sessions.iter();
     if let Input::Submit(Request::Propose(proposals)) = input
@@ -157,6 +167,13 @@ where
                 "a command revives its evicted session, without the cached reply",
             )
             .at(sizes::EVICTED_RETRY),
+        Code::tampering(opens_session_early::<L>)
+            .named(
+                "opens-sessions-early",
+                AGREE,
+                "a new leader opens a command's session before it has applied that session's entry",
+            )
+            .at(sizes::NEW_SESSION),
         Code::tampering(evicts_early::<L>)
             .named(
                 "evicts-early",
@@ -363,6 +380,13 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
                 "the old voters alone commit a joint membership",
             )
             .at(sizes::MEMBERSHIP),
+        Own::with_rules(&wrong::SkipsJoint)
+            .named(
+                "skips-joint",
+                QUORUM,
+                "the new voters replace the old ones in one step",
+            )
+            .at(sizes::REMOVAL),
         Own::with_rules(&wrong::StaysJoint)
             .named(
                 "stays-joint",
@@ -418,6 +442,24 @@ fn transfer_is_a_promise(
     }
 }
 
+fn ignores_votes_after_snapshot(
+    server: &mut <MultiPaxos as Protocol>::State,
+    input: &mut Input<MultiPaxos>,
+) {
+    if let Input::Receive { message, .. } = input
+        && let multi_paxos::Message::Promise {
+            after, votes, last, ..
+        } = message
+        && server
+            .snapshot
+            .as_ref()
+            .is_some_and(|it| it.chunks.len() > 1)
+    {
+        *votes = Default::default();
+        *last = *after;
+    }
+}
+
 pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
     type Own = Code<MultiPaxos, dyn multi_paxos::Rules>;
     let mut all = Vec::from(shared_rules!(Own));
@@ -454,6 +496,13 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
                 "the target of a transfer counts TimeoutNow as the leader's promise",
             )
             .at(sizes::ABORTED_TRANSFER),
+        Own::tampering(ignores_votes_after_snapshot)
+            .named(
+                "ignores-votes-after-a-snapshot",
+                "leaders recover all chosen slots",
+                "a candidate that has fetched a snapshot adopts no later vote",
+            )
+            .at(sizes::SNAPSHOTS),
         Own::tampering(recovers_no_ops)
             .named(
                 "recovers-no-ops",

@@ -103,3 +103,9 @@ wrong_rule!(StaysJoint for raft:
         members.is_committed && !(is_new_leader && members.latest.stage == Stage::Joint)
     }
 );
+
+wrong_rule!(SkipsJoint for raft:
+    fn after_catch_up(&self, membership: Membership) -> Membership {
+        membership.finished()
+    }
+);

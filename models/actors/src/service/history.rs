@@ -6,7 +6,7 @@ use std::fmt::{self, Debug};
 use derive_where::derive_where;
 use itertools::Itertools;
 use quorate::raft::OrMembership;
-use quorate::replicated_log::{Proposal, Ticket};
+use quorate::replicated_log::{Index, Proposal, Ticket};
 use stateright::actor::Envelope;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 
@@ -43,8 +43,8 @@ pub enum Outcome<M: Machine> {
     Returned(Reply<M>),
     /// The history was linearizable until the client received this reply.
     Impossible(Reply<M>),
-    /// The session has ended, and the command may or may not have been applied.
-    Unknown,
+    /// This session has ended, and the command may or may not have been applied.
+    Ended(Index),
 }
 
 impl<L: Log> History<L> {
@@ -60,6 +60,14 @@ impl<L: Log> History<L> {
     /// at some moment between its request and its response (Herlihy and Wing, 1990).
     pub fn is_linearizable(&self) -> bool {
         self.tester.is_consistent()
+    }
+
+    /// The sessions that a server has reported as ended to their clients.
+    pub(super) fn ended_sessions(&self) -> impl Iterator<Item = Index> {
+        self.calls.values().filter_map(|call| match call.outcome {
+            Outcome::Ended(session) => Some(session),
+            _ => None,
+        })
     }
 
     pub(super) fn record_sent(_: &(), history: &Self, sent: Envelope<&Message<L>>) -> Option<Self> {
@@ -125,7 +133,7 @@ impl<L: Log> History<L> {
                     Outcome::Returned(reply.clone())
                 }
             }
-            Output::Ended { .. } => Outcome::Unknown,
+            Output::Ended { origin } => Outcome::Ended(origin.session),
             _ => Outcome::Opened,
         };
         next.calls.get_mut(&ticket)?.outcome = outcome;
@@ -188,7 +196,7 @@ impl<M: Machine> Debug for Call<M> {
             Outcome::Opened => write!(f, " is open"),
             Outcome::Returned(reply) => write!(f, " returned {reply:?}"),
             Outcome::Impossible(reply) => write!(f, " returned the impossible {reply:?}"),
-            Outcome::Unknown => write!(f, " found its session ended"),
+            Outcome::Ended(session) => write!(f, " found session {session} ended"),
         }
     }
 }

@@ -247,6 +247,9 @@ impl<M: Machine> Log for MultiPaxos<M> {
                 it.history(|history| paxos_model::agreement(&history.log))
             })
             .invariant("only proposed values", |it| it.history(validity))
+            .invariant("leaders recover all chosen slots", |it| {
+                it.each_pair(extent, recovers_chosen_slots)
+            })
     }
 }
 
@@ -266,4 +269,30 @@ fn validity<M: Machine>(history: &History<MultiPaxos<M>>) -> bool {
             .get(&ticket)
             .is_some_and(|it| it.operation == operation)
     })
+}
+
+#[derive(Debug, Hash, PartialEq)]
+struct Extent {
+    ballot: Term,
+    commit: Index,
+    /// A leader's last slot.
+    proposed: Option<Index>,
+}
+
+fn extent<M: Machine>(state: &State<MultiPaxos<M>>) -> Option<Extent> {
+    let server = state.server()?;
+    Some(Extent {
+        ballot: server.term,
+        commit: server.commit,
+        proposed: server.leader.map(|_| server.last),
+    })
+}
+
+/// A leader has a value for each slot that was chosen up to its ballot (*Paxos Made Simple*, P2b).
+/// Agreement would miss a forgotten slot that the client's retry fills with the same command.
+fn recovers_chosen_slots(leader: &Option<Extent>, other: &Option<Extent>) -> bool {
+    let (Some(leader), Some(other)) = (leader, other) else {
+        return true;
+    };
+    leader.ballot < other.ballot || leader.proposed.is_none_or(|last| last >= other.commit)
 }

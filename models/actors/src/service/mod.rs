@@ -85,7 +85,7 @@ pub fn check<L: Log>(
         .actors(clients.into_iter().map(Participant::Client))
         .init_network(Network::new_unordered_duplicating(requests))
         .lossy_network(LossyNetwork::Yes)
-        .max_crashes(scenario.minority())
+        .max_crashes(scenario.minority().max(1))
         .record_msg_out(History::record_sent)
         .record_msg_in(History::record_received);
 
@@ -95,7 +95,7 @@ pub fn check<L: Log>(
         .stop_early(true)
         .actor_names(names)
         .describe_history(History::describe);
-    check = safety::add_invariants(check, scenario);
+    check = safety::add_invariants(check, scenario, prefix.last);
     check = L::add_invariants(check);
     check = situations::add_witnesses(check, scenario, prefix.last);
 

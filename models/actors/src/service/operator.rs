@@ -28,14 +28,11 @@ pub fn requests<L: Log>(scenario: &Scenario) -> Vec<Envelope<Message<L>>> {
     if let Some(target) = scenario.transfer_to {
         send(FIRST_LEADER, Request::Transfer(Some(server_id(target))));
     }
-    if let Some(replaced) = scenario.replace {
-        let mut next = scenario.first_voters();
-        next.remove(server_id(replaced));
-        next.insert(server_id(scenario.servers + 1));
-        let change = Membership::new(scenario.first_voters()).change_to(next);
+    if scenario.changes_members() {
+        let change = Membership::new(scenario.first_voters()).change_to(scenario.last_voters());
         let proposal = Proposal::Command {
             origin: None,
-            command: OrMembership::Membership(change.expect("the new server has a new id")),
+            command: OrMembership::Membership(change.expect("this is the first change")),
         };
         send(FIRST_LEADER, Request::Propose(vec![proposal]));
     }

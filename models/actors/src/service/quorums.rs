@@ -17,7 +17,30 @@ pub struct Voter {
     /// For a leader, the membership at the time of its election.
     electorate: Option<Membership>,
     committed: Membership,
-    latest: Membership,
+    /// How far the committed membership has come.
+    committed_step: Step,
+    /// The same for the last membership in the log.
+    latest_step: Step,
+}
+
+/// The steps of a scenario's only membership change.
+#[derive(Clone, Copy, Debug, Hash, PartialEq, PartialOrd)]
+enum Step {
+    Old,
+    CatchingUp,
+    Joint,
+    New,
+}
+
+impl Step {
+    fn of(membership: Option<Membership>) -> Self {
+        match membership.map(|it| it.stage) {
+            None => Self::Old,
+            Some(Stage::CatchingUp) => Self::CatchingUp,
+            Some(Stage::Joint) => Self::Joint,
+            Some(_) => Self::New,
+        }
+    }
 }
 
 #[derive(Debug, Hash, PartialEq)]
@@ -49,12 +72,13 @@ impl Seat {
             last: server.last,
             electorate: server.leader.map(|leader| at(leader.inherited)),
             committed: at(server.commit),
-            latest: at(server.last),
+            committed_step: Step::of(server.membership_at(server.commit)),
+            latest_step: Step::of(server.membership_at(server.last)),
         })
     }
 }
 
-pub fn only_quorums_decide(seats: &[&Seat]) -> bool {
+pub fn only_quorums_decide(seats: &[&Seat], first_voters: ProcessSet) -> bool {
     let mut all = Vec::new();
     for seat in seats {
         match seat {
@@ -63,8 +87,11 @@ pub fn only_quorums_decide(seats: &[&Seat]) -> bool {
             Seat::Unknown => return true,
         }
     }
-    all.iter()
-        .all(|it| is_elected(it, &all) && commits_are_stored(it, &all))
+    all.iter().all(|it| {
+        is_elected(it, &all)
+            && commits_are_stored(it, &all)
+            && has_passed_joint(it, &all, first_voters)
+    })
 }
 
 fn is_elected(server: &Voter, all: &[&Voter]) -> bool {
@@ -76,7 +103,7 @@ fn is_elected(server: &Voter, all: &[&Voter]) -> bool {
 
 fn commits_are_stored(server: &Voter, all: &[&Voter]) -> bool {
     let committed = server.committed;
-    let with_membership = those(all, |it| progress(it.latest) >= progress(committed));
+    let with_membership = those(all, |it| it.latest_step >= server.committed_step);
     let with_index = those(all, |it| it.last >= server.commit);
     // Once a joint membership is committed, the new voters alone may commit later commands.
     let deciding = match committed.stage {
@@ -84,6 +111,12 @@ fn commits_are_stored(server: &Voter, all: &[&Voter]) -> bool {
         _ => committed.voters,
     };
     is_quorum(with_membership, committed) && is_majority(with_index, deciding)
+}
+
+/// The new voters take over only once the old voters cannot decide without them.
+fn has_passed_joint(server: &Voter, all: &[&Voter], first_voters: ProcessSet) -> bool {
+    let with_joint = those(all, |it| it.latest_step >= Step::Joint);
+    server.latest_step < Step::New || is_majority(with_joint, first_voters)
 }
 
 fn those(all: &[&Voter], holds: impl Fn(&Voter) -> bool) -> ProcessSet {
@@ -97,14 +130,4 @@ fn is_quorum(servers: ProcessSet, membership: Membership) -> bool {
 
 fn is_majority(servers: ProcessSet, voters: ProcessSet) -> bool {
     2 * servers.both(voters).len() > voters.len()
-}
-
-/// How far a scenario's only membership change has come.
-fn progress(membership: Membership) -> u8 {
-    match membership.stage {
-        Stage::Stable if membership.used == membership.voters => 0,
-        Stage::CatchingUp => 1,
-        Stage::Joint => 2,
-        _ => 3,
-    }
 }

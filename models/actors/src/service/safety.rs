@@ -8,16 +8,18 @@ use quorate_checker::ModelCheck;
 
 use super::Model;
 use super::actor::State;
-use super::history::{History, Outcome};
+use super::history::History;
 use super::logs::Log;
 use super::machine::{Machine, Replicated};
 use super::quorums::{Seat, only_quorums_decide};
 use super::scenario::Scenario;
 use super::view::View;
 
+/// `prefix` is the index at which all logs end initially.
 pub fn add_invariants<L: Log>(
     check: ModelCheck<Model<L>>,
     scenario: &Scenario,
+    prefix: Index,
 ) -> ModelCheck<Model<L>> {
     let voters = scenario.first_voters();
     check
@@ -27,13 +29,15 @@ pub fn add_invariants<L: Log>(
         })
         .invariant("replicas agree", |it| it.each_pair(replica, replicas_agree))
         .invariant("no session is lost", |it| {
-            it.history(ends_only_beyond_the_limit)
-                .each_actor(keeps_sessions, |holds, _| *holds)
+            it.jointly(newest_session, move |all, history| {
+                ends_only_beyond_the_limit(all, history, prefix)
+            })
+            .each_actor(keeps_sessions, |holds, _| *holds)
         })
         .invariant("only quorums decide", |it| {
             it.jointly(
                 move |state| Seat::of(state, voters),
-                |all, _| only_quorums_decide(all),
+                move |all, _| only_quorums_decide(all, voters),
             )
         })
         .every_change("terms and snapshots only advance", only_advances)
@@ -91,14 +95,33 @@ fn replicas_agree<M: Machine>(one: &Option<Replica<M>>, other: &Option<Replica<M
 // Sessions
 
 /// An unknown outcome is always linearizable, so a lost session needs a condition of its own. The
-/// first sessions just fit the limit, and none may end before a client requests another.
-fn ends_only_beyond_the_limit<L: Log>(history: &History<L>) -> bool {
-    let has_ended = history
-        .calls
-        .values()
-        .any(|it| it.outcome == Outcome::Unknown);
-    let has_opened = history.calls.values().any(|it| it.operation.is_none());
-    !has_ended || has_opened
+/// first sessions just fit the limit, so only a newer session from after the prefix can end one.
+fn ends_only_beyond_the_limit<L: Log>(
+    newest: &[&Index],
+    history: &History<L>,
+    prefix: Index,
+) -> bool {
+    let mut ended = history.ended_sessions();
+    ended.all(|session| newest.iter().any(|it| **it > session.max(prefix)))
+}
+
+/// The highest session id that a server has applied or logged.
+fn newest_session<L: Log>(state: &State<L>) -> Index {
+    let Some(server) = state.server() else {
+        return 0;
+    };
+    let mut newest = server
+        .applied
+        .sessions
+        .iter()
+        .last()
+        .map_or(0, |(id, _)| id);
+    for (position, entry) in &server.entries {
+        if let Entry::OpenSession { .. } = entry {
+            newest = position.index;
+        }
+    }
+    newest
 }
 
 fn keeps_sessions<L: Log>(state: &State<L>) -> bool {

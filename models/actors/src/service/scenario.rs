@@ -60,8 +60,9 @@ pub struct Scenario {
     pub tail: u8,
     /// The server to which the first leader may transfer its leadership.
     pub transfer_to: Option<u8>,
-    /// The server that the first leader may begin to replace by a new one.
-    pub replace: Option<u8>,
+    /// The voters after a membership change, which the first leader may begin. Numbers above
+    /// `servers` are new servers. If this is empty, the members are fixed.
+    pub next_voters: Vec<u8>,
     /// A follower that is down until stabilisation. This makes far longer runs affordable.
     pub absent: Option<u8>,
     /// Whether each message has at most one entry.
@@ -96,6 +97,10 @@ pub enum ScenarioError {
     TransferToLeader,
     #[error("server {0} is absent, so it can neither own a term nor compact")]
     Absent(u8),
+    #[error("server {0} is absent, so the next voters have no majority")]
+    AbsentVoter(u8),
+    #[error("the next voters must differ from the first")]
+    SameVoters,
     #[error("a scenario has at most {CLIENTS_MAX} clients, not {0}")]
     Clients(usize),
     #[error(
@@ -104,7 +109,7 @@ pub enum ScenarioError {
     Script(String),
     #[error("`reads` and `copies` must be at least 1")]
     NoRequests,
-    #[error("Multi-Paxos has fixed members: only Raft can replace a server")]
+    #[error("Multi-Paxos has fixed members: only Raft can change them")]
     FixedMembers,
     #[error("a script writes, but the workload has no command")]
     NoCommand,
@@ -130,7 +135,7 @@ impl Scenario {
             compacting: Vec::new(),
             tail: 0,
             transfer_to: None,
-            replace: None,
+            next_voters: Vec::new(),
             absent: None,
             single_entries: false,
             early_heartbeats: false,
@@ -162,7 +167,7 @@ impl Scenario {
             Name::Membership => Self {
                 scripts: Vec::new(),
                 compacting: vec![1],
-                replace: Some(1),
+                next_voters: vec![2, 3, 4],
                 absent: Some(3),
                 ..base
             },
@@ -179,7 +184,7 @@ impl Scenario {
         if !(3..=9).contains(&self.servers) {
             return Err(ScenarioError::Servers(self.servers));
         }
-        if self.replace.is_some() && !L::CHANGES_MEMBERS {
+        if self.changes_members() && !L::CHANGES_MEMBERS {
             return Err(ScenarioError::FixedMembers);
         }
         let all = self.all_servers() as u8;
@@ -187,7 +192,7 @@ impl Scenario {
             ("owners", self.owners.as_slice(), all),
             ("compacting", self.compacting.as_slice(), all),
             ("transfer-to", self.transfer_to.as_slice(), self.servers),
-            ("replace", self.replace.as_slice(), self.servers),
+            ("next-voters", self.next_voters.as_slice(), 2 * self.servers),
             ("absent", self.absent.as_slice(), self.servers),
         ] {
             if let Some(&server) = named.iter().find(|it| !(1..=last).contains(*it)) {
@@ -209,6 +214,15 @@ impl Scenario {
         {
             return Err(ScenarioError::Absent(absent));
         }
+        if self.changes_members() && self.last_voters() == self.first_voters() {
+            return Err(ScenarioError::SameVoters);
+        }
+        if let Some(absent) = self.absent
+            && self.next_voters.contains(&absent)
+            && self.minority() == 0
+        {
+            return Err(ScenarioError::AbsentVoter(absent));
+        }
         if self.reads == 0 || self.copies == 0 {
             return Err(ScenarioError::NoRequests);
         }
@@ -224,17 +238,35 @@ impl Scenario {
         Ok(())
     }
 
-    /// The number of servers, including one that replaces another.
+    /// The number of servers, including those that a membership change adds.
     pub(super) fn all_servers(&self) -> usize {
-        usize::from(self.servers) + usize::from(self.replace.is_some())
+        self.next_voters
+            .iter()
+            .copied()
+            .fold(self.servers, u8::max)
+            .into()
+    }
+
+    /// Whether the operator requests a membership change.
+    pub fn changes_members(&self) -> bool {
+        !self.next_voters.is_empty()
+    }
+
+    pub(super) fn last_voters(&self) -> ProcessSet {
+        if self.changes_members() {
+            self.next_voters.iter().copied().map(server_id).collect()
+        } else {
+            self.first_voters()
+        }
     }
 
     pub(super) fn first_voters(&self) -> ProcessSet {
         (1..=self.servers).map(server_id).collect()
     }
 
+    /// How many servers both the first and the last voters can do without.
     pub(super) fn minority(&self) -> usize {
-        usize::from(self.servers - 1) / 2
+        (self.last_voters().len().min(self.servers.into()) - 1) / 2
     }
 
     pub(super) fn client_id(&self, number: u8) -> Id {
@@ -311,7 +343,7 @@ impl Terms {
     /// if it disabled a delivery.
     pub fn allow<M: Machine>(&self, server: &View<'_, M>) -> bool {
         if !server.is_pre_candidate {
-            // A transfer begins a term without a timeout. Only a bug goes further.
+            // A transfer begins a term without a timeout, and a sole voter needs no pre-votes.
             return server.term <= self.last + Term::from(self.servers);
         }
         let next = (self.next_term)(server.term, server.id, self.servers);

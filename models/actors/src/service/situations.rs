@@ -2,12 +2,12 @@
 //! Each witness is demanded whenever the scenario has what that situation needs.
 
 use itertools::Itertools;
-use quorate::replicated_log::{Index, Stage, Ticket};
+use quorate::replicated_log::{Entry, Index, Stage, Ticket};
 use quorate_checker::ModelCheck;
 
 use super::Model;
 use super::actor::State;
-use super::history::{History, Outcome};
+use super::history::History;
 use super::logs::Log;
 use super::machine::{Machine, Operation, membership_in, ticket_of};
 use super::prefix::FIRST_TERM;
@@ -133,7 +133,12 @@ fn repeats_an_inherited_command<M: Machine>(server: &View<'_, M>) -> bool {
     false
 }
 
-fn eviction<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
+fn eviction<L: Log>(mut check: Check<L>, scenario: &Scenario) -> Check<L> {
+    let uses_new_session = scenario.scripts.iter().any(|it| it.contains("ow"));
+    if uses_new_session && scenario.successor().is_some() && scenario.absent.is_none() {
+        let name = "a new leader gets a command before it has applied its session";
+        check = some_server(check, name, Box::new(lacks_a_commands_session));
+    }
     // The first client has the oldest session.
     let Some((first, others)) = scenario.scripts.split_first() else {
         return check;
@@ -142,18 +147,26 @@ fn eviction<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
         return check;
     }
     check.witness("a command arrives after its session was evicted", |it| {
-        it.history(|history| {
-            history
-                .calls
-                .values()
-                .any(|it| it.outcome == Outcome::Unknown)
-        })
+        it.history(|history| history.ended_sessions().next().is_some())
+    })
+}
+
+fn lacks_a_commands_session<M: Machine>(server: &View<'_, M>) -> bool {
+    let Some(leader) = server.leader else {
+        return false;
+    };
+    server.entries.iter().any(|(position, entry)| match entry {
+        Entry::Command {
+            origin: Some(origin),
+            ..
+        } => position.index > leader.inherited && origin.session > server.commit,
+        _ => false,
     })
 }
 
 fn snapshots<L: Log>(mut check: Check<L>, scenario: &Scenario, prefix: Index) -> Check<L> {
     let writes = scenario.count('w');
-    if scenario.compacting.contains(&1) && (writes > 0 || scenario.replace.is_some()) {
+    if scenario.compacting.contains(&1) && (writes > 0 || scenario.changes_members()) {
         let name = "a leader compacts entries that a follower has not acknowledged";
         let outruns =
             move |it: &View<'_, L::Machine>| it.compacted() > prefix && outruns_a_follower(it);
@@ -230,13 +243,13 @@ fn transfer<L: Log>(mut check: Check<L>, scenario: &Scenario) -> Check<L> {
 }
 
 fn membership<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
-    if scenario.replace.is_none() {
+    if !scenario.changes_members() {
         check
     } else if scenario.successor().is_some() {
-        let name = "a server is replaced while the leader changes";
+        let name = "the voters are replaced while the leader changes";
         some_server(check, name, Box::new(is_replaced_by_a_later_leader))
     } else {
-        some_server(check, "a server is replaced", Box::new(is_replaced))
+        some_server(check, "the voters are replaced", Box::new(is_replaced))
     }
 }
 
