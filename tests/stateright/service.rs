@@ -55,7 +55,7 @@ fn a_snapshot_that_loses_data_leads_to_an_impossible_response() {
     let workload = Workload::<Sum>::new(vec![257], vec![()]);
     let report = service::on_raft(&scenario("wr"), &workload)
         .unwrap()
-        .report();
+        .check();
     assert_eq!(property(&report, "replicas agree").holds, Some(false));
     let reason = property(&report, "linearizable").reason.join("\n");
     reason.assert_contains_all(&["returned \"sum 257\"", "the impossible \"sum 1\""]);

@@ -36,8 +36,8 @@
 //!
 //! `check MODEL` checks safety after stabilisation too, unless it has `--early-safety`, `--rounds`, a
 //! bound on the logs, or five or more servers. The summary does so only for the default sizes of
-//! two-phase commit and Paxos. With five or more servers, each link also delivers in order after
-//! stabilisation, because there would be too many delivery orders.
+//! two-phase commit and Paxos, and for one scenario. With five or more servers, each link also
+//! delivers in order after stabilisation, because there would be too many delivery orders.
 //!
 //! By default, Raft and Multi-Paxos are the papers' plain protocols. `--deployed` adds the options
 //! of real nodes, and most lines of the summary have it. [`faults`] adds lost writes and a deaf

@@ -1,5 +1,5 @@
 //! The sizes that `cargo actors` checks, as flags of `check MODEL`. They are chosen by the bugs that
-//! they find per second. `tests/actors/summary.rs` plants bugs in each.
+//! they find per second. `tests/actors/` plants bugs in each.
 
 /// The sizes of the default run, and those that `--deep` adds. An empty size is the model's default,
 /// whose safety is also checked after stabilisation.
@@ -93,7 +93,29 @@ pub mod scenarios {
             REMOVAL,
             LIVE_MEMBERSHIP,
         ],
-        &[/*DEEP*/],
+        &[
+            "--scenario=reads --clients=w,r",
+            "--scenario=reads --clients=wr --owners=1,2,1",
+            "--scenario=reads --clients=wr --owners=1,2,3",
+            "--scenario=reads --clients=wr --early-timers --heartbeat-milliseconds=600",
+            "--scenario=reads --clients=wr --live",
+            "--scenario=retries --owners=1,2,1",
+            "--scenario=retries --live",
+            "--scenario=eviction --clients=w,oo --owners=1,2",
+            "--scenario=eviction --clients=w,o --live",
+            "--scenario=snapshots --clients=wwr",
+            "--scenario=snapshots --clients=w --owners=1,2,2 --compacting=1,2",
+            "--scenario=snapshots --clients=w --live",
+            "--scenario=snapshots --owners=1 --live",
+            "--scenario=transfer --servers=4 --absent=4",
+            "--scenario=transfer --owners=1,2,1",
+            "--scenario=transfer --live",
+            "--scenario=membership --compacting=0 --absent=0",
+            "--scenario=membership --compacting=0 --clients=wr",
+            "--scenario=membership --compacting=0 --owners=1,2,4",
+            "--scenario=membership --compacting=0 --live",
+            "--scenario=membership --compacting=0 --absent=0 --next-voters=1,2,4 --owners=1 --live",
+        ],
     ];
 
     pub const READS: &str = "--scenario=reads";

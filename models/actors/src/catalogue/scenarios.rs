@@ -10,7 +10,7 @@ use quorate_checker::entry::UsageError;
 
 use super::{Model, counted};
 use crate::mutants::{Code, Mutant};
-use crate::service::{self, Log, Name, Scenario, Workload};
+use crate::service::{self, LogInvariants, Name, Scenario, Workload};
 use crate::settings::LogSettings;
 
 /// The flags of the logs' own models that a scenario cannot honour, each with its advice.
@@ -192,7 +192,7 @@ impl Model {
         }
     }
 
-    pub(super) fn check_service<L: Log<Machine = Register>>(
+    pub(super) fn check_service<L: LogInvariants<Machine = Register>>(
         &self,
         scenario: &Scenario,
         mutants: Vec<Mutant<L, L::Rules>>,

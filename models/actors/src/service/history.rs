@@ -10,10 +10,10 @@ use quorate::replicated_log::{Index, Proposal, Ticket};
 use stateright::actor::Envelope;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 
-use super::actor::Message;
 use super::client::{addressee, owner};
 use super::logs::Log;
 use super::machine::{Machine, Operation, Output, Reply, Request, Specification};
+use super::state::Message;
 
 /// Stateright's history variable. A crash does not erase it.
 #[derive_where(Clone, Hash, PartialEq)]

@@ -8,10 +8,11 @@ use quorate_actors::settings::CLIENT_RETRY;
 use quorate_checker::{Liveness, Running};
 
 use super::Check;
-use super::actor::{Participant, State, Timer};
 use super::client::PAUSE;
 use super::logs::Log;
+use super::participant::Participant;
 use super::scenario::Scenario;
+use super::state::{State, Timer};
 use super::view::View;
 
 const RESPONDS: &str = "every operation gets its response";

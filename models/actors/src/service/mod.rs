@@ -33,27 +33,31 @@ use quorate_actors::adapter::Code;
 use quorate_checker::{ModelCheck, PartialSynchrony};
 use stateright::actor::{Actor, ActorModel, LossyNetwork, Network};
 
-mod actor;
 mod client;
 mod history;
 mod liveness;
+mod log_invariants;
 mod logs;
 mod machine;
 mod operator;
+mod participant;
 mod prefix;
 mod quorums;
 mod safety;
 mod scenario;
 mod server;
 mod situations;
+mod state;
 mod view;
 
-pub use actor::{Message, Participant, State, Timer};
 pub use client::Workload;
 pub use history::History;
+pub use log_invariants::LogInvariants;
 pub use logs::{Log, MultiPaxos, Raft};
 pub use machine::{Machine, Replicated};
+pub use participant::Participant;
 pub use scenario::{Name, Scenario, ScenarioError};
+pub use state::{Message, State, Timer};
 
 use client::Client;
 use prefix::Prefix;
@@ -70,12 +74,12 @@ pub type Check<L> = ModelCheck<PartialSynchrony<Participant<L>, (), History<L>>>
 /// # Errors
 ///
 /// If the scenario is invalid, or the workload lacks a kind of operation that a script needs.
-pub fn check<L: Log>(
+pub fn check<L: LogInvariants>(
     scenario: &Scenario,
     workload: &Workload<L::Machine>,
     code: &Code<L, L::Rules>,
 ) -> Result<Check<L>, ScenarioError> {
-    scenario.validate::<L>()?;
+    scenario.validate(L::CHANGES_MEMBERS)?;
     let prefix = Prefix::run(scenario, code.rules);
     let servers = Server::all(scenario, code, &prefix);
     let clients = Client::all(scenario, workload, &prefix.sessions)?;
@@ -129,7 +133,7 @@ pub fn on_multi_paxos<M: Machine>(
 
 /// Bounds the timeouts before stabilisation. `Server::admits` bounds the requests.
 fn add_bounds<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
-    let terms = scenario.terms::<L>();
+    let terms = scenario.terms(L::next_term);
     let mut check = check
         .bound(move |state| state.server().is_none_or(|it| terms.allow(&it)))
         // Until stabilisation, the network's duplicates stand for retries.

@@ -6,11 +6,10 @@ use quorate::raft::OrMembership;
 use quorate::replicated_log::{Membership, Proposal};
 use stateright::actor::{Envelope, Id};
 
-use super::actor::Message;
 use super::logs::Log;
 use super::machine::Request;
-use super::prefix::FIRST_LEADER;
-use super::scenario::{Scenario, server_id};
+use super::scenario::{FIRST_LEADER, Scenario, server_id};
+use super::state::Message;
 
 pub fn requests<L: Log>(scenario: &Scenario) -> Vec<Envelope<Message<L>>> {
     let mut envelopes = Vec::new();

@@ -7,15 +7,12 @@ use std::time::Duration;
 use derive_where::derive_where;
 use quorate::cluster::Cluster;
 use quorate::protocol::ProcessId;
-use quorate::replicated_log::{Index, Proposal, Request, Term, Timer};
+use quorate::replicated_log::{Index, Proposal, Request, Timer};
 use quorate::timing::Timeouts;
 
 use super::client::{first_ticket, identity};
 use super::logs::Log;
-use super::scenario::Scenario;
-
-pub const FIRST_LEADER: ProcessId = ProcessId(0);
-pub const FIRST_TERM: Term = 1;
+use super::scenario::{FIRST_LEADER, Scenario};
 
 /// The result of the run.
 pub struct Prefix<L: Log> {

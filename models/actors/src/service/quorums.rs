@@ -4,8 +4,8 @@
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replicated_log::{Index, Membership, Stage, Term};
 
-use super::actor::State;
 use super::logs::Log;
+use super::state::State;
 
 /// The parts of a server that the invariant reads.
 #[derive(Debug, Hash, PartialEq)]

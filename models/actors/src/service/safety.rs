@@ -1,4 +1,4 @@
-//! The invariants of the service. `logs.rs` adds those of each log.
+//! The invariants of the service. `log_invariants.rs` adds those of each log.
 
 use std::cmp::Reverse;
 
@@ -7,12 +7,12 @@ use quorate::replicated_log::{Applied, Chunk, ClientId, Entry, Index};
 use quorate_checker::ModelCheck;
 
 use super::Model;
-use super::actor::State;
 use super::history::History;
 use super::logs::Log;
 use super::machine::{Machine, Replicated};
 use super::quorums::{Seat, only_quorums_decide};
 use super::scenario::Scenario;
+use super::state::State;
 use super::view::View;
 
 /// `prefix` is the index at which all logs end initially.
@@ -124,10 +124,15 @@ fn newest_session<L: Log>(state: &State<L>) -> Index {
     newest
 }
 
+/// A session stays open, with its last reply, until it is evicted.
 fn keeps_sessions<L: Log>(state: &State<L>) -> bool {
     let Some(server) = state.server() else {
         return true;
     };
+    let mut sessions = server.applied.sessions.iter();
+    if sessions.any(|(_, it)| it.sequence > 0 && it.reply.is_none()) {
+        return false;
+    }
     let open: Vec<Index> = server.applied.sessions.iter().map(|(id, _)| id).collect();
     expected_sessions(&server)
         .iter()

@@ -8,9 +8,11 @@ use serde::Serialize;
 use stateright::actor::Id;
 use thiserror::Error;
 
-use super::logs::Log;
 use super::machine::Machine;
 use super::view::View;
+
+pub const FIRST_LEADER: ProcessId = ProcessId(0);
+pub const FIRST_TERM: Term = 1;
 
 /// More clients would raise the limit on sessions to eight, where servers evict in bulk.
 const CLIENTS_MAX: usize = 6;
@@ -180,11 +182,11 @@ impl Scenario {
         self.all_servers() > 3
     }
 
-    pub(super) fn validate<L: Log>(&self) -> Result<(), ScenarioError> {
+    pub(super) fn validate(&self, can_change_members: bool) -> Result<(), ScenarioError> {
         if !(3..=9).contains(&self.servers) {
             return Err(ScenarioError::Servers(self.servers));
         }
-        if self.changes_members() && !L::CHANGES_MEMBERS {
+        if self.changes_members() && !can_change_members {
             return Err(ScenarioError::FixedMembers);
         }
         let all = self.all_servers() as u8;
@@ -313,18 +315,18 @@ impl Scenario {
         limits
     }
 
-    pub(super) fn terms<L: Log>(&self) -> Terms {
+    pub(super) fn terms(&self, next_term: fn(Term, ProcessId, u8) -> Term) -> Terms {
         let mut owned = Vec::new();
         let mut term = 0;
         for owner in self.owners.iter().copied().map(server_id) {
-            term = L::next_term(term, owner, self.servers);
+            term = next_term(term, owner, self.servers);
             owned.push((term, owner));
         }
         Terms {
             owned,
             last: term,
             servers: self.servers,
-            next_term: L::next_term,
+            next_term,
         }
     }
 }

@@ -12,12 +12,12 @@ use quorate::replicated_log::{self, Proposal, Term};
 use quorate_actors::adapter::{self, Code, Node};
 use stateright::actor::{Actor, Command, Id, Out};
 
-use super::actor::{Message, Participant, State, Storage, Timer};
 use super::client::{PAUSE, addressee};
 use super::logs::Log;
 use super::machine::{Output, Request};
-use super::prefix::{FIRST_TERM, Prefix, Start};
-use super::scenario::{Scenario, server_id};
+use super::prefix::{Prefix, Start};
+use super::scenario::{FIRST_TERM, Scenario, server_id};
+use super::state::{Message, State, Storage, Timer};
 
 #[derive_where(Clone, Debug)]
 pub struct Server<L: Log> {
@@ -27,6 +27,70 @@ pub struct Server<L: Log> {
     start: Start<L>,
     scenario: Scenario,
     last_term: Term,
+}
+
+impl<L: Log> Actor for Server<L> {
+    type Msg = Message<L>;
+    type State = State<L>;
+    type Storage = Storage<L>;
+    type Timer = Timer;
+    type Random = ();
+
+    fn on_start(&self, id: Id, saved: &Option<Storage<L>>, out: &mut Out<Self>) -> State<L> {
+        if let Some(Storage::Server(disk)) = saved {
+            return self.restart(id, disk, out);
+        }
+        if self.scenario.absent.map(server_id) == Some(self.id) {
+            out.set_timer(Timer::Return, PAUSE..PAUSE);
+            return State::Absent;
+        }
+        // The server continues from the end of the prefix.
+        for (timer, range) in &self.start.timers {
+            self.set_timer(&self.start.state, *timer, range.clone(), out);
+        }
+        out.save(Storage::Server(self.start.disk.clone()));
+        State::Server(self.id, self.start.state.clone())
+    }
+
+    fn on_msg(
+        &self,
+        id: Id,
+        state: &mut Cow<State<L>>,
+        src: Id,
+        msg: Message<L>,
+        out: &mut Out<Self>,
+    ) {
+        self.step(state, out, |own, commands| {
+            let message = match msg {
+                Message::Peer(message) => adapter::Message::Peer(message),
+                Message::Request(request) if !self.admits(own, &request) => return,
+                Message::Request(request) | Message::Retry(request) => {
+                    adapter::Message::Request(request)
+                }
+                Message::Response(_) | Message::Report(_) => return,
+            };
+            self.node.on_msg(id, own, src, message, commands);
+        });
+    }
+
+    fn on_timeout(&self, id: Id, state: &mut Cow<State<L>>, timer: &Timer, out: &mut Out<Self>) {
+        if *timer == Timer::Return {
+            out.save(Storage::Server(self.start.disk.clone()));
+            *state = Cow::Owned(self.restart(id, &self.start.disk, out));
+            return;
+        }
+        let timer = match timer {
+            Timer::Election => replicated_log::Timer::Election,
+            _ => replicated_log::Timer::Heartbeat,
+        };
+        self.step(state, out, |own, commands| {
+            self.node.on_timeout(id, own, &timer, commands);
+        });
+    }
+
+    fn name(&self) -> String {
+        self.node.name()
+    }
 }
 
 impl<L: Log> Server<L> {
@@ -44,77 +108,19 @@ impl<L: Log> Server<L> {
                 node: code.planted(nodes).swap_remove(id.index()),
                 start: start.clone(),
                 scenario: scenario.clone(),
-                last_term: scenario.terms::<L>().last,
+                last_term: scenario.terms(L::next_term).last,
             });
         }
         servers
     }
 
-    pub(super) fn name(&self) -> String {
-        self.node.name()
-    }
-
-    /// Continues from the end of the prefix.
-    pub(super) fn start(&self, out: &mut Out<Participant<L>>) -> State<L> {
-        if self.scenario.absent.map(server_id) == Some(self.id) {
-            out.set_timer(Timer::Return, PAUSE..PAUSE);
-            return State::Absent;
-        }
-        for (timer, range) in &self.start.timers {
-            self.set_timer(&self.start.state, *timer, range.clone(), out);
-        }
-        out.save(Storage::Server(self.start.disk.clone()));
-        State::Server(self.id, self.start.state.clone())
-    }
-
-    pub(super) fn on_return(&self, out: &mut Out<Participant<L>>) -> State<L> {
-        out.save(Storage::Server(self.start.disk.clone()));
-        self.restart(&self.start.disk, out)
-    }
-
-    pub(super) fn restart(&self, disk: &L::Durable, out: &mut Out<Participant<L>>) -> State<L> {
+    fn restart(&self, id: Id, disk: &L::Durable, out: &mut Out<Self>) -> State<L> {
         let disk = Some(disk.clone());
-        let restarted = self.step(&self.start.state, out, |state, commands| {
-            *state = Cow::Owned(self.node.on_start(self.actor_id(), &disk, commands));
+        let mut state = Cow::Owned(State::Server(self.id, self.start.state.clone()));
+        self.step(&mut state, out, |own, commands| {
+            *own = Cow::Owned(self.node.on_start(id, &disk, commands));
         });
-        restarted.expect("the handler replaces the state")
-    }
-
-    pub(super) fn on_message(
-        &self,
-        state: &L::State,
-        src: Id,
-        message: Message<L>,
-        out: &mut Out<Participant<L>>,
-    ) -> Option<State<L>> {
-        let message = match message {
-            Message::Peer(message) => adapter::Message::Peer(message),
-            Message::Request(request) if !self.admits(state, &request) => return None,
-            Message::Request(request) | Message::Retry(request) => {
-                adapter::Message::Request(request)
-            }
-            Message::Response(_) | Message::Report(_) => return None,
-        };
-        self.step(state, out, |state, commands| {
-            self.node
-                .on_msg(self.actor_id(), state, src, message, commands);
-        })
-    }
-
-    pub(super) fn on_timeout(
-        &self,
-        state: &L::State,
-        timer: Timer,
-        out: &mut Out<Participant<L>>,
-    ) -> Option<State<L>> {
-        let timer = match timer {
-            Timer::Election => replicated_log::Timer::Election,
-            _ => replicated_log::Timer::Heartbeat,
-        };
-        self.step(state, out, |state, commands| {
-            self.node
-                .on_timeout(self.actor_id(), state, &timer, commands);
-        })
+        state.into_owned()
     }
 
     /// Whether a request is within the scenario's bounds. The network can deliver a request any
@@ -144,35 +150,33 @@ impl<L: Log> Server<L> {
         }
     }
 
-    fn actor_id(&self) -> Id {
-        Id::from(self.id.index())
-    }
-
-    /// Runs one of the node's handlers. Returns the new state, if it has changed.
+    /// Runs one of the node's handlers, unless the server is absent or has panicked.
     fn step(
         &self,
-        state: &L::State,
-        out: &mut Out<Participant<L>>,
+        state: &mut Cow<State<L>>,
+        out: &mut Out<Self>,
         handler: impl FnOnce(&mut Cow<L::State>, &mut Out<Node<L>>),
-    ) -> Option<State<L>> {
-        let mut state = Cow::Borrowed(state);
+    ) {
+        let Some(mut own) = state.protocol().map(Cow::Borrowed) else {
+            return;
+        };
         let mut commands = Out::new();
         // The checker would look for a panic's run without reductions, which these runs are too
         // long for. As a state, the panic violates an invariant instead.
-        if let Err(panic) = catch_unwind(AssertUnwindSafe(|| handler(&mut state, &mut commands))) {
+        if let Err(panic) = catch_unwind(AssertUnwindSafe(|| handler(&mut own, &mut commands))) {
             let formatted = panic.downcast_ref::<String>().map(String::as_str);
             let message = formatted.or(panic.downcast_ref::<&str>().copied());
-            return Some(State::Panicked(message.unwrap_or_default().to_owned()));
+            *state = Cow::Owned(State::Panicked(message.unwrap_or_default().to_owned()));
+            return;
         }
-        self.forward(&state, commands, out);
-        match state {
-            Cow::Owned(state) => Some(State::Server(self.id, state)),
-            Cow::Borrowed(_) => None,
+        self.forward(&own, commands, out);
+        if let Cow::Owned(own) = own {
+            *state = Cow::Owned(State::Server(self.id, own));
         }
     }
 
     /// Translates the node's commands. `state` is the state after its step.
-    fn forward(&self, state: &L::State, commands: Out<Node<L>>, out: &mut Out<Participant<L>>) {
+    fn forward(&self, state: &L::State, commands: Out<Node<L>>, out: &mut Out<Self>) {
         for command in commands {
             match command {
                 Command::Send(to, adapter::Message::Peer(message)) => {
@@ -192,7 +196,7 @@ impl<L: Log> Server<L> {
         }
     }
 
-    fn route(&self, output: L::Output, out: &mut Out<Participant<L>>) {
+    fn route(&self, output: L::Output, out: &mut Out<Self>) {
         let common: Output<L::Machine> = output.clone().into();
         if let Some(client) = addressee(&common) {
             out.send(self.scenario.client_id(client), Message::Response(common));
@@ -208,7 +212,7 @@ impl<L: Log> Server<L> {
         state: &L::State,
         timer: replicated_log::Timer,
         range: Range<Duration>,
-        out: &mut Out<Participant<L>>,
+        out: &mut Out<Self>,
     ) {
         if timer == replicated_log::Timer::Election {
             return out.set_timer(Timer::Election, range);
@@ -225,7 +229,7 @@ impl<L: Log> Server<L> {
     }
 }
 
-fn cancel_heartbeat<L: Log>(out: &mut Out<Participant<L>>) {
+fn cancel_heartbeat<L: Log>(out: &mut Out<Server<L>>) {
     for timer in [Timer::Heartbeat, Timer::Silence, Timer::LateSilence] {
         out.cancel_timer(timer);
     }

@@ -6,12 +6,11 @@ use quorate::replicated_log::{Entry, Index, Stage, Ticket};
 use quorate_checker::ModelCheck;
 
 use super::Model;
-use super::actor::State;
 use super::history::History;
 use super::logs::Log;
 use super::machine::{Machine, Operation, membership_in, ticket_of};
-use super::prefix::FIRST_TERM;
-use super::scenario::{Scenario, server_id};
+use super::scenario::{FIRST_TERM, Scenario, server_id};
+use super::state::State;
 use super::view::View;
 
 type Check<L> = ModelCheck<Model<L>>;

@@ -1,27 +1,14 @@
-//! Joins servers and clients into one type, because an `ActorModel` has only one type of actor.
+//! The states, messages and timers that servers and clients share.
 
-use std::borrow::Cow;
 use std::fmt::{self, Debug};
 
 use derive_where::derive_where;
 use quorate::protocol::ProcessId;
-use stateright::actor::{Actor, Id, Out};
+use quorate::replicated_log::{Origin, Ticket};
 
-use super::client::{Client, Progress};
 use super::logs::Log;
 use super::machine::{Output, Request};
-use super::server::Server;
 use super::view::View;
-
-/// An actor of the service. The servers have the first ids.
-#[derive_where(Clone, Debug)]
-#[non_exhaustive]
-pub enum Participant<L: Log> {
-    /// A server, which runs the nodes' code.
-    Server(Server<L>),
-    /// A client, which follows a script.
-    Client(Client<L>),
-}
 
 /// An actor's state.
 #[derive_where(Clone, Eq, Hash, PartialEq)]
@@ -35,6 +22,24 @@ pub enum State<L: Log> {
     Absent,
     /// The server's code has panicked, with this message.
     Panicked(String),
+}
+
+/// A client's state.
+#[derive(Clone, Copy, Eq, Hash, PartialEq)]
+pub struct Progress {
+    /// The number of steps that are not complete.
+    pub(super) left: usize,
+    /// The ticket of the current or next request.
+    pub(super) ticket: Ticket,
+    pub(super) is_waiting: bool,
+    /// The session and the sequence number of the next command. `None` after an eviction.
+    pub(super) origin: Option<Origin>,
+}
+
+impl Progress {
+    pub(super) fn is_finished(&self) -> bool {
+        self.left == 0
+    }
 }
 
 /// What survives an actor's crash.
@@ -112,64 +117,6 @@ impl<L: Log> State<L> {
     }
 }
 
-impl<L: Log> Actor for Participant<L> {
-    type Msg = Message<L>;
-    type State = State<L>;
-    type Storage = Storage<L>;
-    type Timer = Timer;
-    type Random = ();
-
-    fn on_start(&self, _: Id, storage: &Option<Storage<L>>, out: &mut Out<Self>) -> State<L> {
-        match (self, storage) {
-            (Self::Server(server), Some(Storage::Server(disk))) => server.restart(disk, out),
-            (Self::Server(server), _) => server.start(out),
-            (Self::Client(client), Some(Storage::Client(saved))) => client.enter(*saved, out),
-            (Self::Client(client), _) => client.start(out),
-        }
-    }
-
-    fn on_msg(
-        &self,
-        _: Id,
-        state: &mut Cow<State<L>>,
-        src: Id,
-        message: Message<L>,
-        out: &mut Out<Self>,
-    ) {
-        let next = match (self, state.as_ref(), message) {
-            (Self::Server(server), State::Server(_, own), message) => {
-                server.on_message(own, src, message, out)
-            }
-            (Self::Client(client), State::Client(own), Message::Response(response)) => {
-                client.on_response(*own, &response, out)
-            }
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<State<L>>, timer: &Timer, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref()) {
-            (Self::Server(server), State::Server(_, own)) => server.on_timeout(own, *timer, out),
-            (Self::Server(server), State::Absent) => Some(server.on_return(out)),
-            (Self::Client(client), State::Client(own)) => client.on_timeout(*own, *timer, out),
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
-    }
-
-    fn name(&self) -> String {
-        match self {
-            Self::Server(server) => server.name(),
-            Self::Client(client) => client.name(),
-        }
-    }
-}
-
 impl<L: Log> Debug for State<L> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -218,6 +165,22 @@ impl<L: Log> Debug for Message<L> {
             }
             Self::Response(response) => response.fmt(f),
             Self::Report(output) => output.fmt(f),
+        }
+    }
+}
+
+impl Debug for Progress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_finished() {
+            write!(f, "finished")?;
+        } else if self.is_waiting {
+            write!(f, "waiting for request {}", self.ticket)?;
+        } else {
+            write!(f, "ready for request {}", self.ticket)?;
+        }
+        match self.origin {
+            Some(origin) => write!(f, ", session {}", origin.session),
+            None => write!(f, ", no session"),
         }
     }
 }

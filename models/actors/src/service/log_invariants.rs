@@ -1,0 +1,106 @@
+//! The invariants of each log, with the predicates of that log's own model.
+
+use quorate::raft::OrMembership;
+use quorate::replicated_log::{self, Index, Term};
+use quorate_actors::{multi_paxos as paxos_model, raft as raft_model};
+use quorate_checker::ModelCheck;
+
+use super::Model;
+use super::history::History;
+use super::logs::{Log, MultiPaxos, Raft};
+use super::machine::{Machine, Operation};
+use super::state::State;
+
+/// A log with invariants of its own.
+pub trait LogInvariants: Log {
+    /// Adds the invariants of the log's own model.
+    fn add_invariants(check: ModelCheck<Model<Self>>) -> ModelCheck<Model<Self>>;
+}
+
+impl<M: Machine> LogInvariants for Raft<M> {
+    fn add_invariants(check: ModelCheck<Model<Self>>) -> ModelCheck<Model<Self>> {
+        let log = |state: &State<Self>| Some(state.protocol()?.log.clone());
+        let leader = |state: &State<Self>| raft_model::leader(state.protocol()?);
+        check
+            .invariant("Election Safety", |it| {
+                it.each_round(|history| history.log.leaders(), raft_model::election_safety)
+            })
+            .every_change("Leader Append-Only", |before, after| {
+                match (before.protocol(), after.protocol()) {
+                    (Some(before), Some(after)) => raft_model::leader_append_only(before, after),
+                    _ => true,
+                }
+            })
+            .invariant("Log Matching", |it| {
+                it.each_pair(log, |one, other| match (one, other) {
+                    (Some(one), Some(other)) => raft_model::log_matching(one, other),
+                    _ => true,
+                })
+            })
+            .invariant("Leader Completeness", |it| {
+                it.each_actor(leader, |leader, history| {
+                    raft_model::leader_completeness(leader, &history.log)
+                })
+            })
+            .invariant("State Machine Safety", |it| {
+                it.history(|history| raft_model::commits_agree(&history.log))
+            })
+    }
+}
+
+impl<M: Machine> LogInvariants for MultiPaxos<M> {
+    fn add_invariants(check: ModelCheck<Model<Self>>) -> ModelCheck<Model<Self>> {
+        check
+            .invariant("one value in each slot", |it| {
+                it.history(|history| paxos_model::agreement(&history.log))
+            })
+            .invariant("only proposed values", |it| it.history(validity))
+            .invariant("leaders recover all chosen slots", |it| {
+                it.each_pair(extent, recovers_chosen_slots)
+            })
+    }
+}
+
+/// Each chosen value is a request that a client has sent.
+fn validity<M: Machine>(history: &History<MultiPaxos<M>>) -> bool {
+    history.log.iter().all(|(_, entry)| {
+        let (ticket, operation) = match entry.clone() {
+            replicated_log::Entry::OpenSession { ticket, .. } => (ticket, None),
+            replicated_log::Entry::Command {
+                command: OrMembership::Machine(tagged),
+                ..
+            } => (tagged.ticket, Some(Operation::Command(tagged.command))),
+            _ => return false,
+        };
+        history
+            .calls
+            .get(&ticket)
+            .is_some_and(|it| it.operation == operation)
+    })
+}
+
+#[derive(Debug, Hash, PartialEq)]
+struct Extent {
+    ballot: Term,
+    commit: Index,
+    /// A leader's last slot.
+    proposed: Option<Index>,
+}
+
+fn extent<M: Machine>(state: &State<MultiPaxos<M>>) -> Option<Extent> {
+    let server = state.server()?;
+    Some(Extent {
+        ballot: server.term,
+        commit: server.commit,
+        proposed: server.leader.map(|_| server.last),
+    })
+}
+
+/// A leader has a value for each slot that was chosen up to its ballot (*Paxos Made Simple*, P2b).
+/// Agreement would miss a forgotten slot that the client's retry fills with the same command.
+fn recovers_chosen_slots(leader: &Option<Extent>, other: &Option<Extent>) -> bool {
+    let (Some(leader), Some(other)) = (leader, other) else {
+        return true;
+    };
+    leader.ballot < other.ballot || leader.proposed.is_none_or(|last| last >= other.commit)
+}
