@@ -170,3 +170,15 @@ fn a_browser_follows_the_counterexample_of_figure_8() {
         "{page}"
     );
 }
+
+#[test]
+fn a_single_step_has_the_same_diagram_and_text_as_in_the_list_of_all_steps() {
+    let mut server = start("explore 2pc --participants 1 --address 127.0.0.1:0");
+    let host = server.announced_host();
+    let get = |path| serde_json::from_str::<Value>(&http::get(&host, path)).unwrap();
+    let (single, all) = (get("/.step/0/1"), get("/.states/0"));
+    for field in ["svg", "outcome"] {
+        assert!(all[0][field].is_string() && all[1][field].is_string());
+        assert_eq!(single[0][field], all[1][field]);
+    }
+}

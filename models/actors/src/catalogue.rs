@@ -105,7 +105,7 @@ fn faults(faults: Faults) -> String {
     let deaf = (faults.deaf).map(|it| format!(", server {it} deaf"));
     let lost = faults.lost_writes.map(|it| match it {
         LostWrites::All => ", crashes lose unsynced writes",
-        LostWrites::Lazy => ", crashes lose lazy writes",
+        LostWrites::Lazy => ", lazy writes are lost",
     });
     format!("{}{}", lost.unwrap_or_default(), deaf.unwrap_or_default())
 }

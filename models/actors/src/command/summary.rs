@@ -13,9 +13,9 @@ use quorate_checker::request::Report;
 
 use super::check::{self, Search, kind};
 
-const LEGEND: &str = "✓ is exhaustive, and ≈ is 95% of sampled runs. \"Live\" is safe too, and \
-    meets its goals this soon after faults end, even with a minority down. A log has 3 servers and \
-    the nodes' options, unless stated. A client writes (w), reads (r) or opens a session (o). \
+const LEGEND: &str = "✓ is exhaustive, with no delays after faults end. ≈ is 95% of sampled runs. \
+    \"Live\" is safe too, and recovers this soon, even with a minority down. Logs have 3 servers and \
+    the nodes' options, unless stated. Clients write (w), read (r) or open sessions (o). \
     `check MODEL` lists the assumptions; `--deep` adds sizes.";
 
 const SERVICE: &str = "linearizable; all are served, all catch up";

@@ -21,7 +21,7 @@ use crate::search::limits::Limits;
 mod narrated;
 mod verdicts;
 
-use narrated::Narrated;
+use narrated::{Focus, Narrated};
 use verdicts::Verdicts;
 
 /// The code that is appended to Stateright's script.
@@ -39,6 +39,7 @@ const ANSWER_MAX: u64 = 256 << 20;
 pub struct StaterightPage {
     address: SocketAddr,
     client: ureq::Agent,
+    focus: Arc<Focus>,
     searches: Arc<Searches>,
     limits: Limits,
     /// Ensures that the search of all properties starts only once.
@@ -70,7 +71,11 @@ impl StaterightPage {
             let free =
                 TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|free| free.local_addr());
             let address = free.map_err(ServeError::Stateright)?;
-            let model = Narrated(exhibit.shared());
+            let focus = Arc::new(Focus::default());
+            let model = Narrated {
+                exhibit: exhibit.shared(),
+                focus: Arc::clone(&focus),
+            };
             let server = std::thread::spawn(move || {
                 model.checker().serve(address);
             });
@@ -82,6 +87,7 @@ impl StaterightPage {
                     return Ok(StaterightPage {
                         address,
                         client,
+                        focus,
                         searches: Searches::of(exhibit),
                         limits,
                         started: Arc::new(Once::new()),
@@ -135,7 +141,11 @@ impl StaterightPage {
             .strip_prefix("/.step/")
             .and_then(|it| it.rsplit_once('/'));
         let path = &single.map_or(path.to_owned(), |(run, _)| format!("/.states/{run}"));
-        let mut answered = Self::answered(self.client.get(self.at(path)).call()?)?;
+        let step = single.and_then(|(_, index)| index.parse().ok());
+        let response = self
+            .focus
+            .on(step, || self.client.get(self.at(path)).call())?;
+        let mut answered = Self::answered(response)?;
         if path == "/app.js" {
             answered.body.extend(SCRIPT.as_bytes());
         } else if path == "/.status" {

@@ -125,6 +125,15 @@ impl Builder<'_> {
             Some(time) => format!("{text} at {}", milliseconds(time)),
             None => text,
         };
+        // The client of a liveness property sends a request at the moment of its delivery.
+        if let Action::Deliver(request) = action
+            && !before.in_flight.contains(request)
+            && request.from >= before.actors.len()
+            && self.has_lane(request.from)
+        {
+            self.begin_beat(number).lane = Some(request.from);
+            self.send(vec![request.clone()]);
+        }
         let beat = self.begin_beat(number);
         (beat.lane, beat.mark) = (Some(lane), mark);
         let kind = mark.map_or(LineKind::Lost, LineKind::Heading);
