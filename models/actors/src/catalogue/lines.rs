@@ -65,8 +65,8 @@ impl Model {
         .collect()
     }
 
-    /// The sizes of the scenarios that `cargo actors` checks. Each item holds the flags, and the model
-    /// of each log that has the scenario.
+    /// The sizes of the scenarios that `cargo actors` checks. Each item holds the flags, and the
+    /// model of each log that has the scenario.
     pub fn scenario_lines(is_deep: bool) -> Vec<(&'static str, Vec<Self>)> {
         let [usual, deep] = sizes::scenarios::ALL;
         let [_, _, raft, multi_paxos] = Self::all();

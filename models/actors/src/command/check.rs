@@ -379,8 +379,8 @@ pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
     for line in &report.restrictions {
         paragraph(&format!("  assumption  {line}"));
     }
-    // `restrictions` normally says which timers start only at stabilisation. The search adds none if
-    // it stopped early, so take the timers from the parameters in that case.
+    // `restrictions` normally says which timers start only at stabilisation. The search adds none
+    // if it stopped early, so take the timers from the parameters in that case.
     let postponed = report.parameters["postponed_timers"].as_str();
     if let Some(timers) = postponed.filter(|_| report.restrictions == model.assumptions()) {
         paragraph(&format!("  assumption  {timers} start at stabilisation"));

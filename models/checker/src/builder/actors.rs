@@ -437,8 +437,8 @@ where
     }
 
     /// Lets subsumption merge the states that differ only in their messages, which often makes it
-    /// several times as fast. Unlike [`by_rounds`](Self::by_rounds), it keeps the order of steps, so
-    /// it suits a history of clients' operations.
+    /// several times as fast. Unlike [`by_rounds`](Self::by_rounds), it keeps the order of steps,
+    /// so it suits a history of clients' operations.
     ///
     /// This hint changes no verdict. A merged state may be unreachable, so a real run must confirm
     /// each example and counterexample. Otherwise the search starts again without merging. A search

@@ -60,7 +60,7 @@ impl Explanation<'_> {
         self.suggest_durations(&mut report.check);
     }
 
-    /// Names the false conditions of each violated invariant, and describes each violation's history.
+    /// Names the false conditions of each violated invariant, and describes each run's history.
     fn blame(&self, report: &mut CheckReport) {
         for it in &mut report.properties {
             let run = self
