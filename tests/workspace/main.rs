@@ -3,3 +3,4 @@
 mod layers;
 mod links;
 mod slower_suites;
+mod versions;
