@@ -17,6 +17,16 @@ mod summary;
 #[allow(dead_code, unused_imports, unfulfilled_lint_expectations)]
 mod copied_service;
 
+/// So do copies of the four models.
+#[path = "../../models/actors/src"]
+#[allow(dead_code, unused_imports)]
+mod copied_models {
+    mod multi_paxos;
+    mod paxos;
+    mod raft;
+    mod two_phase_commit;
+}
+
 const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate-actors");
 const SCRATCH: &str = env!("CARGO_TARGET_TMPDIR");
 

@@ -18,7 +18,8 @@
 //! check.assert_properties(); // also liveness
 //! ```
 //!
-//! Each model file uses only public items, so you can copy it into your own package and edit it.
+//! Each model uses only public items, so you can edit a copy in your own package. Copy its file,
+//! such as `raft.rs`, and the directory `raft/`, which has its flags and search hints.
 //!
 //! # Assumptions
 //!

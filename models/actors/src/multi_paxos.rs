@@ -31,19 +31,22 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use clap::Parser;
 use itertools::Itertools;
 use quorate::multi_paxos::{self as paxos, Ballot, Output, Published, Role, Rules, Slot};
-use quorate::protocol::{ProcessId, RAISE_MAX};
+use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, StateMachine, Timer};
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
-use quorate_actors::faults::Faults;
-use quorate_actors::renumber::renumbered;
-use quorate_actors::settings::{CLIENT_RETRY, LogSettings, MESSAGE_BYTES_MAX};
-use quorate_checker::{AnyRounds, Liveness, ModelCheck, Running};
-use serde::Serialize;
+use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
+use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
+
+mod flags;
+mod hints;
+
+pub use flags::Size;
+pub use hints::is_spent;
+use hints::with_hints;
 
 /// The protocol that the nodes run. Its state machine, `Register`, keeps every applied command.
 pub type MultiPaxos = paxos::MultiPaxos<Register, &'static dyn Rules>;
@@ -282,79 +285,4 @@ fn is_settled(running: &Running<'_, Node<MultiPaxos>>) -> bool {
 
 fn has_applied(running: &Running<'_, Node<MultiPaxos>>, command: u8) -> bool {
     (running.iter()).all(|(_, it)| it.applied.machine.0.contains(&command))
-}
-
-/// The size of the model.
-#[derive(Clone, Copy, Debug, Parser, Serialize)]
-#[non_exhaustive]
-pub struct Size {
-    /// Servers
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
-    pub servers: u8,
-    /// Highest ballot before stabilisation; ballots are assigned round-robin
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..))]
-    pub ballots: u8,
-    /// Number of distinct client commands
-    #[arg(long, default_value_t = 2)]
-    pub commands: u8,
-    /// Maximum length of a log; only safety is checked
-    #[arg(long, value_parser = clap::value_parser!(u8).range(1..))]
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub slots: Option<u8>,
-    /// Check safety for any number of ballots
-    #[arg(long, requires = "slots", conflicts_with_all = ["ballots", "lost_writes"])]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub any_ballots: bool,
-    /// Let leaders also send heartbeats before stabilisation
-    #[arg(long)]
-    pub early_timers: bool,
-    /// Check only safety, one ballot at a time, which scales to far larger models
-    #[arg(long)]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub rounds: bool,
-    /// Check safety only before stabilisation
-    #[arg(skip)]
-    pub early_safety: bool,
-    /// The nodes' settings
-    #[command(flatten)]
-    #[serde(flatten)]
-    pub settings: LogSettings,
-    /// Further faults
-    #[command(flatten)]
-    #[serde(flatten)]
-    pub faults: Faults,
-}
-
-/// Adds hints that speed up the search. The checker verifies them, so none can cause a wrong pass.
-fn with_hints(check: Check<MultiPaxos, History>, size: Size) -> Check<MultiPaxos, History> {
-    let check = check
-        .spent(|server, message| matches!(message, Message::Peer(it) if is_spent(server, it)))
-        // Only a server's log and commit index affect later ballots.
-        .rounds(
-            |server| server.promised,
-            |server| (server.log.clone(), server.commit),
-        );
-    if size.any_ballots {
-        let mut rounds = AnyRounds::with_period(size.servers.into());
-        rounds.jump_max = RAISE_MAX;
-        check.any_rounds(rounds, renumbered)
-    } else if size.rounds {
-        check.by_rounds()
-    } else {
-        check
-    }
-}
-
-/// Whether `server` will always ignore a response. The search may then discard it.
-pub fn is_spent<M: StateMachine>(server: &paxos::State<M>, message: &paxos::Message<M>) -> bool {
-    use paxos::Message::{Accepted, Missing, Promise, Received, Rejected};
-    let (ballot, is_awaited) = match *message {
-        Promise { ballot, .. } => (ballot, matches!(server.role, Role::Candidate(_))),
-        Accepted { ballot, .. } | Missing { ballot, .. } | Received { ballot, .. } => {
-            (ballot, matches!(server.role, Role::Leader(_)))
-        }
-        Rejected { ballot } => (ballot, false),
-        _ => return false,
-    };
-    ballot < server.promised || ballot == server.promised && !is_awaited
 }

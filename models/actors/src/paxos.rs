@@ -27,19 +27,21 @@
 //! [`learner.rs`]: quorate::paxos::learner
 
 use std::collections::BTreeSet;
-use std::ops::Range;
 use std::time::Duration;
 
-use clap::Parser;
 use itertools::{Itertools, iproduct};
 use quorate::paxos::{Learner, Output, Progress, Proposer, Quorums, Request, Rules, State, Timer};
 use quorate::timing::PaxosTimeouts;
 use quorate_actors::Check;
-use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names, renamed};
-use quorate_actors::settings::PaxosSettings;
+use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
 use quorate_checker::{Liveness, ModelCheck, Running};
-use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
+
+mod flags;
+mod hints;
+
+pub use flags::Size;
+use hints::with_hints;
 
 /// The protocol that the nodes run, with letters as values.
 pub type Paxos = quorate::paxos::Paxos<char, &'static dyn Rules>;
@@ -215,54 +217,4 @@ fn is_decided(running: &Running<'_, Node<Paxos>>) -> bool {
     };
     let mut proposers = running.iter().filter_map(|(_, state)| proposer(state));
     proposers.all(|it| it.campaign.is_none() || it.progress == Progress::Decided { value: *value })
-}
-
-/// The size of the model.
-#[derive(Clone, Copy, Debug, Parser, Serialize)]
-#[non_exhaustive]
-pub struct Size {
-    /// Competing proposers
-    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..=26))]
-    pub proposers: u8,
-    /// Acceptors
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
-    pub acceptors: u8,
-    /// Maximum number of ballots per proposer before stabilisation
-    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
-    pub ballots: u8,
-    /// Let the learner ask for the chosen value even before stabilisation
-    #[arg(long)]
-    pub early_timers: bool,
-    /// Skip the safety checks after stabilisation
-    #[arg(skip)]
-    pub early_safety: bool,
-    /// The nodes' settings
-    #[command(flatten)]
-    #[serde(flatten)]
-    pub settings: PaxosSettings,
-}
-
-/// Adds hints that speed up the search. The checker verifies them, so none can cause a wrong pass.
-fn with_hints(check: Check<Paxos, Chosen>, acceptors: Range<usize>) -> Check<Paxos, Chosen> {
-    check
-        // Only the acceptors are symmetric. Proposers are not, because their ids break ties between
-        // ballots.
-        .interchangeable_by(acceptors, renamed)
-        // Once a proposer has stopped waiting for a `Promise` or `Rejected` message, it ignores
-        // that message forever. The search can therefore discard the message.
-        .spent(|state, message| {
-            use quorate::paxos::Message::{Promise, Rejected};
-            let Some(own) = proposer(state) else {
-                return false;
-            };
-            let is_preparing = matches!(own.progress, Progress::Preparing { .. });
-            let is_accepting = matches!(own.progress, Progress::Accepting { .. });
-            let (ballot, is_awaited) = match *message {
-                Message::Peer(Promise { ballot, .. }) => (ballot, is_preparing),
-                Message::Peer(Rejected { ballot, .. }) => (ballot, is_preparing || is_accepting),
-                _ => return false,
-            };
-            own.ballot()
-                .is_some_and(|current| ballot < current || ballot == current && !is_awaited)
-        })
 }

@@ -30,21 +30,24 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use clap::Parser;
 use itertools::{Itertools, iproduct};
-use quorate::protocol::{ProcessId, RAISE_MAX};
+use quorate::protocol::ProcessId;
 use quorate::raft::{
     self, Entry, Index, Limits, Log, Output, Proposal, Register, Request, Role, Rules,
     StateMachine, Term, Timer,
 };
 use quorate_actors::Check;
-use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names, renamed};
-use quorate_actors::faults::Faults;
-use quorate_actors::renumber::renumbered;
-use quorate_actors::settings::{CLIENT_RETRY, LogSettings, MESSAGE_BYTES_MAX};
-use quorate_checker::{AnyRounds, Liveness, ModelCheck, PerRound, RoundMap, Running};
-use serde::Serialize;
+use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
+use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
+use quorate_checker::{Liveness, ModelCheck, PerRound, Running};
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
+
+mod flags;
+mod hints;
+
+pub use flags::Size;
+pub use hints::is_spent;
+use hints::with_hints;
 
 /// The protocol that the nodes run. Its state machine, `Register`, records every applied command.
 pub type Raft = raft::Raft<Register, &'static dyn Rules>;
@@ -355,107 +358,4 @@ fn is_settled(running: &Running<'_, Node<Raft>>) -> bool {
 
 fn has_applied(running: &Running<'_, Node<Raft>>, command: u8) -> bool {
     (running.iter()).all(|(_, it)| it.applied.machine.0.contains(&command))
-}
-
-/// The size of the model.
-#[derive(Clone, Copy, Debug, Parser, Serialize)]
-#[non_exhaustive]
-pub struct Size {
-    /// Number of servers
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
-    pub servers: u8,
-    /// Maximum number of terms before faults stop
-    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..))]
-    pub terms: u8,
-    /// Number of distinct client commands
-    #[arg(long, default_value_t = 1)]
-    pub commands: u8,
-    /// Maximum length of a log; only safety is checked
-    #[arg(long, value_parser = clap::value_parser!(u8).range(1..))]
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub entries: Option<u8>,
-    /// Check safety for any number of terms
-    #[arg(long, requires = "entries", conflicts_with_all = ["terms", "lost_writes"])]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub any_terms: bool,
-    /// Let leaders also send heartbeats before stabilisation
-    #[arg(long)]
-    pub early_timers: bool,
-    /// Send one entry in each message
-    #[arg(long)]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub single_entries: bool,
-    /// Check only safety, one term at a time, which scales to far larger models
-    #[arg(long)]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub rounds: bool,
-    /// Skip the safety checks after stabilisation
-    #[arg(skip)]
-    pub early_safety: bool,
-    /// The nodes' settings
-    #[command(flatten)]
-    #[serde(flatten)]
-    pub settings: LogSettings,
-    /// Further faults
-    #[command(flatten)]
-    #[serde(flatten)]
-    pub faults: Faults,
-}
-
-impl History {
-    /// Replaces each term.
-    #[must_use]
-    pub fn renumbered(&self, to: &RoundMap) -> Self {
-        let entry = |(&(index, term), &by)| ((index, to.of(term)), to.of(by));
-        Self {
-            leaders: self.leaders.renumbered(to),
-            committed: self.committed.iter().map(entry).collect(),
-        }
-    }
-}
-
-/// Adds hints that speed up the search. The checker verifies them, so none can cause a wrong pass.
-fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, History> {
-    // With `--deployed`, server ids break ties in the pre-vote phase, so the servers are not
-    // symmetric.
-    if !size.settings.deployed {
-        check = check.interchangeable_by(0..usize::from(size.servers), |it| {
-            renamed(it).history(|history, to| History {
-                leaders: history.leaders.map(|id| to.of(*id)),
-                ..history.clone()
-            })
-        });
-    }
-    let check = check
-        .spent(|server, message| matches!(message, Message::Peer(it) if is_spent(server, it)))
-        // `--rounds` searches one term at a time. It needs each server's term, and the data that
-        // later terms depend on: the logs, the commit indexes and the committed entries.
-        .rounds(|server| server.term, |server| (log(server), server.commit))
-        .history_key(|history| history.committed.clone());
-    if size.any_terms {
-        let mut rounds = AnyRounds::with_period(1);
-        rounds.jump_max = RAISE_MAX;
-        check.any_rounds(rounds, |it| renumbered(it).history(History::renumbered))
-    } else if size.rounds {
-        check.by_rounds()
-    } else {
-        check
-    }
-}
-
-/// Whether `server` will always ignore a response, such as a vote from an earlier term. The search
-/// may then discard it.
-pub fn is_spent<M: StateMachine>(server: &Server<M>, message: &raft::Message<M>) -> bool {
-    use raft::Message::{Appended, NotAppended, Received, StaleTerm, Vote};
-    let is_candidate = matches!(server.role, Role::Candidate { .. });
-    match *message {
-        Vote { term, granted } => {
-            term < server.term || term == server.term && !(granted && is_candidate)
-        }
-        StaleTerm { term } => term <= server.term,
-        Appended { term, .. } | NotAppended { term, .. } | Received { term, .. } => {
-            term < server.term
-        }
-        _ => false,
-    }
 }

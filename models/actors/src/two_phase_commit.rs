@@ -29,17 +29,20 @@
 
 use std::collections::BTreeSet;
 
-use clap::Parser;
 use itertools::Itertools;
 use quorate::two_phase_commit::{
     COORDINATOR, Decision, Output, Request, Rules, State, Status, TransactionId,
 };
 use quorate_actors::Check;
-use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names, renamed};
-use quorate_actors::settings::CommitSettings;
+use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
 use quorate_checker::{Liveness, ModelCheck, Running};
-use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
+
+mod flags;
+mod hints;
+
+pub use flags::Size;
+use hints::with_hints;
 
 /// The protocol that the nodes run.
 pub type TwoPhaseCommit = quorate::two_phase_commit::TwoPhaseCommit<&'static dyn Rules>;
@@ -210,34 +213,5 @@ fn coordinator_is_idle(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Coordinator(it) => it.transactions.is_empty(),
         State::Participant(_) => true,
-    })
-}
-
-/// The size of the model.
-#[derive(Clone, Copy, Debug, Parser, Serialize)]
-#[non_exhaustive]
-pub struct Size {
-    /// Participants, besides the coordinator
-    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=16))]
-    pub participants: u8,
-    /// Restarts of the coordinator
-    #[arg(long, default_value_t = 1)]
-    pub restarts: u8,
-    /// Check safety only before stabilisation
-    #[arg(skip)]
-    pub early_safety: bool,
-    /// The nodes' settings
-    #[command(flatten)]
-    #[serde(flatten)]
-    pub settings: CommitSettings,
-}
-
-/// Declares symmetry to speed up the search. The checker verifies that the symmetry is sound.
-fn with_hints(check: Check<TwoPhaseCommit, History>, size: Size) -> Check<TwoPhaseCommit, History> {
-    check.interchangeable_by(1..=usize::from(size.participants), |it| {
-        renamed(it).history(|history, to| History {
-            voted_yes: history.voted_yes.iter().map(|id| to.of(*id)).collect(),
-            decided: (history.decided.iter().map(|(id, it)| (to.of(*id), *it))).collect(),
-        })
     })
 }

@@ -1,0 +1,24 @@
+//! The flags of the model of two-phase commit.
+
+use clap::Parser;
+use quorate_actors::settings::CommitSettings;
+use serde::Serialize;
+
+/// The size of the model.
+#[derive(Clone, Copy, Debug, Parser, Serialize)]
+#[non_exhaustive]
+pub struct Size {
+    /// Participants, besides the coordinator
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=16))]
+    pub participants: u8,
+    /// Restarts of the coordinator
+    #[arg(long, default_value_t = 1)]
+    pub restarts: u8,
+    /// Check safety only before stabilisation
+    #[arg(skip)]
+    pub early_safety: bool,
+    /// The nodes' settings
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub settings: CommitSettings,
+}
