@@ -120,6 +120,15 @@ impl Choices {
                 "--fingerprint",
                 settings.options.fingerprint_bits == FingerprintBits::Bits128 && !is_full,
             ),
+            (
+                "`trust_hash`",
+                self.flags.trust_hash == Some(true) && !can_trust_hash(check, method),
+            ),
+            (
+                "--trust-hash false",
+                self.flags.trust_hash == Some(false)
+                    && matches!(method, Some(Method::Stateright(_))),
+            ),
             ("added fairness", self.has_fairness && method.is_none()),
             (
                 "`with_strong_fairness`",
@@ -171,5 +180,18 @@ impl Choices {
         settings.depth_max = self.flags.depth.unwrap_or(usize::MAX);
         settings.stops_when_decided = self.flags.stop_early == Some(true);
         settings
+    }
+}
+
+/// Whether `method` can tell states apart only by their hashes, as Stateright's searches do.
+fn can_trust_hash(check: &Check, method: Option<Method>) -> bool {
+    match method {
+        // Only the `ActorModel`'s own liveness properties then need the full search.
+        Some(Method::Timed) if check.is_timed_from_start() => {
+            let mut all = check.claimed.properties.iter();
+            all.any(|it| it.condition.is_liveness() && check.declared_kind(it.name).is_some())
+        }
+        Some(Method::Full | Method::Timed | Method::Stateright(_) | Method::Walks(_)) => true,
+        Some(Method::Rounds | Method::Subsumption) | None => false,
     }
 }
