@@ -20,7 +20,7 @@ pub const SYMMETRIC: &str =
 pub const DETERMINISTIC: &str = "each step has one result";
 
 /// The number of cases that marks a `LeadsTo` as [`Condition::stays_reachable`]. No search could
-/// check so many real cases. The mark survives each conversion of a property to another model.
+/// check so many real cases. Only [`Condition::formula`] reads the mark.
 const STAYS_REACHABLE: usize = usize::MAX;
 
 /// A predicate over states.
@@ -69,6 +69,26 @@ pub enum Condition<M: Model> {
     InfinitelyOften(OnState<M>),
     /// On every fair run, eventually true forever (TLA+: `<>[]P`).
     EventuallyAlways(OnState<M>),
+}
+
+/// A [`Condition`] as the checker sees it. That enum is released and exhaustive, so it lacks a
+/// variant for `stays_reachable`. Code that tells liveness conditions apart matches on this one.
+#[allow(missing_debug_implementations)]
+pub enum Formula<'a, M: Model> {
+    Always(&'a OnState<M>),
+    Sometimes(&'a OnState<M>),
+    EveryStep(&'a OnStep<M>),
+    SomeStep(&'a OnStep<M>),
+    Eventually(&'a OnState<M>),
+    LeadsTo {
+        cases: usize,
+        trigger: &'a OnCase<M>,
+        goal: &'a OnCase<M>,
+    },
+    InfinitelyOften(&'a OnState<M>),
+    EventuallyAlways(&'a OnState<M>),
+    /// The goal has only the case 0.
+    StaysReachable(&'a OnCase<M>),
 }
 
 impl<M: Model> Debug for Condition<M> {
@@ -139,26 +159,61 @@ impl<M: Model> Condition<M> {
     /// It has no variant of its own: the result is a `LeadsTo` with `usize::MAX` cases.
     pub fn stays_reachable(goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
         let goal = move |model: &M, state: &M::State, _| goal(model, state);
-        Self::leads_to(STAYS_REACHABLE, |_, _, _| true, goal)
+        Self::encode_stays_reachable(Arc::new(goal))
+    }
+
+    fn encode_stays_reachable(goal: OnCase<M>) -> Self {
+        Self::LeadsTo {
+            cases: STAYS_REACHABLE,
+            trigger: Arc::new(|_, _, _| true),
+            goal,
+        }
+    }
+
+    #[doc(hidden)]
+    pub fn formula(&self) -> Formula<'_, M> {
+        match self {
+            Self::Always(holds) => Formula::Always(holds),
+            Self::Sometimes(holds) => Formula::Sometimes(holds),
+            Self::EveryStep(holds) => Formula::EveryStep(holds),
+            Self::SomeStep(holds) => Formula::SomeStep(holds),
+            Self::Eventually(goal) => Formula::Eventually(goal),
+            Self::LeadsTo {
+                cases: STAYS_REACHABLE,
+                goal,
+                ..
+            } => Formula::StaysReachable(goal),
+            Self::LeadsTo {
+                cases,
+                trigger,
+                goal,
+            } => Formula::LeadsTo {
+                cases: *cases,
+                trigger,
+                goal,
+            },
+            Self::InfinitelyOften(goal) => Formula::InfinitelyOften(goal),
+            Self::EventuallyAlways(goal) => Formula::EventuallyAlways(goal),
+        }
     }
 
     /// Whether [`stays_reachable`](Self::stays_reachable) has made this condition.
     pub fn is_stays_reachable(&self) -> bool {
-        matches!(self, Self::LeadsTo { cases, .. } if *cases == STAYS_REACHABLE)
+        matches!(self.formula(), Formula::StaysReachable(_))
     }
 
     /// The name of this kind of condition in reports, such as "leads to".
     pub fn kind(&self) -> &'static str {
-        match self {
-            Condition::Always(_) => "always",
-            Condition::Sometimes(_) => "sometimes",
-            Condition::EveryStep(_) => "every step",
-            Condition::SomeStep(_) => "some step",
-            Condition::Eventually(_) => "eventually",
-            _ if self.is_stays_reachable() => "stays reachable",
-            Condition::LeadsTo { .. } => "leads to",
-            Condition::InfinitelyOften(_) => "infinitely often",
-            Condition::EventuallyAlways(_) => "eventually always",
+        match self.formula() {
+            Formula::Always(_) => "always",
+            Formula::Sometimes(_) => "sometimes",
+            Formula::EveryStep(_) => "every step",
+            Formula::SomeStep(_) => "some step",
+            Formula::Eventually(_) => "eventually",
+            Formula::StaysReachable(_) => "stays reachable",
+            Formula::LeadsTo { .. } => "leads to",
+            Formula::InfinitelyOften(_) => "infinitely often",
+            Formula::EventuallyAlways(_) => "eventually always",
         }
     }
 
@@ -209,8 +264,8 @@ impl<M: Model> Condition<M> {
 
     /// The number of trigger/goal pairs of a leads-to condition, or 1 for any other condition.
     pub(crate) fn cases(&self) -> usize {
-        match *self {
-            Condition::LeadsTo { cases, .. } if cases != STAYS_REACHABLE => cases,
+        match self.formula() {
+            Formula::LeadsTo { cases, .. } => cases,
             _ => 1,
         }
     }
@@ -313,23 +368,24 @@ impl<M: Model> Property<M> {
         on_step: &dyn Fn(&OnStep<M>) -> OnStep<N>,
         on_case: &dyn Fn(&OnCase<M>) -> OnCase<N>,
     ) -> Property<N> {
-        let condition = match &self.condition {
-            Condition::Always(holds) => Condition::Always(on_state(holds)),
-            Condition::Sometimes(holds) => Condition::Sometimes(on_state(holds)),
-            Condition::EveryStep(holds) => Condition::EveryStep(on_step(holds)),
-            Condition::SomeStep(holds) => Condition::SomeStep(on_step(holds)),
-            Condition::Eventually(goal) => Condition::Eventually(on_state(goal)),
-            Condition::LeadsTo {
+        let condition = match self.condition.formula() {
+            Formula::Always(holds) => Condition::Always(on_state(holds)),
+            Formula::Sometimes(holds) => Condition::Sometimes(on_state(holds)),
+            Formula::EveryStep(holds) => Condition::EveryStep(on_step(holds)),
+            Formula::SomeStep(holds) => Condition::SomeStep(on_step(holds)),
+            Formula::Eventually(goal) => Condition::Eventually(on_state(goal)),
+            Formula::LeadsTo {
                 cases,
                 trigger,
                 goal,
             } => Condition::LeadsTo {
-                cases: *cases,
+                cases,
                 trigger: on_case(trigger),
                 goal: on_case(goal),
             },
-            Condition::InfinitelyOften(goal) => Condition::InfinitelyOften(on_state(goal)),
-            Condition::EventuallyAlways(goal) => Condition::EventuallyAlways(on_state(goal)),
+            Formula::InfinitelyOften(goal) => Condition::InfinitelyOften(on_state(goal)),
+            Formula::EventuallyAlways(goal) => Condition::EventuallyAlways(on_state(goal)),
+            Formula::StaysReachable(goal) => Condition::encode_stays_reachable(on_case(goal)),
         };
         Property {
             name: self.name,

@@ -232,46 +232,27 @@ impl<M: Comparable> Quotient<M> {
         M: 'static,
     {
         type Class<M> = Representative<<M as Model>::State>;
-        let on_state = |holds: OnState<M>| -> OnState<Self> {
+        let on_state = |holds: &OnState<M>| -> OnState<Self> {
+            let holds = Arc::clone(holds);
             Arc::new(move |classes: &Self, state: &Class<M>| {
                 holds(&classes.model, state.canonical())
             })
         };
-        let on_step = |holds: OnStep<M>| -> OnStep<Self> {
+        let on_step = |holds: &OnStep<M>| -> OnStep<Self> {
+            let holds = Arc::clone(holds);
             Arc::new(
                 move |classes: &Self, from: &Class<M>, action: &M::Action, to: &Class<M>| {
                     holds(&classes.model, from, action, to)
                 },
             )
         };
-        let on_case = |holds: OnCase<M>| -> OnCase<Self> {
+        let on_case = |holds: &OnCase<M>| -> OnCase<Self> {
+            let holds = Arc::clone(holds);
             Arc::new(move |classes: &Self, state: &Class<M>, case| {
                 holds(&classes.model, state.canonical(), case)
             })
         };
-        Property {
-            name: claim.name,
-            expected: claim.expected,
-            bound: claim.bound.map(on_state),
-            condition: match claim.condition {
-                Condition::Always(holds) => Condition::Always(on_state(holds)),
-                Condition::Sometimes(holds) => Condition::Sometimes(on_state(holds)),
-                Condition::EveryStep(holds) => Condition::EveryStep(on_step(holds)),
-                Condition::SomeStep(holds) => Condition::SomeStep(on_step(holds)),
-                Condition::Eventually(goal) => Condition::Eventually(on_state(goal)),
-                Condition::InfinitelyOften(goal) => Condition::InfinitelyOften(on_state(goal)),
-                Condition::EventuallyAlways(goal) => Condition::EventuallyAlways(on_state(goal)),
-                Condition::LeadsTo {
-                    cases,
-                    trigger,
-                    goal,
-                } => Condition::LeadsTo {
-                    cases,
-                    trigger: on_case(trigger),
-                    goal: on_case(goal),
-                },
-            },
-        }
+        claim.map(&on_state, &on_step, &on_case)
     }
 
     /// Converts a run of the quotient to a run of the original model, with `turns` iterations of

@@ -13,7 +13,7 @@ use stateright::actor::{ActorModel, ActorModelAction};
 
 use super::scopes::Scopes;
 use super::{Liveness, PartialSynchrony, PhasedAction, State, is_quiescent, running};
-use crate::properties::{Claimed, Condition, Fairness, OnState, Property};
+use crate::properties::{Claimed, Condition, Fairness, Formula, OnState, Property};
 use crate::search::FingerprintBits::Bits64;
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 use crate::search::distinct::{Distinct, lock};
@@ -201,16 +201,23 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         self.extends_history |= property.condition.is_liveness();
         self.stabilises |= property.condition.is_liveness();
         let name = property.name;
-        let condition = match property.condition.clone() {
-            Condition::Always(holds) => Condition::always(move |model: &Self, state| {
-                state.is_stable && !model.throughout.contains(&name)
-                    || holds(&model.model, &state.actors)
-            }),
-            Condition::Sometimes(holds) => Condition::sometimes(move |model: &Self, state| {
-                (!state.is_stable || model.throughout.contains(&name))
-                    && holds(&model.model, &state.actors)
-            }),
-            Condition::EveryStep(holds) => {
+        let condition = match property.condition.formula() {
+            Formula::Always(holds) => {
+                let holds = Arc::clone(holds);
+                Condition::always(move |model: &Self, state| {
+                    state.is_stable && !model.throughout.contains(&name)
+                        || holds(&model.model, &state.actors)
+                })
+            }
+            Formula::Sometimes(holds) => {
+                let holds = Arc::clone(holds);
+                Condition::sometimes(move |model: &Self, state| {
+                    (!state.is_stable || model.throughout.contains(&name))
+                        && holds(&model.model, &state.actors)
+                })
+            }
+            Formula::EveryStep(holds) => {
+                let holds = Arc::clone(holds);
                 Condition::every_step(move |model: &Self, from, action, to| {
                     let action = match action {
                         PhasedAction::Actors(it) | PhasedAction::Timed { action: it, .. }
@@ -223,30 +230,36 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
                     action.is_none_or(|it| holds(&model.model, &from.actors, it, &to.actors))
                 })
             }
-            Condition::SomeStep(holds) => {
+            Formula::SomeStep(holds) => {
+                let holds = Arc::clone(holds);
                 Condition::some_step(move |model: &Self, from, action, to| {
                     let action = unstable_action(from, action);
                     action.is_some_and(|it| holds(&model.model, &from.actors, it, &to.actors))
                 })
             }
-            Condition::InfinitelyOften(goal) => Condition::InfinitelyOften(if_it_applies(goal)),
-            Condition::EventuallyAlways(goal) => Condition::EventuallyAlways(if_it_applies(goal)),
-            Condition::Eventually(goal) => {
-                let (trigger, goal) = (None, on_state(goal));
+            Formula::InfinitelyOften(goal) => {
+                Condition::InfinitelyOften(if_it_applies(Arc::clone(goal)))
+            }
+            Formula::EventuallyAlways(goal) => {
+                Condition::EventuallyAlways(if_it_applies(Arc::clone(goal)))
+            }
+            Formula::Eventually(goal) => {
+                let (trigger, goal) = (None, on_state(Arc::clone(goal)));
                 self.obliged(vec![Obligation { trigger, goal }], applies)
             }
-            it if it.is_stays_reachable() => {
+            Formula::StaysReachable(goal) => {
+                let goal = Arc::clone(goal);
                 Condition::stays_reachable(move |model: &Self, state| {
-                    it.is_goal(&model.model, &state.actors, 0)
+                    goal(&model.model, &state.actors, 0)
                 })
             }
-            Condition::LeadsTo {
+            Formula::LeadsTo {
                 cases,
                 trigger,
                 goal,
             } => {
                 let of_case = |case| {
-                    let [trigger, goal] = [&trigger, &goal].map(Arc::clone).map(|holds| {
+                    let [trigger, goal] = [trigger, goal].map(Arc::clone).map(|holds| {
                         on_state(Arc::new(move |model, state| holds(model, state, case)))
                     });
                     let trigger = Some(trigger);
