@@ -386,9 +386,9 @@ where
 
     /// Makes `actor` keep running and sending after stabilisation, but receive no message.
     ///
-    /// This fault takes the place of the actor's crash. Liveness goals do not see the actor, and it
-    /// counts among the actors that a property [tolerates](Liveness::tolerating). A property that
-    /// does not tolerate this actor keeps all its crashes.
+    /// This fault takes the place of the actor's crash. Liveness goals do not see the actor. It
+    /// is one of the faults of each call of [`Liveness::tolerating`] or
+    /// [`Liveness::tolerating_together`] that names it. The other calls keep all their crashes.
     ///
     /// # Panics
     ///

@@ -354,6 +354,20 @@ pub(super) struct Reader<M: Model> {
     /// Returns `None` for an untimed action.
     pub time: fn(&M, &M::State, &M::Action) -> Option<Duration>,
     pub is_overdue: fn(&M, &M::State, &str) -> bool,
+    /// Whether the actor with this index receives nothing in this state.
+    pub is_deaf: fn(&M, &M::State, usize) -> bool,
+}
+
+impl<M: Model> Reader<M> {
+    /// Reads what `action` does in `state`. A delivery to a deaf actor is a loss.
+    pub fn action_in(&self, model: &M, state: &M::State, action: &M::Action) -> Action {
+        match (self.action)(action) {
+            Action::Deliver(envelope) if (self.is_deaf)(model, state, envelope.to) => {
+                Action::Drop(envelope)
+            }
+            other => other,
+        }
+    }
 }
 
 /// A run whose states and actions have been parsed from their `Debug` output.
@@ -368,12 +382,13 @@ pub(super) struct ReadRun {
 impl ReadRun {
     pub fn of<M: Checkable>(model: &M, run: &Run<M>, reader: &Reader<M>) -> Self {
         let times = steps(run).map(|(state, action, _)| (reader.time)(model, state, action));
-        let steps = run.steps.iter();
+        let steps = steps(run).map(|(state, action, next)| {
+            let action = reader.action_in(model, state, action);
+            (action, (reader.state)(model, next))
+        });
         Self {
             initial: (reader.state)(model, &run.initial),
-            steps: steps
-                .map(|(action, next)| ((reader.action)(action), (reader.state)(model, next)))
-                .collect(),
+            steps: steps.collect(),
             times: times.collect(),
             cycle: run.cycle,
         }

@@ -49,6 +49,7 @@ impl<M: Checkable> ActorView<M> {
                 action: |action| Action::read(action),
                 time: |_, _, _| None,
                 is_overdue: |_, _, _| false,
+                is_deaf: |_, _, _| false,
             },
         }
     }
@@ -123,6 +124,10 @@ impl ActorView<ErasedModel> {
                 },
                 is_overdue: |model, state, name| {
                     Synchrony::is_overdue(model.revealed(), state.revealed(), name)
+                },
+                is_deaf: |model, state, actor| {
+                    state.revealed::<erased::State>().is_stable()
+                        && model.revealed::<Synchrony>().deaf.contains(&actor.into())
                 },
             },
         }
@@ -367,9 +372,11 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
 
     fn action(&self, model: &M, state: &M::State, action: &M::Action) -> ShownAction {
         let time = (self.reader.time)(model, state, action);
+        let effect = self.reader.action_in(model, state, action);
+        // A delivery to a deaf actor keeps its kind, because a run cannot avoid it like a fault.
         let action = (self.reader.action)(action);
         ShownAction {
-            words: self.narrator.timed_sentence(&action, time),
+            words: self.narrator.timed_sentence(&effect, time),
             process: action.actor(),
             kind: match action {
                 Action::Deliver(_) => ActionKind::Delivery,

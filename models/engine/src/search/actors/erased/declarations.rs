@@ -38,6 +38,7 @@ fn erased_liveness<A: CheckableActor>(it: Liveness<A>) -> Liveness<ErasedActor> 
         trigger: it.trigger.map(erased),
         goal: erased(it.goal),
         down: it.down,
+        tolerances: it.tolerances,
         tolerates_nobody: it.tolerates_nobody,
         expected: it.expected,
         deadline: it.deadline,
@@ -93,12 +94,7 @@ impl Synchrony {
         };
         for it in &mut self.liveness {
             (it.goal, it.trigger) = (hearing(it.goal.clone()), it.trigger.take().map(hearing));
-            if !it.down.iter().flatten().contains(&deaf) {
-                continue;
-            }
-            let others = it.down.iter().filter(|set| set.contains(&deaf));
-            let others = others.map(|set| set.iter().copied().filter(|id| *id != deaf).collect());
-            it.down = [Vec::new()].into_iter().chain(others).unique().collect();
+            it.count_as_faulty(deaf);
         }
         (self.interchangeable.iter_mut()).for_each(|it| it.0.retain(|id| *id != usize::from(deaf)));
     }

@@ -29,6 +29,8 @@ pub struct Liveness<A: Actor> {
     pub(crate) goal: OnRunning<A>,
     /// The sets of actors that may stay down together. Each set is sorted, and `down[0]` is empty.
     pub(crate) down: Vec<Vec<Id>>,
+    /// For each call of `tolerating` or `tolerating_together`, the sets that it adds to `down`.
+    pub(crate) tolerances: Vec<Vec<Vec<Id>>>,
     /// Whether the user passed an empty list of actors to `tolerating` or `tolerating_together`.
     pub(crate) tolerates_nobody: bool,
     pub(crate) expected: bool,
@@ -51,6 +53,7 @@ impl<A: Actor> Liveness<A> {
             trigger: None,
             goal: Arc::new(goal),
             down: vec![Vec::new()],
+            tolerances: Vec::new(),
             tolerates_nobody: false,
             expected: true,
             deadline: None,
@@ -93,7 +96,7 @@ impl<A: Actor> Liveness<A> {
             .collect_vec();
         self.tolerates_nobody |= count > 0 && actors.is_empty();
         let sets = (1..=count).flat_map(|size| actors.iter().copied().combinations(size));
-        self.down.extend(sets);
+        self.tolerate(sets.collect());
         self
     }
 
@@ -101,8 +104,29 @@ impl<A: Actor> Liveness<A> {
     pub fn tolerating_together(mut self, actors: impl IntoIterator<Item = impl Into<Id>>) -> Self {
         let set = Vec::from_iter(actors.into_iter().map(Into::into).sorted().dedup());
         self.tolerates_nobody |= set.is_empty();
-        self.down.push(set);
+        self.tolerate(vec![set]);
         self
+    }
+
+    fn tolerate(&mut self, sets: Vec<Vec<Id>>) {
+        self.down.extend_from_slice(&sets);
+        self.tolerances.push(sets);
+    }
+
+    /// Counts `faulty`, which keeps running, as one of the faults of each tolerance that names it.
+    /// The other tolerances keep all their crashes.
+    pub(crate) fn count_as_faulty(&mut self, faulty: Id) {
+        for sets in &mut self.tolerances {
+            if !sets.iter().flatten().contains(&faulty) {
+                continue;
+            }
+            sets.retain(|set| set.contains(&faulty));
+            for set in sets {
+                set.retain(|id| *id != faulty);
+            }
+        }
+        let sets = self.tolerances.iter().flatten().cloned();
+        self.down = std::iter::once(Vec::new()).chain(sets).unique().collect();
     }
 
     /// Requires the goal to be reached within `deadline` after faults stop. If the trigger of a
