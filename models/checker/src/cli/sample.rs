@@ -37,12 +37,20 @@ pub struct SampleFlags {
     address: String,
 }
 
-/// Formats the time that a run took to reach a liveness goal, in whole milliseconds. `None` means
-/// that the run did not reach the goal, and is formatted as "stuck".
+/// Formats the time that a run took to reach a liveness goal, in whole milliseconds. A time below
+/// a millisecond keeps three significant digits. `None` means that the run did not reach the goal,
+/// and is formatted as "stuck".
 pub fn rounded(time: Option<Duration>) -> String {
-    time.map_or("stuck".to_owned(), |it| {
-        count((it.as_secs_f64() * 1e3).round() as usize)
-    })
+    let Some(time) = time else {
+        return "stuck".to_owned();
+    };
+    if time.is_zero() || time >= Duration::from_millis(1) {
+        return count((time.as_secs_f64() * 1e3).round() as usize);
+    }
+    let nanoseconds = time.subsec_nanos();
+    let unit = 10_u32.pow(nanoseconds.ilog10().saturating_sub(2));
+    let nearest = (nanoseconds + unit / 2) / unit * unit;
+    (f64::from(nearest) / 1e6).to_string()
 }
 
 fn print_distributions(all: &[Distribution]) {

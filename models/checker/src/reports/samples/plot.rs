@@ -71,19 +71,18 @@ fn panel(svg: &mut Svg, top: i32, all: &[Distribution], decades: i32) {
         .flat_map(|it| &it.times)
         .filter(|it| **it < Duration::MAX)
         .max()
-        .map_or(0, Duration::as_millis);
+        .map_or(0, Duration::as_nanos);
     let mut steps = (0..18).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u128.pow(power)));
     let step = steps.find(|it| it * 7 > longest).unwrap_or(longest);
     let ticks = longest / step + 1;
     let x = |time: Duration| {
-        LEFT + (f64::from(WIDTH) * (time.as_secs_f64() * 1e3 / (ticks * step) as f64).min(1.0))
-            as i32
+        LEFT + (f64::from(WIDTH) * (time.as_nanos() as f64 / (ticks * step) as f64).min(1.0)) as i32
     };
     let y = |share: f64| {
         top + (f64::from(HEIGHT) * (-share.log10() / f64::from(decades)).min(1.0)) as i32
     };
     svg.words("title", (LEFT, top - 35), all[0].property);
-    for time in (0..=ticks).map(|it| Duration::from_millis((it * step) as u64)) {
+    for time in (0..=ticks).map(|it| Duration::from_nanos((it * step) as u64)) {
         svg.line("grid", (x(time), top), (x(time), top + HEIGHT));
         svg.words("middle", (x(time), top + HEIGHT + 20), &milliseconds(time));
     }
