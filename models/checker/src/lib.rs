@@ -137,7 +137,6 @@ pub use search::actors::{
 };
 #[doc(inline)]
 pub use search::as_stateright::{AsStateright, PROPERTIES_MAX};
-pub use search::explore::{explore_with, panic_message};
 #[doc(inline)]
 pub use search::model_stepper::explore;
 pub use search::simulate::{simulate, simulate_with};
@@ -145,6 +144,7 @@ pub use search::simulate::{simulate, simulate_with};
 pub use search::stateright_engine::{StaterightSearch, check_with_stateright};
 #[doc(inline)]
 pub use search::{FingerprintBits, Options, Search, Settings, Walks, quotient};
+pub use search::{explore::explore_with, panics::panic_message};
 #[doc(hidden)]
 pub use {cli::program, families::features, families::request, reports::sequence, search::stepper};
 #[doc(hidden)]
@@ -152,7 +152,9 @@ pub use {
     reports::facts, search::actors::Host, search::memory_limit::MemoryLimit, search::subsumption,
 };
 #[doc(hidden)]
-pub use {reports::settled, search::growth::Growth, search::short, search::synchronous};
+pub use {
+    reports::settled, search::growth::Growth, search::panics, search::short, search::synchronous,
+};
 
 /// Models as the command line sees them: named instances and mutants.
 pub mod entry {

@@ -11,8 +11,8 @@ use serde::Serialize;
 use crate::properties::Progress;
 use crate::reports::exhibit::{Exhibit, Found, FoundVerdict, Watched};
 use crate::search::distinct::lock;
-use crate::search::explore::panic_message;
 use crate::search::limits::Limits;
+use crate::search::panics::panic_message;
 use crate::search::{Options, Settings};
 
 /// The Explorer's background searches of one model.

@@ -28,8 +28,8 @@ use crate::reports::opened::Opened;
 use crate::reports::report::json_line;
 use crate::reports::shown::Colours;
 use crate::search::distinct::lock;
-use crate::search::explore::panic_message;
 use crate::search::limits::Limits;
+use crate::search::panics::{self, describe_panic};
 
 /// The default width of a diagram, in pixels.
 const WIDTH: u16 = 900;
@@ -106,12 +106,11 @@ impl Server {
     }
 
     pub fn run(self, listener: &TcpListener) -> ! {
+        panics::watch();
         http::serve(listener, methods, &|request| {
             let response = catch_unwind(AssertUnwindSafe(|| self.route(request)));
-            let response = response.unwrap_or_else(|panic| {
-                let message = panic_message(&*panic);
-                Err(Refused(500, format!("the model panicked: {message}")))
-            });
+            let response =
+                response.unwrap_or_else(|panic| Err(Refused(500, describe_panic(&*panic))));
             response.unwrap_or_else(|Refused(status, why)| Response::error(status, &why))
         })
     }

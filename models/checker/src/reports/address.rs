@@ -9,7 +9,7 @@ use stateright::Model;
 use thiserror::Error;
 
 use crate::properties::Run;
-use crate::search::explore::panic_message;
+use crate::search::panics::panic_message;
 
 /// The Explorer's default host and port.
 pub const DEFAULT_ADDRESS: &str = "127.0.0.1:3000";

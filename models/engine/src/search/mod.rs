@@ -28,6 +28,7 @@ pub mod memory_limit;
 pub mod model_stepper;
 pub mod monitor;
 mod options;
+pub mod panics;
 pub mod quotient;
 mod segmented;
 mod settings;

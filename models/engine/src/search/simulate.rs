@@ -26,10 +26,10 @@ use hashbrown::HashTable;
 use stateright::Model;
 
 use super::distinct::lock;
-use super::explore::panic_message;
 use super::identities::Comparison;
 use super::memory_limit::MemoryLimit;
 use super::monitor::REPORT_EVERY;
+use super::panics::{self, panic_message};
 use super::{Options, Settings, Walks};
 use crate::properties::validate::validate;
 use crate::properties::{End, Exploration, Memory, Panic, Progress, Property, Run, Verdict};
@@ -228,6 +228,7 @@ where
     M::Action: Clone + PartialEq + Send,
 {
     fn work(&self, progress: Option<&(dyn Fn(&Progress) + Sync)>) -> Option<End> {
+        panics::watch();
         let mut reported = Instant::now();
         loop {
             let seed = self.next.fetch_add(1, Ordering::Relaxed);
@@ -436,6 +437,9 @@ where
                 .any(|v| v.property.name == name && v.witness.is_some())
         };
         let caught = lock(&self.caught).take().filter(|(seed, _)| *seed < end);
+        if let Some((_, (_, message))) = &caught {
+            panics::raise_if_own(message);
+        }
         let panic = caught.map(|(_, (walk, message))| self.panic(walk, message));
         Exploration {
             progress,

@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 use stateright::{Checker, Model};
 
 use super::as_stateright::AsStateright;
-use super::explore::panic_message;
 use super::monitor::Monitor;
+use super::panics::{self, panic_message};
 use super::{Options, Settings};
 use crate::properties::{
     Condition, End, Exploration, Memory, Panic, Progress, Property, Run, Verdict,
@@ -55,6 +55,7 @@ where
 {
     let start = Instant::now();
     let model = AsStateright::to_search(model, properties);
+    panics::watch();
     let builder = model.checker().threads(options.threads);
     match search {
         StaterightSearch::BreadthFirst => report(builder.spawn_bfs(), properties, options, start),
@@ -128,6 +129,9 @@ where
     // Setting `is_stopped` disables all actions, which stops the workers. This must come after
     // `discoveries()`, which replays actions.
     (checker.model().is_stopped).store(true, Ordering::Relaxed);
+    if let Some(panic) = &panic {
+        panics::raise_if_own(&panic.message);
+    }
     let over_states = properties.iter().filter(|property| {
         matches!(
             property.condition,

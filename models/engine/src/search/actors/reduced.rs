@@ -22,8 +22,8 @@ use super::verdicts::replay;
 use crate::properties::{Exploration, Parts};
 use crate::search::Settings;
 use crate::search::actors::erased::Synchrony;
-use crate::search::explore::panic_message;
 use crate::search::monitor::Monitor;
+use crate::search::panics::{self, describe_panic};
 use crate::search::short::Short;
 use crate::search::synchronous::{Mask, each};
 
@@ -35,13 +35,9 @@ pub type Early<'a, M> = Option<&'a dyn Fn(Reduced<M>)>;
 type Conclude<'a> = dyn FnMut(Searched) -> Result<(), Declined> + 'a;
 
 pub fn guarded<T>(search: impl FnOnce() -> Result<T, Declined>) -> Result<T, Declined> {
-    let panicked = |it: Box<_>| {
-        Err(Declined(format!(
-            "the model panicked: {}",
-            panic_message(&*it)
-        )))
-    };
-    catch_unwind(AssertUnwindSafe(search)).unwrap_or_else(panicked)
+    panics::watch();
+    catch_unwind(AssertUnwindSafe(search))
+        .unwrap_or_else(|panic| Err(Declined(describe_panic(&*panic))))
 }
 
 /// Checks that permuting the interchangeable actors preserves the initial state, the sets of actors

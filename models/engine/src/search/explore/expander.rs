@@ -8,8 +8,9 @@ use std::sync::{Mutex, MutexGuard};
 
 use stateright::Model;
 
-use super::{CHUNK, Expands, PanicSite, Part, Search, Witness, panic_message};
+use super::{CHUNK, Expands, PanicSite, Part, Search, Witness};
 use crate::search::graph::{OUTSIDE, Step};
+use crate::search::panics::panic_message;
 use crate::search::stepper::{Fingerprint, Stepper, Successor, Successors};
 use crate::search::visited::{Level, Number, Visitor};
 

@@ -3,7 +3,6 @@
 //! `Search` refers to states only by fingerprint and index. It is therefore not generic, and is
 //! compiled once. Only `Expander` and `Replay` are compiled for each model type.
 
-use std::any::Any;
 use std::cell::RefCell;
 use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -16,6 +15,7 @@ use stateright::Model;
 use super::graph::{Classes, Expansion, Graph, STEPS_MAX};
 use super::growth::Growth;
 use super::monitor::{Monitor, REPORT_EVERY};
+use super::panics;
 use super::segmented::{BitSet, Segmented};
 use super::stepper::{Fingerprint, Plane, Stepper, Successors};
 use super::visited::{Level, NUMBERS_MAX, Number, Visited};
@@ -53,8 +53,12 @@ where
         .map(|it| PropertyMetadata::of(it, settings))
         .collect();
     let strengths = fairness.iter().map(|assumed| assumed.strength).collect();
+    panics::watch();
     let search = Search::new(metadata, strengths, settings);
     let searched = search.run(&Expander::new(&search, model, stepper));
+    if let Some(caught) = &*search.caught() {
+        panics::raise_if_own(&caught.message);
+    }
     let (stepper, bits) = (RefCell::new(stepper()), settings.options.fingerprint_bits);
     let successors = |state: &M::State| {
         let (stepper, mut words) = (&mut *stepper.borrow_mut(), Vec::new());
@@ -178,13 +182,6 @@ enum PanicSite {
     /// While expanding a state. The fields are the state's id, and how many of the state's actions
     /// the search had started before the panic.
     Expanding(Number, usize),
-}
-
-/// The message of a panic that was caught.
-pub fn panic_message(panic: &(dyn Any + Send)) -> String {
-    let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
-    let text = text.or_else(|| panic.downcast_ref::<String>().cloned());
-    text.unwrap_or_else(|| "a panic without a message".to_owned())
 }
 
 trait Expands: Sync {

@@ -7,7 +7,7 @@
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
-use quorate_checker::panic_message;
+use quorate_checker::panics::{self, describe_panic};
 
 use super::admission::Declined;
 
@@ -46,14 +46,12 @@ pub(super) fn unless_read<T>(code: impl FnOnce() -> T) -> Option<T> {
 /// removed. The checker then falls back to a search without subsumption, which reports any panic of
 /// the model.
 pub fn guarded<T>(code: impl FnOnce() -> T) -> Result<T, Declined> {
+    panics::watch();
     match catch_unwind(AssertUnwindSafe(|| unless_read(code))) {
         Ok(Some(result)) => Ok(result),
         Ok(None) => Err(Declined(
             "an invariant or a guard without a scope reads the network".to_owned(),
         )),
-        Err(panic) => Err(Declined(format!(
-            "the model panicked: {}",
-            panic_message(&*panic)
-        ))),
+        Err(panic) => Err(Declined(describe_panic(&*panic))),
     }
 }

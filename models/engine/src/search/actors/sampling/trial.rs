@@ -12,8 +12,8 @@ use super::course::{Beginning, Course, Trial};
 use super::world::{Sampled, World};
 use crate::search::actors::erased::Synchrony;
 use crate::search::actors::model::scopes::Scopes;
-use crate::search::explore::panic_message;
 use crate::search::monitor::Monitor;
+use crate::search::panics::{self, panic_message};
 use crate::search::simulate::pick;
 
 /// The number of steps between two checks of the resource limits.
@@ -106,6 +106,7 @@ impl Trial {
     ) -> (Option<Wait>, Course) {
         let (mut random, mut course) = (Rng::with_seed(self.seed), Course::default());
         let model = sampler.model.sampled(self.from != Beginning::Faults);
+        panics::watch();
         let result = catch_unwind(AssertUnwindSafe(|| {
             let world = &mut World::begin((sampler, &model), self, &mut course, random.fork());
             let Some(own) = self.target else {
@@ -125,6 +126,9 @@ impl Trial {
             self.settle(world, (&[own], targets[own].has_trigger, true), monitor)
         }));
         course.panic = result.as_ref().err().map(|it| panic_message(&**it));
+        if let Some(message) = &course.panic {
+            panics::raise_if_own(message);
+        }
         (result.unwrap_or(None), course)
     }
 

@@ -1,0 +1,85 @@
+//! Tells the engine's own panics from the model's.
+//!
+//! A search catches panics around code that mixes both. Only a panic hook sees where a panic began,
+//! and a hook costs nothing until then. The hook here calls the one that it replaces. If a program
+//! later discards it, or if a panic is located in a dependency, the panic counts as the model's.
+
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::panic::{PanicHookInfo, set_hook, take_hook};
+use std::path::Path;
+use std::sync::{Mutex, Once};
+
+use super::distinct::lock;
+
+const OWN: &str = "the checker itself panicked";
+
+/// Maps a message to its location, if the latest panic with that message was the engine's. The key
+/// is not the thread, because workers pass their panics on to other threads.
+static LOCATIONS: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
+
+/// The message of a panic that was caught.
+pub fn panic_message(panic: &(dyn Any + Send)) -> String {
+    let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
+    let text = text.or_else(|| panic.downcast_ref::<String>().cloned());
+    text.unwrap_or_else(|| "a panic without a message".to_owned())
+}
+
+/// Starts to record where panics begin. A search calls this before it runs the model.
+pub fn watch() {
+    static HOOK: Once = Once::new();
+    // A thread that is unwinding may not change the hook.
+    if std::thread::panicking() {
+        return;
+    }
+    HOOK.call_once(|| {
+        let previous = take_hook();
+        set_hook(Box::new(move |panic| {
+            record(panic);
+            previous(panic);
+        }));
+    });
+}
+
+fn record(panic: &PanicHookInfo<'_>) {
+    let message = panic_message(panic.payload());
+    match panic.location() {
+        Some(location) if is_in_engine(location.file()) => {
+            lock(&LOCATIONS).insert(message, location.to_string());
+        }
+        _ => {
+            lock(&LOCATIONS).remove(&message);
+        }
+    }
+}
+
+fn is_in_engine(file: &str) -> bool {
+    // The engine's unit tests have their models in its own files.
+    if cfg!(test) {
+        return false;
+    }
+    let sources = Path::new(file!()).parent().and_then(Path::parent);
+    sources.is_some_and(|sources| Path::new(file).starts_with(sources))
+}
+
+fn describe_if_own(message: &str) -> Option<String> {
+    // An inner search has already raised this panic again.
+    if message.starts_with(OWN) {
+        return Some(message.to_owned());
+    }
+    let locations = lock(&LOCATIONS);
+    Some(format!("{OWN} at {}: {message}", locations.get(message)?))
+}
+
+/// Says who panicked, and with which message.
+pub fn describe_panic(panic: &(dyn Any + Send)) -> String {
+    let message = panic_message(panic);
+    describe_if_own(&message).unwrap_or_else(|| format!("the model panicked: {message}"))
+}
+
+/// Panics again if a caught panic was the engine's, because a result reports only the model's.
+pub(crate) fn raise_if_own(message: &str) {
+    if let Some(description) = describe_if_own(message) {
+        panic!("{description}");
+    }
+}
