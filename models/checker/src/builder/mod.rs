@@ -254,8 +254,11 @@ impl<M: Checkable> ModelCheck<M> {
     /// The checker makes some fairness assumptions by default: see "Default fairness" under
     /// `ModelCheck`. In an `ActorModel`, the defaults still apply to the actions that `fairness`
     /// does not cover. In any other model, this call turns the defaults off.
+    ///
+    /// If several assumptions cover an action, only the first applies, and the search prints a
+    /// note. That differs from TLA+: see [`Fairness::class`].
     pub fn fairness(mut self, fairness: Fairness<M>) -> Self {
-        self.check.fairness.push(fairness);
+        self.check.assume(fairness);
         self.choices.has_fairness = true;
         self
     }

@@ -6,7 +6,7 @@ use derive_where::derive_where;
 use stateright::actor::{ActorModel, LossyNetwork};
 use stateright::{Expectation, Model};
 
-use super::fairness::{Actors, has_actor_actions, is_actor_model};
+use super::fairness::{Actors, has_actor_actions, is_actor_model, watch_overlap};
 use super::symmetry::is_symmetric;
 use super::{Check, Kind, selected};
 use crate::properties::{
@@ -78,6 +78,14 @@ impl<M: Checkable> Declaration<M> {
         let is_new = self.properties.iter().all(|it| it.name != property.name);
         assert!(is_new, "two properties are named {:?}", property.name);
         self.properties.push(property);
+    }
+
+    /// Adds a fairness assumption, which applies to the actions that no earlier one covers.
+    pub fn assume(&mut self, fairness: Fairness<M>) {
+        for earlier in &mut self.fairness {
+            watch_overlap(earlier, fairness.clone());
+        }
+        self.fairness.push(fairness);
     }
 
     pub fn erase(&self) -> Check {
@@ -244,6 +252,12 @@ fn of_phases(
 ) -> Check {
     let mut claimed = declared.claimed();
     claimed.properties.push(Synchrony::deliveries_end());
+    // An assumption that was added after `partial_synchrony` comes even after the defaults.
+    for earlier in &mut claimed.fairness {
+        for later in &fairness {
+            watch_overlap(earlier, later.clone());
+        }
+    }
     claimed.fairness.extend(fairness);
     let declaration = Declaration {
         properties: claimed.properties.clone(),

@@ -1,11 +1,13 @@
-//! The default fairness assumptions of an `ActorModel`.
+//! The default fairness assumptions of an `ActorModel`, and the note on assumptions that overlap.
 
 use std::any::type_name;
 use std::collections::VecDeque;
 use std::fmt::{self, Debug, Write};
 use std::hash::Hash;
+use std::io::{Write as _, stderr};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use derive_where::derive_where;
 use stateright::Model;
@@ -117,6 +119,37 @@ impl<M: Checkable> Actors<M> {
         }
         false
     }
+}
+
+/// Makes `first` print a note, once, when it covers an action that `later` covers too.
+pub(super) fn watch_overlap<M: Checkable>(first: &mut Fairness<M>, later: Fairness<M>) {
+    let name = first.name;
+    let class_of = Arc::clone(&first.class);
+    let is_watching = AtomicBool::new(true);
+    first.class = Arc::new(move |model, action| {
+        let class = class_of(model, action)?;
+        if !is_watching.load(Ordering::Relaxed) {
+            return Some(class);
+        }
+        match catch_unwind(AssertUnwindSafe(|| (later.class)(model, action))) {
+            Ok(None) => {}
+            Ok(Some(_)) => {
+                if is_watching.swap(false, Ordering::Relaxed) {
+                    // A test harness discards `eprintln!` if the test passes.
+                    let _ = writeln!(
+                        stderr(),
+                        "note: the fairness assumptions {name:?} and {:?} both cover {action:?}. \
+                         Unlike in TLA+, only the first applies, so the second demands one of its \
+                         other actions.",
+                        later.name
+                    );
+                }
+            }
+            // `later` may rely on the precedence, and reject the actions of `first`.
+            Err(_) => is_watching.store(false, Ordering::Relaxed),
+        }
+        Some(class)
+    });
 }
 
 fn class(fingerprint: Fingerprint) -> u64 {

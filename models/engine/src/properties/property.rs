@@ -445,7 +445,8 @@ pub struct Fairness<M: Model> {
     /// Maps an action to a number. Actions with the same number form one fairness class. `None`
     /// means that this assumption does not cover the action.
     ///
-    /// If several assumptions cover an action, only the first assumption applies.
+    /// If several assumptions cover an action, only the first assumption applies. Unlike in TLA+,
+    /// `WF(spin)` followed by `WF(spin or finish)` therefore forces `finish`.
     pub class: ClassOf<M>,
 }
 

@@ -136,8 +136,11 @@ impl<M: Checkable> QuorateBuilder<M> {
 
     /// Adds a fairness assumption. It replaces a plain model's default, which is that a run stops
     /// only if no action can change the state.
+    ///
+    /// If several assumptions cover an action, only the first applies, and the search prints a
+    /// note. That differs from TLA+: see [`Fairness::class`].
     pub fn fairness(mut self, fairness: Fairness<M>) -> Self {
-        self.declaration.fairness.push(fairness);
+        self.declaration.assume(fairness);
         self
     }
 
