@@ -151,8 +151,8 @@ fn a_plain_model_whose_states_hash_alike_has_its_violation_and_its_cycle() {
         (run("dropped").steps.len(), run("dropped").cycle),
         (2, Some(0))
     );
-    let message = panic_of(|| ModelCheck::new(Juggler).trust_hash().check());
-    message.assert_contains("different states have the same `Hash`");
+    let merged = ModelCheck::new(Juggler).trust_hash().check();
+    assert_eq!(crate::steps_to_violate(property(&merged, "dropped")), 1);
 }
 
 #[test]

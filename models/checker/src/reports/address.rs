@@ -67,7 +67,11 @@ impl RunNumbers {
         Self {
             initial,
             actions: actions.collect(),
-            cycle: run.cycle,
+            // With `trust_hash`, a cycle may end in a state that only hashes like its first one.
+            // The Explorer compares states, so it opens such a run as a finite one.
+            cycle: run
+                .cycle
+                .filter(|begins| run.states().nth(*begins) == Some(run.last())),
         }
     }
 

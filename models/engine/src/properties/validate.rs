@@ -33,6 +33,20 @@ where
     M::State: PartialEq,
     M::Action: Clone,
 {
+    validate_up_to(model, property, fairness, run, &PartialEq::eq)
+}
+
+/// Whether a search merges two states.
+pub(crate) type IsSame<'a, S> = &'a dyn Fn(&S, &S) -> bool;
+
+/// Like [`validate`], but `is_same` decides whether a cycle has returned to its first state.
+pub(crate) fn validate_up_to<M: Model<State: PartialEq, Action: Clone>>(
+    model: &M,
+    property: &Property<M>,
+    fairness: &[Fairness<M>],
+    run: &Run<M>,
+    is_same: IsSame<'_, M::State>,
+) -> Result<(), String> {
     if !model.init_states().contains(&run.initial) {
         return Err("the run does not begin in an initial state".into());
     }
@@ -57,7 +71,9 @@ where
         Formula::Eventually(_)
         | Formula::LeadsTo { .. }
         | Formula::InfinitelyOften(_)
-        | Formula::EventuallyAlways(_) => return validate_lasso(model, property, fairness, run),
+        | Formula::EventuallyAlways(_) => {
+            return validate_lasso(model, property, fairness, run, is_same);
+        }
     };
     match shows {
         true => Ok(()),
@@ -170,6 +186,7 @@ fn validate_lasso<M>(
     property: &Property<M>,
     fairness: &[Fairness<M>],
     run: &Run<M>,
+    is_same: IsSame<'_, M::State>,
 ) -> Result<(), String>
 where
     M: Model,
@@ -183,7 +200,7 @@ where
     let Some(cycle) = states.get(begins..).filter(|cycle| !cycle.is_empty()) else {
         return Err("the cycle begins after the end of the run".into());
     };
-    if cycle[0] != run.last() {
+    if !is_same(cycle[0], run.last()) {
         return Err("the cycle does not return to its first state".into());
     }
     is_fair(model, fairness, cycle)?;

@@ -1,37 +1,74 @@
 //! Presents the result of a search as Stateright's `Checker`.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::thread::{self, JoinHandle};
+use std::time::Instant;
 
-use itertools::Itertools;
+use stateright::report::{ReportData, ReportDiscovery, Reporter};
 use stateright::{Checker, DiscoveryClassification, Model, Path};
 
+use super::paths::{Judge, path};
 use crate::check::declaration::Declaration;
 use crate::check::stop::Stop;
 use crate::check::verdicts::note;
-use crate::properties::validate::{Outlook, outlook, validate};
+use crate::properties::validate::OUTLOOK_MAX;
 use crate::properties::{
-    Answer, Checkable, Condition, End, Exploration, Progress, Property, Run, Verdict,
+    Answer, Checkable, Condition, End, Exploration, Panic, Progress, Property, Run, Verdict,
 };
 use crate::search::distinct::lock;
 
 /// A running or finished search, whose methods are those of [`Checker`]. Counts are current, but
-/// discoveries appear only when the search has ended.
+/// discoveries appear only when the search has ended. Dropping the checker stops the search.
 #[must_use = "the search runs in the background: call `join`"]
 pub struct QuorateChecker<M: Model> {
     declaration: Declaration<M>,
     /// The limit on generated states, or 0.
     states_max: usize,
+    trusts_hash: bool,
     progress: Arc<Mutex<Progress>>,
     /// The search has ended if it has set this, or if its thread has dropped the `Arc`.
     found: Arc<OnceLock<Exploration<M>>>,
     thread: Option<JoinHandle<()>>,
+    _stop: StopOnDrop,
 }
 
-fn path<M: Checkable>(model: &M, run: &Run<M>) -> Path<M::State, M::Action> {
-    let path = Path::from_actions(model, run.initial.clone(), run.steps.iter().map(|it| &it.0));
-    path.expect("the search has replayed the run")
+/// The flags that interrupt the searches of one checker.
+#[derive(Default)]
+pub(super) struct Interrupts {
+    pub is_dropped: AtomicBool,
+    /// Ends the search that compares a sample of the states. A collision sets this flag too.
+    pub ends_sampled: AtomicBool,
+}
+
+struct StopOnDrop(Arc<Interrupts>);
+
+impl Drop for StopOnDrop {
+    fn drop(&mut self) {
+        // In this order, the sampled search cannot mistake the drop for a collision.
+        self.0.is_dropped.store(true, Ordering::SeqCst);
+        self.0.ends_sampled.store(true, Ordering::SeqCst);
+    }
+}
+
+#[track_caller]
+fn fail_if_panicked<M: Checkable>(found: &Exploration<M>) {
+    let Some(Panic {
+        message,
+        run,
+        action,
+    }) = &found.panic
+    else {
+        return;
+    };
+    let during = action
+        .as_ref()
+        .map_or_else(String::new, |it| format!(" during {it:?}"));
+    let run = run
+        .as_ref()
+        .map_or_else(String::new, |it| path(it).to_string());
+    panic!("the model panicked{during}: {message}\n{run}");
 }
 
 /// Whether Stateright could state the property. Its rules for the boundary then apply.
@@ -47,41 +84,46 @@ impl<M: Checkable> QuorateChecker<M> {
     pub(super) fn spawn(
         declaration: Declaration<M>,
         states_max: usize,
-        search: impl FnOnce(&(dyn Fn(&Progress) + Sync)) -> Exploration<M> + Send + 'static,
+        trusts_hash: bool,
+        search: impl FnOnce(&(dyn Fn(&Progress) + Sync), &Interrupts) -> Exploration<M> + Send + 'static,
     ) -> Self {
-        let (progress, found) = (Arc::<Mutex<_>>::default(), Arc::<OnceLock<_>>::default());
-        let shared = (
-            Arc::clone(&declaration.model),
-            progress.clone(),
-            found.clone(),
-        );
-        let thread = thread::spawn(move || {
-            let (model, progress, found) = shared;
-            let result = search(&|it| *lock(&progress) = *it);
-            if let Some(it) = &result.panic {
-                let run = it.run.iter().map(|run| path(&*model, run)).join("");
-                let action = it
-                    .action
-                    .iter()
-                    .map(|it| format!(" during {it:?}"))
-                    .join("");
-                panic!("the model panicked{action}: {}\n{run}", it.message);
+        let progress = Arc::<Mutex<Progress>>::default();
+        let found = Arc::<OnceLock<Exploration<M>>>::default();
+        let interrupts = Arc::<Interrupts>::default();
+        let thread = thread::spawn({
+            let progress = Arc::clone(&progress);
+            let found = Arc::clone(&found);
+            let interrupts = Arc::clone(&interrupts);
+            move || {
+                let result = search(&|it| *lock(&progress) = *it, &interrupts);
+                // A panic fails `join`, but the discoveries before it remain.
+                fail_if_panicked(found.get_or_init(|| result));
             }
-            found.get_or_init(|| result);
         });
         Self {
             declaration,
             states_max,
+            trusts_hash,
             progress,
             found,
             thread: Some(thread),
+            _stop: StopOnDrop(interrupts),
         }
     }
 
     #[track_caller]
-    fn verdict(&self, name: &str) -> (&Exploration<M>, &Verdict<M>) {
+    fn result(&self) -> &Exploration<M> {
+        assert!(
+            self.is_done(),
+            "the search has no result: call `join` first"
+        );
         let found = self.found.get();
-        let found = found.expect("the search has no result: call `join` first");
+        found.expect("the search has no result, because its thread has panicked")
+    }
+
+    #[track_caller]
+    fn verdict(&self, name: &str) -> (&Exploration<M>, &Verdict<M>) {
+        let found = self.result();
         // Stateright lets several properties share a name.
         let named = found.verdicts.iter().filter(|it| it.property.name == name);
         let Some(verdict) = named.max_by_key(|it| discovered(it).is_some()) else {
@@ -96,26 +138,11 @@ impl<M: Checkable> QuorateChecker<M> {
         match found.end {
             End::Exhausted | End::Boundary(_) if progress.frontier == 0 => None,
             End::Boundary(_) => Some(Stop::Depth(progress.depth - 1)),
+            End::Panicked => Some(Stop::Search(End::Panicked)),
             End::Found => Some(Stop::Decided),
             _ if (1..=progress.generated).contains(&self.states_max) => Some(Stop::States),
             end => Some(Stop::Search(end)),
         }
-    }
-
-    /// Whether a run from `initial` with these actions is a discovery, as it is or with any cycle.
-    fn shows(&self, property: &Property<M>, initial: M::State, actions: &[M::Action]) -> bool {
-        let (mut run, fairness) = (Run::<M>::of(initial), self.declaration.assumptions());
-        let Some(path) = Path::from_actions(self.model(), run.initial.clone(), actions) else {
-            return false;
-        };
-        run.steps = Vec::from_iter(actions.iter().cloned().zip(path.into_states().split_off(1)));
-        if property.condition.is_stays_reachable() {
-            return matches!(outlook(self.model(), property, run.last()), Outlook::Lost);
-        }
-        (0..=actions.len()).any(|begins| {
-            run.cycle = Some(begins);
-            validate(self.model(), property, &fairness, &run).is_ok()
-        })
     }
 }
 
@@ -137,9 +164,12 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
     }
 
     fn discoveries(&self) -> HashMap<&'static str, Path<M::State, M::Action>> {
-        let verdicts = self.found.get().into_iter().flat_map(|it| &it.verdicts);
+        if !self.is_done() {
+            return HashMap::new();
+        }
+        let verdicts = self.result().verdicts.iter();
         let runs = verdicts.filter_map(|it| Some((it.property.name, discovered(it)?)));
-        HashMap::from_iter(runs.map(|(name, run)| (name, path(self.model(), run))))
+        HashMap::from_iter(runs.map(|(name, run)| (name, path(run))))
     }
 
     fn handles(&mut self) -> Vec<JoinHandle<()>> {
@@ -150,8 +180,50 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
         self.found.get().is_some() || Arc::strong_count(&self.found) == 1
     }
 
+    /// Unlike Stateright's, this method fails if the model has panicked.
+    #[track_caller]
+    fn report<R: Reporter<M>>(self, reporter: &mut R) -> Self {
+        let start = Instant::now();
+        let status = |done| ReportData {
+            total_states: self.state_count(),
+            unique_states: self.unique_state_count(),
+            max_depth: self.max_depth(),
+            duration: start.elapsed(),
+            done,
+        };
+        while !self.is_done() {
+            reporter.report_checking(status(false));
+            thread::sleep(reporter.delay());
+        }
+        reporter.report_checking(status(self.result().panic.is_none()));
+        let mut discoveries = BTreeMap::new();
+        for (name, path) in self.discoveries() {
+            let classification = self.discovery_classification(name);
+            discoveries.insert(
+                name,
+                ReportDiscovery {
+                    path,
+                    classification,
+                },
+            );
+        }
+        reporter.report_discoveries(self.model(), discoveries);
+        fail_if_panicked(self.result());
+        self
+    }
+
     fn discovery_classification(&self, name: &str) -> DiscoveryClassification {
-        match self.verdict(name).1.property.condition.witness_is_example() {
+        let property = if self.found.get().is_some() {
+            &self.verdict(name).1.property
+        } else {
+            let named = self
+                .declaration
+                .properties
+                .iter()
+                .find(|it| it.name == name);
+            named.unwrap_or_else(|| panic!("there is no property {name:?}"))
+        };
+        match property.condition.witness_is_example() {
             true => DiscoveryClassification::Example,
             false => DiscoveryClassification::Counterexample,
         }
@@ -168,13 +240,14 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
                 false => self.assert_no_discovery(it.name),
             }
         }
+        fail_if_panicked(self.result());
     }
 
     #[track_caller]
     fn assert_any_discovery(&self, name: &'static str) -> Path<M::State, M::Action> {
         let (found, verdict) = self.verdict(name);
         match (discovered(verdict), self.stop(found)) {
-            (Some(run), _) => path(self.model(), run),
+            (Some(run), _) => path(run),
             (None, None) => panic!("Discovery for {name:?} not found."),
             (None, Some(stop)) => {
                 panic!("Discovery for {name:?} not found. The search stopped {stop}.")
@@ -198,7 +271,7 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
                 None if verdict.property.condition.is_liveness() => "The goal is lost.".to_owned(),
                 None => String::new(),
             };
-            let (kind, path) = (self.discovery_classification(name), path(self.model(), run));
+            let (kind, path) = (self.discovery_classification(name), path(run));
             panic!(
                 "Unexpected {name:?} {kind} {path}Last state: {:?}\n{end}",
                 run.last()
@@ -223,12 +296,16 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
     #[track_caller]
     fn assert_discovery(&self, name: &'static str, actions: Vec<M::Action>) {
         let found = self.assert_any_discovery(name).into_actions();
-        let (property, initial) = (&self.verdict(name).1.property, self.model().init_states());
+        let judge = Judge {
+            model: self.model(),
+            property: &self.verdict(name).1.property,
+            fairness: &self.declaration.assumptions(),
+            trusts_hash: self.trusts_hash,
+            trap_max: self.unique_state_count().max(OUTLOOK_MAX),
+        };
+        let mut initial = self.model().init_states().into_iter();
         assert!(
-            found == actions
-                || initial
-                    .into_iter()
-                    .any(|it| self.shows(property, it, &actions)),
+            found == actions || initial.any(|it| judge.accepts(it, &actions)),
             "Invalid discovery for {name:?}, but a valid one was found. found={found:?}"
         );
     }

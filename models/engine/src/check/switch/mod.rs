@@ -1,7 +1,7 @@
 //! Offers the full search through the interface of Stateright's `CheckerBuilder`.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use stateright::{Expectation, HasDiscoveries, Model};
@@ -14,7 +14,9 @@ use crate::search::model_stepper::explore_model;
 use crate::search::{Listener, Settings};
 
 mod checker;
+mod paths;
 
+use checker::Interrupts;
 pub use checker::QuorateChecker;
 
 /// Adds `quorate()` to every Stateright model, as a replacement for `checker()`.
@@ -148,7 +150,13 @@ impl<M: Checkable> QuorateBuilder<M> {
     pub fn spawn_bfs(mut self) -> QuorateChecker<M> {
         self.skip_initial_goals();
         let (declaration, states) = (self.declaration.clone(), self.states);
-        QuorateChecker::spawn(declaration, states, move |it| self.search(it))
+        let trusts_hash = self.comparison == Comparison::Never;
+        QuorateChecker::spawn(
+            declaration,
+            states,
+            trusts_hash,
+            move |progress, interrupts| self.search(progress, interrupts),
+        )
     }
 
     /// An `eventually` whose goal holds initially is already decided, and needs no state graph.
@@ -166,7 +174,11 @@ impl<M: Checkable> QuorateBuilder<M> {
         }
     }
 
-    fn search(&self, progress: &(dyn Fn(&Progress) + Sync)) -> Exploration<M> {
+    fn search(
+        &self,
+        progress: &(dyn Fn(&Progress) + Sync),
+        interrupts: &Interrupts,
+    ) -> Exploration<M> {
         let (own, fairness) = (&self.declaration, self.declaration.assumptions());
         let kinds = Vec::from_iter(own.properties.iter().map(|it| stateright::Property::<M> {
             name: it.name,
@@ -177,13 +189,14 @@ impl<M: Checkable> QuorateBuilder<M> {
             condition: |_, _| true,
         }));
         let finishes = |found: &BTreeSet<&'static str>| self.finish_when.matches(found, &kinds);
-        let (doubts_hash, start) = (AtomicBool::new(false), Instant::now());
+        let start = Instant::now();
         let mut settings = Settings::default();
         settings.options.threads = self.threads;
         // Other tests share the process, so only the operating system limits the memory.
         settings.options.memory_max = usize::MAX;
         settings.options.time_max = self.timeout;
         settings.options.progress = Some(progress);
+        settings.options.interrupt = Some(&interrupts.is_dropped);
         settings.depth_max = self.depth.wrapping_sub(1);
         settings.generated_max = Some(self.states).filter(|it| *it > 0).unwrap_or(usize::MAX);
         settings.finishes = Some(Listener(&finishes));
@@ -192,9 +205,12 @@ impl<M: Checkable> QuorateBuilder<M> {
         let parts = (&*own.model, &own.properties[..], &fairness[..]);
         if self.comparison == Comparison::Sampled {
             let mut first = settings.clone();
-            (first.doubts_hash, first.options.interrupt) = (Some(&doubts_hash), Some(&doubts_hash));
+            first.doubts_hash = Some(&interrupts.ends_sampled);
+            first.options.interrupt = Some(&interrupts.ends_sampled);
             let found = explore_model(parts, None, &first);
-            if !doubts_hash.load(Ordering::Relaxed) {
+            let doubts_hash = interrupts.ends_sampled.load(Ordering::SeqCst)
+                && !interrupts.is_dropped.load(Ordering::SeqCst);
+            if !doubts_hash {
                 return found;
             }
             note(

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use stateright::Model;
 
 use super::{CaughtPanic, Explored, PanicSite, Search, Searched, Witness};
-use crate::properties::validate::{stuttering_witness, validate};
+use crate::properties::validate::{stuttering_witness, validate_up_to};
 use crate::properties::{
     Answer, Condition, DETERMINISTIC, End, Exploration, Fairness, Formula, Panic, Property, Run,
     Verdict, class_of,
@@ -15,6 +15,7 @@ use crate::properties::{
 use crate::search::fingerprint::Fingerprint;
 use crate::search::graph::KnownClasses;
 use crate::search::growth::Growth;
+use crate::search::identities::Comparison;
 use crate::search::liveness::Lasso;
 use crate::search::visited::Number;
 
@@ -157,8 +158,13 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         property: &Property<M>,
         witness: Option<Run<M>>,
     ) -> Result<Option<Run<M>>, Diverged<M>> {
-        let Some(Err(error)) =
-            (witness.as_ref()).map(|run| validate(self.model, property, self.fairness, run))
+        // If a trusted `Hash` omits a counter, a cycle ends in a state that only hashes alike.
+        let is_same = |one: &M::State, other: &M::State| match self.search.settings.comparison {
+            Comparison::Never => (self.fingerprint)(one) == (self.fingerprint)(other),
+            _ => one == other,
+        };
+        let Some(Err(error)) = (witness.as_ref())
+            .map(|run| validate_up_to(self.model, property, self.fairness, run, &is_same))
         else {
             return Ok(witness);
         };
