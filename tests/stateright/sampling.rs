@@ -1,8 +1,10 @@
 //! Sampled runs with delays, and models that are timed from their start.
 
 use std::num::NonZeroU16;
+use std::time::Duration;
 
 use itertools::Itertools;
+use quorate_checker::cli::sample::rounded;
 use quorate_checker::report::Outcome;
 use quorate_checker::{
     Beginning, Condition, Liveness, ModelCheck, PartialSynchrony, Property, Running, SampleReport,
@@ -462,4 +464,24 @@ fn a_sample_names_the_expectations_and_quantiles_that_it_does_not_test() {
         ]);
     let error = sample(some_actor_finishes().tolerating(1, 0..0)).unwrap_err();
     error.0.assert_contains("names no actor");
+}
+
+#[test]
+fn a_time_below_a_millisecond_keeps_three_digits() {
+    let nanoseconds = [0, 7, 12_345, 250_000, 999_999, 150_400_000];
+    let printed = nanoseconds.map(|it| rounded(Some(Duration::from_nanos(it))));
+    assert_eq!(printed, ["0", "0.000007", "0.0123", "0.25", "1", "150"]);
+}
+
+#[test]
+fn a_plot_of_times_below_a_millisecond_has_ticks_between_them() {
+    let actor = script(&[(0, Start, &[Send(0, 0)]), (0, Message(0), &[Become(1)])]);
+    let mut settings = settings([0, 0], &[Beginning::Start]);
+    settings.delays = Duration::from_micros(100)..=Duration::from_micros(300);
+    let check = timed(lossy([actor])).liveness(some_actor_finishes());
+    check
+        .sample(&settings)
+        .unwrap()
+        .plot()
+        .assert_contains(">0.2 ms<");
 }

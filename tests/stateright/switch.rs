@@ -1,9 +1,10 @@
 //! `quorate()` in place of `checker()`, and the property that a goal stays reachable.
 
 use std::collections::BTreeSet;
+use std::hash::{Hash, Hasher};
 use std::time::Duration;
 
-use quorate_checker::{Condition, ModelCheck, Property, Quorate, QuorateBuilder, actors};
+use quorate_checker::{Condition, Fairness, ModelCheck, Property, Quorate, QuorateBuilder, actors};
 use quorate_test_support::Text;
 use stateright::Expectation::{self, Always, Eventually, Sometimes};
 use stateright::actor::ActorModel;
@@ -262,4 +263,126 @@ fn the_searches_of_actors_agree_on_lost_goals_and_partial_synchrony_refuses_them
     assert!(verdicts.len() > 1, "{verdicts:?}");
     let check = actors(random(0)).stays_reachable("goal", |_, _| true);
     panic_of(|| check.partial_synchrony()).assert_contains("cannot check that \"goal\"");
+}
+
+#[test]
+fn a_discovery_survives_a_panic_in_another_action_of_its_last_step() {
+    let mut checker = on(&[(0, 9), (0, 66)], Always).spawn_bfs();
+    assert!(checker.handles().remove(0).join().is_err());
+    assert_eq!(checker.discovery("p").unwrap().into_states(), [0, 9]);
+}
+
+#[test]
+fn any_path_into_a_large_trap_can_be_asserted() {
+    let check = Late(u16::MAX).quorate();
+    let check = check.stays_reachable("goal", |_, it| it.0 == 300);
+    let found = check.spawn_bfs().join();
+    found.assert_discovery("goal", vec![false; 302]);
+    panic_of(|| found.assert_discovery("goal", vec![false])).assert_contains("Invalid");
+}
+
+#[test]
+fn a_path_that_leaves_the_boundary_is_no_discovery_of_a_trap() {
+    let check = on(&[(0, 1), (0, 100), (100, 1)], Always).stays_reachable("goal", |_, it| *it == 0);
+    let found = check.spawn_bfs().join();
+    panic_of(|| found.assert_discovery("goal", vec![100, 1])).assert_contains("Invalid");
+}
+
+/// A graph whose states also count the steps so far. `Hash` omits that count.
+struct Counting(Graph);
+
+#[derive(Clone, Debug, PartialEq)]
+struct Counted {
+    node: u8,
+    steps: u32,
+}
+
+impl Hash for Counted {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.node.hash(hasher);
+    }
+}
+
+impl Model for Counting {
+    type State = Counted;
+    type Action = u8;
+
+    fn init_states(&self) -> Vec<Counted> {
+        vec![Counted { node: 0, steps: 0 }]
+    }
+
+    fn actions(&self, state: &Counted, actions: &mut Vec<u8>) {
+        self.0.actions(&state.node, actions);
+    }
+
+    fn next_state(&self, state: &Counted, node: u8) -> Option<Counted> {
+        let steps = state.steps + 1;
+        Some(Counted { node, steps })
+    }
+
+    fn properties(&self) -> Vec<stateright::Property<Self>> {
+        vec![stateright::Property::eventually("p", |_, it: &Counted| {
+            it.node == 9
+        })]
+    }
+}
+
+#[test]
+fn a_trusted_hash_that_omits_a_counter_closes_cycles_and_traps() {
+    let model = || Counting(Graph(vec![(0, 1), (1, 2), (2, 1), (0, 9)], Eventually));
+    let check = model().quorate().trust_hash();
+    let found = check
+        .stays_reachable("goal", |_, it| it.node == 9)
+        .spawn_bfs()
+        .join();
+    assert_eq!(found.discovery("p").unwrap().into_actions(), [1, 2, 1]);
+    found.assert_discovery("p", vec![1, 2, 1, 2]);
+    found.assert_discovery("goal", vec![1, 2]);
+    panic_of(|| found.assert_discovery("p", vec![1, 2])).assert_contains("Invalid");
+    let report = ModelCheck::new(model()).trust_hash().check();
+    assert_eq!(property(&report, "p").holds, Some(false));
+}
+
+#[test]
+fn a_trusted_hash_gives_the_verdict_of_the_model_with_its_counter() {
+    for seed in 0..200 {
+        let steps = random_steps(seed);
+        // A self-loop changes the counter, so it is no stuttering step. A detour stands for it.
+        let mut detours = Vec::new();
+        for &(from, to) in &steps {
+            detours.extend([(from, 20 + to), (20 + to, to)]);
+        }
+        let expected = on(&detours, Eventually).spawn_bfs().join().discovery("p");
+        let check = Counting(Graph(steps, Eventually)).quorate().trust_hash();
+        let found = check.spawn_bfs().join().discovery("p");
+        assert_eq!(found.is_some(), expected.is_some(), "{seed}");
+    }
+}
+
+#[test]
+fn only_the_first_fairness_assumption_applies_to_an_action() {
+    with_captured_output(|| {
+        let model = Graph(vec![(0, 1), (1, 0), (0, 9), (1, 9)], Eventually);
+        let spin = Fairness::weak("spin", |_, to: &u8| (*to != 9).then_some(0));
+        let finish = Fairness::weak("finish", |_, to: &u8| (*to == 9).then_some(0));
+        let either = Fairness::weak("spin or finish", |_, _| Some(0));
+        for second in [either, finish] {
+            let switch = model.clone().quorate().fairness(spin.clone());
+            switch
+                .fairness(second.clone())
+                .spawn_bfs()
+                .join()
+                .assert_properties();
+            let check = ModelCheck::new(model.clone()).fairness(spin.clone());
+            check.fairness(second).assert_properties();
+        }
+    });
+}
+
+#[test]
+fn both_builders_note_fairness_assumptions_that_overlap() {
+    let text = output_of_test("switch::only_the_first_fairness_assumption_applies_to_an_action");
+    let note = "note: the fairness assumptions \"spin\" and \"spin or finish\" both cover";
+    assert_eq!(text.matches(note).count(), 2, "{text}");
+    assert_eq!(text.matches("note: ").count(), 2, "{text}");
 }
