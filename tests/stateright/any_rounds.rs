@@ -10,7 +10,11 @@ use quorate_actors::{multi_paxos, mutants::Code, raft};
 use quorate_checker::report::CheckReport;
 use quorate_checker::{AnyRounds, ModelCheck, PartialSynchrony, PerRound};
 use quorate_test_support::Text;
+use stateright::Expectation::Always;
 use stateright::actor::{Actor, ActorModel, Id, Network, Out, model_timeout};
+
+use crate::scripted::{Do, On, lossy, script};
+use crate::{panic_of, property, steps_to_violate};
 
 const TRUE: &str = "there are two phases";
 
@@ -70,7 +74,7 @@ impl Actor for Random {
         let (mut random, own) = (fastrand::Rng::with_seed(case), own.to_mut());
         own.0 = own.0.max(round);
         match random.u8(..if round < own.0 { 16 } else { 6 }) {
-            0 => own.2 = 1 - own.2,
+            0 => own.2 ^= 1,
             1 => own.1 = own.0,
             2 | 3 => out.send(src, (own.0, own.1, random.u8(1..=self.kinds))),
             4 if round == own.0 => own.1 = old,
@@ -334,4 +338,141 @@ fn a_stopped_search_claims_nothing() {
             .iter()
             .all(|it| it.kind == "sometimes" || it.holds.is_none())
     );
+}
+
+/// Checks that no actor reaches phase 2, which only a quirk can cause.
+fn only_phases(model: Model) -> Check {
+    let check = ModelCheck::erased(model)
+        .invariant(TRUE, |it| it.each_actor(|own| own.2, |phase, _| *phase < 2));
+    renumbering(check, AnyRounds::with_period(1))
+}
+
+/// A bug of an actor's second timeout.
+fn second_timeout(own: &mut Value) {
+    if own.1 > 0 {
+        own.2 = 2;
+    }
+    own.1 = own.0;
+}
+
+#[test]
+fn facts_that_depend_on_the_order_of_rounds_do_not_pass() {
+    let model = model(0, |_| ()).record_msg_out(|_, all, it| {
+        let mut next = (all.0.max(Some(it.msg.0)), all.1.clone());
+        if Some(it.msg.0) < all.0 {
+            next.1.insert(it.msg.0, it.src);
+        }
+        Some(next)
+    });
+    let check = ModelCheck::erased(model)
+        .invariant("in order", |it| it.each_round(|all| &all.1, |_| false));
+    let bounded = check.clone().partial_synchrony().bound(|own| own.0 <= 2);
+    assert_eq!(steps_to_violate(&bounded.check().properties[0]), 3);
+    let any = renumbering(check, AnyRounds::with_period(1));
+    assert_blames(&any.check(), "in the other order");
+}
+
+#[test]
+fn no_other_search_replaces_the_one_for_all_rounds() {
+    let true_assertion = |own: &mut Value| {
+        assert!(own.0 < 50, "too high");
+        second_timeout(own);
+    };
+    let ordered = || model(0, second_timeout).init_network(Network::new_ordered([]));
+    let with_property = || model(0, second_timeout).property(Always, "theirs", |_, _| true);
+    let one_round = |it: Model| {
+        it.within_boundary(|_, all| {
+            all.network.len() < 3 && all.actor_states.iter().all(|own| own.0 <= 1)
+        })
+    };
+    let cases = [
+        (only_phases(one_round(ordered())), "duplicating network"),
+        (
+            only_phases(one_round(with_property())),
+            "'theirs' may read the network",
+        ),
+        (
+            only_phases(one_round(model(0, true_assertion))),
+            "panicked: too high",
+        ),
+        (
+            only_phases(one_round(model(0, second_timeout))),
+            "the boundary excludes",
+        ),
+        (
+            only_phases(model(0, second_timeout)).depth(1),
+            "a depth bound",
+        ),
+        (only_phases(ordered()), "duplicating network"),
+        (
+            only_phases(with_property()),
+            "'theirs' may read the network",
+        ),
+    ];
+    for (check, cause) in cases {
+        let report = check.clone().check();
+        assert_blames(&report, cause);
+        assert!(
+            !report.exhausted && report.states.unique < 100,
+            "{report:?}"
+        );
+        report
+            .stopped
+            .unwrap()
+            .assert_contains("cannot decide all rounds");
+        panic_of(|| check.assert_properties()).assert_contains("undecided for all rounds");
+    }
+}
+
+#[test]
+fn an_assertion_fails_if_the_builder_selects_another_search() {
+    let check = ModelCheck::erased(lossy([script(&[(0, On::Start, &[Do::SetFor(0, 5, 5)])])]))
+        .invariant("true", |it| it.history(|_| true))
+        .partial_synchrony()
+        .with_durations()
+        .timed_from_start()
+        .rounds(|_| 0, |own| *own);
+    check.clone().assert_properties();
+    let any = check.any_rounds(AnyRounds::with_period(1), |it| it);
+    panic_of(|| any.assert_properties()).assert_contains("all rounds");
+}
+
+#[test]
+fn a_bug_in_every_tenth_round_does_not_pass() {
+    fn in_rounds<const RESIDUE: u64>(own: &mut Value) {
+        if own.0 % 10 == RESIDUE && own.1 > 0 {
+            own.2 = 2;
+        }
+        own.1 = own.0;
+    }
+    let report = only_phases(model(0, in_rounds::<3>)).check();
+    assert_eq!(property(&report, TRUE).holds, Some(false), "{report:?}");
+    assert_blames(
+        &only_phases(model(0, in_rounds::<5>)).check(),
+        "reacts differently",
+    );
+}
+
+#[test]
+fn a_suspect_without_a_run_is_no_counterexample_and_a_stopped_search_for_one_says_so() {
+    // The rounds of true runs are far apart, so the first few numbers have no run.
+    let far_apart = |own: &mut Value| {
+        own.0 += 20;
+        second_timeout(own);
+    };
+    let report = only_phases(model(0, far_apart)).check();
+    assert_blames(&report, "found no run");
+    report
+        .stopped
+        .unwrap()
+        .assert_contains("cannot decide all rounds");
+
+    let check = || only_phases(model(0, second_timeout));
+    let mut reasons = String::new();
+    for limit in 1..check().check().states.unique {
+        let report = check().state_limit(limit).check();
+        reasons.extend(property(&report, TRUE).reason.clone());
+    }
+    reasons.assert_contains("the search for a run was stopped");
+    assert!(!reasons.contains("found no run"), "{reasons}");
 }

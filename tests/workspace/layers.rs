@@ -224,3 +224,16 @@ fn the_shared_presentation_imports_no_model() {
             .any(|it| it.contains("crate::paxos"))
     );
 }
+
+#[test]
+fn the_model_of_actors_does_not_import_its_erasure() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let files = sources(&root.join("models/engine/src"), "");
+    let imports = imports::between(&files);
+    let count = |from: &str, to: &str| {
+        let own = imports.iter().filter(|it| it.0.contains(from));
+        own.flat_map(|it| it.1).filter(|it| it.contains(to)).count()
+    };
+    assert_eq!(count("actors/model/", "actors/erased/"), 0);
+    assert_ne!(count("actors/erased/", "actors/model/"), 0);
+}

@@ -27,6 +27,7 @@ const NEEDS_ORDER: &str = "The code must not depend on the order of a hash set o
                            clock or on a random number. Use a `BTreeSet` or a `BTreeMap`, or sort.";
 const NOT_LATER: &str = "`safety_after_stabilisation` skips it, because it may read the network: see \
                          `ModelCheck::invariant` and `ModelCheck::ignore_network`.";
+const ALL_ROUNDS: &str = "all rounds, which need the search of `any_rounds`";
 const QUANTILES: &str = "quantiles, which need `sample`";
 const INSTANT: &str =
     "After stabilisation, messages take no time: they all arrive before the next timeout.";
@@ -100,6 +101,10 @@ impl Explanation<'_> {
         };
         if { late }.any(is_early) && !unchecked.contains(&LATE_SAFETY) {
             unchecked.push(LATE_SAFETY);
+        }
+        if self.check.scopes.demands_all_rounds() && !matches!(self.checked.method, Method::Rounds)
+        {
+            unchecked.push(ALL_ROUNDS);
         }
         report.excused.clone_from(&self.choices.deselected);
         if self

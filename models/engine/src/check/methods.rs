@@ -10,6 +10,7 @@ use crate::properties::{Exploration, Parts, Property, Run};
 use crate::search::actors::erased::Synchrony;
 use crate::search::actors::{
     DELIVERIES_END, Declined, Facts, PhasedAction, Reduced, explore_timed, explore_tuples,
+    without_search,
 };
 use crate::search::erased::{ErasedModel, check_erased, erased_exploration, walk_erased};
 use crate::search::stateright_engine::StaterightSearch;
@@ -159,6 +160,11 @@ pub(super) fn first_applicable(
             (_, Ok(mut result)) => {
                 result.facts.rounds = result.facts.rounds.or(rounds);
                 return (*method, result);
+            }
+            // Any other search would stop at the model's boundary, or never.
+            (Method::Rounds, Err(Declined(why))) if scopes.demands_all_rounds() => {
+                let (properties, _) = selected(task.check.claimed.parts(), &task.names);
+                return (*method, without_search(properties, &why));
             }
             (Method::Rounds, Err(Declined(why))) => {
                 eprintln!("note: rounds are not used, because {why}");

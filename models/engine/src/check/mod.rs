@@ -179,7 +179,7 @@ impl Check {
         }
         let liveness = (self.claimed.properties).extract_if(.., |it| it.condition.is_liveness());
         let mut unchecked = Vec::from_iter(liveness.map(|it| it.name));
-        let is_any = (self.scopes.rounds.as_ref()).is_some_and(|it| it.renumbering.is_some());
+        let is_any = self.scopes.demands_all_rounds();
         self.change_phases(|it| {
             // Durations may depend on the rounds' numbers, and matter only after stabilisation.
             it.durations.take_if(|_| is_any);

@@ -16,6 +16,8 @@ pub enum Stop {
     Depth(usize),
     /// The state space looks unbounded: the depth kept growing, but the frontier did not.
     Growth,
+    /// The search for any number of rounds could decide no further property.
+    AllRounds,
 }
 
 impl Stop {
@@ -42,6 +44,7 @@ impl Stop {
             Self::Decided,
             Self::Depth(number),
             Self::Growth,
+            Self::AllRounds,
         ];
         let mut all = ends.map(Self::Search).into_iter().chain(others);
         all.find(|stop| stop.to_string() == text)
@@ -56,6 +59,7 @@ impl Display for Stop {
             Self::States => f.write_str("at the limit on states"),
             Self::Decided => f.write_str("when every property was decided"),
             Self::Growth => f.write_str("because a part of the state may grow without bound"),
+            Self::AllRounds => f.write_str("because it cannot decide all rounds"),
             Self::Depth(1) => f.write_str("at the depth bound of 1 step"),
             Self::Depth(steps) => write!(f, "at the depth bound of {steps} steps"),
         }

@@ -24,7 +24,7 @@ pub struct Checked {
     pub method: Method,
     pub found: Exploration<ErasedModel>,
     pub facts: Facts,
-    /// Set if the search stopped where the user asked.
+    /// Set if the search stopped where the user asked, or gave up.
     pub stop: Option<Stop>,
     /// Each property that these rules have made vacuous or undecided, with the reason.
     pub reasons: Vec<(&'static str, &'static str)>,
@@ -143,6 +143,7 @@ impl Checked {
         let mut open = (found.verdicts.iter_mut())
             .filter(|it| it.witness.is_none() || it.answer == Answer::Undecided);
         match found.end {
+            _ if self.facts.has_given_up => self.stop = Some(Stop::AllRounds),
             End::Found if open.all(|it| it.property.name == SYMMETRIC) => {
                 found.verdicts.retain(|it| it.witness.is_some());
                 self.stop = Some(Stop::Decided);

@@ -30,6 +30,10 @@
 //!   so the next timeout never occurs.
 //! * A *witness* is a state that violates an invariant or satisfies a reachability property.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use super::panics::{self, describe_panic};
+
 mod asynchronous;
 pub mod erased;
 mod full;
@@ -43,16 +47,19 @@ mod sampling;
 mod stable;
 mod verdicts;
 
+pub use erased::{Renumbering, RoundHints, Scopes};
 pub use full::{explore_actors, explore_timed};
+pub use model::per_round::PerRound;
 pub use model::renaming::{IdPermutation, Renaming};
-pub use model::renumbering::{AnyRounds, PerRound, Renumbering, RoundMap};
-pub use model::scopes::{Clause, Invariant, RoundHints, Scopes, Witness, reader};
+pub use model::renumbering::{AnyRounds, RoundMap};
+pub use model::scopes::{Clause, Invariant, Witness, reader};
 pub use model::types::{Action, CheckableActor, History, Host};
 pub use model::{
     DELIVERIES_END, Durations, Liveness, LivenessOf, PartialSynchrony, Phased, PhasedAction,
     Restrictions, Running, kind,
 };
 pub use reduced::{Early, explore_tuples};
+pub(crate) use rounds::without_search;
 pub use sampling::confidence::meets;
 pub use sampling::course::{Beginning, Moment, Trial};
 pub use sampling::trial::{Target, Wait};
@@ -68,4 +75,11 @@ impl Declined {
     pub(crate) fn new(why: &str) -> Self {
         Self(why.to_owned())
     }
+}
+
+/// Runs a search, and declines if it panics.
+fn guarded<T>(search: impl FnOnce() -> Result<T, Declined>) -> Result<T, Declined> {
+    panics::watch();
+    catch_unwind(AssertUnwindSafe(search))
+        .unwrap_or_else(|panic| Err(Declined(describe_panic(&*panic))))
 }

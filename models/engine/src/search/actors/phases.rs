@@ -72,16 +72,7 @@ pub fn search(
     publish: Publish<'_>,
 ) -> Result<Searched, Declined> {
     let settings = monitor.settings;
-    let initial = cache.model.initial().0.to_vec();
-    if !plan
-        .downs
-        .iter()
-        .all(|it| cache.model.evaluate((&initial, &[]), &it.actors, 0).0)
-    {
-        return Err(Declined::new(
-            "the boundary depends on which actors are down",
-        ));
-    }
+    boundary_ignores_crashes(&mut cache, plan)?;
     let mut phases = Phases {
         plan,
         settings,
@@ -98,35 +89,55 @@ pub fn search(
     if end == End::Found {
         phases.prefer_early_violations()?;
     }
-    phases.complete = Mask::MAX * Mask::from(matches!(end, End::Exhausted | End::Boundary(_)));
+    phases.complete = match end {
+        End::Exhausted | End::Boundary(_) => Mask::MAX,
+        _ => 0,
+    };
     let searched = phases.result(end);
     phases.prefix.steps.cache.group.check()?;
-    settings
-        .options
-        .progress
-        .inspect(|report| report(&searched.progress));
+    if let Some(report) = settings.options.progress {
+        report(&searched.progress);
+    }
     Ok(searched)
+}
+
+/// Before stabilisation, the search treats a crash and its recovery as one step. It would therefore
+/// not notice a boundary that excludes crashes.
+fn boundary_ignores_crashes(cache: &mut Cache, plan: &Plan) -> Result<(), Declined> {
+    let initial = cache.model.initial().0.to_vec();
+    for down in &plan.downs {
+        let (is_within, _) = cache.model.evaluate((&initial, &[]), &down.actors, 0);
+        if !is_within {
+            return Err(Declined::new(
+                "the boundary depends on which actors are down",
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// The count of expanded states at which the batch after this one is due.
+fn batch_after(expanded: usize) -> usize {
+    if expanded < DOUBLING_MAX {
+        (2 * expanded).max(1)
+    } else {
+        LATER_FACTOR * expanded
+    }
 }
 
 impl Phases<'_, '_> {
     fn run(&mut self) -> Result<End, Declined> {
         let mut next_batch = 0;
         loop {
-            let (expanded, is_complete) = (self.prefix.search.expanded, self.prefix.is_complete());
+            let expanded = self.prefix.search.expanded;
+            let is_complete = self.prefix.is_complete();
             self.monitor
                 .enter(self.prefix.search.progress, String::new());
             if is_complete {
                 self.finish_prefix()?;
             }
             if is_complete || expanded >= next_batch {
-                next_batch = 1.max(
-                    expanded
-                        * if expanded < DOUBLING_MAX {
-                            2
-                        } else {
-                            LATER_FACTOR
-                        },
-                );
+                next_batch = batch_after(expanded);
                 if let Some(end) = self.catch_up()? {
                     return Ok(end);
                 }
@@ -136,20 +147,19 @@ impl Phases<'_, '_> {
             }
             if is_complete {
                 self.stable.check_obsolete()?;
-                let outside = self
-                    .prefix
-                    .first_states
-                    .iter()
-                    .filter(|it| it.is_none())
-                    .count();
-                return Ok(if outside == 0 {
-                    End::Exhausted
-                } else {
-                    End::Boundary(outside)
-                });
+                return Ok(self.end_of_complete_search());
             }
-            self.prefix
-                .expand((expanded / 256).clamp(1, CHUNK).min(next_batch - expanded))?;
+            // Small chunks at first, so that a shallow violation stops the search promptly.
+            let chunk = (expanded / 256).clamp(1, CHUNK);
+            self.prefix.expand(chunk.min(next_batch - expanded))?;
+        }
+    }
+
+    fn end_of_complete_search(&self) -> End {
+        let tuples = self.prefix.first_states.iter();
+        match tuples.filter(|first| first.is_none()).count() {
+            0 => End::Exhausted,
+            outside => End::Boundary(outside),
         }
     }
 
@@ -167,6 +177,7 @@ impl Phases<'_, '_> {
         Ok(())
     }
 
+    /// Checks the conditions that need all tuples, and publishes the verdicts on safety.
     fn finish_prefix(&mut self) -> Result<(), Declined> {
         let Prefix {
             search,
@@ -192,35 +203,14 @@ impl Phases<'_, '_> {
     /// Runs the post-stabilisation search from each state that the pre-stabilisation search has
     /// found since the last call.
     fn catch_up(&mut self) -> Result<Option<End>, Declined> {
-        let Prefix {
-            search,
-            steps,
-            first_states,
-            ..
-        } = &self.prefix;
-        let (mut batch, total) = (
-            Vec::from_iter(self.visited..first_states.len()),
-            first_states.len(),
-        );
+        let total = self.prefix.first_states.len();
         if self.stable.is_empty() {
             self.visited = total;
             return Ok(None);
         }
+        let mut batch = Vec::from_iter(self.visited..total);
         if batch.len() > CHUNK {
-            // A search starts from each state in the batch. Searches that start with the same
-            // durable storage soon reach the same states, so running them consecutively gives more
-            // cache hits.
-            let (model, mut hashes) = (&steps.cache.model, Vec::new());
-            batch.sort_by_cached_key(|id| {
-                let tuple = search.tuples.get(*id as TupleId);
-                let disk = |it: &_| {
-                    *Option::get_or_insert_with(at(&mut hashes, *it), || model.storage_hash(*it))
-                };
-                (
-                    locals(tuple).iter().map(disk).collect_vec(),
-                    model.hash(Part::History, tuple[HISTORY]),
-                )
-            });
+            self.sort_by_storage(&mut batch);
         }
         for chunk in batch.chunks(CHUNK) {
             let Prefix {
@@ -239,11 +229,27 @@ impl Phases<'_, '_> {
             self.stable
                 .visit_tuples(&self.monitor, self.plan, &starts.collect_vec());
             self.visited += chunk.len();
-            if let end @ Some(_) = self.end()? {
-                return Ok(end);
+            if let Some(end) = self.end()? {
+                return Ok(Some(end));
             }
         }
         Ok(None)
+    }
+
+    /// Searches that start with the same durable storage soon reach the same states, so running
+    /// them consecutively gives more cache hits.
+    fn sort_by_storage(&self, tuples: &mut [usize]) {
+        let model = &self.prefix.steps.cache.model;
+        let mut hashes: Vec<Option<u64>> = Vec::new();
+        tuples.sort_by_cached_key(|id| {
+            let tuple = self.prefix.search.tuples.get(*id as TupleId);
+            let mut disks = Vec::new();
+            for &local in locals(tuple) {
+                disks
+                    .push(*at(&mut hashes, local).get_or_insert_with(|| model.storage_hash(local)));
+            }
+            (disks, model.hash(Part::History, tuple[HISTORY]))
+        });
     }
 
     /// Reports new examples and counterexamples. Returns the reason to stop early, if there is one.
@@ -259,14 +265,14 @@ impl Phases<'_, '_> {
             self.publish();
         }
         let limit = self.monitor.limit(self.prefix.search.progress.unique, 0);
-        Ok(
-            match self.stable.has_reached_limit() || self.prefix.search.is_full() {
-                true => limit.or(Some(End::Memory)),
-                false => limit.filter(|_| {
-                    !self.prefix.is_complete() || self.visited < self.prefix.first_states.len()
-                }),
-            },
-        )
+        if self.stable.has_reached_limit() || self.prefix.search.is_full() {
+            return Ok(Some(limit.unwrap_or(End::Memory)));
+        }
+        // A limit does not matter once both phases have done all their work.
+        if self.prefix.is_complete() && self.visited >= self.prefix.first_states.len() {
+            return Ok(None);
+        }
+        Ok(limit)
     }
 
     fn publish(&mut self) {
@@ -276,7 +282,8 @@ impl Phases<'_, '_> {
     }
 
     fn finding(&mut self, index: usize) -> Finding<Script> {
-        let (method, is_complete) = (self.plan.methods[index], self.complete >> index & 1 == 1);
+        let method = self.plan.methods[index];
+        let is_complete = self.complete >> index & 1 == 1;
         let is_safety = matches!(method, Method::States | Method::Steps);
         if let Some(script) = self.prefix.witness(index) {
             return Finding::Witness(script);
@@ -288,21 +295,35 @@ impl Phases<'_, '_> {
                 Finding::Unknown
             };
         }
-        let dropped = self.prefix.obligations.dropped | self.stable.dropped();
-        let is_dropped = matches!(method, Method::Liveness(own) if dropped >> own & 1 == 1);
-        match (
-            self.stable
-                .finding(&self.monitor, (index, method), is_complete),
-            &self.refusal,
-        ) {
-            (Finding::Absent(_), Some(why)) => Finding::Refused(why.clone()),
-            (Finding::Absent(_), None) if is_dropped => {
-                Finding::Refused(DROPS_OBLIGATION.to_owned())
-            }
-            (finding, _) => {
-                finding.map(|((number, _), stable)| self.prefix.script(number, stable, is_safety))
-            }
+        let finding = self
+            .stable
+            .finding(&self.monitor, (index, method), is_complete);
+        // A run is replayed, so only the absence of one relies on the conditions.
+        if let Finding::Absent(_) = finding
+            && let Some(why) = self.failed_condition(method)
+        {
+            return Finding::Refused(why);
         }
+        finding.map(|((number, _), stable)| self.prefix.script(number, stable, is_safety))
+    }
+
+    /// Why the search from every tuple cannot prove a property, if it cannot.
+    fn failed_condition(&self, method: Method) -> Option<String> {
+        if let Some(why) = &self.refusal {
+            return Some(why.clone());
+        }
+        match method {
+            Method::Liveness(own) if !self.trigger_stays_true(own) => {
+                Some(DROPS_OBLIGATION.to_owned())
+            }
+            _ => None,
+        }
+    }
+
+    /// A tuple does not remember an earlier trigger, so the trigger must last until the goal.
+    fn trigger_stays_true(&self, liveness: usize) -> bool {
+        let dropped = self.prefix.obligations.dropped | self.stable.dropped();
+        dropped >> liveness & 1 == 0
     }
 
     fn result(&mut self, end: End) -> Searched {

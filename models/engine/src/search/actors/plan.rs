@@ -4,10 +4,10 @@ use itertools::Itertools;
 use stateright::actor::{self, Network};
 
 use super::Declined;
+use super::erased::{RoundHints, Scopes};
 use super::ids::Properties;
 use super::ids::table::Id;
 use super::model::DELIVERIES_END;
-use super::model::scopes::{RoundHints, Scopes};
 use super::model::span::Span;
 use super::verdicts::findings::Method;
 use crate::properties::{Condition, Parts, Property};

@@ -3,27 +3,25 @@
 //! The safety search uses *subsumption*: it skips a state if another state differs only by having
 //! more messages in flight.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
 use itertools::Itertools;
 use stateright::actor::Network;
 
-use super::Declined;
 use super::asynchronous::merging;
+use super::erased::Scopes;
 use super::ids::group::Group;
 use super::ids::{Cache, IdModel, locals};
-use super::model::scopes::Scopes;
 use super::phases::{self, Publish, Searched};
 use super::plan::Plan;
 use super::verdicts::conclusions::{Conclusions, Reduced, empty_exploration};
 use super::verdicts::replay;
+use super::{Declined, guarded};
 use crate::properties::{Exploration, Parts};
 use crate::search::Settings;
 use crate::search::actors::erased::Synchrony;
 use crate::search::monitor::Monitor;
-use crate::search::panics::{self, describe_panic};
 use crate::search::short::Short;
 use crate::search::synchronous::{Mask, each};
 
@@ -33,12 +31,6 @@ pub type Early<'a, M> = Option<&'a dyn Fn(Reduced<M>)>;
 /// A callback that converts a search result to verdicts and stores them. It fails if an example or
 /// a counterexample cannot be replayed on the model.
 type Conclude<'a> = dyn FnMut(Searched) -> Result<(), Declined> + 'a;
-
-pub fn guarded<T>(search: impl FnOnce() -> Result<T, Declined>) -> Result<T, Declined> {
-    panics::watch();
-    catch_unwind(AssertUnwindSafe(search))
-        .unwrap_or_else(|panic| Err(Declined(describe_panic(&*panic))))
-}
 
 /// Checks that permuting the interchangeable actors preserves the initial state, the sets of actors
 /// that may stay down, and the clients' requests. Records the first asymmetry in `cache.group`.
@@ -127,7 +119,7 @@ fn search(
         check_symmetry(&mut cache, plan);
         cache.group.check()?;
         conclude(match &plan.rounds {
-            Some(hints) => super::rounds::search(&cache, (plan, hints), settings, publish)?,
+            Some(hints) => super::rounds::search(&cache, plan, hints, settings, publish)?,
             None => by_subsumption(cache, plan, settings, publish, restart)?,
         })
     };

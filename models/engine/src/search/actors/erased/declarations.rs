@@ -8,16 +8,17 @@ use std::time::Duration;
 use itertools::Itertools;
 use stateright::actor::{ActorModel, ActorModelState, Id, Out};
 
+use super::renaming::erased_renaming;
+use super::scopes::Scopes;
 use super::values::{
     Revealed, erased_state, map_envelope, revealed_action, stepped, with_revealed,
 };
 use super::{Action, ActorsState, ErasedActor, ErasedActors, State, Synchrony, erased_model};
 use crate::properties::{Condition, Fairness, Property};
-use crate::search::actors::model::renaming::{Rename, Renaming};
-use crate::search::actors::model::scopes::{Clause, Scopes};
+use crate::search::actors::model::scopes::Clause;
 use crate::search::actors::model::types::{CheckableActor, History, Host, Wrapper};
 use crate::search::actors::model::{self, Liveness, OnRunning, PartialSynchrony, Running};
-use crate::search::erased::{Erased, ErasedState, Key, Value};
+use crate::search::erased::{ErasedState, Key};
 use crate::search::model_stepper::Representative;
 
 fn revealed<'a, S: 'static>(running: &Running<'a, ErasedActor>) -> Vec<(Id, &'a S)> {
@@ -45,25 +46,6 @@ fn erased_liveness<A: CheckableActor>(it: Liveness<A>) -> Liveness<ErasedActor> 
         sampled_deadline: it.sampled_deadline,
         quantiles: it.quantiles,
         client,
-    }
-}
-
-pub fn erased_renaming<A: CheckableActor, H: History + 'static, By: 'static>(
-    it: Renaming<A, H, By>,
-) -> Renaming<ErasedActor, ErasedState, By> {
-    fn erased<T: 'static, V: Value + ?Sized, By: 'static>(
-        rename: Rename<T, By>,
-        erase: fn(T) -> Erased<V>,
-    ) -> Rename<Erased<V>, By> {
-        Arc::new(move |value, to| erase(rename(value.revealed(), to)))
-    }
-    Renaming {
-        state: erased(it.state, ErasedState::new),
-        message: erased(it.message, Key::of),
-        timer: erased(it.timer, Key::of),
-        storage: erased(it.storage, ErasedState::new),
-        random: erased(it.random, Key::of),
-        history: erased(it.history, ErasedState::new),
     }
 }
 

@@ -15,11 +15,13 @@ use super::model::{self, PartialSynchrony};
 use crate::search::erased::{ErasedState, Key};
 
 mod declarations;
+mod renaming;
+mod scopes;
 mod values;
 
-pub use declarations::{
-    erased_fairness, erased_renaming, erased_representative, phased_representative,
-};
+pub use declarations::{erased_fairness, erased_representative, phased_representative};
+pub use renaming::Renumbering;
+pub use scopes::{RoundHints, Scopes};
 use values::{erased_commands, map_network, stepped, with_revealed};
 
 pub type ErasedActors = ActorModel<ErasedActor, ErasedActor, ErasedState>;

@@ -10,14 +10,14 @@ use stateright::Model;
 use crate::properties::{Answer, End, Exploration, Parts, Progress, Property, Run, Verdict};
 use crate::search::Settings;
 use crate::search::actors::Declined;
+use crate::search::actors::erased::Scopes;
 use crate::search::actors::erased::{State, Synchrony};
+use crate::search::actors::guarded;
 use crate::search::actors::ids::group::Group;
 use crate::search::actors::ids::table::{Id, Mirror};
 use crate::search::actors::ids::{Cache, IdModel};
 use crate::search::actors::model::DELIVERIES_END;
-use crate::search::actors::model::scopes::Scopes;
 use crate::search::actors::plan::{Plan, mask};
-use crate::search::actors::reduced::guarded;
 use crate::search::actors::stable::Searches;
 use crate::search::actors::verdicts::conclusions::{
     Conclusions, Facts, Reduced, empty_exploration,

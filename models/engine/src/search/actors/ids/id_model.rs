@@ -2,6 +2,7 @@
 //! to the user's handlers and properties.
 
 use std::any::Any;
+use std::collections::BTreeSet;
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::sync::Arc;
 
@@ -22,6 +23,7 @@ use crate::search::FingerprintBits::Bits128;
 use crate::search::actors::Declined;
 use crate::search::actors::erased::{Action, ErasedActor, State, Synchrony};
 use crate::search::actors::model::Mark;
+use crate::search::actors::model::per_round::{Fact, facts};
 use crate::search::actors::model::renaming::Renaming;
 use crate::search::actors::model::span::Span;
 use crate::search::actors::model::step::{Effects, Own};
@@ -397,6 +399,10 @@ impl IdModel {
 
     pub fn history(&self, id: Id) -> &dyn Any {
         self.parts.histories.get(id).as_any()
+    }
+
+    pub fn facts(&self, history: Id) -> BTreeSet<Fact> {
+        facts(self.parts.histories.get(history))
     }
 
     pub fn actor(&self, local: Id) -> usize {

@@ -23,6 +23,7 @@ use crate::search::short::Short;
 mod clocks;
 mod liveness;
 pub mod network;
+pub mod per_round;
 mod properties;
 pub mod renaming;
 pub mod renumbering;

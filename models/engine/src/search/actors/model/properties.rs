@@ -11,7 +11,6 @@ use std::sync::Arc;
 use derive_where::derive_where;
 use stateright::actor::{ActorModel, ActorModelAction};
 
-use super::scopes::Scopes;
 use super::{Liveness, PartialSynchrony, PhasedAction, State, is_quiescent, running};
 use crate::properties::{Claimed, Condition, Fairness, Formula, OnState, Property};
 use crate::search::FingerprintBits::Bits64;
@@ -111,29 +110,6 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         );
         self.liveness.push(liveness);
         name
-    }
-
-    /// Declares that the safety properties also apply after stabilisation, as far as `scopes`
-    /// allows.
-    #[doc(hidden)]
-    pub fn check_throughout(&mut self, scopes: &Scopes) {
-        (self.throughout, self.skipped, self.stabilises) = (Vec::new(), Vec::new(), true);
-        for Property {
-            name, condition, ..
-        } in &self.own
-        {
-            let is_covered = match condition {
-                Condition::Always(_) => scopes.ignores_network(name),
-                Condition::EveryStep(_) => scopes.typed.contains(name),
-                Condition::Sometimes(_) if self.is_timed_from_start => scopes.ignores_network(name),
-                Condition::SomeStep(_) if self.is_timed_from_start => false,
-                _ => continue,
-            };
-            match is_covered {
-                true => self.throughout.push(name),
-                false => self.skipped.push(name),
-            }
-        }
     }
 
     /// Turns the declarations into properties, and makes the model track their obligations.

@@ -7,10 +7,8 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 
 use itertools::Itertools;
-use stateright::Model;
 
-use super::renumbering::{PerRound, Renumbering};
-use crate::properties::Property;
+use super::per_round::PerRound;
 use crate::search::erased::ErasedState;
 
 pub type Reader<T> = Arc<dyn Fn(&dyn Any) -> T + Send + Sync>;
@@ -72,7 +70,7 @@ impl Clause {
     }
 
     /// If the state meets this condition, returns the actor or the pair that does, if any.
-    fn culprits(&self, states: &[&dyn Any], history: &dyn Any) -> Option<Vec<usize>> {
+    pub(crate) fn culprits(&self, states: &[&dyn Any], history: &dyn Any) -> Option<Vec<usize>> {
         let views = states.iter().filter_map(|it| self.view(*it)).collect_vec();
         let (mut all, view) = (0..views.len(), |at: usize| views[at].as_any());
         match self {
@@ -109,7 +107,8 @@ impl<S: 'static, H: 'static> Invariant<S, H> {
         self
     }
 
-    /// Adds a condition on the facts of each round that has any. `part` selects them in the history.
+    /// Adds a condition on the facts of each round that has any. `part` selects them in the history,
+    /// and must always select the same field.
     pub fn each_round<T: 'static>(
         self,
         part: fn(&H) -> &PerRound<T>,
@@ -219,93 +218,3 @@ impl<S, H> Debug for Witness<S, H> {
 }
 
 pub type Round = u64;
-
-/// The user's hints for searching one round (term or ballot) at a time. See
-/// `ModelCheck::rounds`.
-#[derive(Clone)]
-pub struct RoundHints {
-    pub round: Reader<Round>,
-    pub key: Reader<ErasedState>,
-    pub history_key: Reader<ErasedState>,
-    /// Set if the search must cover any number of rounds.
-    pub renumbering: Option<Renumbering>,
-}
-
-/// Records which parts of a state each property of an `ActorModel` reads.
-#[derive(Clone, Default)]
-pub struct Scopes {
-    /// The names of the properties that cannot read the network or see which actors have crashed,
-    /// because their predicates do not receive that information.
-    pub typed: Vec<&'static str>,
-    /// `(property name, condition to search for)`. A property may have several conditions.
-    pub clauses: Vec<(&'static str, Clause)>,
-    /// True if the user has called `ignore_network`. That call promises that neither the properties
-    /// nor the model's `within_boundary` predicate read the network.
-    pub has_ignore_network: bool,
-    /// The properties to which `ignore_network` does not apply. For example, "no deadlock" always
-    /// reads the network.
-    pub reads_network: Vec<&'static str>,
-    /// The hints for a search that explores one round (term or ballot) at a time.
-    pub rounds: Option<RoundHints>,
-    /// Whether the user has called `ModelCheck::merging`.
-    pub merges: bool,
-    /// Describes the history at the end of a counterexample.
-    pub describe_history: Option<Reader<Vec<String>>>,
-    /// Splits a state of the typed `ActorModel`. It is set if there are clauses.
-    pub split: Option<fn(&ErasedState) -> Split<'_>>,
-}
-
-/// The actors' states and the history.
-pub type Split<'a> = (Vec<&'a dyn Any>, &'a dyn Any);
-
-impl Scopes {
-    /// Says which conditions of the invariant `name` are false in a state, and for which actors.
-    pub fn blame(
-        &self,
-        name: &str,
-        (states, history): Split<'_>,
-        actors: &[String],
-    ) -> Vec<String> {
-        let own = self
-            .clauses
-            .iter()
-            .filter(|it| it.0 == name)
-            .map(|it| &it.1);
-        let lines = (1..).zip(own).filter_map(|(number, clause)| {
-            let named = clause
-                .culprits(&states, history)?
-                .into_iter()
-                .map(|it| &actors[it])
-                .join(" and ");
-            let (method, whom) = match clause {
-                Clause::Actor(..) => ("each_actor", &*named),
-                Clause::Pair(..) => ("each_pair", &*named),
-                Clause::History(_) => ("history", "the history"),
-                _ => ("jointly", "all actors together"),
-            };
-            Some(format!(
-                "Its condition {number} (`{method}`) is false for {whom}."
-            ))
-        });
-        let mut lines: Vec<String> = lines.collect();
-        if let Some(describe) = &self.describe_history {
-            lines.extend(describe(history));
-        }
-        lines
-    }
-
-    /// Whether none of `properties` can read the network. Liveness counts only if it is checked.
-    pub fn hide_network<M: Model>(
-        &self,
-        properties: &[Property<M>],
-        checks_liveness: bool,
-    ) -> bool {
-        properties.iter().all(|it| {
-            self.typed.contains(&it.name) || !checks_liveness && it.condition.is_liveness()
-        })
-    }
-
-    pub fn ignores_network(&self, name: &'static str) -> bool {
-        self.typed.contains(&name) || self.has_ignore_network && !self.reads_network.contains(&name)
-    }
-}

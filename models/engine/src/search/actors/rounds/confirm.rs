@@ -6,22 +6,23 @@
 
 use std::collections::VecDeque;
 
-use foldhash::HashMap;
+use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
 
+use super::context::Context;
 use super::keys::{Keys, map_tuple};
 use super::round_search::RoundSearch;
 use super::steps::RoundSteps;
 use super::worker::Worker;
 use crate::search::actors::Declined;
-use crate::search::actors::asynchronous::moves::{Space, Step};
+use crate::search::actors::asynchronous::moves::{Space, Step, StepId};
 use crate::search::actors::asynchronous::prefix::Prefix;
+use crate::search::actors::asynchronous::subsumption::TupleId;
 use crate::search::actors::ids::network::HISTORY;
 use crate::search::actors::ids::sets::SET;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Part, Tuple, at, locals};
 use crate::search::actors::model::scopes::Round;
-use crate::search::actors::plan::Plan;
 use crate::search::actors::verdicts::findings::Script;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
@@ -37,9 +38,28 @@ pub enum Target<'a> {
     Property(usize),
 }
 
-/// `(distance, Some((step, is_cross_round)))`: a state's distance from the target, the next step
-/// towards the target, and whether that step delivers a message from another round.
-type NextHop = (u16, Option<(Step, bool)>);
+/// A state's distance from the target, and the next step towards it.
+struct NextHop {
+    distance: u16,
+    step: Option<Step>,
+    /// Whether the step delivers a message from another round.
+    is_cross_round: bool,
+}
+
+/// A state of a round's search, and the step that it takes towards the target, if it needs one.
+#[derive(Clone, Copy)]
+struct Source {
+    state: TupleId,
+    step: Option<StepId>,
+}
+
+/// A part of a round's state graph, with its edges reversed.
+#[derive(Default)]
+struct Reversed {
+    /// The edges that lead to each state.
+    sources: Vec<Vec<Source>>,
+    at_target: Vec<Source>,
+}
 
 /// The round-by-round search over-approximates, so an example or counterexample that it finds may
 /// be spurious. A `Guide` steers an exact search towards that finding, the *target*, to confirm it.
@@ -70,6 +90,82 @@ fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> 
     images.min().expect("the identity is a permutation")
 }
 
+/// Searches a round until a while after it has reached `target`. Returns `None` at a limit.
+fn search_for(
+    steps: &mut RoundSteps<'_>,
+    round: &mut RoundSearch,
+    target: &Target<'_>,
+    monitor: &Monitor<'_>,
+) -> Result<Option<Reversed>, Declined> {
+    let Worker { cache, keys, .. } = &mut *steps.worker;
+    let mut wanted_keys = HashSet::default();
+    let mut property: Mask = 0;
+    match *target {
+        Target::Start(next) => {
+            for by in cache.group.all() {
+                let image = cache.tuple_image(next, by);
+                wanted_keys.insert(keys.of_tuple(cache, &image));
+            }
+        }
+        Target::Property(index) => property = 1 << index,
+    }
+    let pooled = steps.cross_round_messages;
+    let mut graph = Reversed::default();
+    let mut evaluated = 0;
+    let mut expansions_max = usize::MAX;
+    while round.search.expanded < expansions_max && round.expand(steps, pooled)? {
+        if round.search.expanded.is_multiple_of(CHUNK) && monitor.limit(0, 0).is_some() {
+            return Ok(None);
+        }
+        for &(step, to) in &round.edges {
+            let source = Source {
+                state: round.parent.id,
+                step: Some(step),
+            };
+            at(&mut graph.sources, to).push(source);
+            if steps.step(step).outcome.violated & property != 0 {
+                graph.at_target.push(source);
+            }
+        }
+        let Worker { cache, keys, .. } = &mut *steps.worker;
+        let count = round.search.tuples.len() as TupleId;
+        for state in evaluated..count {
+            let tuple = round.search.tuples.get(state);
+            if cache.witnessed_by_members(tuple) & property != 0
+                || wanted_keys.contains(&keys.of_tuple(cache, tuple))
+            {
+                graph.at_target.push(Source { state, step: None });
+            }
+        }
+        evaluated = count;
+        // The first path to the target may be spurious, so look for a few more.
+        if !graph.at_target.is_empty() {
+            expansions_max = expansions_max.min(2 * round.search.expanded + CHUNK);
+        }
+    }
+    Ok(Some(graph))
+}
+
+/// Says what the exact search lacked in `nearest`, the closest that it came to the target.
+fn explain(cache: &Cache, keys: &mut Keys, nearest: &[Id], hop: Option<&NextHop>) -> String {
+    if let Some(hop) = hop
+        && let Some(step) = &hop.step
+    {
+        let event = cache.model.describe(step.event);
+        if hop.is_cross_round {
+            return format!("It needs this message from another round: {event}.");
+        }
+        let key = keys.describe(cache, Part::Local, step.from);
+        return format!("It needs {event} in another state that has the key {key}.");
+    }
+    let describe = |local: &Id| keys.describe(cache, Part::Local, *local);
+    let own = locals(nearest).iter().map(describe).join(", ");
+    let history = keys.describe(cache, Part::History, nearest[HISTORY]);
+    format!(
+        "It needs other states that have the keys {own}, or another history with the key {history}."
+    )
+}
+
 impl Guide {
     /// Searches one round (term or ballot). For each state that can reach `target`, records the
     /// next step towards `target` and the remaining distance.
@@ -83,73 +179,28 @@ impl Guide {
         target: &Target<'_>,
         monitor: &Monitor<'_>,
     ) -> Result<(), Declined> {
-        let Worker { cache, keys, .. } = &mut *steps.worker;
-        let (wanted, property) = match *target {
-            Target::Start(next) => {
-                let images = cache
-                    .group
-                    .all()
-                    .map(|by| cache.tuple_image(next, by))
-                    .collect_vec();
-                (
-                    images
-                        .iter()
-                        .map(|it| keys.of_tuple(cache, it))
-                        .unique()
-                        .collect(),
-                    0,
-                )
-            }
-            Target::Property(index) => (Vec::new(), 1 << index),
+        let Some(mut graph) = search_for(steps, &mut own, target, monitor)? else {
+            return Ok(());
         };
-        let (mut sources, mut queue, mut evaluated) = (Vec::<Vec<_>>::new(), VecDeque::new(), 0);
-        let (mut expansions_max, pooled) = (usize::MAX, steps.cross_round_messages);
-        while own.search.expanded < expansions_max && own.expand(steps, pooled)? {
-            if own.search.expanded.is_multiple_of(CHUNK) && monitor.limit(0, 0).is_some() {
-                return Ok(());
-            }
-            for &(step, to) in &own.edges {
-                at(&mut sources, to).push((own.parent.id, step));
-                if steps.step(step).outcome.violated & property != 0 {
-                    queue.push_back((own.parent.id, self.farthest, Some(step)));
-                }
-            }
-            let (Worker { cache, keys, .. }, count) =
-                (&mut *steps.worker, own.search.tuples.len() as u32);
-            for id in std::mem::replace(&mut evaluated, count)..count {
-                let tuple = own.search.tuples.get(id);
-                if cache.witnessed_by_members(tuple) & property != 0
-                    || wanted.contains(&keys.of_tuple(cache, tuple))
-                {
-                    queue.push_back((id, self.farthest, None));
-                }
-            }
-            // Keep searching for a while after reaching the target, because the first path found
-            // may be spurious.
-            if !queue.is_empty() {
-                expansions_max = expansions_max.min(2 * own.search.expanded + CHUNK);
-            }
-        }
-        let (mut hops, mut is_seen) = (HashMap::default(), Vec::new());
-        while let Some((id, distance, step)) = queue.pop_front() {
-            if std::mem::replace(at(&mut is_seen, id), true) {
+        let mut queue = VecDeque::from_iter(graph.at_target.iter().map(|it| (*it, self.farthest)));
+        let mut hops = HashMap::default();
+        let mut seen = HashSet::default();
+        while let Some((Source { state, step }, distance)) = queue.pop_front() {
+            if !seen.insert(state) {
                 continue;
             }
-            let step = step.map(|it| (steps.step(it).clone(), steps.is_cross_round(it)));
+            let hop = NextHop {
+                distance,
+                step: step.map(|id| steps.step(id).clone()),
+                is_cross_round: step.is_some_and(|id| steps.is_cross_round(id)),
+            };
             let Worker { cache, keys, .. } = &mut *steps.worker;
-            hops.entry(signature(
-                cache,
-                keys,
-                steps.round,
-                own.search.tuples.get(id),
-            ))
-            .or_insert((distance, step));
+            let key = signature(cache, keys, steps.round, own.search.tuples.get(state));
+            hops.entry(key).or_insert(hop);
             self.farthest = distance.saturating_add(1);
-            queue.extend(
-                at(&mut sources, id)
-                    .iter()
-                    .map(|it| (it.0, self.farthest, Some(it.1))),
-            );
+            for source in at(&mut graph.sources, state) {
+                queue.push_back((*source, self.farthest));
+            }
         }
         self.rounds.push((steps.round, hops));
         Ok(())
@@ -161,19 +212,24 @@ impl Guide {
     pub fn follow(
         &self,
         worker: &mut Worker,
-        (plan, monitor): (&Plan, &Monitor<'_>),
+        Context { plan, monitor, .. }: Context<'_>,
         property: usize,
     ) -> Result<Result<Script, String>, Declined> {
-        let (Worker { cache, keys, .. }, mut nearest) = (worker, None::<(&NextHop, Tuple)>);
+        let Worker { cache, keys, .. } = worker;
+        let mut nearest = Tuple::from_slice(cache.model.initial().0);
+        let mut best: Option<&NextHop> = None;
         let mut distance = |cache: &mut Cache, tuple: &[Id]| {
-            let hop = self
-                .rounds
-                .iter()
-                .find_map(|(round, hops)| hops.get(&signature(cache, keys, *round, tuple)));
-            if let Some(hop) = hop.filter(|hop| nearest.as_ref().is_none_or(|it| hop.0 < it.0.0)) {
-                nearest = Some((hop, tuple.into()));
+            for (round, hops) in &self.rounds {
+                let Some(hop) = hops.get(&signature(cache, keys, *round, tuple)) else {
+                    continue;
+                };
+                if best.is_none_or(|best| hop.distance < best.distance) {
+                    best = Some(hop);
+                    nearest = tuple.into();
+                }
+                return hop.distance;
             }
-            hop.map_or(u16::MAX, |it| it.0)
+            u16::MAX
         };
         let mut prefix = Prefix::new(cache.fork(Mask::MAX), plan, Some(&mut distance))?;
         for _ in (0..CHUNKS_MAX).take_while(|_| monitor.limit(0, 0).is_none()) {
@@ -186,28 +242,6 @@ impl Guide {
             }
         }
         cache.update();
-        Ok(Err(match nearest {
-            Some(((_, Some((step, is_cross_round))), _)) => {
-                let (event, key) = (
-                    cache.model.describe(step.event),
-                    keys.describe(cache, Part::Local, step.from),
-                );
-                match is_cross_round {
-                    true => format!("It needs this message from another round: {event}."),
-                    false => format!("It needs {event} in another state that has the key {key}."),
-                }
-            }
-            _ => {
-                let tuple = nearest.map_or_else(|| cache.model.initial().0.into(), |it| it.1);
-                let own = locals(&tuple)
-                    .iter()
-                    .map(|it| keys.describe(cache, Part::Local, *it))
-                    .join(", ");
-                format!(
-                    "It needs other states that have the keys {own}, or another history with the key {}.",
-                    keys.describe(cache, Part::History, tuple[HISTORY])
-                )
-            }
-        }))
+        Ok(Err(explain(cache, keys, &nearest, best)))
     }
 }

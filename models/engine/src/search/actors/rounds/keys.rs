@@ -7,10 +7,11 @@ use std::sync::Arc;
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
 
+use crate::search::actors::erased::RoundHints;
 use crate::search::actors::ids::network::{HISTORY, NONE};
 use crate::search::actors::ids::table::{Id, Mirror};
 use crate::search::actors::ids::{Cache, Part, Tuple, at, locals};
-use crate::search::actors::model::scopes::{Round, RoundHints};
+use crate::search::actors::model::scopes::Round;
 use crate::search::erased::ErasedState;
 
 /// Caches the round (term or ballot) and the key of each state. The *key* is the part of the state
@@ -44,18 +45,23 @@ impl Keys {
     }
 
     pub fn round(&mut self, cache: &mut Cache, local: Id) -> Round {
-        *at(&mut self.rounds, local).get_or_insert_with(|| {
-            let own = (self.hints.round)(cache.model.state(local));
-            for by in cache.group.others() {
-                let image = cache.image(Part::Local, local, by);
-                if (self.hints.round)(cache.model.state(image)) != own {
-                    cache
-                        .group
-                        .refute(|| "a state and its image are in different rounds".to_owned());
-                }
+        if let Some(known) = *at(&mut self.rounds, local) {
+            return known;
+        }
+        let round = (self.hints.round)(cache.model.state(local));
+        self.permutations_keep_rounds(cache, local, round);
+        *at(&mut self.rounds, local) = Some(round);
+        round
+    }
+
+    fn permutations_keep_rounds(&self, cache: &mut Cache, local: Id, round: Round) {
+        for by in cache.group.others() {
+            let image = cache.image(Part::Local, local, by);
+            if (self.hints.round)(cache.model.state(image)) != round {
+                let why = "a state and its image are in different rounds";
+                cache.group.refute(|| why.to_owned());
             }
-            own
-        })
+        }
     }
 
     /// Returns the key of a local state or history: the part that later rounds can observe.
@@ -97,18 +103,20 @@ impl Keys {
     /// Maps each key to the interned set of those `values` that have the key. `values` must be
     /// closed under permutations of the actors.
     pub fn members(&mut self, cache: &mut Cache, part: Part, values: &[Id]) -> HashMap<Id, Id> {
-        let (sets, group) = (
-            HashSet::from_iter(self.split(cache, part, values)),
-            Arc::clone(&cache.group),
-        );
-        for (set, by) in sets.iter().cartesian_product(&group.generators) {
-            if !sets.contains(&cache.image(part, *set, by.number)) {
-                group
-                    .refute(|| "states with equal keys have images with different keys".to_owned());
-            }
-        }
+        let sets = HashSet::from_iter(self.split(cache, part, values));
+        permutations_keep_keys(cache, part, &sets);
         sets.into_iter()
             .map(|set| (self.key(cache, part, set), set))
             .collect()
+    }
+}
+
+/// Only one start of each orbit is searched, so the image of a key's members must be another key's.
+fn permutations_keep_keys(cache: &mut Cache, part: Part, sets: &HashSet<Id>) {
+    let group = Arc::clone(&cache.group);
+    for (set, by) in sets.iter().cartesian_product(&group.generators) {
+        if !sets.contains(&cache.image(part, *set, by.number)) {
+            group.refute(|| "states with equal keys have images with different keys".to_owned());
+        }
     }
 }

@@ -16,77 +16,119 @@
 
 mod any;
 mod confirm;
+mod context;
 mod keys;
 mod pass;
 mod pool;
 mod recording;
+mod results;
 mod round_search;
 mod steps;
+#[cfg(test)]
+mod tests;
 mod worker;
 
+use stateright::Model;
+
 use super::Declined;
+use super::erased::RoundHints;
 use super::ids::Cache;
-use super::model::scopes::{Clause, RoundHints};
+use super::model::scopes::Clause;
 use super::phases::{Publish, Searched};
 use super::plan::Plan;
+use super::verdicts::conclusions::{Facts, Reduced, empty_exploration};
 use super::verdicts::findings::Finding;
-use crate::properties::End;
+use crate::properties::{End, Property, Verdict};
 use crate::search::Settings;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
+use context::Context;
 use keys::Keys;
-use pass::{Pass, Results};
-use worker::Worker;
+use pass::Pass;
+use results::Results;
+use worker::{Worker, Workers};
 
 const NO_SCOPE: &str = "Rounds check only conditions on the history, on single actors and on pairs: \
                         see `ModelCheck::invariant`.";
 
-/// Searches one round (term or ballot) at a time. A first pass over all rounds over-approximates:
-/// it merges states that differ only in their messages. If a property remains undecided, a second
-/// pass runs without merging.
+/// Searches one round (term or ballot) at a time.
 pub fn search(
     cache: &Cache,
-    (plan, hints): (&Plan, &RoundHints),
+    plan: &Plan,
+    hints: &RoundHints,
     settings: &Settings<'_>,
     publish: Publish<'_>,
 ) -> Result<Searched, Declined> {
-    let (keys, monitor) = (Keys::new(hints.clone()), Monitor::start(settings));
-    let worker = |_| Worker {
+    let monitor = &Monitor::start(settings);
+    let context = Context {
+        plan,
+        monitor,
+        publish,
+    };
+    let own = Worker {
         cache: cache.fork(Mask::MAX),
-        keys: keys.clone(),
+        keys: Keys::new(hints.clone()),
         restarts: plan.crashes_max > 0,
     };
-    let mut workers = Vec::from_iter((0..=settings.options.threads.max(1)).map(worker));
-    let (own, workers) = workers.split_first_mut().expect("there are at least two");
-    let joint = plan
-        .properties
-        .clauses
-        .iter()
-        .filter(|it| matches!(it.1, Clause::Joint(..)));
-    let unscoped = joint.fold(plan.properties.unscoped, |all, it| all | it.0);
+    let mut workers = Workers::new(own, settings.options.threads.max(1));
     let mut results = Results::new(plan.methods.len());
-    results.decide(unscoped, &Finding::Open(NO_SCOPE.to_owned(), None));
-    let searched = if let Some(renumbering) = &hints.renumbering {
-        any::search(
-            (plan, &monitor, publish),
-            (own, workers),
-            results,
-            renumbering,
-        )?
-    } else {
-        let mut end = End::Exhausted;
-        for merges in [true, false] {
-            if end == End::Exhausted && results.open != 0 {
-                end =
-                    Pass::new((plan, &monitor, publish), own, &mut results, merges).run(workers)?;
-            }
-        }
-        results.searched(end, &monitor)
+    results.decide(
+        reading_all_actors(plan),
+        &Finding::Open(NO_SCOPE.to_owned(), None),
+    );
+    let searched = match &hints.renumbering {
+        Some(renumbering) => any::search(context, &mut workers, results, renumbering)?,
+        None => bounded(context, &mut workers, results)?,
     };
     cache.group.check()?;
-    settings
-        .options
-        .progress
-        .inspect(|report| report(&searched.progress));
+    if let Some(report) = settings.options.progress {
+        report(&searched.progress);
+    }
     Ok(searched)
+}
+
+/// The properties that the search cannot evaluate on sets of local states.
+fn reading_all_actors(plan: &Plan) -> Mask {
+    let mut all = plan.properties.unscoped;
+    for (property, clause) in &plan.properties.clauses {
+        if let Clause::Joint(..) = clause {
+            all |= property;
+        }
+    }
+    all
+}
+
+/// The first pass over all rounds merges states that differ only in their messages. If a property
+/// remains undecided, a second pass runs without merging.
+fn bounded(
+    context: Context<'_>,
+    workers: &mut Workers,
+    mut results: Results,
+) -> Result<Searched, Declined> {
+    let Workers { own, threads } = workers;
+    let mut end = End::Exhausted;
+    for merges in [true, false] {
+        if end == End::Exhausted && results.open != 0 {
+            end = Pass::new(context, own, &mut results, merges).run(threads)?;
+        }
+    }
+    Ok(results.searched(end, context.monitor))
+}
+
+/// The result of a check for all rounds whose search does not apply, for the reason `why`.
+pub fn without_search<M: Model>(properties: Vec<Property<M>>, why: &str) -> Reduced<M> {
+    let mut exploration = empty_exploration();
+    exploration.end = End::Found;
+    let mut facts = Facts {
+        rounds: Some(format!("not searched, because {why}")),
+        has_given_up: true,
+        ..Facts::default()
+    };
+    for property in properties {
+        facts.refuse(property.name, any::undecided_for_all_rounds(why), false);
+        exploration
+            .verdicts
+            .push(Verdict::new(property, None, false));
+    }
+    Reduced { exploration, facts }
 }

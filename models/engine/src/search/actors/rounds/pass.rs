@@ -7,88 +7,37 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use itertools::Itertools;
 
 use super::confirm::{Guide, Target};
+use super::context::Context;
 use super::keys::map_tuple;
 use super::pool::Pool;
 use super::recording::Recorder;
-use super::round_search::RoundSearch;
+use super::results::Results;
+use super::round_search::{BATCH, RoundSearch, Visit};
 use super::steps::RoundSteps;
 use super::worker::Worker;
-use crate::properties::{End, Progress};
+use crate::properties::End;
 use crate::search::actors::Declined;
 use crate::search::actors::ids::lists::Lists;
+use crate::search::actors::ids::network::HISTORY;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Part, Tuple, locals};
 use crate::search::actors::model::scopes::Round;
-use crate::search::actors::phases::{Publish, Searched};
-use crate::search::actors::plan::{Plan, mask};
-use crate::search::actors::verdicts::conclusions::Facts;
-use crate::search::actors::verdicts::findings::{Finding, Script};
-use crate::search::monitor::Monitor;
+use crate::search::actors::verdicts::findings::Finding;
 use crate::search::subsumption::map_chunks;
 use crate::search::synchronous::{Mask, each};
-
-/// A round is searched once per start state. At most this many searches form one parallel batch.
-pub const BATCH: usize = 256;
 
 /// A step in one round (a term or ballot) may send a new message that belongs to an earlier round.
 /// The earlier round must then be searched again. That could go on forever, so the search gives up
 /// after this many repeats of one round.
 const RETURNS_MAX: usize = 64;
 
-pub struct Results {
-    pub findings: Vec<Finding<Script>>,
-    /// The properties that are still undecided.
-    pub open: Mask,
-    pub witnessed: Mask,
-    progress: Progress,
-    tuples: usize,
-    finished: Option<Round>,
-}
-
-impl Results {
-    pub fn new(count: usize) -> Self {
-        Self {
-            findings: vec![Finding::Unknown; count],
-            open: mask(0..count),
-            witnessed: 0,
-            progress: Progress::default(),
-            tuples: 0,
-            finished: None,
-        }
-    }
-
-    pub fn decide(&mut self, properties: Mask, finding: &Finding<Script>) {
-        each(properties).for_each(|it| self.findings[it] = finding.clone());
-        self.open &= !properties;
-    }
-
-    /// Adds the counts of one search of a round.
-    pub fn count(&mut self, added: Progress, tuples: usize) -> Progress {
-        self.progress.unique += added.unique;
-        self.progress.generated += added.generated;
-        self.progress.depth = self.progress.depth.max(added.depth);
-        self.tuples += tuples;
-        self.progress
-    }
-
-    pub fn searched(&self, end: End, monitor: &Monitor<'_>) -> Searched {
-        let rounds = self.finished.map_or("none finished".to_owned(), |it| {
-            format!("finished up to round {it}")
-        });
-        Searched {
-            end,
-            findings: self.findings.clone(),
-            progress: Progress {
-                elapsed: monitor.elapsed(),
-                ..self.progress
-            },
-            facts: Facts {
-                tuples: Some(self.tuples),
-                rounds: Some(rounds),
-                ..Facts::default()
-            },
-        }
-    }
+/// Where the search of a model without a bound on its rounds stops.
+#[derive(Clone, Copy)]
+pub enum Horizon {
+    /// After the round with this number.
+    Round(Round),
+    /// After the initial round and this many others, whatever their numbers are.
+    Count(usize),
 }
 
 /// A set of global states, stored without their networks. A round is searched once per start state,
@@ -115,26 +64,12 @@ struct Layer {
     ends: Traced,
 }
 
-/// The result of searching a round from one start state.
-struct Visit {
-    suspected: Mask,
-    /// The states reached, reduced to the parts that later rounds can observe. `None` if the search
-    /// stopped early.
-    ends: Option<Lists>,
-    limit: Option<End>,
-    progress: Progress,
-    tuples: usize,
-}
-
 pub struct Pass<'a> {
-    plan: &'a Plan,
-    monitor: &'a Monitor<'a>,
-    publish: Publish<'a>,
+    context: Context<'a>,
     own: &'a mut Worker,
     results: &'a mut Results,
     merges: bool,
-    /// The last round to search, if the model has no bound on its rounds.
-    last: Option<Round>,
+    horizon: Option<Horizon>,
     pool: Pool,
     recorder: Recorder,
     layers: Vec<Layer>,
@@ -149,25 +84,34 @@ pub struct Pass<'a> {
     suspects: [usize; Mask::BITS as usize],
 }
 
+/// Counts a return to `round`.
+fn returns_are_finite(returns: &mut BTreeMap<Round, usize>, round: Round) -> Result<(), Declined> {
+    let count = returns.entry(round).or_default();
+    *count += 1;
+    if *count > RETURNS_MAX {
+        return Err(Declined(format!(
+            "later rounds keep sending new messages to round {round}"
+        )));
+    }
+    Ok(())
+}
+
 impl<'a> Pass<'a> {
     pub fn new(
-        (plan, monitor, publish): (&'a Plan, &'a Monitor<'a>, Publish<'a>),
+        context: Context<'a>,
         own: &'a mut Worker,
         results: &'a mut Results,
         merges: bool,
     ) -> Self {
-        let (pool, recorder, layers) = Default::default();
         Self {
-            plan,
-            monitor,
-            publish,
+            context,
             own,
             results,
             merges,
-            last: None,
-            pool,
-            recorder,
-            layers,
+            horizon: None,
+            pool: Pool::default(),
+            recorder: Recorder::default(),
+            layers: Vec::new(),
             histories: 0,
             unconfirmed: 0,
             suspects: [0; Mask::BITS as usize],
@@ -178,47 +122,52 @@ impl<'a> Pass<'a> {
         self.results.finished = None;
         let end = self.search_rounds(workers)?;
         let clear = self.results.open & !self.unconfirmed;
-        if let Some(round) = self
-            .results
-            .finished
-            .filter(|_| clear != 0 && !matches!(end, End::Found))
-        {
-            if !self.check_histories(workers, end != End::Exhausted)? {
-                self.results.finished = None;
-                return Ok(match end {
-                    End::Exhausted => self.limit().unwrap_or(End::Memory),
-                    _ => end,
-                });
-            }
-            let partial = |it| {
-                Finding::Open(
-                    format!("No run {it} it while all actors are in round {round} or below."),
-                    None,
-                )
-            };
-            match end {
-                End::Exhausted => self.results.decide(clear, &Finding::Absent(None)),
-                _ => {
-                    self.results
-                        .decide(clear & self.plan.safety, &partial("violates"));
-                    self.results
-                        .decide(clear & !self.plan.safety, &partial("reaches"));
-                }
-            }
+        let Some(round) = self.results.finished else {
+            return Ok(end);
+        };
+        if clear == 0 || end == End::Found {
+            return Ok(end);
+        }
+        if !self.check_histories(workers, end != End::Exhausted)? {
+            self.results.finished = None;
+            return Ok(match end {
+                End::Exhausted => self.limit().unwrap_or(End::Memory),
+                _ => end,
+            });
+        }
+        if end == End::Exhausted {
+            self.results.decide(clear, &Finding::Absent(None));
+            return Ok(end);
+        }
+        let safety = self.context.plan.safety;
+        for (properties, verb) in [(safety, "violates"), (!safety, "reaches")] {
+            let why = format!("No run {verb} it while all actors are in round {round} or below.");
+            self.results
+                .decide(clear & properties, &Finding::Open(why, None));
         }
         Ok(end)
     }
 
-    /// Searches the rounds up to `last`, or until each open property has a run, and proves nothing.
-    /// Returns one tuple for each start.
-    pub fn up_to(mut self, last: Round, workers: &mut [Worker]) -> Result<Vec<Tuple>, Declined> {
-        self.last = Some(last);
-        self.search_rounds(workers)?;
-        let starts = self.layers.iter().map(|it| &it.starts.tuples);
-        let all = starts.flat_map(|it| (0..it.len()).map(|at| it.get(at as u32)));
-        Ok(all
-            .map(|it| map_tuple(it, |_, id| self.own.cache.first_member(id)))
-            .collect())
+    /// Searches up to the horizon, or until each open property has a run, and proves nothing.
+    pub fn up_to(&mut self, horizon: Horizon, workers: &mut [Worker]) -> Result<End, Declined> {
+        self.horizon = Some(horizon);
+        self.search_rounds(workers)
+    }
+
+    pub fn has_unconfirmed_suspects(&self) -> bool {
+        self.unconfirmed & self.results.open != 0
+    }
+
+    /// One tuple for each start of the rounds that have been searched.
+    pub fn starts(&self) -> Vec<Tuple> {
+        let mut all = Vec::new();
+        for layer in &self.layers {
+            for index in 0..layer.starts.tuples.len() as u32 {
+                let sets = layer.starts.tuples.get(index);
+                all.push(map_tuple(sets, |_, id| self.own.cache.first_member(id)));
+            }
+        }
+        all
     }
 
     /// Checks that steps from different rounds commute in their effect on the history variable. The
@@ -228,67 +177,68 @@ impl<'a> Pass<'a> {
     /// Returns `Ok(false)` if the check is too expensive. If the search ended early
     /// (`has_stopped`), anything longer than a few seconds is too expensive.
     fn check_histories(&self, workers: &mut [Worker], has_stopped: bool) -> Result<bool, Declined> {
-        let (monitor, histories) = (self.monitor, self.histories);
+        let (monitor, histories) = (self.context.monitor, self.histories);
         if !self.recorder.is_affordable(histories, monitor, has_stopped) {
             return Ok(false);
         }
         monitor.enter(self.results.progress, "checking the histories".to_owned());
-        self.recorder.check_commutation(workers, histories, &|| {
-            monitor.count(histories);
-            has_stopped || monitor.limit(0, 0).is_none()
-        })
+        self.recorder
+            .sorting_keeps_the_history(workers, histories, &|| {
+                monitor.count(histories);
+                has_stopped || monitor.limit(0, 0).is_none()
+            })
     }
 
-    fn search_rounds(&mut self, workers: &mut [Worker]) -> Result<End, Declined> {
+    /// Pools the initial values. Returns the lowest initial round, and the initial keys.
+    fn add_initial_state(&mut self) -> (Round, Traced) {
         let Worker { cache, keys, .. } = &mut *self.own;
-        let [tuple, envelopes] = <[_; 2]>::from(cache.model.initial()).map(<[_]>::to_vec);
-        map_tuple(&tuple, |part, id| {
-            self.pool.add_state(cache, part, id, None);
-            id
-        });
-        envelopes
-            .iter()
-            .for_each(|it| self.pool.add_message(cache, *it, None));
-        let first = locals(&tuple)
-            .iter()
-            .map(|it| keys.round(cache, *it))
-            .min()
-            .unwrap_or(0);
-        let (mut pending, mut initial) = (BTreeSet::from([first]), Traced::default());
-        let mut returns = BTreeMap::new();
+        let (tuple, envelopes) = cache.model.initial();
+        let (tuple, envelopes) = (tuple.to_vec(), envelopes.to_vec());
+        self.pool
+            .add_state(cache, Part::History, tuple[HISTORY], None);
+        for &local in locals(&tuple) {
+            self.pool.add_state(cache, Part::Local, local, None);
+        }
+        for envelope in envelopes {
+            self.pool.add_message(cache, envelope, None);
+        }
+        let rounds = locals(&tuple).iter().map(|local| keys.round(cache, *local));
+        let first = rounds.min().unwrap_or(0);
+        let mut initial = Traced::default();
         initial.add(&keys.of_tuple(cache, &tuple), 0);
+        (first, initial)
+    }
+
+    /// Searches the lowest round that has gained a step, until there is none.
+    fn search_rounds(&mut self, workers: &mut [Worker]) -> Result<End, Declined> {
+        let (first, initial) = self.add_initial_state();
+        let mut pending = BTreeSet::from([first]);
+        let mut returns = BTreeMap::new();
         loop {
-            let searched = self.layers.last().map(|it| it.round);
-            let Some(gaining) = self.pool.close(workers, self.monitor, searched)? else {
+            let searched = self.layers.last().map(|layer| layer.round);
+            let Some(gaining) = self.pool.close(workers, self.context.monitor, searched)? else {
                 return Ok(self.limit().unwrap_or(End::Memory));
             };
             pending.extend(gaining);
             self.own.cache.update();
-            pending.extend(
-                self.recorder
-                    .corrects_guesses(&mut self.own.cache)
-                    .then_some(first),
-            );
+            if self.recorder.corrects_guesses(&mut self.own.cache) {
+                pending.insert(first);
+            }
             self.own.cache.group.check()?;
             let next = pending.first().copied();
             if next.is_none() || next > searched {
                 self.results.finished = self.results.finished.max(searched);
                 self.histories = self.own.cache.model.histories();
             }
-            let Some(round) = next.filter(|it| self.last.is_none_or(|last| *it <= last)) else {
+            let Some(round) = next.filter(|round| self.is_within_horizon(*round)) else {
                 return Ok(End::Exhausted);
             };
-            pending.extend(
-                self.layers
-                    .extract_if(.., |it| it.round >= round)
-                    .map(|it| it.round),
-            );
-            if Some(round) <= searched
-                && *returns.entry(round).and_modify(|it| *it += 1).or_insert(1) > RETURNS_MAX
-            {
-                return Err(Declined(format!(
-                    "later rounds keep sending new messages to round {round}"
-                )));
+            if Some(round) <= searched {
+                returns_are_finite(&mut returns, round)?;
+            }
+            // The later rounds start from this one's ends, so they must be searched again too.
+            while let Some(outdated) = self.layers.pop_if(|layer| layer.round >= round) {
+                pending.insert(outdated.round);
             }
             pending.remove(&round);
             let mut layer = self.layer(round, &initial);
@@ -299,8 +249,30 @@ impl<'a> Pass<'a> {
         }
     }
 
+    fn is_within_horizon(&self, round: Round) -> bool {
+        match self.horizon {
+            None => true,
+            Some(Horizon::Round(last)) => round <= last,
+            Some(Horizon::Count(count)) => {
+                self.layers.partition_point(|layer| layer.round < round) <= count
+            }
+        }
+    }
+
+    fn has_found_enough(&self) -> bool {
+        let Results {
+            open, witnessed, ..
+        } = *self.results;
+        let has_all = open == 0 && witnessed != 0;
+        match self.horizon {
+            None => self.context.is_ended_by(witnessed),
+            Some(Horizon::Round(_)) => has_all,
+            Some(Horizon::Count(_)) => has_all || self.context.is_ended_by(witnessed),
+        }
+    }
+
     fn limit(&self) -> Option<End> {
-        self.monitor.limit(self.results.progress.unique, 0)
+        self.context.monitor.limit(self.results.progress.unique, 0)
     }
 
     /// Builds the start states of `round` from the previous round's end states, up to symmetry.
@@ -309,13 +281,16 @@ impl<'a> Pass<'a> {
     /// rounds can observe. This function replaces each key by the set of all states with that key
     /// that earlier rounds reached. Stateright's `history` is treated in the same way.
     fn layer(&mut self, round: Round, initial: &Traced) -> Layer {
-        let (Worker { cache, keys, .. }, mut starts) = (&mut *self.own, Traced::default());
-        let members = [Part::Local, Part::History]
-            .map(|part| keys.members(cache, part, &self.pool.states_before(part, round)));
-        let ends = self.layers.last().map_or(initial, |it| &it.ends);
+        let Worker { cache, keys, .. } = &mut *self.own;
+        let mut members = |part| keys.members(cache, part, &self.pool.states_before(part, round));
+        let of_actors = members(Part::Local);
+        let of_history = members(Part::History);
+        let ends = self.layers.last().map_or(initial, |layer| &layer.ends);
+        let mut starts = Traced::default();
         for (id, parent) in (0..).zip(&ends.parents) {
-            let start = map_tuple(ends.tuples.get(id), |part, key| {
-                members[part as usize][&key]
+            let start = map_tuple(ends.tuples.get(id), |part, key| match part {
+                Part::History => of_history[&key],
+                _ => of_actors[&key],
             });
             let mut least = cache.group.all().collect();
             cache.keep_least(&start, &[], &mut least);
@@ -336,48 +311,42 @@ impl<'a> Pass<'a> {
         workers: &mut [Worker],
         layer: &mut Layer,
     ) -> Result<Option<End>, Declined> {
-        let (round, total, mut done) = (layer.round, layer.starts.parents.len(), 0);
-        let mut all = Vec::from_iter(workers.iter_mut().map(|it| {
-            RoundSteps::new(
-                it,
-                round,
-                &layer.cross_round_messages,
-                self.recorder.clone(),
-            )
-        }));
+        let round = layer.round;
+        let total = layer.starts.parents.len();
+        let pooled = &layer.cross_round_messages;
+        let steps = |worker| RoundSteps::new(worker, round, pooled, self.recorder.clone());
+        let mut all = workers.iter_mut().map(steps).collect_vec();
         self.suspects.fill(0);
+        let mut done = 0;
         while done < total {
-            self.monitor.enter(
+            self.context.monitor.enter(
                 self.results.progress,
                 format!("round {round}, start {} of {total}", done + 1),
             );
             for visit in self.visit_batch(&mut all, &layer.starts, done..total.min(done + BATCH)) {
                 let visit = visit?;
                 self.own.cache.group.check()?;
-                each(visit.suspected & self.results.open)
-                    .try_for_each(|it| self.confirm(layer, done, it))?;
-                let Results {
-                    open, witnessed, ..
-                } = *self.results;
-                let is_found = match self.last {
-                    Some(_) => open == 0 && witnessed != 0,
-                    None => self.plan.is_ended_by(witnessed, self.monitor.settings),
-                };
-                self.results.count(visit.progress, visit.tuples);
-                if let end @ Some(_) = is_found.then_some(End::Found).or_else(|| self.limit()) {
-                    return Ok(end);
+                for property in each(visit.suspected & self.results.open) {
+                    self.confirm(layer, done, property)?;
                 }
-                let Some(ends) = visit.ends else {
-                    match visit.limit {
-                        None => break,
-                        end => return Ok(end),
-                    }
-                };
-                (0..ends.len()).for_each(|it| layer.ends.add(ends.get(it as u32), done));
+                self.results.count(&visit);
+                if self.has_found_enough() {
+                    return Ok(Some(End::Found));
+                }
+                if let Some(limit) = self.limit().or(visit.limit) {
+                    return Ok(Some(limit));
+                }
+                // A suspect has cut this visit short, so the next batch repeats it.
+                let Some(ends) = visit.ends else { break };
+                for index in 0..ends.len() as u32 {
+                    layer.ends.add(ends.get(index), done);
+                }
                 done += 1;
             }
         }
-        all.into_iter().for_each(|it| self.absorb(it));
+        for steps in all {
+            self.absorb(steps);
+        }
         Ok(None)
     }
 
@@ -391,58 +360,48 @@ impl<'a> Pass<'a> {
         starts: &Traced,
         batch: std::ops::Range<usize>,
     ) -> Vec<Result<Visit, Declined>> {
-        let urgent = (self.plan.safety | self.plan.ending) & self.results.open & !self.unconfirmed;
-        let (monitor, merges, first_stopped) =
-            (self.monitor, self.merges, AtomicUsize::new(usize::MAX));
-        map_chunks(all, (&batch.collect_vec(), 1), |steps, index| {
-            let mut own = RoundSearch::new(steps, starts.tuples.get(index[0] as u32), merges)?;
-            let (pooled, may_continue) = (steps.cross_round_messages, || {
-                index[0] < first_stopped.load(Relaxed)
-            });
-            let limit = own.run((steps, pooled), (urgent, monitor), &may_continue)?;
-            let (search, Worker { cache, keys, .. }) = (&own.search, &mut *steps.worker);
-            let ends = (search.progress.frontier == 0).then(|| {
+        let urgent = self.context.urgent() & self.results.open & !self.unconfirmed;
+        let (monitor, merges) = (self.context.monitor, self.merges);
+        let first_stopped = AtomicUsize::new(usize::MAX);
+        map_chunks(all, (&batch.collect_vec(), 1), |steps, indexes| {
+            let start = indexes[0];
+            let mut round = RoundSearch::new(steps, starts.tuples.get(start as u32), merges)?;
+            let pooled = steps.cross_round_messages;
+            let may_continue = || start < first_stopped.load(Relaxed);
+            let limit = round.run(steps, pooled, urgent, monitor, &may_continue)?;
+            let Worker { cache, keys, .. } = &mut *steps.worker;
+            let visit = round.visit(limit, |tuples| {
                 let mut ends = Lists::default();
-                (0..search.tuples.len()).for_each(|it| {
-                    _ = ends.intern(&keys.of_tuple(cache, search.tuples.get(it as u32)))
-                });
+                for index in 0..tuples.len() as u32 {
+                    ends.intern(&keys.of_tuple(cache, tuples.get(index)));
+                }
                 ends
             });
-            if ends.is_none() {
-                first_stopped.fetch_min(index[0], Relaxed);
+            if visit.ends.is_none() {
+                first_stopped.fetch_min(start, Relaxed);
             }
-            Ok(Visit {
-                suspected: own.suspected,
-                ends,
-                limit,
-                progress: search.progress,
-                tuples: search.tuples.len(),
-            })
+            Ok(visit)
         })
     }
 
+    /// Adds the states, messages, histories and effects that one thread has reached in a round.
     fn absorb(&mut self, steps: RoundSteps<'_>) {
-        let (cache, round) = (&mut steps.worker.cache, Some(steps.round));
+        let cache = &mut steps.worker.cache;
+        let round = Some(steps.round);
         for (step, _) in &steps.all {
             self.pool
                 .add_state(cache, Part::Local, step.outcome.local, round);
-            step.outcome
-                .sent
-                .iter()
-                .for_each(|it| self.pool.add_message(cache, *it, round));
+            for &envelope in &step.outcome.sent {
+                self.pool.add_message(cache, envelope, round);
+            }
         }
         for set in steps.histories.values().flatten().unique() {
-            cache
-                .members(*set)
-                .iter()
-                .for_each(|it| self.pool.add_state(cache, Part::History, *it, round));
+            for &history in cache.members(*set).iter() {
+                self.pool.add_state(cache, Part::History, history, round);
+            }
         }
-        let effects = steps
-            .histories
-            .into_keys()
-            .map(|it| it.1)
-            .unique()
-            .collect_vec();
+        let effects = steps.histories.into_keys().map(|(_, effect)| effect);
+        let effects = effects.unique().collect_vec();
         self.recorder
             .absorb(cache, steps.recorder, steps.round, &effects);
     }
@@ -465,29 +424,30 @@ impl<'a> Pass<'a> {
             );
             let tuple = layer.starts.tuples.get(start as u32);
             let search = RoundSearch::new(&mut steps, tuple, self.merges)?;
-            guide.add(&mut steps, search, &target, self.monitor)?;
+            guide.add(&mut steps, search, &target, self.context.monitor)?;
             (target, start) = (Target::Start(tuple), layer.starts.parents[start]);
         }
-        match guide.follow(self.own, (self.plan, self.monitor), property)? {
+        match guide.follow(self.own, self.context, property)? {
             Ok(script) => {
                 self.results
                     .decide(1 << property, &Finding::Witness(script));
-                self.results.witnessed |= 1 << property;
-                self.plan.announce(1 << property, self.monitor.settings);
-                self.publish
-                    .inspect(|it| it(self.results.searched(End::Interrupted, self.monitor)));
+                self.context
+                    .plan
+                    .announce(1 << property, self.context.monitor.settings);
+                self.context.publish(self.results);
             }
             Err(_) if self.unconfirmed >> property & 1 == 1 => {}
             Err(why) => {
-                let verb = if self.plan.safety >> property & 1 == 1 {
+                let verb = if self.context.plan.safety >> property & 1 == 1 {
                     "violate"
                 } else {
                     "reach"
                 };
-                let why = format!(
-                    "Round {} may {verb} it, but no real run was found. {why}",
-                    last.round
-                );
+                let outcome = match self.context.monitor.limit(0, 0) {
+                    Some(_) => "the search for a run was stopped.".to_owned(),
+                    None => format!("no real run was found. {why}"),
+                };
+                let why = format!("Round {} may {verb} it, but {outcome}", last.round);
                 self.results.findings[property] = Finding::Open(why, None);
                 self.unconfirmed |= 1 << property;
             }

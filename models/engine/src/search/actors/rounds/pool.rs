@@ -19,8 +19,9 @@ const CHUNK: usize = 16;
 
 /// The rounds in which a message has been sent. A message in the initial network counts as `Many`,
 /// so that every round can receive it.
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy, Default, PartialEq)]
 enum Sent {
+    #[default]
     Never,
     Only(Round),
     Many,
@@ -32,63 +33,96 @@ impl Sent {
     }
 }
 
+/// The rounds that have sent a message, at the last call of [`Pool::close`] and now.
+#[derive(Clone, Copy, Default)]
+struct Senders {
+    before: Sent,
+    now: Sent,
+}
+
+/// One actor state of a symmetry class.
+#[derive(Clone, Copy)]
+struct Orbit {
+    local: Id,
+    /// Whether [`Pool::close`] has computed the steps from this state.
+    is_tried: bool,
+}
+
 #[derive(Default)]
 pub struct Pool {
-    /// Two maps, indexed by [`Part`]: one for actor states, and one for values of Stateright's
-    /// `history` variable. Each gives the lowest round in which the search has found that state or
-    /// history. `None` means that it occurs in the initial state.
-    reached: [HashMap<Id, Option<Round>>; 2],
-    /// One actor state from each symmetry class. The flag is true once `close` has computed the
-    /// steps from that state.
-    orbits: Vec<(Id, bool)>,
-    /// The rounds in which each message was sent, as `[before, now]`. `before` is a copy of `now`
-    /// from the last call of `close`, so that the next call can tell what has changed.
-    messages: HashMap<Id, [Sent; 2]>,
+    /// The lowest round in which the search has found each actor state and each history. `None`
+    /// means that it occurs in the initial state.
+    reached: HashMap<(Part, Id), Option<Round>>,
+    orbits: Vec<Orbit>,
+    messages: HashMap<Id, Senders>,
+}
+
+/// Sorting a run by rounds must keep the order of each actor's steps.
+fn step_keeps_or_raises_the_round(
+    worker: &mut Worker,
+    from: Id,
+    input: Input,
+    round: Round,
+) -> Result<(), Declined> {
+    let before = worker.round(from);
+    if round < before {
+        let model = &worker.cache.model;
+        let step = model.describe((model.actor(from), input));
+        return Err(Declined(format!(
+            "{step} lowers the round from {before} to {round}"
+        )));
+    }
+    Ok(())
 }
 
 impl Pool {
     pub fn add_state(&mut self, cache: &mut Cache, part: Part, id: Id, round: Option<Round>) {
-        let reached = &mut self.reached[part as usize];
-        match reached.get(&id) {
+        match self.reached.get(&(part, id)) {
             Some(first) if *first <= round => return,
-            None if part == Part::Local => self.orbits.push((id, false)),
+            None if part == Part::Local => self.orbits.push(Orbit {
+                local: id,
+                is_tried: false,
+            }),
             _ => {}
         }
-        reached.extend(
-            cache
-                .group
-                .all()
-                .map(|by| (cache.image(part, id, by), round)),
-        );
+        for by in cache.group.all() {
+            self.reached
+                .insert((part, cache.image(part, id, by)), round);
+        }
     }
 
     pub fn add_message(&mut self, cache: &mut Cache, envelope: Id, round: Option<Round>) {
-        let [before, old] = *self.messages.get(&envelope).unwrap_or(&[Sent::Never; 2]);
-        let new = round
-            .filter(|it| !old.is_outside(*it))
-            .map_or(Sent::Many, Sent::Only);
-        let images = cache.group.all().take_while(|_| new != old);
-        self.messages
-            .extend(images.map(|by| (cache.image(Part::Envelope, envelope, by), [before, new])));
+        let old = self.messages.get(&envelope).copied().unwrap_or_default();
+        let now = match round {
+            Some(round) if !old.now.is_outside(round) => Sent::Only(round),
+            _ => Sent::Many,
+        };
+        if now == old.now {
+            return;
+        }
+        for by in cache.group.all() {
+            let image = cache.image(Part::Envelope, envelope, by);
+            self.messages.insert(image, Senders { now, ..old });
+        }
     }
 
-    pub fn states_before(&self, part: Part, round: Round) -> Vec<Id> {
-        self.reached[part as usize]
-            .iter()
-            .filter(|it| *it.1 < Some(round))
-            .map(|it| *it.0)
-            .collect()
+    pub fn states_before(&self, wanted: Part, round: Round) -> Vec<Id> {
+        let mut states = Vec::new();
+        for (&(part, id), &first) in &self.reached {
+            if part == wanted && first < Some(round) {
+                states.push(id);
+            }
+        }
+        states
     }
 
-    fn by_receiver(&self, cache: &Cache, is_wanted: impl Fn([Sent; 2]) -> bool) -> Vec<Vec<Id>> {
+    fn by_receiver(&self, cache: &Cache, is_wanted: impl Fn(Senders) -> bool) -> Vec<Vec<Id>> {
         let mut inboxes = vec![Vec::new(); locals(cache.model.initial().0).len()];
-        let wanted = self
-            .messages
-            .iter()
-            .filter(|it| is_wanted(*it.1))
-            .map(|it| *it.0);
+        let envelopes = self.messages.keys().copied();
+        let wanted = envelopes.filter(|envelope| is_wanted(self.messages[envelope]));
         for envelope in wanted.sorted_by_key(|it| cache.model.hash(Part::Envelope, *it)) {
-            if let Some(inbox) = inboxes.get_mut(cache.model.link(envelope).1) {
+            let (_, receiver) = cache.model.link(envelope);
+            if let Some(inbox) = inboxes.get_mut(receiver) {
                 inbox.push(envelope);
             }
         }
@@ -97,7 +131,7 @@ impl Pool {
 
     /// Returns the messages that `round` can receive from other rounds, grouped by receiver.
     pub fn messages_for(&self, cache: &Cache, round: Round) -> Vec<Vec<Id>> {
-        self.by_receiver(cache, |[_, now]| now.is_outside(round))
+        self.by_receiver(cache, |senders| senders.now.is_outside(round))
     }
 
     /// The states and messages that one round adds to the pool may enable steps in other rounds.
@@ -112,58 +146,54 @@ impl Pool {
         monitor: &Monitor<'_>,
         searched: Option<Round>,
     ) -> Result<Option<BTreeSet<Round>>, Declined> {
-        workers.iter_mut().for_each(|it| it.cache.update());
-        let inboxes = [false, true].map(|is_seen| {
-            self.by_receiver(&workers[0].cache, |[before, now]| !is_seen || before != now)
-        });
-        let gains = map_chunks(workers, (&self.orbits, CHUNK), |worker, own| {
+        for worker in workers.iter_mut() {
+            worker.cache.update();
+        }
+        let all = self.by_receiver(&workers[0].cache, |_| true);
+        let changed = self.by_receiver(&workers[0].cache, |it| it.before != it.now);
+        let gains = map_chunks(workers, (&self.orbits, CHUNK), |worker, orbits| {
             let mut gaining = BTreeSet::new();
-            for &(local, is_seen) in own {
+            for &orbit in orbits {
                 if monitor.limit(0, 0).is_some() {
                     return Ok(None);
                 }
-                let (actor, least) = (
-                    worker.cache.model.actor(local),
-                    worker.keys.round(&mut worker.cache, local),
-                );
-                let mut inputs = if is_seen {
-                    Vec::new()
+                let (mut inputs, inboxes) = if orbit.is_tried {
+                    (Vec::new(), &changed)
                 } else {
-                    worker.own_inputs(local)
+                    (worker.own_inputs(orbit.local), &all)
                 };
-                inputs.extend(
-                    inboxes[usize::from(is_seen)][actor]
-                        .iter()
-                        .copied()
-                        .map(Input::Deliver),
-                );
+                let inbox = &inboxes[worker.cache.model.actor(orbit.local)];
+                inputs.extend(inbox.iter().copied().map(Input::Deliver));
                 monitor.count(inputs.len());
                 for input in inputs {
-                    let Some((_, round)) = worker.step(local, input) else {
+                    let Some((_, round)) = worker.step(orbit.local, input) else {
                         continue;
                     };
-                    let [was_possible, is_possible] = match input {
-                        Input::Deliver(envelope) => {
-                            self.messages[&envelope].map(|it| it.is_outside(round))
-                        }
-                        _ => [true; 2],
-                    };
-                    if round < least {
-                        let step = worker.cache.model.describe((actor, input));
-                        return Err(Declined(format!(
-                            "{step} lowers the round from {least} to {round}"
-                        )));
-                    }
-                    if is_possible && !(is_seen && was_possible) && Some(round) != searched {
+                    step_keeps_or_raises_the_round(worker, orbit.local, input, round)?;
+                    if Some(round) != searched && self.is_new_step(orbit, input, round) {
                         gaining.insert(round);
                     }
                 }
             }
             Ok(Some(gaining))
         });
-        self.orbits.iter_mut().for_each(|it| it.1 = true);
-        self.messages.values_mut().for_each(|it| it[0] = it[1]);
+        for orbit in &mut self.orbits {
+            orbit.is_tried = true;
+        }
+        for senders in self.messages.values_mut() {
+            senders.before = senders.now;
+        }
         let gains: Option<Vec<_>> = gains.into_iter().try_collect()?;
         Ok(gains.map(|all| all.into_iter().flatten().collect()))
+    }
+
+    /// Whether the pool offers `round` this step now, but did not at the last call of `close`.
+    fn is_new_step(&self, orbit: Orbit, input: Input, round: Round) -> bool {
+        let Input::Deliver(envelope) = input else {
+            return !orbit.is_tried;
+        };
+        let Senders { before, now } = self.messages[&envelope];
+        let was_offered = orbit.is_tried && before.is_outside(round);
+        now.is_outside(round) && !was_offered
     }
 }

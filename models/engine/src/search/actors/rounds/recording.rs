@@ -26,17 +26,17 @@ use smallvec::SmallVec;
 
 use super::worker::Worker;
 use crate::search::actors::Declined;
-use crate::search::actors::asynchronous::moves::Step;
+use crate::search::actors::asynchronous::moves::Space;
 use crate::search::actors::ids::group::Permutation;
 use crate::search::actors::ids::network::HISTORY;
 use crate::search::actors::ids::table::Id;
-use crate::search::actors::ids::{Cache, Input, Part, Record};
+use crate::search::actors::ids::{Cache, IdModel, Input, Part, Record};
 use crate::search::actors::model::scopes::Round;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 
-/// The number of (effect, history) pairs that `check_commutation` can process in a few seconds. If
-/// the search ended early and there are more pairs than this, the check is skipped.
+/// The number of (effect, history) pairs that can be checked in a few seconds. If the search ended
+/// early and there are more pairs than this, the check is skipped.
 const QUICK_PAIRS_MAX: usize = 1 << 24;
 
 /// The updates that one step makes to Stateright's `history`, in order: one for each message that
@@ -44,14 +44,73 @@ const QUICK_PAIRS_MAX: usize = 1 << 24;
 /// trimmed from both ends of the list.
 pub type Effect = SmallVec<[Record; 2]>;
 
+/// A space whose steps omit the records that change no history.
+pub trait Recording: Space {
+    fn is_no_op(&mut self, record: Record) -> bool;
+
+    /// A step's records, without the no-ops at either end. One in the middle stays, because it
+    /// meets a history that no state has.
+    fn trimmed(&mut self, input: Input, sent: &[Id]) -> Effect {
+        let records = Record::all(input, sent);
+        let mut effect: Effect = records
+            .skip_while(|record| self.is_no_op(*record))
+            .collect();
+        while effect.last().is_some_and(|record| self.is_no_op(*record)) {
+            effect.pop();
+        }
+        effect
+    }
+
+    /// The effect of the step in which the local state `from` handles `input` and sends `sent`.
+    fn effect(&mut self, from: Id, input: Input, sent: &[Id]) -> Effect {
+        let effect = self.trimmed(input, sent);
+        if effect.len() > 1 {
+            self.permutations_keep_the_order_of_records(from, input, &effect);
+        }
+        effect
+    }
+
+    /// The general test of symmetry ignores the order in which a step sends its messages.
+    fn permutations_keep_the_order_of_records(
+        &mut self,
+        from: Id,
+        input: Input,
+        effect: &[Record],
+    ) {
+        for by in self.cache().group.others() {
+            let from = self.cache().image(Part::Local, from, by);
+            let input = self.cache().input_image(input, by);
+            let outcome = self.cache().step(from, input);
+            let theirs = outcome.map(|outcome| self.trimmed(input, &outcome.sent));
+            if theirs != Some(effect_image(self.cache(), effect, by)) {
+                let why = "actors send recorded messages in different orders";
+                self.cache().group.refute(|| why.to_owned());
+            }
+        }
+    }
+}
+
+/// The lowest and the highest round in which an effect has occurred.
+#[derive(Clone, Copy)]
+struct Occurrences {
+    first: Round,
+    last: Round,
+}
+
+/// An effect, with the history that it gives from each reached one.
+struct Tabulated<'a> {
+    effect: &'a [Record],
+    /// `None` where the search has not reached the result.
+    after: Vec<Option<Id>>,
+}
+
 #[derive(Clone, Default)]
 pub struct Recorder {
     /// The search's current guess, for each update to Stateright's `history`, of whether the update
     /// leaves every history unchanged. Updates that differ only by a permutation of the actors
     /// share the same guess.
     is_no_op: HashMap<Record, bool>,
-    /// The lowest and the highest round in which each sequence of updates occurred.
-    effects: HashMap<Effect, (Round, Round)>,
+    effects: HashMap<Effect, Occurrences>,
 }
 
 fn image(cache: &mut Cache, record: Record, by: Permutation) -> Record {
@@ -61,57 +120,71 @@ fn image(cache: &mut Cache, record: Record, by: Permutation) -> Record {
     }
 }
 
-impl Recorder {
-    fn set_no_op(&mut self, cache: &mut Cache, record: Record, is_no_op: bool) -> bool {
-        self.is_no_op.extend(
-            cache
-                .group
-                .all()
-                .map(|by| (image(cache, record, by), is_no_op)),
-        );
-        is_no_op
-    }
+pub fn effect_image(cache: &mut Cache, effect: &[Record], by: Permutation) -> Effect {
+    effect
+        .iter()
+        .map(|record| image(cache, *record, by))
+        .collect()
+}
 
-    fn trimmed(&mut self, cache: &mut Cache, input: Input, sent: &[Id]) -> Effect {
-        let mut is_no_op = |record: &Record| {
-            self.is_no_op.get(record).copied().unwrap_or_else(|| {
-                let initial = cache.model.initial().0[HISTORY];
-                let is_no_op = cache.recorded(initial, *record) == initial;
-                self.set_no_op(cache, *record, is_no_op)
-            })
+/// The actor whose step has this effect.
+pub fn actor_of(model: &IdModel, effect: &[Record]) -> usize {
+    let (sender, receiver) = model.link(effect[0].envelope);
+    if effect[0].is_received {
+        receiver
+    } else {
+        sender
+    }
+}
+
+pub fn history_after(cache: &mut Cache, mut history: Id, effect: &[Record]) -> Id {
+    for record in effect {
+        history = cache.recorded(history, *record);
+    }
+    history
+}
+
+/// Whether both orders agree wherever the search has reached each result and the sorted pair's.
+fn commute(early: &Tabulated<'_>, late: &Tabulated<'_>) -> bool {
+    for results in early.after.iter().zip(&late.after) {
+        let (&Some(after_early), &Some(after_late)) = results else {
+            continue;
         };
-        let mut effect = Effect::from_iter(Record::all(input, sent).skip_while(&mut is_no_op));
-        while effect.last().is_some_and(&mut is_no_op) {
-            effect.pop();
+        let sorted = late.after[after_early as usize];
+        if sorted.is_some() && early.after[after_late as usize] != sorted {
+            return false;
         }
-        effect
+    }
+    true
+}
+
+impl Recorder {
+    fn set_no_op(&mut self, cache: &mut Cache, record: Record, is_no_op: bool) {
+        for by in cache.group.all() {
+            self.is_no_op.insert(image(cache, record, by), is_no_op);
+        }
     }
 
-    pub fn effect(&mut self, cache: &mut Cache, step: &Step) -> Effect {
-        let own = self.trimmed(cache, step.event.1, &step.outcome.sent);
-        for by in cache.group.others().take_while(|_| own.len() > 1) {
-            let (from, input) = (
-                cache.image(Part::Local, step.from, by),
-                cache.input_image(step.event.1, by),
-            );
-            let theirs = cache
-                .step(from, input)
-                .map(|it| self.trimmed(cache, input, &it.sent));
-            if theirs != Some(own.iter().map(|it| image(cache, *it, by)).collect()) {
-                cache
-                    .group
-                    .refute(|| "actors send recorded messages in different orders".to_owned());
-            }
+    pub fn guesses_no_op(&mut self, cache: &mut Cache, record: Record) -> bool {
+        if let Some(guess) = self.is_no_op.get(&record) {
+            return *guess;
         }
-        own
+        let initial = cache.model.initial().0[HISTORY];
+        let guess = cache.recorded(initial, record) == initial;
+        self.set_no_op(cache, record, guess);
+        guess
     }
 
     pub fn absorb(&mut self, cache: &mut Cache, other: Self, round: Round, effects: &[Effect]) {
         self.is_no_op.extend(other.is_no_op);
         for (effect, by) in iproduct!(effects, cache.group.all()) {
-            let effect = effect.iter().map(|it| image(cache, *it, by)).collect();
-            let (first, last) = self.effects.entry(effect).or_insert((round, round));
-            (*first, *last) = (round.min(*first), round.max(*last));
+            let known = self.effects.entry(effect_image(cache, effect, by));
+            let known = known.or_insert(Occurrences {
+                first: round,
+                last: round,
+            });
+            known.first = known.first.min(round);
+            known.last = known.last.max(round);
         }
     }
 
@@ -119,18 +192,19 @@ impl Recorder {
     /// This function tests those guesses on all histories reached so far, and corrects the wrong
     /// ones. Returns true if any guess was wrong.
     pub fn corrects_guesses(&mut self, cache: &mut Cache) -> bool {
-        let wrong = self
-            .is_no_op
-            .iter()
-            .filter(|it| *it.1 && cache.model.changes_some_history(*it.0));
-        let wrong = wrong.map(|it| *it.0).collect_vec();
-        wrong
-            .iter()
-            .for_each(|it| _ = self.set_no_op(cache, *it, false));
+        let mut wrong = Vec::new();
+        for (&record, &is_no_op) in &self.is_no_op {
+            if is_no_op && cache.model.changes_some_history(record) {
+                wrong.push(record);
+            }
+        }
+        for &record in &wrong {
+            self.set_no_op(cache, record, false);
+        }
         !wrong.is_empty()
     }
 
-    /// True if `check_commutation` is cheap enough to run. Its tables must fit in memory. If the
+    /// True if the check below is cheap enough to run. Its tables must fit in memory. If the
     /// search ended early (`has_stopped`), the check must also finish within a few seconds.
     pub fn is_affordable(
         &self,
@@ -148,65 +222,76 @@ impl Recorder {
     ///
     /// Tries pairs on each history whose id is in `0..histories`. Returns `Ok(false)` if the check
     /// stopped early because `may_continue` returned false.
-    pub fn check_commutation(
+    pub fn sorting_keeps_the_history(
         &self,
         workers: &mut [Worker],
         histories: usize,
         may_continue: &(dyn Fn() -> bool + Sync),
     ) -> Result<bool, Declined> {
-        workers.iter_mut().for_each(|it| it.cache.update());
+        let Some(all) = self.tabulate(workers, histories, may_continue) else {
+            return Ok(false);
+        };
         let model = &workers[0].cache.model;
-        let hashes = |effect: &Effect| {
-            Vec::from_iter(
-                effect
-                    .iter()
-                    .map(|it| (model.hash(Part::Envelope, it.envelope), it.is_received)),
+        let describe = |effect: &[Record]| {
+            model.describe((actor_of(model, effect), Input::Deliver(effect[0].envelope)))
+        };
+        for early in &all {
+            if !may_continue() {
+                return Ok(false);
+            }
+            for late in &all {
+                let may_be_swapped = self.effects[early.effect].first
+                    < self.effects[late.effect].last
+                    && actor_of(model, early.effect) != actor_of(model, late.effect);
+                if may_be_swapped && !commute(early, late) {
+                    return Err(Declined(format!(
+                        "the history depends on the order of {} and {}, which are in different rounds",
+                        describe(early.effect),
+                        describe(late.effect),
+                    )));
+                }
+            }
+        }
+        Ok(true)
+    }
+
+    /// Applies each effect to each history, in parallel. Returns `None` if it stopped early.
+    fn tabulate(
+        &self,
+        workers: &mut [Worker],
+        histories: usize,
+        may_continue: &(dyn Fn() -> bool + Sync),
+    ) -> Option<Vec<Tabulated<'_>>> {
+        for worker in workers.iter_mut() {
+            worker.cache.update();
+        }
+        // The order decides which pair a failure names, so it must not depend on ids.
+        let model = &workers[0].cache.model;
+        let hash = |record: &Record| {
+            (
+                model.hash(Part::Envelope, record.envelope),
+                record.is_received,
             )
         };
-        let effects = self
-            .effects
-            .keys()
-            .sorted_by_cached_key(|it| hashes(it))
-            .map(|it| &it[..])
-            .collect_vec();
+        let mut effects = self.effects.keys().map(Effect::as_slice).collect_vec();
+        effects.sort_by_cached_key(|effect| effect.iter().map(hash).collect_vec());
         let size = effects.len().div_ceil(workers.len()).max(1);
-        let tables = map_chunks(workers, (&effects, size), |worker, own| {
+        let chunks = map_chunks(workers, (&effects, size), |worker, own| {
             let mut own = own.iter().copied().take_while(|_| may_continue());
             worker
                 .cache
                 .model
                 .known_histories_after(&mut own, histories)
         });
-        if tables.iter().flatten().count() < effects.len() {
-            return Ok(false);
+        let tables = chunks.into_iter().flatten().collect_vec();
+        if tables.len() < effects.len() {
+            return None;
         }
-        let model = &workers[0].cache.model;
-        let actor = |effect: &[Record]| {
-            <[usize; 2]>::from(model.link(effect[0].envelope))[usize::from(effect[0].is_received)]
-        };
-        let all = effects.iter().zip(tables.iter().flatten());
-        for ((early, after_early), (late, after_late)) in iproduct!(all.clone(), all) {
-            // Poll `may_continue` once for each value of `early`, rather than for every pair.
-            if early == late && !may_continue() {
-                return Ok(false);
-            }
-            let differs = |(one, other): (&Option<Id>, &Option<Id>)| {
-                one.zip(*other).is_some_and(|(one, other)| {
-                    after_late[one as usize]
-                        .is_some_and(|sorted| after_early[other as usize] != Some(sorted))
-                })
-            };
-            if self.effects[*early].0 < self.effects[*late].1
-                && actor(early) != actor(late)
-                && after_early.iter().zip(after_late).any(differs)
-            {
-                let [early, late] = [early, late]
-                    .map(|it| model.describe((actor(it), Input::Deliver(it[0].envelope))));
-                return Err(Declined(format!(
-                    "the history depends on the order of {early} and {late}, which are in different rounds"
-                )));
-            }
-        }
-        Ok(true)
+        let pairs = effects.into_iter().zip(tables);
+        Some(
+            pairs
+                .map(|(effect, after)| Tabulated { effect, after })
+                .collect(),
+        )
     }
 }

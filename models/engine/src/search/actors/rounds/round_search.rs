@@ -1,14 +1,13 @@
 //! Explores one round (a term, ballot or view) from a single state. The search skips a state if
 //! another state differs from it only by having more messages in flight.
 
-use itertools::Itertools;
-
 use super::keys::map_tuple;
-use crate::properties::End;
+use crate::properties::{End, Progress};
 use crate::search::actors::Declined;
 use crate::search::actors::asynchronous::bits;
 use crate::search::actors::asynchronous::moves::{Moves, Space, StepId};
 use crate::search::actors::asynchronous::subsumption::{Parent, Subsumption, TupleId};
+use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, at, locals};
 use crate::search::monitor::Monitor;
@@ -16,6 +15,20 @@ use crate::search::synchronous::Mask;
 
 /// A search checks its resource limits each time it has expanded this many states.
 const CHECK_EVERY: usize = 1024;
+
+/// A round is searched once per start state. At most this many searches form one parallel batch.
+pub const BATCH: usize = 256;
+
+/// The result of searching a round from one start state.
+pub struct Visit {
+    pub suspected: Mask,
+    /// The states reached, as far as later rounds can tell them apart. `None` if the search stopped
+    /// early.
+    pub ends: Option<Lists>,
+    pub limit: Option<End>,
+    pub progress: Progress,
+    pub tuples: usize,
+}
 
 pub struct RoundSearch {
     pub search: Subsumption,
@@ -51,20 +64,36 @@ impl RoundSearch {
     /// false. Returns the limit that has stopped the search, if any.
     pub fn run(
         &mut self,
-        (steps, pooled): (&mut dyn Space, &[Vec<Id>]),
-        (urgent, monitor): (Mask, &Monitor<'_>),
+        steps: &mut dyn Space,
+        pooled: &[Vec<Id>],
+        urgent: Mask,
+        monitor: &Monitor<'_>,
         may_continue: &dyn Fn() -> bool,
     ) -> Result<Option<End>, Declined> {
         while self.suspected & urgent == 0 && may_continue() && self.expand(steps, pooled)? {
             if self.search.expanded.is_multiple_of(CHECK_EVERY) {
                 monitor.count(CHECK_EVERY);
-                let limit = monitor.limit(self.search.progress.unique, 0);
-                if let end @ Some(_) = limit.or(self.search.is_full().then_some(End::Memory)) {
-                    return Ok(end);
+                if let Some(limit) = monitor.limit(self.search.progress.unique, 0) {
+                    return Ok(Some(limit));
+                }
+                if self.search.is_full() {
+                    return Ok(Some(End::Memory));
                 }
             }
         }
         Ok(None)
+    }
+
+    /// Sums up the search. If it is complete, `ends` computes its ends from all of its tuples.
+    pub fn visit(&self, limit: Option<End>, ends: impl FnOnce(&Lists) -> Lists) -> Visit {
+        let is_complete = self.search.progress.frontier == 0;
+        Visit {
+            suspected: self.suspected,
+            ends: is_complete.then(|| ends(&self.search.tuples)),
+            limit,
+            progress: self.search.progress,
+            tuples: self.search.tuples.len(),
+        }
     }
 
     /// Expands the next state. Returns `false` if no state is left. `pooled` has the messages of
@@ -82,7 +111,7 @@ impl RoundSearch {
                 if !std::mem::replace(at(&mut self.is_taken, step.step), true)
                     || id.is_power_of_two()
                 {
-                    self.check_boundary(steps.cache(), pooled, id.is_power_of_two())?;
+                    self.boundary_excludes_nothing(steps.cache(), pooled, id.is_power_of_two())?;
                 }
             }
             self.edges.push((step.step, id));
@@ -99,7 +128,7 @@ impl RoundSearch {
     ///
     /// Ignoring the boundary is sound, but the search might then never end. The caller therefore
     /// tests a sample of the successors, and abandons the search if one is outside the boundary.
-    fn check_boundary(
+    fn boundary_excludes_nothing(
         &self,
         cache: &mut Cache,
         pooled: &[Vec<Id>],
@@ -107,17 +136,18 @@ impl RoundSearch {
     ) -> Result<(), Declined> {
         let search = &self.search;
         let tuple = map_tuple(&search.tuple, |_, id| cache.first_member(id));
-        let slots = bits::members(&search.network);
-        let envelopes = slots
-            .map(|it| search.moves.envelopes[it as usize])
-            .chain(pooled.iter().flatten().copied())
-            .take_while(|_| has_network)
-            .collect_vec();
-        match cache.model.evaluate((&tuple, &envelopes), &[], 0) {
-            (true, _) => Ok(()),
-            (false, _) => Err(Declined::new(
-                "the boundary excludes a state: use `ModelCheck::bound` instead",
-            )),
+        let mut envelopes = Vec::new();
+        if has_network {
+            let slots = bits::members(&search.network);
+            envelopes.extend(slots.map(|slot| search.moves.envelopes[slot as usize]));
+            envelopes.extend(pooled.iter().flatten());
         }
+        let (is_within, _) = cache.model.evaluate((&tuple, &envelopes), &[], 0);
+        if !is_within {
+            return Err(Declined::new(
+                "the boundary excludes a state: use `ModelCheck::bound` instead",
+            ));
+        }
+        Ok(())
     }
 }

@@ -7,11 +7,11 @@ use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
 use smallvec::{SmallVec, smallvec};
 
-use super::recording::{Effect, Recorder};
+use super::recording::{Effect, Recorder, Recording, history_after};
 use super::worker::Worker;
 use crate::search::actors::asynchronous::moves::{Space, Step, StepId};
 use crate::search::actors::ids::table::Id;
-use crate::search::actors::ids::{Cache, Input, Part};
+use crate::search::actors::ids::{Cache, Input, Part, Record};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::scopes::Round;
 
@@ -55,6 +55,23 @@ impl<'a> RoundSteps<'a> {
         matches!(self.step(id).event, (actor, Input::Deliver(it))
             if self.cross_round_messages[actor].contains(&it))
     }
+
+    /// The delivery of `envelope`, or else all inputs that need no message of this round.
+    fn inputs(&mut self, from: Id, envelope: Option<Id>) -> Vec<Input> {
+        if let Some(envelope) = envelope {
+            return vec![Input::Deliver(envelope)];
+        }
+        let pooled = &self.cross_round_messages[self.worker.cache.model.actor(from)];
+        let mut inputs = self.worker.own_inputs(from);
+        inputs.extend(pooled.iter().copied().map(Input::Deliver));
+        inputs
+    }
+}
+
+impl Recording for RoundSteps<'_> {
+    fn is_no_op(&mut self, record: Record) -> bool {
+        self.recorder.guesses_no_op(&mut self.worker.cache, record)
+    }
 }
 
 impl Space for RoundSteps<'_> {
@@ -66,40 +83,31 @@ impl Space for RoundSteps<'_> {
         if let Some(known) = self.known.get(&(local, envelope)) {
             return known.clone();
         }
-        let (first, worker, mut seen) = (
-            self.all.len() as StepId,
-            &mut *self.worker,
-            HashSet::default(),
-        );
-        for &from in &*worker.cache.members(local) {
-            let actor = worker.cache.model.actor(from);
-            let (own, envelopes) = match envelope {
-                Some(_) => (Vec::new(), envelope.as_slice()),
-                None => (
-                    worker.own_inputs(from),
-                    &self.cross_round_messages[actor][..],
-                ),
-            };
-            for input in own
-                .into_iter()
-                .chain(envelopes.iter().copied().map(Input::Deliver))
-            {
-                let Some((outcome, _)) = worker.step(from, input).filter(|it| it.1 == self.round)
-                else {
+        let first = self.all.len() as StepId;
+        let mut seen = HashSet::default();
+        for &from in self.cache().members(local).iter() {
+            let actor = self.cache().model.actor(from);
+            for input in self.inputs(from, envelope) {
+                let outcome = match self.worker.step(from, input) {
+                    Some((outcome, round)) if round == self.round => outcome,
+                    _ => continue,
+                };
+                let effect = self.effect(from, input, &outcome.sent);
+                if !seen.insert((Arc::clone(&outcome), effect.clone())) {
                     continue;
-                };
-                let step = Step {
-                    from,
-                    event: (actor, input),
-                    outcome,
-                };
-                let effect = self.recorder.effect(&mut worker.cache, &step);
-                if seen.insert((Arc::clone(&step.outcome), effect.clone())) {
-                    if step.outcome.changes_state || !effect.is_empty() {
-                        worker.cache.note(Mark::Changed, step.event);
-                    }
-                    self.all.push((step, effect));
                 }
+                let event = (actor, input);
+                if outcome.changes_state || !effect.is_empty() {
+                    self.cache().note(Mark::Changed, event);
+                }
+                self.all.push((
+                    Step {
+                        from,
+                        event,
+                        outcome,
+                    },
+                    effect,
+                ));
             }
         }
         self.known
@@ -119,11 +127,7 @@ impl Space for RoundSteps<'_> {
         }
         let split = || {
             let members = cache.members(history);
-            let after = |first: &Id| {
-                effect
-                    .iter()
-                    .fold(*first, |it, record| cache.recorded(it, *record))
-            };
+            let after = |member: &Id| history_after(cache, *member, effect);
             let later = members.iter().map(after).collect_vec();
             keys.split(cache, Part::History, &later).into()
         };

@@ -7,6 +7,7 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Input, Outcome};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::scopes::Round;
+use crate::search::synchronous::Mask;
 
 /// The per-thread state of the search.
 pub struct Worker {
@@ -15,11 +16,41 @@ pub struct Worker {
     pub restarts: bool,
 }
 
+pub struct Workers {
+    /// The worker of the thread that coordinates the search.
+    pub own: Worker,
+    pub threads: Vec<Worker>,
+}
+
+impl Workers {
+    pub fn new(own: Worker, threads: usize) -> Self {
+        Self {
+            threads: (0..threads).map(|_| own.fork()).collect(),
+            own,
+        }
+    }
+}
+
 impl Worker {
+    /// Returns a worker that gives values and keys the same ids.
+    pub fn fork(&self) -> Self {
+        Self {
+            cache: self.cache.fork(Mask::MAX),
+            keys: self.keys.clone(),
+            restarts: self.restarts,
+        }
+    }
+
+    pub fn round(&mut self, local: Id) -> Round {
+        self.keys.round(&mut self.cache, local)
+    }
+
     /// The actor's timeouts, random choices and restarts that are enabled in state `local`.
     pub fn own_inputs(&mut self, local: Id) -> Vec<Input> {
         let mut inputs = self.cache.model.inputs(local);
-        inputs.extend(self.restarts.then_some(Input::Restart));
+        if self.restarts {
+            inputs.push(Input::Restart);
+        }
         inputs
     }
 
@@ -42,7 +73,8 @@ impl Worker {
         if let Input::Timeout(_) = input {
             self.cache.note(Mark::Taken, event);
         }
-        let round = self.keys.round(&mut self.cache, outcome.as_ref()?.local);
-        outcome.zip(Some(round))
+        let outcome = outcome?;
+        let round = self.round(outcome.local);
+        Some((outcome, round))
     }
 }

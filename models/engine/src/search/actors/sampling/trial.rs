@@ -10,8 +10,8 @@ use stateright::actor::Id;
 
 use super::course::{Beginning, Course, Trial};
 use super::world::{Sampled, World};
+use crate::search::actors::erased::Scopes;
 use crate::search::actors::erased::Synchrony;
-use crate::search::actors::model::scopes::Scopes;
 use crate::search::monitor::Monitor;
 use crate::search::panics::{self, panic_message};
 use crate::search::simulate::pick;

@@ -47,6 +47,8 @@ pub struct Facts {
     pub symmetry: Option<String>,
     /// Says how far the round-by-round search (`--rounds`) got, or why it was not used.
     pub rounds: Option<String>,
+    /// Whether the search for all rounds stopped because it can decide no further property.
+    pub has_given_up: bool,
     /// The number of random walks taken.
     pub walks: Option<u64>,
     pub settled: Vec<Settled>,

@@ -1,236 +1,263 @@
-//! Renumbers interned values, and lists the orders and the numberings of their rounds.
+//! Renumbers interned values with the user's functions, and checks those functions.
 
 use std::sync::Arc;
 
 use foldhash::HashMap;
-use itertools::Itertools;
-use smallvec::SmallVec;
 
+use super::numberings::{Numbering, numberings};
+use super::orders::{Move, Order, Rounds, ascending, every_order, grid};
+use crate::search::actors::Declined;
+use crate::search::actors::erased::Renumbering;
+use crate::search::actors::ids::network::HISTORY;
 use crate::search::actors::ids::table::Id;
-use crate::search::actors::ids::{Cache, Input, Outcome, Part};
-use crate::search::actors::model::renumbering::{Renumbering, RoundMap};
+use crate::search::actors::ids::{Cache, Input, Outcome, Part, Record};
+use crate::search::actors::model::renumbering::{AnyRounds, RoundMap};
 use crate::search::actors::model::scopes::Round;
+use crate::search::actors::rounds::recording::Effect;
+use crate::search::actors::rounds::worker::Worker;
 
-/// Ascending rounds, without round 0.
-pub type Rounds = SmallVec<[Round; 8]>;
-/// A renumbering, as the old rounds and the new ones.
-pub type Move<'a> = (&'a [Round], &'a [Round]);
-
-/// A *ranked* value has the rounds `GAP`, `2 * GAP` and so on.
-pub const GAP: Round = 100;
-/// The number of the round under search. It is above every rank of a start.
-pub const NOW: Round = 1_000_000;
 /// The orders of two values' rounds multiply, so one value may mention only this many.
 const ROUNDS_MAX: usize = 8;
 
-/// The widest gap that a test uses.
-const WIDE: Round = 1 << 20;
-
-pub fn grid(count: usize) -> Rounds {
-    (1..=count as Round).map(|it| it * GAP).collect()
+/// An interned value of any kind.
+#[derive(Clone, Copy, Eq, Hash, PartialEq)]
+pub struct Value {
+    pub part: Part,
+    pub id: Id,
 }
 
-pub fn rank(round: Round) -> usize {
-    (round / GAP - 1) as usize
-}
-
-/// The ranked rounds of two values that are ranked together.
-#[derive(Clone, Default)]
-pub struct Order {
-    pub one: Rounds,
-    pub other: Rounds,
-    /// The number of distinct rounds.
-    pub count: usize,
-}
-
-fn orders(one: usize, other: usize) -> Vec<Order> {
-    let mut all = Vec::from_iter((one + other == 0).then(Order::default));
-    for (left, right) in [(1, 0), (0, 1), (1, 1)] {
-        if left <= one && right <= other {
-            all.extend(orders(one - left, other - right).into_iter().map(|mut it| {
-                it.count += 1;
-                it.one
-                    .extend((left == 1).then_some(it.count as Round * GAP));
-                it.other
-                    .extend((right == 1).then_some(it.count as Round * GAP));
-                it
-            }));
-        }
+impl Value {
+    pub fn new(part: Part, id: Id) -> Self {
+        Self { part, id }
     }
-    all
+
+    pub fn local(id: Id) -> Self {
+        Self::new(Part::Local, id)
+    }
+
+    pub fn history(id: Id) -> Self {
+        Self::new(Part::History, id)
+    }
+
+    pub fn envelope(id: Id) -> Self {
+        Self::new(Part::Envelope, id)
+    }
 }
 
-/// One thread's cache of renumbered values.
+/// One thread's access to the model, with a cache of renumbered values.
 pub struct Ranks {
-    pub hint: Renumbering,
-    rounds: HashMap<(Part, Id), Rounds>,
-    moved: HashMap<(Part, Id, Rounds), Id>,
-    carried: HashMap<Id, Id>,
+    pub worker: Worker,
+    hint: Renumbering,
+    rounds: HashMap<Value, Rounds>,
+    placed: HashMap<(Value, Rounds), Id>,
+    without_facts: HashMap<Id, Id>,
     orders: HashMap<(usize, usize), Arc<[Order]>>,
-    /// The first condition of the search that has failed.
-    pub failure: Option<String>,
+    numberings: HashMap<usize, Arc<[Numbering]>>,
+    /// The first condition that failed where no error can be returned.
+    failure: Option<String>,
 }
 
 impl Ranks {
-    pub fn new(hint: &Renumbering) -> Self {
-        let (hint, (rounds, moved, carried, orders, failure)) = (hint.clone(), Default::default());
+    pub fn new(worker: Worker, hint: &Renumbering) -> Self {
         Self {
-            hint,
-            rounds,
-            moved,
-            carried,
-            orders,
-            failure,
+            worker,
+            hint: hint.clone(),
+            rounds: HashMap::default(),
+            placed: HashMap::default(),
+            without_facts: HashMap::default(),
+            orders: HashMap::default(),
+            numberings: HashMap::default(),
+            failure: None,
         }
     }
 
-    /// Notes that a value breaks a condition. `what` continues a sentence about it.
-    pub fn blame(&mut self, cache: &Cache, (part, id): (Part, Id), what: &str) {
-        let noun = ["state", "history", "message", "action"][part as usize];
-        (self.failure)
-            .get_or_insert_with(|| format!("the {noun} “{}” {what}", cache.model.show(part, id)));
+    pub fn settings(&self) -> AnyRounds {
+        self.hint.settings
     }
 
-    pub fn apply(&self, cache: &mut Cache, value: (Part, Id), map: &RoundMap) -> Id {
-        cache
-            .model
-            .converted(value, (&self.hint.functions, map), &|it| it)
+    pub fn cache(&mut self) -> &mut Cache {
+        &mut self.worker.cache
     }
 
-    pub fn rounds(&mut self, cache: &mut Cache, value: (Part, Id)) -> Rounds {
+    pub fn initial_history(&self) -> Id {
+        let (tuple, _) = self.worker.cache.model.initial();
+        tuple[HISTORY]
+    }
+
+    /// The error for a value that breaks a condition. `what` continues a sentence about it.
+    pub fn blame(&self, value: Value, what: &str) -> Declined {
+        if let Err(cause) = self.check() {
+            return cause;
+        }
+        let noun = match value.part {
+            Part::Local => "state",
+            Part::History => "history",
+            Part::Envelope => "message",
+            Part::Action => "action",
+        };
+        let text = self.worker.cache.model.show(value.part, value.id);
+        Declined(format!("the {noun} “{text}” {what}"))
+    }
+
+    /// Remembers a failed condition for [`Self::check`].
+    pub fn require(&mut self, condition: Result<(), Declined>) {
+        if let Err(Declined(why)) = condition {
+            self.failure.get_or_insert(why);
+        }
+    }
+
+    pub fn has_failed(&self) -> bool {
+        self.failure.is_some()
+    }
+
+    /// No result of this thread counts until this check has passed.
+    pub fn check(&self) -> Result<(), Declined> {
+        match &self.failure {
+            Some(why) => Err(Declined::new(why)),
+            None => Ok(()),
+        }
+    }
+
+    fn apply(&mut self, value: Value, map: &RoundMap) -> Id {
+        let model = &mut self.worker.cache.model;
+        model.converted(
+            (value.part, value.id),
+            (&self.hint.functions, map),
+            &|actor| actor,
+        )
+    }
+
+    /// The rounds that a value mentions.
+    pub fn rounds(&mut self, value: Value) -> Rounds {
         if let Some(known) = self.rounds.get(&value) {
             return known.clone();
         }
-        let map = RoundMap::default();
-        if self.apply(cache, value, &map) != value.1 {
-            self.blame(
-                cache,
-                value,
-                "changes although its rounds keep their numbers",
-            );
+        let identity = RoundMap::default();
+        let same = self.apply(value, &identity);
+        let rounds = ascending(identity.seen.into_inner());
+        self.require(self.renumbering_keeps_the_rest(value, same));
+        self.require(self.mentions_few_rounds(value, &rounds));
+        self.rounds.insert(value, rounds.clone());
+        rounds
+    }
+
+    fn renumbering_keeps_the_rest(&self, value: Value, same: Id) -> Result<(), Declined> {
+        if same != value.id {
+            return Err(self.blame(value, "changes although its rounds keep their numbers"));
         }
-        let seen = map.seen.into_inner().into_iter().filter(|it| *it != 0);
-        let own: Rounds = seen.sorted_unstable().dedup().collect();
-        if own.len() > ROUNDS_MAX {
-            self.blame(cache, value, "keeps collecting rounds");
+        Ok(())
+    }
+
+    fn mentions_few_rounds(&self, value: Value, rounds: &[Round]) -> Result<(), Declined> {
+        if rounds.len() > ROUNDS_MAX {
+            return Err(self.blame(value, "keeps collecting rounds"));
         }
-        self.rounds.entry(value).or_insert(own).clone()
+        Ok(())
     }
 
     /// Gives a value's rounds the numbers `to`.
-    pub fn placed(
-        &mut self,
-        cache: &mut Cache,
-        value @ (part, id): (Part, Id),
-        to: &[Round],
-    ) -> Id {
-        let key = (part, id, Rounds::from_slice(to));
-        self.moved.get(&key).copied().unwrap_or_else(|| {
-            let pairs = self
-                .rounds(cache, value)
+    pub fn placed(&mut self, value: Value, to: &[Round]) -> Id {
+        let key = (value, Rounds::from_slice(to));
+        if let Some(known) = self.placed.get(&key) {
+            return *known;
+        }
+        let map = RoundMap {
+            pairs: self
+                .rounds(value)
                 .into_iter()
                 .zip(to.iter().copied())
-                .collect();
-            let new = self.apply(
-                cache,
-                value,
-                &RoundMap {
-                    pairs,
-                    ..RoundMap::default()
-                },
-            );
-            if self.rounds(cache, (part, new))[..] != *to {
-                self.blame(cache, value, "does not get the numbers that it is given");
-            }
-            *self.moved.entry(key).or_insert(new)
-        })
+                .collect(),
+            ..RoundMap::default()
+        };
+        let new = self.apply(value, &map);
+        let got = self.rounds(Value::new(value.part, new));
+        self.require(self.renumbering_takes_effect(value, &got, to));
+        self.placed.insert(key, new);
+        new
     }
 
-    /// Renumbers those rounds of a value that are in `from`.
-    pub fn moved(&mut self, cache: &mut Cache, value: (Part, Id), (from, to): Move<'_>) -> Id {
-        let mut own = self.rounds(cache, value);
-        for round in &mut own {
-            *round = from
-                .iter()
-                .position(|it| it == round)
-                .map_or(*round, |at| to[at]);
+    fn renumbering_takes_effect(
+        &self,
+        value: Value,
+        got: &[Round],
+        given: &[Round],
+    ) -> Result<(), Declined> {
+        if got != given {
+            return Err(self.blame(value, "does not get the numbers that it is given"));
         }
-        self.placed(cache, value, &own)
+        Ok(())
     }
 
-    pub fn ranked(&mut self, cache: &mut Cache, value: (Part, Id)) -> Id {
-        let count = self.rounds(cache, value).len();
-        self.placed(cache, value, &grid(count))
+    pub fn ranked(&mut self, value: Value) -> Id {
+        let count = self.rounds(value).len();
+        self.placed(value, &grid(count))
     }
 
-    /// A history without its facts about single rounds.
-    pub fn carried(&mut self, cache: &mut Cache, history: Id) -> Id {
-        self.carried.get(&history).copied().unwrap_or_else(|| {
-            let map = RoundMap {
-                forgets: true,
-                ..RoundMap::default()
-            };
-            let new = self.apply(cache, (Part::History, history), &map);
-            *self.carried.entry(history).or_insert(new)
-        })
+    pub fn moved(&mut self, value: Value, by: Move<'_>) -> Id {
+        let rounds = self.rounds(value);
+        self.placed(value, &by.of_each(&rounds))
     }
 
-    pub fn moved_input(&mut self, cache: &mut Cache, input: Input, by: Move<'_>) -> Input {
+    pub fn moved_input(&mut self, input: Input, by: Move<'_>) -> Input {
         match input {
-            Input::Deliver(it) => Input::Deliver(self.moved(cache, (Part::Envelope, it), by)),
-            Input::Timeout(it) => Input::Timeout(self.moved(cache, (Part::Action, it), by)),
-            Input::Choose(it) => Input::Choose(self.moved(cache, (Part::Action, it), by)),
+            Input::Deliver(id) => Input::Deliver(self.moved(Value::envelope(id), by)),
+            Input::Timeout(id) => Input::Timeout(self.moved(Value::new(Part::Action, id), by)),
+            Input::Choose(id) => Input::Choose(self.moved(Value::new(Part::Action, id), by)),
             Input::Restart | Input::Crash => input,
         }
     }
 
-    pub fn moved_outcome(&mut self, cache: &mut Cache, outcome: &Outcome, by: Move<'_>) -> Outcome {
+    /// `Outcome::set` is empty, because this search ignores durations.
+    pub fn moved_outcome(&mut self, outcome: &Outcome, by: Move<'_>) -> Outcome {
         let mut new = outcome.clone();
-        new.local = self.moved(cache, (Part::Local, new.local), by);
-        (new.sent.iter_mut()).for_each(|it| *it = self.moved(cache, (Part::Envelope, *it), by));
+        new.local = self.moved(Value::local(new.local), by);
+        for envelope in &mut new.sent {
+            *envelope = self.moved(Value::envelope(*envelope), by);
+        }
         new
     }
 
-    /// Every order of one value's rounds among another's, which includes equal rounds.
-    pub fn orders(&mut self, one: usize, other: usize) -> Arc<[Order]> {
-        match self.failure {
-            Some(_) => Arc::new([]),
-            None => Arc::clone(
-                self.orders
-                    .entry((one, other))
-                    .or_insert_with(|| orders(one, other).into()),
-            ),
+    pub fn moved_effect(&mut self, effect: &[Record], by: Move<'_>) -> Effect {
+        let mut new = Effect::from_slice(effect);
+        for record in &mut new {
+            record.envelope = self.moved(Value::envelope(record.envelope), by);
         }
+        new
     }
 
-    /// Other numbers for `count` ranked rounds. Each gap takes each width from 1 to the period plus 1,
-    /// while the other gaps stay wide. If `is_high`, that gap begins just below 2³². Then all gaps are 1,
-    /// and then all are very wide.
-    pub fn numberings(&self, count: usize, is_high: bool) -> Vec<Rounds> {
-        let edge = if is_high {
-            u32::MAX.into()
-        } else {
-            NOW / 2 + 1
+    /// A history in which each `PerRound` is empty.
+    pub fn without_facts(&mut self, history: Id) -> Id {
+        if let Some(known) = self.without_facts.get(&history) {
+            return *known;
+        }
+        let map = RoundMap {
+            forgets: true,
+            ..RoundMap::default()
         };
-        let gaps = (0..=count as Round).filter(|_| count > 0);
-        let numbering = |(gap, width): (Round, Round)| {
-            let number = |at: Round| match gap {
-                0 => width + at * GAP,
-                _ if gap == count as Round => edge + width - 1 - (gap - 1 - at) * GAP,
-                _ if at < gap => edge - (gap - 1 - at) * GAP,
-                _ => edge + width + (at - gap) * GAP,
-            };
-            (0..count as Round).map(number).collect()
-        };
-        let widths = 1..=self.hint.settings.period + 1;
-        let even = [(1, 1), (edge - 1, 1), (WIDE, WIDE)]
-            .into_iter()
-            .filter(|_| count > 1);
-        let even =
-            even.map(|(first, width)| (0..count as Round).map(|at| first + at * width).collect());
-        gaps.cartesian_product(widths)
-            .map(numbering)
-            .chain(even)
-            .collect()
+        let new = self.apply(Value::history(history), &map);
+        self.without_facts.insert(history, new);
+        new
+    }
+
+    /// The round of each fact that [`Self::without_facts`] would remove.
+    pub fn rounds_of_facts(&mut self, history: Id) -> Vec<Round> {
+        let identity = RoundMap::default();
+        self.apply(Value::history(history), &identity);
+        identity.of_facts.into_inner()
+    }
+
+    /// Caches [`every_order`]. After a failure there are none, so that the search soon ends.
+    pub fn orders(&mut self, one: usize, other: usize) -> Arc<[Order]> {
+        if self.has_failed() {
+            return Arc::new([]);
+        }
+        let known = self.orders.entry((one, other));
+        Arc::clone(known.or_insert_with(|| every_order(one, other).into()))
+    }
+
+    pub fn numberings(&mut self, count: usize) -> Arc<[Numbering]> {
+        let period = self.hint.settings.period;
+        let known = self.numberings.entry(count);
+        Arc::clone(known.or_insert_with(|| numberings(count, period).into()))
     }
 }

@@ -4,43 +4,44 @@ use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use foldhash::{HashMap, HashSet};
-use itertools::Itertools;
 use smallvec::{SmallVec, smallvec};
 
-use super::assumption::test_step;
-use super::ranks::{GAP, NOW, Order, Ranks, Rounds, grid, rank};
-use super::starts::Classes;
+use super::conditions::history::check_result;
+use super::conditions::steps::{RankedStep, check_step, step_keeps_only_pinned_rounds};
+use super::orders::{Move, NOW, grid, highest};
+use super::pins::{Pins, ending_now, joined, pinned};
+use super::ranks::{Ranks, Value};
+use super::reached::{Reached, Version};
+use super::starts::Summaries;
 use crate::search::actors::asynchronous::moves::{Space, Step, StepId};
-use crate::search::actors::ids::network::HISTORY;
 use crate::search::actors::ids::sets::SET;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Input, Outcome, Part, Record};
 use crate::search::actors::model::Mark;
-use crate::search::actors::model::renumbering::RoundMap;
 use crate::search::actors::model::scopes::Round;
-use crate::search::actors::rounds::recording::Effect;
-use crate::search::actors::rounds::worker::Worker;
+use crate::search::actors::rounds::recording::{Effect, Recording, history_after};
 use crate::search::distinct::lock;
 
-/// For each round of a value, its number in the search. `None` if it may be anywhere in the order.
-type Pins = SmallVec<[Option<Round>; 8]>;
+/// The round under search.
+#[derive(Clone, Copy, Eq, Hash, PartialEq)]
+pub struct Now {
+    /// `NOW`, or 0 for the search of round 0.
+    pub round: Round,
+    /// The true round modulo the period.
+    pub residue: u64,
+}
 
-/// What the threads share. Only `tested` changes during a batch of searches.
-#[derive(Default)]
-pub struct Known {
-    /// The ranked messages to each actor.
-    pub pool: Vec<Vec<Id>>,
-    /// For each of them, the rank of the round that sent it, if the message mentions that round.
-    pub senders: Vec<Vec<Option<usize>>>,
-    /// The ranked records that change some history, but not the initial one.
-    pub late_records: HashSet<Record>,
-    /// The ranked steps that have been repeated with other numbers.
-    pub tested: Mutex<HashSet<(Id, Input)>>,
+/// A message that a step may receive.
+struct Message {
+    envelope: Id,
+    pins: Pins,
+    /// If the message is pooled and mentions the round that sent it, the rank of that round.
+    sent_in: Option<usize>,
 }
 
 /// A step that ends in the round under search.
 #[derive(Clone, Eq, Hash, PartialEq)]
-struct Found {
+struct Candidate {
     outcome: Outcome,
     effect: Effect,
     /// If the step creates the round, that round modulo the period.
@@ -49,372 +50,346 @@ struct Found {
     own_input: Option<Input>,
 }
 
+/// A step that a search has listed.
+pub struct Listed {
+    pub step: Step,
+    pub effect: Effect,
+    pub round: Round,
+}
+
+/// The steps of a ranked state that need no message of the round under search.
+struct OwnSteps {
+    /// The number of pooled messages that have been tried.
+    tried: usize,
+    candidates: Vec<Candidate>,
+}
+
 /// One thread's caches.
 pub struct Tables {
     pub ranks: Ranks,
-    pub classes: Classes,
-    /// The steps of a ranked state without a message of this round, and how many pooled messages
-    /// they cover.
-    own: HashMap<(Id, Pins, Round), (usize, Vec<Found>)>,
-    known: HashMap<(Id, Option<Id>, Round, u64), Range<StepId>>,
-    /// Each step, with its updates of the history and its round.
-    pub all: Vec<(Step, Effect, Round)>,
-    /// The history that an update gives in a round.
+    pub summaries: Summaries,
+    /// The version of [`Reached`] that the fields below are valid for.
+    version: Version,
+    own: HashMap<(Id, Pins, Round), OwnSteps>,
+    /// Caches `Space::steps`, as indexes of `listed`.
+    ranges: HashMap<(Id, Option<Id>, Now), Range<StepId>>,
+    listed: Vec<Listed>,
+    /// The number of steps that [`Self::take_new_steps`] has returned.
+    taken: usize,
+    /// The history that an effect gives in a round.
     pub histories: HashMap<(Id, Effect, Round), Id>,
 }
 
 impl Tables {
     pub fn new(ranks: Ranks) -> Self {
-        let (classes, own, known, all, histories) = Default::default();
         Self {
             ranks,
-            classes,
-            own,
-            known,
-            all,
-            histories,
+            summaries: Summaries::default(),
+            version: Version::default(),
+            own: HashMap::default(),
+            ranges: HashMap::default(),
+            listed: Vec::new(),
+            taken: 0,
+            histories: HashMap::default(),
         }
     }
 
-    /// Forgets the steps that new members or pooled messages may extend.
-    pub fn refresh(&mut self, has_new_records: bool) {
-        (self.known, self.all, self.histories) = Default::default();
-        self.own.retain(|_, _| !has_new_records);
+    /// Forgets the steps that new members, pooled messages or records may extend.
+    pub fn refresh(&mut self, version: Version) {
+        if version == self.version {
+            return;
+        }
+        if version.late_records != self.version.late_records {
+            self.own.clear();
+        }
+        self.ranges.clear();
+        self.listed.clear();
+        self.taken = 0;
+        self.histories.clear();
+        self.version = version;
+    }
+
+    /// The steps that have been listed since the last call.
+    pub fn take_new_steps(&mut self) -> &[Listed] {
+        let first = std::mem::replace(&mut self.taken, self.listed.len());
+        &self.listed[first..]
     }
 }
 
 pub struct RankedSteps<'a> {
-    pub worker: &'a mut Worker,
     pub tables: &'a mut Tables,
-    pub known: &'a Known,
-    /// `NOW`, or 0 for the search of round 0.
-    pub now: Round,
-    /// The round under search modulo the period.
-    pub residue: u64,
-}
-
-/// The pins of two values' rounds in `order`, unless they contradict it.
-fn joined(order: &Order, one: &Pins, other: &Pins) -> Option<Pins> {
-    let mut all: Pins = smallvec![None; order.count];
-    for (round, pin) in order
-        .one
-        .iter()
-        .zip(one)
-        .chain(order.other.iter().zip(other))
-    {
-        let own = &mut all[rank(*round)];
-        *own = own.or(*pin);
-        pin.is_none_or(|it| *own == Some(it)).then_some(())?;
-    }
-    all.iter()
-        .flatten()
-        .is_sorted_by(|one, next| one < next)
-        .then_some(all)
+    pub reached: &'a Reached,
+    /// The steps that some thread has passed to `check_step`.
+    pub tested: &'a Mutex<HashSet<RankedStep>>,
+    pub now: Now,
 }
 
 impl RankedSteps<'_> {
-    fn is_recorded(&mut self, record: Record) -> bool {
-        let (cache, ranks) = (&mut self.worker.cache, &mut self.tables.ranks);
-        let envelope = ranks.ranked(cache, (Part::Envelope, record.envelope));
-        let (record, initial) = (
-            Record { envelope, ..record },
-            cache.model.initial().0[HISTORY],
-        );
-        cache.recorded(initial, record) != initial || self.known.late_records.contains(&record)
-    }
-
-    /// A step's updates of the history, without those at either end that change no history.
-    fn effect(&mut self, input: Input, sent: &[Id]) -> Effect {
-        let mut all =
-            Effect::from_iter(Record::all(input, sent).skip_while(|it| !self.is_recorded(*it)));
-        while all.last().is_some_and(|it| !self.is_recorded(*it)) {
-            all.pop();
+    /// The pins of the local state `from`. Of a member, the start knows only the kept rounds.
+    fn pins(&mut self, from: Id, is_member: bool) -> Pins {
+        let Tables {
+            ranks, summaries, ..
+        } = &mut *self.tables;
+        let rounds = ranks.rounds(Value::local(from));
+        if !is_member {
+            return rounds.into_iter().map(Some).collect();
         }
-        all
+        let kept = summaries.of(ranks, from).kept;
+        let pin = |round: Round| kept.contains(&round).then_some(round);
+        rounds.into_iter().map(pin).collect()
     }
 
-    /// The steps of `local` with a message, or else with its own inputs, in every order that the pins
-    /// allow. A pooled message also has the rank of its sender's round.
-    fn find(
+    /// Checks a step and its images, because symmetry is only tested with ranks as numbers.
+    fn check_once(&mut self, step: RankedStep) {
+        if lock(self.tested).contains(&step) {
+            return;
+        }
+        let ranks = &mut self.tables.ranks;
+        for by in ranks.cache().group.all() {
+            let image = RankedStep {
+                from: ranks.cache().image(Part::Local, step.from, by),
+                input: ranks.cache().input_image(step.input, by),
+                count: step.count,
+            };
+            if lock(self.tested).insert(image) {
+                let checked = check_step(ranks, image);
+                ranks.require(checked);
+            }
+        }
+    }
+
+    /// The steps of `local` with a message, or else with its own inputs, in every order that the
+    /// pins allow.
+    fn in_every_order(
         &mut self,
-        (local, pins): (Id, &Pins),
-        message: Option<(Id, &Pins, Option<usize>)>,
-    ) -> Vec<Found> {
-        let (mut all, none) = (Vec::new(), Pins::new());
-        let theirs = message.map_or(&none, |it| it.1);
-        for order in &*self.tables.ranks.orders(pins.len(), theirs.len()) {
-            let Some(joint) = joined(order, pins, theirs) else {
+        local: Id,
+        pins: &Pins,
+        message: Option<&Message>,
+    ) -> Vec<Candidate> {
+        let no_pins = Pins::new();
+        let of_message = message.map_or(&no_pins, |message| &message.pins);
+        // A state's highest round is the one that it is in.
+        let has_entered = match pins.last() {
+            Some(pin) => *pin == Some(self.now.round),
+            None => self.now.round == 0,
+        };
+        let mut candidates = Vec::new();
+        for order in self
+            .tables
+            .ranks
+            .orders(pins.len(), of_message.len())
+            .iter()
+        {
+            let Some(joint) = joined(order, pins, of_message) else {
                 continue;
             };
-            let (cache, ranks) = (&mut self.worker.cache, &mut self.tables.ranks);
-            let from = ranks.placed(cache, (Part::Local, local), &order.one);
+            let ranks = &mut self.tables.ranks;
+            let from = ranks.placed(Value::local(local), &order.one);
             let inputs = match message {
-                Some((it, ..)) => vec![Input::Deliver(ranks.placed(
-                    cache,
-                    (Part::Envelope, it),
-                    &order.other,
-                ))],
-                None => self.worker.own_inputs(from),
-            };
-            for input in inputs {
-                if lock(&self.known.tested).insert((from, input)) {
-                    test_step(self.worker, &mut self.tables.ranks, (from, input), order);
+                Some(message) => {
+                    let envelope = ranks.placed(Value::envelope(message.envelope), &order.other);
+                    vec![Input::Deliver(envelope)]
                 }
-                let Some((outcome, round)) = self.worker.step(from, input) else {
+                None => ranks.worker.own_inputs(from),
+            };
+            let sent_in = message.and_then(|message| message.sent_in);
+            for input in inputs {
+                let count = order.count;
+                let step = RankedStep { from, input, count };
+                self.check_once(step);
+                let Some((outcome, round)) = self.tables.ranks.worker.step(from, input) else {
                     continue;
                 };
-                let is_sent_now = message
-                    .and_then(|it| it.2)
-                    .is_some_and(|at| order.other[at] == round);
-                let own = order.one.last().map_or(0, |it| *it);
-                let is_waiting = pins.last().map_or(Some(0), |it| *it) != Some(self.now);
-                if !is_sent_now && is_waiting == (round > own) {
-                    all.extend(self.in_search((from, input), (&outcome, round), joint.clone()));
+                // If the round under search has sent this message, it is in the search's network.
+                if sent_in.is_some_and(|rank| order.other[rank] == round) {
+                    continue;
+                }
+                // The step ends in this round if the actor either enters it, or stays in it.
+                let stays = round <= highest(&order.one);
+                if stays == has_entered {
+                    candidates.extend(self.in_this_round(step, &outcome, &joint));
                 }
             }
         }
-        all
+        candidates
     }
 
     /// Gives a ranked step the numbers of the search, if the pins let it end in the round under
     /// search.
-    fn in_search(
+    fn in_this_round(
         &mut self,
-        (from, input): (Id, Input),
-        (outcome, round): (&Outcome, Round),
-        mut pins: Pins,
-    ) -> Option<Found> {
-        let (mut ranked, period) = (grid(pins.len()), self.tables.ranks.hint.settings.period);
-        let is_created = round > ranked.last().map_or(0, |it| *it);
-        if is_created {
-            ranked.push(round);
-            pins.push(None);
+        step: RankedStep,
+        outcome: &Outcome,
+        pins: &Pins,
+    ) -> Option<Candidate> {
+        let round = self.tables.ranks.worker.round(outcome.local);
+        let placement = ending_now(pins, round, self.now.round)?;
+        let effect = self.effect(step.from, step.input, &outcome.sent);
+        let ranks = &mut self.tables.ranks;
+        let checked = step_keeps_only_pinned_rounds(ranks, outcome, &effect, &placement.ranked);
+        ranks.require(checked);
+        if ranks.has_failed() {
+            return None;
         }
-        let mut future = NOW;
-        for (own, pin) in ranked.iter().zip(&mut pins) {
-            pin.is_none_or(|it| it.cmp(&self.now) == own.cmp(&round))
-                .then_some(())?;
-            if *own >= round {
-                future += GAP * Round::from(*own > round);
-                *pin = Some(future);
-            }
-        }
-        let effect = self.effect(input, &outcome.sent);
-        for by in self
-            .worker
-            .cache
-            .group
-            .others()
-            .take_while(|_| effect.len() > 1)
-        {
-            let cache = &mut self.worker.cache;
-            let (from, input) = (
-                cache.image(Part::Local, from, by),
-                cache.input_image(input, by),
-            );
-            let images = effect
-                .iter()
-                .map(|it| cache.image(Part::Envelope, it.envelope, by))
-                .collect_vec();
-            let theirs = cache
-                .step(from, input)
-                .map(|it| self.effect(input, &it.sent));
-            if !theirs.iter().flatten().map(|it| it.envelope).eq(images) {
-                (self.worker.cache.group)
-                    .refute(|| "actors send recorded messages in different orders".to_owned());
-            }
-        }
-        let (cache, ranks) = (&mut self.worker.cache, &mut self.tables.ranks);
-        let (old, new): (Rounds, Rounds) = ranked
-            .iter()
-            .zip(pins)
-            .filter_map(|(own, pin)| Some((*own, pin?)))
-            .unzip();
-        let envelopes = outcome
-            .sent
-            .iter()
-            .copied()
-            .chain(effect.iter().map(|it| it.envelope));
-        for value in envelopes
-            .map(|it| (Part::Envelope, it))
-            .chain([(Part::Local, outcome.local)])
-        {
-            if ranks
-                .rounds(cache, value)
-                .iter()
-                .any(|it| !old.contains(it))
-            {
-                ranks.blame(cache, value, "keeps an earlier round that no key has");
-            }
-        }
-        let outcome = outcome.clone();
-        let own_input = (!matches!(input, Input::Deliver(_))).then_some(input);
-        let found = Found {
-            outcome,
+        let is_created = round > highest(&grid(step.count));
+        let ranked = Candidate {
+            outcome: outcome.clone(),
             effect,
-            residue: is_created.then_some(round % period),
-            own_input,
+            residue: is_created.then_some(round % ranks.settings().period),
+            own_input: match step.input {
+                Input::Deliver(_) => None,
+                own => Some(own),
+            },
         };
-        ranks
-            .failure
-            .is_none()
-            .then(|| self.moved(&found, (&old, &new)))
+        Some(self.moved(&ranked, Move::new(&placement.ranked, &placement.numbers)))
     }
 
-    fn moved(&mut self, found: &Found, by: (&[Round], &[Round])) -> Found {
-        let (cache, ranks) = (&mut self.worker.cache, &mut self.tables.ranks);
-        let mut new = Found {
-            outcome: ranks.moved_outcome(cache, &found.outcome, by),
-            ..found.clone()
-        };
-        (new.effect.iter_mut())
-            .for_each(|it| it.envelope = ranks.moved(cache, (Part::Envelope, it.envelope), by));
-        new
+    fn moved(&mut self, candidate: &Candidate, by: Move<'_>) -> Candidate {
+        let ranks = &mut self.tables.ranks;
+        Candidate {
+            outcome: ranks.moved_outcome(&candidate.outcome, by),
+            effect: ranks.moved_effect(&candidate.effect, by),
+            ..*candidate
+        }
     }
 
-    /// The steps that need no message of this round. They depend only on the order of the state's own
-    /// rounds, so all starts share them.
-    fn own_steps(&mut self, local: Id, pins: &Pins) -> Vec<Found> {
-        let ranked = self
-            .tables
-            .ranks
-            .ranked(&mut self.worker.cache, (Part::Local, local));
-        let to_rank =
-            |(pin, rank): (&Option<Round>, Round)| pin.map(|it| if it == NOW { NOW } else { rank });
-        let own = Pins::from_iter(pins.iter().zip(grid(pins.len())).map(to_rank));
-        let (key, actor) = (
-            (ranked, own.clone(), self.now),
-            self.worker.cache.model.actor(local),
-        );
-        let (tried, mut all) =
-            (self.tables.own.remove(&key)).unwrap_or_else(|| (0, self.find((ranked, &own), None)));
-        let (pool, senders) = (&self.known.pool[actor], &self.known.senders[actor]);
-        for (&message, &sender) in pool.iter().zip(senders).skip(tried) {
-            let count = self
-                .tables
-                .ranks
-                .rounds(&mut self.worker.cache, (Part::Envelope, message))
-                .len();
-            for found in self.find(
-                (ranked, &own),
-                Some((message, &smallvec![None; count], sender)),
-            ) {
-                all.extend((!all.contains(&found)).then_some(found));
+    /// The steps that receive a message which the round under search has sent.
+    fn with_current_message(&mut self, local: Id, pins: &Pins, envelope: Id) -> Vec<Candidate> {
+        let rounds = self.tables.ranks.rounds(Value::envelope(envelope));
+        let message = Message {
+            envelope,
+            pins: rounds.into_iter().map(Some).collect(),
+            sent_in: None,
+        };
+        self.in_every_order(local, pins, Some(&message))
+    }
+
+    /// The timeouts, choices and restarts, and the steps that receive a pooled message. They depend
+    /// only on the order of the state's own rounds, so all starts share them by rank.
+    fn without_current_message(&mut self, local: Id, pins: &Pins) -> Vec<Candidate> {
+        let ranked = self.tables.ranks.ranked(Value::local(local));
+        let mut ranked_pins = pins.clone();
+        for (pin, ranked_round) in ranked_pins.iter_mut().zip(grid(pins.len())) {
+            if pin.is_some_and(|number| number != NOW) {
+                *pin = Some(ranked_round);
             }
         }
-        let [old, new] = [&own, pins].map(|it| Rounds::from_iter(it.iter().flatten().copied()));
-        let moved = all.iter().map(|it| self.moved(it, (&old, &new))).collect();
-        self.tables.own.insert(key, (pool.len(), all));
-        moved
+        let key = (ranked, ranked_pins.clone(), self.now.round);
+        let mut own = match self.tables.own.remove(&key) {
+            Some(known) => known,
+            None => OwnSteps {
+                tried: 0,
+                candidates: self.in_every_order(ranked, &ranked_pins, None),
+            },
+        };
+        self.try_pooled_messages(ranked, &ranked_pins, &mut own);
+        let (old, new) = (pinned(&ranked_pins), pinned(pins));
+        let in_start = |candidate| self.moved(candidate, Move::new(&old, &new));
+        let candidates = own.candidates.iter().map(in_start).collect();
+        self.tables.own.insert(key, own);
+        candidates
+    }
+
+    fn try_pooled_messages(&mut self, local: Id, pins: &Pins, own: &mut OwnSteps) {
+        let actor = self.cache().model.actor(local);
+        let inbox = &self.reached.pool[actor];
+        for pooled in &inbox[own.tried..] {
+            let rounds = self.tables.ranks.rounds(Value::envelope(pooled.envelope));
+            let message = Message {
+                envelope: pooled.envelope,
+                pins: smallvec![None; rounds.len()],
+                sent_in: pooled.sent_in,
+            };
+            for candidate in self.in_every_order(local, pins, Some(&message)) {
+                if !own.candidates.contains(&candidate) {
+                    own.candidates.push(candidate);
+                }
+            }
+        }
+        own.tried = inbox.len();
+    }
+
+    fn list(&mut self, from: Id, envelope: Option<Id>, candidate: Candidate) {
+        let actor = self.cache().model.actor(from);
+        if candidate.outcome.changes_state || !candidate.effect.is_empty() {
+            self.cache().note(Mark::Changed, (actor, Input::Restart));
+        }
+        // No report shows a ranked step, so any message can stand for a pooled one.
+        let delivery = Input::Deliver(envelope.unwrap_or_default());
+        let step = Step {
+            from,
+            event: (actor, candidate.own_input.unwrap_or(delivery)),
+            outcome: Arc::new(candidate.outcome),
+        };
+        self.tables.listed.push(Listed {
+            step,
+            effect: candidate.effect,
+            round: self.now.round,
+        });
+    }
+}
+
+impl Recording for RankedSteps<'_> {
+    fn is_no_op(&mut self, record: Record) -> bool {
+        let ranks = &mut self.tables.ranks;
+        let envelope = ranks.ranked(Value::envelope(record.envelope));
+        let record = Record { envelope, ..record };
+        let initial = ranks.initial_history();
+        ranks.cache().recorded(initial, record) == initial
+            && !self.reached.late_records.contains(&record)
     }
 }
 
 impl Space for RankedSteps<'_> {
     fn cache(&mut self) -> &mut Cache {
-        &mut self.worker.cache
+        self.tables.ranks.cache()
     }
 
     fn steps(&mut self, local: Id, envelope: Option<Id>) -> Range<StepId> {
-        let key = (local, envelope, self.now, self.residue);
-        if let Some(known) = self.tables.known.get(&key) {
+        let key = (local, envelope, self.now);
+        if let Some(known) = self.tables.ranges.get(&key) {
             return known.clone();
         }
-        let (first, mut seen) = (self.tables.all.len() as StepId, HashSet::default());
-        for &from in &*self.worker.cache.members(local) {
-            let Tables { ranks, classes, .. } = &mut *self.tables;
-            let mut pins = Pins::from_iter(
-                ranks
-                    .rounds(&mut self.worker.cache, (Part::Local, from))
-                    .into_iter()
-                    .map(Some),
-            );
-            if local >= SET {
-                let kept = classes.of(self.worker, ranks, from).1;
-                pins.iter_mut()
-                    .for_each(|it| *it = it.filter(|round| kept.contains(round)));
-            }
-            let all = match envelope {
-                None => self.own_steps(from, &pins),
-                Some(it) => {
-                    let rounds = ranks.rounds(&mut self.worker.cache, (Part::Envelope, it));
-                    self.find(
-                        (from, &pins),
-                        Some((it, &rounds.into_iter().map(Some).collect(), None)),
-                    )
-                }
+        let first = self.tables.listed.len() as StepId;
+        let mut seen = HashSet::default();
+        for &from in self.cache().members(local).iter() {
+            let pins = self.pins(from, local >= SET);
+            let candidates = match envelope {
+                Some(envelope) => self.with_current_message(from, &pins, envelope),
+                None => self.without_current_message(from, &pins),
             };
-            for found in all
-                .into_iter()
-                .filter(|it| it.residue.is_none_or(|own| own == self.residue))
-            {
-                // Any delivery stands for the message, which only a report would name.
-                let input = found
-                    .own_input
-                    .unwrap_or(Input::Deliver(envelope.unwrap_or_default()));
-                let (event, outcome) = (
-                    (self.worker.cache.model.actor(from), input),
-                    Arc::new(found.outcome),
-                );
-                if seen.insert((Arc::clone(&outcome), found.effect.clone())) {
-                    if outcome.changes_state || !found.effect.is_empty() {
-                        self.worker
-                            .cache
-                            .note(Mark::Changed, (event.0, Input::Restart));
-                    }
-                    self.tables.all.push((
-                        Step {
-                            from,
-                            event,
-                            outcome,
-                        },
-                        found.effect,
-                        self.now,
-                    ));
+            for candidate in candidates {
+                let has_residue = candidate.residue.is_none_or(|own| own == self.now.residue);
+                if has_residue && seen.insert((candidate.outcome.clone(), candidate.effect.clone()))
+                {
+                    self.list(from, envelope, candidate);
                 }
             }
         }
-        let range = first..self.tables.all.len() as StepId;
-        self.tables.known.entry(key).or_insert(range).clone()
+        let range = first..self.tables.listed.len() as StepId;
+        self.tables.ranges.insert(key, range.clone());
+        range
     }
 
     fn step(&self, id: StepId) -> &Step {
-        &self.tables.all[id as usize].0
+        &self.tables.listed[id as usize].step
     }
 
     fn histories(&mut self, history: Id, id: StepId) -> SmallVec<[Id; 2]> {
-        let (
-            Tables {
-                ranks,
-                all,
-                histories,
-                ..
-            },
-            cache,
-        ) = (&mut *self.tables, &mut self.worker.cache);
-        let (_, effect, now) = &all[id as usize];
-        if effect.is_empty() {
+        let tables = &mut *self.tables;
+        let Listed { effect, round, .. } = &tables.listed[id as usize];
+        if effect.is_empty() || tables.ranks.has_failed() {
             return smallvec![history];
         }
-        let next = histories
-            .entry((history, effect.clone(), *now))
-            .or_insert_with(|| {
-                let next = effect
-                    .iter()
-                    .fold(history, |it, record| cache.recorded(it, *record));
-                let (value, map) = ((Part::History, next), RoundMap::default());
-                ranks.apply(cache, value, &map);
-                if map.of_facts.into_inner().iter().any(|it| it != now) {
-                    ranks.blame(
-                        cache,
-                        value,
-                        "gets a fact about another round than that of the step",
-                    );
-                } else if ranks.rounds(cache, value).iter().any(|it| it > now) {
-                    ranks.blame(cache, value, "mentions a future round");
-                }
-                next
-            });
-        smallvec![*next]
+        let key = (history, effect.clone(), *round);
+        if let Some(known) = tables.histories.get(&key) {
+            return smallvec![*known];
+        }
+        let next = history_after(tables.ranks.cache(), history, effect);
+        let checked = check_result(&mut tables.ranks, next, *round);
+        tables.ranks.require(checked);
+        tables.histories.insert(key, next);
+        smallvec![next]
     }
 
     fn forgets(&mut self, _: Id, _: Id) -> bool {
