@@ -374,10 +374,7 @@ fn facts_that_depend_on_the_order_of_rounds_do_not_pass() {
 
 #[test]
 fn no_other_search_replaces_the_one_for_all_rounds() {
-    let true_assertion = |own: &mut Value| {
-        assert!(own.0 < 50, "too high");
-        second_timeout(own);
-    };
+    let true_assertion = |own: &mut Value| assert!(own.0 < 50, "too high");
     let ordered = || model(0, second_timeout).init_network(Network::new_ordered([]));
     let with_property = || model(0, second_timeout).property(Always, "theirs", |_, _| true);
     let one_round = |it: Model| {
@@ -391,10 +388,7 @@ fn no_other_search_replaces_the_one_for_all_rounds() {
             only_phases(one_round(with_property())),
             "'theirs' may read the network",
         ),
-        (
-            only_phases(one_round(model(0, true_assertion))),
-            "panicked: too high",
-        ),
+        (only_phases(model(0, true_assertion)), "panicked: too high"),
         (
             only_phases(one_round(model(0, second_timeout))),
             "the boundary excludes",
@@ -454,18 +448,13 @@ fn a_bug_in_every_tenth_round_does_not_pass() {
 }
 
 #[test]
-fn a_suspect_without_a_run_is_no_counterexample_and_a_stopped_search_for_one_says_so() {
-    // The rounds of true runs are far apart, so the first few numbers have no run.
+fn a_suspect_is_confirmed_in_rounds_far_apart_and_a_stopped_search_for_its_run_says_so() {
     let far_apart = |own: &mut Value| {
         own.0 += 20;
         second_timeout(own);
     };
     let report = only_phases(model(0, far_apart)).check();
-    assert_blames(&report, "found no run");
-    report
-        .stopped
-        .unwrap()
-        .assert_contains("cannot decide all rounds");
+    assert_eq!(property(&report, TRUE).holds, Some(false), "{report:?}");
 
     let check = || only_phases(model(0, second_timeout));
     let mut reasons = String::new();

@@ -269,6 +269,12 @@ impl IdModel {
         next.map_or(history, |it| self.parts.histories.intern(it))
     }
 
+    /// Whether `record` would change `history`. Unlike [`Self::recorded`], it hashes nothing.
+    pub fn changes_history(&self, history: Id, record: Record) -> bool {
+        self.changed(self.parts.histories.get(history), record)
+            .is_some()
+    }
+
     /// Whether the update `record` would change any value of the history variable seen so far.
     pub fn changes_some_history(&self, record: Record) -> bool {
         self.parts

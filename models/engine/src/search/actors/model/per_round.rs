@@ -16,7 +16,7 @@ use crate::search::fingerprint::{Fingerprint, fingerprint};
 /// Only `Invariant::each_round` may read the facts, and it sees those of one round at a time. A
 /// search for any number of rounds can therefore forget the facts of finished rounds. That search is
 /// undecided if a property reads them by other means, such as `==` or `Debug`, or if a record does
-/// more than add facts.
+/// more than add facts, and compare its result with the history before it.
 #[derive_where(Default)]
 #[derive(Clone)]
 pub struct PerRound<T>(pub(super) BTreeSet<(u64, T)>);
@@ -55,9 +55,26 @@ impl<T: Clone + Ord> PerRound<T> {
     }
 }
 
+impl<T: PartialEq> PerRound<T> {
+    fn rounds_of_facts_not_in(&self, other: &Self) -> Vec<u64> {
+        let own = self
+            .0
+            .iter()
+            .filter(|own| !other.0.iter().any(|theirs| theirs == *own));
+        own.map(|(round, _)| *round).collect()
+    }
+}
+
 impl<T: PartialEq> PartialEq for PerRound<T> {
     fn eq(&self, other: &Self) -> bool {
-        note(|reads| reads.has_compared = true);
+        if READS.with_borrow(Option::is_some) {
+            let mut rounds = self.rounds_of_facts_not_in(other);
+            rounds.extend(other.rounds_of_facts_not_in(self));
+            note(|reads| {
+                reads.has_compared = true;
+                reads.differing_rounds.extend(rounds);
+            });
+        }
         self.0 == other.0
     }
 }
@@ -73,7 +90,7 @@ impl<T: Hash> Hash for PerRound<T> {
                 .map(|fact| fingerprint(fact, Bits128))
                 .collect();
             note(|reads| {
-                reads.has_compared = true;
+                reads.has_inspected = true;
                 reads.hashed.push(facts);
             });
         }
@@ -91,9 +108,11 @@ impl<T: Debug> Debug for PerRound<T> {
 /// How some code has read values of [`PerRound`], apart from `each_round`.
 #[derive(Default)]
 pub struct Reads {
-    /// It has used `==` or `Hash`.
+    /// It has used `==`.
     pub has_compared: bool,
-    /// It has used `Debug` or `map`.
+    /// The rounds of the facts that only one side of such a comparison had.
+    pub differing_rounds: Vec<u64>,
+    /// It has used `Debug`, `Hash` or `map`.
     pub has_inspected: bool,
     /// The facts of each value that it has hashed.
     hashed: Vec<Vec<Fingerprint>>,

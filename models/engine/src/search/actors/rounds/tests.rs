@@ -1,9 +1,12 @@
 //! Breaks each condition of the searches by rounds in a small model, and expects its own message.
 
 use std::borrow::Cow;
+use std::hash::BuildHasher;
 use std::marker::PhantomData;
 use std::sync::Arc;
+use std::time::Duration;
 
+use foldhash::fast::FixedState;
 use stateright::actor::{Actor, ActorModel, Id, Out, model_timeout};
 
 use crate::properties::{Condition, Property};
@@ -50,6 +53,8 @@ struct Toy {
     key: fn(&Value) -> Vec<u64>,
     renumber: fn(&Value, &RoundMap) -> Value,
     boundary: u64,
+    period: u64,
+    time_max: Option<Duration>,
     is_symmetric: bool,
     /// `None` asks for any number of rounds.
     last_round: Option<u64>,
@@ -81,6 +86,8 @@ const ANY: Toy = Toy {
     key: |own| [&own.old[..], &[own.round, own.mark]].concat(),
     renumber: renumbered,
     boundary: u64::MAX,
+    period: 1,
+    time_max: None,
     is_symmetric: false,
     last_round: None,
 };
@@ -148,15 +155,16 @@ impl Toy {
     }
 
     fn hints(&self) -> RoundHints {
-        let renumbering = Renumbering::new::<Self, History>(AnyRounds::with_period(1), |it| {
-            let it = it.state(self.renumber).message(renumbered);
-            it.history(|all, to| History {
-                latest: to.of(all.latest),
-                flag: all.flag,
-                facts: all.facts.renumbered(to),
-                others: all.others.renumbered(to),
-            })
-        });
+        let renumbering =
+            Renumbering::new::<Self, History>(AnyRounds::with_period(self.period), |it| {
+                let it = it.state(self.renumber).message(renumbered);
+                it.history(|all, to| History {
+                    latest: to.of(all.latest),
+                    flag: all.flag,
+                    facts: all.facts.renumbered(to),
+                    others: all.others.renumbered(to),
+                })
+            });
         let key = self.key;
         RoundHints {
             round: reader(self.round),
@@ -178,6 +186,7 @@ impl Toy {
         let mut settings = Settings::default();
         settings.options.threads = 1;
         settings.options.memory_max = usize::MAX;
+        settings.options.time_max = self.time_max;
         settings.states_max = 200_000;
         let mut ids = IdModel::new(&claimed.model, &claimed.properties).unwrap();
         let plan = Plan::new(claimed.parts(), &mut ids, &scopes, &settings).unwrap();
@@ -533,4 +542,112 @@ fn each_kind_of_clause_must_only_compare_rounds() {
     toy.assert_verdict("is judged differently");
     toy.invariant = |it| it.each_pair(|own| own.round, |one, other| one + 7 != *other);
     toy.assert_verdict("is judged differently");
+}
+
+const NEVER_9: Toy = Toy {
+    invariant: |it| it.each_actor(|own| own.mark, |mark, _| *mark != 9),
+    ..ANY
+};
+
+#[test]
+fn a_record_must_not_compare_or_hash_the_facts_of_other_rounds() {
+    fn add_facts(all: &mut History, it: &Value) {
+        match it.mark {
+            4 => all.facts.insert(it.round, 0),
+            5 => all.others.insert(it.round, 0),
+            _ => {}
+        }
+    }
+    let mut toy = ANY;
+    toy.timeout = |own| {
+        if !is_first(own) {
+            own.round -= 1;
+            return vec![];
+        }
+        own.mark = 6.min(own.mark + 1);
+        vec![message(own.round, own.mark)]
+    };
+    toy.invariant = |it| it.history(|all| !all.flag);
+    let records: [fn(&mut History, &Value); 2] = [
+        |all, it| {
+            let none = PerRound::default();
+            all.flag |= it.mark == 6 && all.facts != none && all.others != none;
+            add_facts(all, it);
+        },
+        |all, it| {
+            let hash = |facts: &PerRound<u8>| FixedState::default().hash_one(facts);
+            let none = hash(&PerRound::default());
+            all.flag |= it.mark == 6 && hash(&all.facts) != none && hash(&all.others) != none;
+            add_facts(all, it);
+        },
+    ];
+    for record in records {
+        toy.record = record;
+        toy.assert_verdict("compares, hashes");
+    }
+}
+
+#[test]
+fn the_renumbering_must_not_omit_a_field_that_only_the_first_round_sets() {
+    let mut toy = NEVER_9;
+    toy.timeout = |own| {
+        own.round -= 1;
+        if !is_first(own) {
+            return vec![];
+        }
+        own.round += 100;
+        if own.mark == 0 {
+            own.old = vec![own.round];
+        }
+        own.mark = 4.min(own.mark + 1);
+        vec![Value {
+            me: own.me,
+            ..message(own.round, 0)
+        }]
+    };
+    toy.receive = |own, it| {
+        if own.mark == 4 && own.old == [it.round] {
+            own.mark = 9;
+        }
+        vec![]
+    };
+    toy.assert_verdict("violated");
+    toy.renumber = |own, to| Value {
+        round: to.of(own.round),
+        ..own.clone()
+    };
+    toy.assert_verdict("reacts differently");
+}
+
+#[test]
+fn the_residue_of_a_created_round_must_not_depend_on_the_round_before() {
+    Toy { period: 2, ..ANY }.assert_verdict("residue modulo the period 2");
+}
+
+#[test]
+fn a_suspect_beyond_the_horizon_is_undecided_and_a_bound_decides_it() {
+    let mut toy = NEVER_9;
+    toy.key = |own| vec![own.round];
+    toy.timeout = |own| {
+        own.mark = 9.min(own.mark + 1);
+        vec![]
+    };
+    toy.assert_verdict("found no run. To search further");
+    toy.last_round = Some(9);
+    toy.assert_verdict("violated");
+}
+
+#[test]
+fn a_limit_stops_a_step_that_has_very_many_orders() {
+    let mut toy = ANY;
+    toy.time_max = Some(Duration::from_millis(300));
+    toy.timeout = |own| {
+        if !is_first(own) || own.old.len() == 8 {
+            own.round -= 1;
+            return vec![];
+        }
+        own.old.push(own.round);
+        Vec::from_iter((own.old.len() == 8).then(|| own.clone()))
+    };
+    toy.assert_verdict("stopped");
 }

@@ -7,9 +7,9 @@ use itertools::{Itertools, iproduct};
 
 use super::conditions::history::{check_effect, effects_commute};
 use super::conditions::properties::check_properties;
-use super::conditions::steps::{RankedStep, begins_in_round_0};
+use super::conditions::steps::{RankedStep, begins_in_round_0, check_step};
 use super::effects::RankedEffect;
-use super::orders::NOW;
+use super::orders::{NOW, ascending};
 use super::ranks::{Ranks, Value};
 use super::reached::{Reached, Version};
 use super::starts::Start;
@@ -112,6 +112,7 @@ impl<'a> Closure<'a> {
                 return Ok(end);
             }
             self.add_results_of_steps();
+            self.add_first_rounds()?;
         }
         self.check_reached_values(results)?;
         self.covers_true_starts(true_numbers)?;
@@ -183,7 +184,8 @@ impl<'a> Closure<'a> {
                 if !self.tested_records.insert((record, history)) {
                     continue;
                 }
-                let changes = check_effect(&mut self.ranks, history, &effect)?;
+                let changes =
+                    check_effect(&mut self.ranks, history, &effect, self.context.monitor)?;
                 if changes && self.ranks.cache().recorded(initial, record) == initial {
                     self.reached.late_records.insert(record);
                 }
@@ -249,8 +251,8 @@ impl<'a> Closure<'a> {
                 results.count(&visit);
                 let depth = self.entries[job.entry].depth + 1;
                 // Each round may need a whole period to get its residue.
-                let last = depth * self.ranks.settings().period + 1;
-                let limit = true_numbers.confirm(results, visit.suspected & results.open, last)?;
+                let count = (depth * self.ranks.settings().period + 1) as usize;
+                let limit = true_numbers.confirm(results, visit.suspected & results.open, count)?;
                 if let Some(end) = self.end(results, limit.or(visit.limit)) {
                     return Ok(Some(end));
                 }
@@ -281,8 +283,9 @@ impl<'a> Closure<'a> {
                 reached: &self.reached,
                 tested: &self.tested_steps,
                 now: jobs[0].now,
+                monitor,
             };
-            search_round(&mut steps, &jobs[0].tuple, urgent, monitor)
+            search_round(&mut steps, &jobs[0].tuple, urgent)
         });
         self.ranks.cache().update();
         visits
@@ -357,6 +360,34 @@ impl<'a> Closure<'a> {
         }
     }
 
+    /// A step that leaves round 0 has no round to renumber, so no repetition of it shows that it
+    /// stores its new round in a field that the renumbering omits. The numberings therefore include
+    /// such rounds, which exposes whatever compares that field with a round.
+    fn add_first_rounds(&mut self) -> Result<(), Declined> {
+        let tested = lock(&self.tested_steps);
+        let mut rounds = Vec::new();
+        for step in tested.iter().filter(|step| step.count == 0) {
+            if let Some(outcome) = self.ranks.cache().step(step.from, step.input) {
+                rounds.push(self.ranks.worker.round(outcome.local));
+            }
+        }
+        let rounds = ascending(rounds);
+        if rounds == *self.ranks.first_rounds() {
+            return Ok(());
+        }
+        self.ranks.set_first_rounds(&rounds);
+        for tables in &mut self.threads {
+            tables.ranks.set_first_rounds(&rounds);
+        }
+        self.tested_records.clear();
+        for &step in tested.iter() {
+            if self.context.monitor.limit(0, 0).is_none() {
+                check_step(&mut self.ranks, step)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Checks the conditions that need all reached values.
     fn check_reached_values(&mut self, results: &Results) -> Result<(), Declined> {
         let monitor = self.context.monitor;
@@ -379,7 +410,7 @@ impl<'a> Closure<'a> {
     fn check_effects_of_several_records(&mut self) -> Result<(), Declined> {
         for (effect, &history) in iproduct!(&self.reached.effects, &self.reached.histories) {
             if effect.records.len() > 1 && self.context.monitor.limit(0, 0).is_none() {
-                check_effect(&mut self.ranks, history, effect)?;
+                check_effect(&mut self.ranks, history, effect, self.context.monitor)?;
             }
         }
         Ok(())

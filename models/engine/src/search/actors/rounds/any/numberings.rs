@@ -1,7 +1,7 @@
 //! Chooses the other numbers with which the search repeats a step, a record or a property.
 
 use fastrand::Rng;
-use itertools::Itertools;
+use itertools::{Itertools, iproduct};
 
 use super::orders::{GAP, NOW, Rounds};
 use crate::search::actors::model::scopes::Round;
@@ -22,15 +22,27 @@ pub struct Numbering {
     pub low_rounds: Rounds,
 }
 
-/// The numberings of `count` rounds. They are the same in every run.
-pub fn numberings(count: usize, period: u64) -> Vec<Numbering> {
+/// The numberings of `count` rounds. They are the same in every run. Each round takes each of the
+/// numbers `special` that leaves room for the rounds below it.
+pub fn numberings(count: usize, period: u64, special: &[Round]) -> Vec<Numbering> {
     if count == 0 {
         return Vec::new();
     }
     let high = with_edge(count as Round, period, HIGH_EDGE);
     let low = with_edge(count as Round, period, LOW_EDGE);
-    let pairs = high.into_iter().zip(low).unique();
+    let mut pairs = high.into_iter().zip(low).collect_vec();
+    for (&number, index) in iproduct!(special, 0..count) {
+        let is_covered = pairs
+            .iter()
+            .any(|(high, low)| high[index] == number && low[index] == number);
+        if number > index as Round && !is_covered {
+            let rounds = even_gaps(count as Round, number - index as Round, 1);
+            pairs.push((rounds.clone(), rounds));
+        }
+    }
     pairs
+        .into_iter()
+        .unique()
         .map(|(rounds, low_rounds)| Numbering { rounds, low_rounds })
         .collect()
 }
@@ -99,14 +111,12 @@ fn random_consecutive_shifts(count: Round, random: &mut Rng) -> Vec<Rounds> {
 
 #[cfg(test)]
 mod tests {
-    use itertools::iproduct;
-
     use super::*;
 
     #[test]
     fn every_numbering_keeps_the_order_and_avoids_round_0() {
         for (count, period) in iproduct!(1..=16, [1, 3, 64]) {
-            for Numbering { rounds, low_rounds } in numberings(count, period) {
+            for Numbering { rounds, low_rounds } in numberings(count, period, &[1, 19]) {
                 assert!(low_rounds[count - 1] <= 1 << 24);
                 for rounds in [rounds, low_rounds] {
                     assert_eq!(rounds.len(), count);
@@ -122,7 +132,7 @@ mod tests {
     #[test]
     fn each_round_takes_each_small_residue_and_each_gap_each_small_width() {
         for count in 1..=6 {
-            let all = numberings(count, 1);
+            let all = numberings(count, 1, &[]);
             for (index, small) in iproduct!(0..count, 1..=12) {
                 let residues = all.iter().map(|it| it.rounds[index] % small).unique();
                 assert_eq!(residues.count() as Round, small);

@@ -3,6 +3,7 @@
 use smallvec::SmallVec;
 
 use crate::search::actors::model::scopes::Round;
+use crate::search::monitor::Monitor;
 
 /// Ascending rounds, without round 0.
 pub type Rounds = SmallVec<[Round; 8]>;
@@ -95,6 +96,21 @@ pub fn every_order(one: usize, other: usize) -> Vec<Order> {
         }
     }
     all
+}
+
+/// Yields the orders until the search reaches a limit, because two values can have 265,729 orders.
+/// A limit stays exceeded, so the search then claims nothing.
+pub fn until_limit<'a>(
+    orders: &'a [Order],
+    monitor: &'a Monitor<'a>,
+) -> impl Iterator<Item = &'a Order> {
+    const POLL_EVERY: usize = 16;
+    let may_go_on =
+        |index: usize| !(index + 1).is_multiple_of(POLL_EVERY) || monitor.limit(0, 0).is_none();
+    orders
+        .iter()
+        .enumerate()
+        .map_while(move |(index, order)| may_go_on(index).then_some(order))
 }
 
 #[cfg(test)]

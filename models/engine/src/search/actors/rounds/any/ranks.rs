@@ -53,6 +53,8 @@ pub struct Ranks {
     without_facts: HashMap<Id, Id>,
     orders: HashMap<(usize, usize), Arc<[Order]>>,
     numberings: HashMap<usize, Arc<[Numbering]>>,
+    /// The rounds that steps create when they leave round 0.
+    first_rounds: Rounds,
     /// The first condition that failed where no error can be returned.
     failure: Option<String>,
 }
@@ -67,6 +69,7 @@ impl Ranks {
             without_facts: HashMap::default(),
             orders: HashMap::default(),
             numberings: HashMap::default(),
+            first_rounds: Rounds::new(),
             failure: None,
         }
     }
@@ -258,6 +261,15 @@ impl Ranks {
     pub fn numberings(&mut self, count: usize) -> Arc<[Numbering]> {
         let period = self.hint.settings.period;
         let known = self.numberings.entry(count);
-        Arc::clone(known.or_insert_with(|| numberings(count, period).into()))
+        Arc::clone(known.or_insert_with(|| numberings(count, period, &self.first_rounds).into()))
+    }
+
+    pub fn first_rounds(&self) -> &Rounds {
+        &self.first_rounds
+    }
+
+    pub fn set_first_rounds(&mut self, rounds: &Rounds) {
+        self.first_rounds.clone_from(rounds);
+        self.numberings.clear();
     }
 }

@@ -8,7 +8,7 @@ use smallvec::{SmallVec, smallvec};
 
 use super::conditions::history::check_result;
 use super::conditions::steps::{RankedStep, check_step, step_keeps_only_pinned_rounds};
-use super::orders::{Move, NOW, grid, highest};
+use super::orders::{Move, NOW, grid, highest, until_limit};
 use super::pins::{Pins, ending_now, joined, pinned};
 use super::ranks::{Ranks, Value};
 use super::reached::{Reached, Version};
@@ -21,6 +21,7 @@ use crate::search::actors::model::Mark;
 use crate::search::actors::model::scopes::Round;
 use crate::search::actors::rounds::recording::{Effect, Recording, history_after};
 use crate::search::distinct::lock;
+use crate::search::monitor::Monitor;
 
 /// The round under search.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
@@ -122,6 +123,7 @@ pub struct RankedSteps<'a> {
     /// The steps that some thread has passed to `check_step`.
     pub tested: &'a Mutex<HashSet<RankedStep>>,
     pub now: Now,
+    pub monitor: &'a Monitor<'a>,
 }
 
 impl RankedSteps<'_> {
@@ -174,12 +176,8 @@ impl RankedSteps<'_> {
             None => self.now.round == 0,
         };
         let mut candidates = Vec::new();
-        for order in self
-            .tables
-            .ranks
-            .orders(pins.len(), of_message.len())
-            .iter()
-        {
+        let orders = self.tables.ranks.orders(pins.len(), of_message.len());
+        for order in until_limit(&orders, self.monitor) {
             let Some(joint) = joined(order, pins, of_message) else {
                 continue;
             };

@@ -52,21 +52,24 @@ impl TrueNumbers<'_> {
         Pass::new(context, own, bounded, false).up_to(horizon, threads)
     }
 
-    /// A suspect counts only once a real run shows it, by the round `last`. Otherwise its property
+    /// A suspect counts only once a real run shows it, within `count` rounds. Otherwise its property
     /// is undecided. Returns the limit that stopped the search for that run, if any.
     pub fn confirm(
         &mut self,
         results: &mut Results,
         suspected: Mask,
-        last: Round,
+        count: usize,
     ) -> Result<Option<End>, Declined> {
         if suspected == 0 {
             return Ok(None);
         }
-        let limit = self.find_runs(results, suspected, Horizon::Round(last))?;
-        let outcome = match limit {
-            Some(_) => "the search for a run was stopped".to_owned(),
-            None => format!("a search of at most {last} rounds found no run"),
+        let limit = self.find_runs(results, suspected, Horizon::Count(count))?;
+        let outcome = if limit.is_some() || self.context.is_ended_by(results.witnessed) {
+            "the search for a run was stopped".to_owned()
+        } else {
+            format!(
+                "a search of the first {count} rounds found no run. To search further, replace `any_rounds` with a `bound` on the rounds"
+            )
         };
         let why = format!("Some round may decide it, but {outcome}.");
         results.decide(suspected & results.open, &Finding::Open(why, None));

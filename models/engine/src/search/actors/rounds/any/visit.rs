@@ -9,7 +9,6 @@ use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::rounds::keys::map_tuple;
 use crate::search::actors::rounds::round_search::{RoundSearch, Visit};
-use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
 /// Stops early if it suspects a property in `urgent`.
@@ -17,9 +16,9 @@ pub fn search_round(
     steps: &mut RankedSteps<'_>,
     start: &[Id],
     urgent: Mask,
-    monitor: &Monitor<'_>,
 ) -> Result<Visit, Declined> {
     steps.tables.ranks.cache().update();
+    let monitor = steps.monitor;
     let mut search = |merges: bool| {
         let mut round = RoundSearch::new(steps, start, merges)?;
         let limit = round.run(steps, &[], urgent, monitor, &|| true)?;

@@ -12,7 +12,7 @@ use crate::search::actors::ids::{Part, Record};
 use crate::search::actors::model::per_round::observed;
 use crate::search::actors::model::scopes::Round;
 use crate::search::actors::rounds::any::effects::RankedEffect;
-use crate::search::actors::rounds::any::orders::{Move, Order, grid, highest};
+use crate::search::actors::rounds::any::orders::{Move, Order, grid, highest, until_limit};
 use crate::search::actors::rounds::any::ranks::{Ranks, Value};
 use crate::search::actors::rounds::recording::{actor_of, history_after};
 use crate::search::monitor::Monitor;
@@ -57,24 +57,25 @@ fn history_mentions_no_future_round(
 }
 
 /// Checks an effect on a history, in every order of their rounds. Returns whether it changes the
-/// history in any of them.
+/// history in any of them. Returns early at a limit.
 pub fn check_effect(
     ranks: &mut Ranks,
     history: Id,
     effect: &RankedEffect,
+    monitor: &Monitor<'_>,
 ) -> Result<bool, Declined> {
     let count = ranks.rounds(Value::history(history)).len();
     let has_facts = ranks.without_facts(history) != history;
     let mut changes = false;
-    for order in ranks.orders(count, effect.count).iter() {
+    for order in until_limit(&ranks.orders(count, effect.count), monitor) {
         let before = ranks.placed(Value::history(history), &order.one);
         let records = effect.placed(ranks, &order.other);
         let result = after(ranks, before, &records);
         changes |= result != before;
         if has_facts {
             // The caller also passes the same history without its facts.
-            records_inspect_no_facts(ranks, before, &records)?;
             records_only_add_facts(ranks, before, &records)?;
+            records_inspect_no_facts(ranks, before, &records)?;
         } else {
             records_create_no_round(ranks, result, order.count)?;
             records_only_compare_rounds(ranks, before, &records, order.count)?;
@@ -84,17 +85,27 @@ pub fn check_effect(
 }
 
 /// The search reaches the facts of only one round at a time, so comparing results would not expose
-/// a record that counts those of many. `==` is allowed, because it tells a record whether it has
-/// changed anything.
+/// a record that counts those of many. A record may use `==` to learn whether it has changed
+/// anything. The two sides then differ only in the round to which it adds facts.
 fn records_inspect_no_facts(
     ranks: &mut Ranks,
-    before: Id,
+    mut history: Id,
     records: &[Record],
 ) -> Result<(), Declined> {
-    let reads = observed(|| after(ranks, before, records));
-    if reads.has_inspected {
-        let what = "has facts about a round that a record prints or maps";
-        return Err(ranks.blame(Value::history(before), what));
+    let forgotten = ranks.without_facts(history);
+    let added = after(ranks, forgotten, records);
+    let own_rounds = ranks.rounds_of_facts(added);
+    for &record in records {
+        let reads = observed(|| ranks.cache().model.changes_history(history, record));
+        let compares_others = reads
+            .differing_rounds
+            .iter()
+            .any(|round| !own_rounds.contains(round));
+        if reads.has_inspected || compares_others {
+            let what = "has facts about a round that a record compares, hashes, prints or maps";
+            return Err(ranks.blame(Value::history(history), what));
+        }
+        history = after(ranks, history, &[record]);
     }
     Ok(())
 }
@@ -172,13 +183,14 @@ pub fn effects_commute(
         ranks,
         reached: histories.iter().copied().collect(),
         effects,
+        monitor,
     };
     for (history, late) in iproduct!(histories, effects) {
         if monitor.limit(0, 0).is_some() {
             break;
         }
         let count = swaps.ranks.rounds(Value::history(history)).len();
-        for order in swaps.ranks.orders(count, late.count).iter() {
+        for order in until_limit(&swaps.ranks.orders(count, late.count), monitor) {
             swaps.with_each_earlier_step(history, late, order)?;
         }
     }
@@ -190,6 +202,7 @@ struct Swaps<'a> {
     /// The ranked histories, without their facts.
     reached: HashSet<Id>,
     effects: &'a [RankedEffect],
+    monitor: &'a Monitor<'a>,
 }
 
 impl Swaps<'_> {
@@ -227,7 +240,7 @@ impl Swaps<'_> {
             if actor_of(model, &early.records) == actor_of(model, &late.records) {
                 continue;
             }
-            for joint in self.ranks.orders(order.count, early.count).iter() {
+            for joint in until_limit(&self.ranks.orders(order.count, early.count), self.monitor) {
                 let by = Move::new(&ranked, &joint.one);
                 if early.round(&joint.other) < by.of(late.round(&order.other)) {
                     let history = self.ranks.moved(Value::history(history), by);

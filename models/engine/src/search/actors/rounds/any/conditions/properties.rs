@@ -10,7 +10,7 @@ use crate::search::actors::ids::Part;
 use crate::search::actors::ids::table::{Id, Mirror};
 use crate::search::actors::model::per_round::observed;
 use crate::search::actors::model::scopes::Clause;
-use crate::search::actors::rounds::any::orders::{Move, grid};
+use crate::search::actors::rounds::any::orders::{Move, grid, until_limit};
 use crate::search::actors::rounds::any::ranks::{Ranks, Value};
 use crate::search::actors::rounds::any::reached::Reached;
 use crate::search::erased::ErasedState;
@@ -61,7 +61,12 @@ pub fn check_properties(
             if monitor.limit(0, 0).is_some() {
                 return Ok(());
             }
-            in_every_order(ranks, Named { name, clause }, Arguments { actor, other })?;
+            in_every_order(
+                ranks,
+                Named { name, clause },
+                Arguments { actor, other },
+                monitor,
+            )?;
         }
     }
     Ok(())
@@ -93,10 +98,11 @@ fn in_every_order(
     ranks: &mut Ranks,
     named: Named<'_>,
     arguments: Arguments,
+    monitor: &Monitor<'_>,
 ) -> Result<(), Declined> {
     let one = ranks.rounds(arguments.actor).len();
     let other = ranks.rounds(arguments.other).len();
-    for order in ranks.orders(one, other).iter() {
+    for order in until_limit(&ranks.orders(one, other), monitor) {
         let mut ranked = arguments;
         ranked.actor.id = ranks.placed(arguments.actor, &order.one);
         ranked.other.id = ranks.placed(arguments.other, &order.other);

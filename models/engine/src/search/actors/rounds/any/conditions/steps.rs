@@ -108,7 +108,10 @@ pub fn step_keeps_only_pinned_rounds(
             .iter()
             .any(|round| !pinned.contains(round))
         {
-            return Err(ranks.blame(value, "keeps an earlier round that no key has"));
+            return Err(ranks.blame(
+                value,
+                "keeps an earlier round that no key has, such as that of a stale message",
+            ));
         }
     }
     Ok(())
@@ -132,6 +135,9 @@ fn step_only_compares_rounds(
         let repeated = cache.model.step(from, input);
         let repeated = repeated.map(|outcome| cache.evaluate_step(from, outcome));
         let is_postponed_alike = cache.is_postponed(step.input) == cache.is_postponed(input);
+        if let (Some(own), Some(theirs)) = (outcome, &repeated) {
+            created_round_keeps_its_residue(ranks, own, theirs, numbers)?;
+        }
         let what = match (outcome, &repeated) {
             _ if !is_postponed_alike => "reacts",
             (None, None) => continue,
@@ -146,6 +152,26 @@ fn step_only_compares_rounds(
         let what =
             format!("{what} differently to {event} if its rounds {numbers:?} become {ranked:?}");
         return Err(ranks.blame(Value::local(from), &what));
+    }
+    Ok(())
+}
+
+/// A rank has no residue, so that of a created round must not depend on the numbers before it.
+fn created_round_keeps_its_residue(
+    ranks: &mut Ranks,
+    ranked: &Outcome,
+    repeated: &Outcome,
+    numbers: &[Round],
+) -> Result<(), Declined> {
+    let period = ranks.settings().period;
+    let own = highest_round(ranks, ranked.local);
+    let theirs = highest_round(ranks, repeated.local);
+    let are_created = own > highest(&grid(numbers.len())) && theirs > highest(numbers);
+    if are_created && own % period != theirs % period {
+        let what = format!(
+            "enters a round whose residue modulo the period {period} depends on the round before"
+        );
+        return Err(ranks.blame(Value::local(repeated.local), &what));
     }
     Ok(())
 }
@@ -166,7 +192,7 @@ fn within_jump_limit<'a>(
 }
 
 /// Whether `repeated` is the outcome `ranked` with the step's rounds at `numbers`. If the step
-/// creates a round, both must create one with the same residue.
+/// creates a round, both must create one.
 fn is_renumbered(
     ranks: &mut Ranks,
     ranked: &Outcome,
@@ -178,8 +204,7 @@ fn is_renumbered(
     let entered = highest_round(ranks, ranked.local);
     if entered > highest(&old) {
         let theirs = highest_round(ranks, repeated.local);
-        let period = ranks.settings().period;
-        if theirs <= highest(&new) || theirs % period != entered % period {
+        if theirs <= highest(&new) {
             return false;
         }
         old.push(entered);
