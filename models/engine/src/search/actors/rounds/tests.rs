@@ -509,7 +509,7 @@ fn a_record_must_not_read_move_or_remove_facts() {
         },
     ];
     for record in records {
-        Toy { record, ..ANY }.assert_verdict("reads, moves or removes");
+        Toy { record, ..ANY }.assert_verdict("has facts about a round that a record");
     }
 }
 
