@@ -87,6 +87,7 @@ extern crate self as quorate;
 
 pub mod atomic_commit;
 pub mod cluster;
+pub mod codec;
 pub mod consistency;
 mod deployed;
 pub mod ledger;

@@ -9,10 +9,14 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt::{self, Debug};
 use core::hash::Hash;
+use core::ops::RangeInclusive;
+use core::time::Duration;
 
 use derive_where::derive_where;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+
+use crate::codec;
 
 mod driver;
 mod hold_back;
@@ -76,7 +80,7 @@ impl<T> Data for T where
 ///
 /// `step` must be deterministic: its result depends only on its arguments.
 ///
-/// No method has a default, so a protocol that wraps another cannot forget to forward one.
+/// A protocol that wraps another should also forward the two methods that have defaults.
 ///
 /// In this example, one process sends a number and the other doubles it. Neither uses a disk or a
 /// timer:
@@ -173,6 +177,32 @@ pub trait Protocol {
     /// The durable part of `state`. The disk has these contents once all pending records are
     /// durable. The model checker verifies this by applying the pending records to the disk.
     fn durable(&self, state: &Self::State) -> Self::Durable;
+
+    /// Checks that all values which `request` would store or replicate survive the [`codec`]. A
+    /// driver that encodes should refuse the request otherwise. By default, every request passes.
+    ///
+    /// # Errors
+    ///
+    /// If such a value is too long, or does not read back.
+    fn check_request(
+        &self,
+        state: &Self::State,
+        request: &Self::Request,
+    ) -> Result<(), codec::Error> {
+        let _ = (state, request);
+        Ok(())
+    }
+
+    /// The durations of `timer` that suit a local network, for a driver whose user has chosen none.
+    /// `state` is the state after the step that set the timer.
+    fn default_timeout(
+        &self,
+        state: &Self::State,
+        timer: &Self::Timer,
+    ) -> Option<RangeInclusive<Duration>> {
+        let _ = (state, timer);
+        None
+    }
 }
 
 /// The contents of a disk, obtained by applying its records in order. The default is an empty disk.

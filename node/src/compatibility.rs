@@ -57,3 +57,10 @@ pub(crate) const WRONG_STORE: &str = "wrong store: ";
 /// A reserved frame length that announces a control frame between nodes. An older peer sees an
 /// oversized frame, and closes the connection. The sender then reconnects without control frames.
 pub(crate) const CONTROL: u32 = u32::MAX;
+
+/// A reserved frame length that announces the version of the sender's application.
+pub(crate) const APPLICATION: u32 = u32::MAX - 1;
+
+/// The prefix of a [`DENIAL`]'s reason if the node refuses the request itself, and not its sender.
+/// An older client reports it as denied access, which also means that the request has no effect.
+pub(crate) const REJECTED: &str = "rejected: ";

@@ -53,6 +53,7 @@
 //! A node runs the same protocol code that `quorate-models` checks, with the same
 //! [`Driver`](quorate::protocol::Driver).
 
+mod alert;
 mod backoff;
 mod compatibility;
 mod compiled;
@@ -75,4 +76,5 @@ pub mod storage;
 #[expect(clippy::disallowed_methods, reason = "TLS is not simulated")]
 pub mod tls;
 pub mod transport;
+mod version;
 mod window;

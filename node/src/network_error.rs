@@ -231,6 +231,23 @@ pub enum Error {
         /// The reason that the other side gives.
         why: String,
     },
+    /// The two sides run incompatible versions of their application.
+    #[error(
+        "versions {one} and {other} of the application are not compatible: run the same version, \
+         or list the older as compatible if both encode and apply commands alike"
+    )]
+    OtherApplication {
+        /// The lower version.
+        one: u32,
+        /// The higher version.
+        other: u32,
+    },
+    /// The node refuses a request because of its contents. A retry would be refused too.
+    #[error("{}", .why.replace(char::is_control, " "))]
+    Rejected {
+        /// The cause.
+        why: String,
+    },
 }
 
 impl Error {

@@ -58,13 +58,13 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             self.state.commit,
             self.state.log.last(),
         );
-        let bytes = || self.state.log.bytes(commit, last, size::<M>);
+        let bytes = || self.state.log.runs().bytes_after(commit, size::<M>);
         if let Err(why) = limits.admit_proposals(last - commit, bytes, proposals.len()) {
             return self.refuse(Request::Propose(proposals), why);
         }
         if !proposals.is_empty() {
             let entries = (proposals.into_iter()).map(|it| it.into_entry(limits.sessions_max));
-            let batch = Batch::new(self.state.promised, entries.collect());
+            let batch = Batch::measured(self.state.promised, entries.collect(), size::<M>);
             self.propose(last, batch.into());
         }
     }

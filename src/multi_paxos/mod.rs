@@ -53,12 +53,14 @@ use core::num::NonZeroU16;
 
 use derive_where::derive_where;
 
+use crate::codec;
 use crate::protocol::{
     Effects, Input, ProcessId, ProcessSet, Protocol, Step, TimerKind, with_timers,
 };
 use crate::replicated_log::{
     self, ConfigurationError, Limits, Refusal, Request, StateMachine, Timer, number, server_ids,
 };
+use crate::timing::{Durations, LogTimeouts, Timeouts};
 
 pub mod acceptor;
 pub mod candidate;
@@ -330,6 +332,14 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
             (Timer::Heartbeat, Role::Voter) => TimerKind::Plain,
             (Timer::Heartbeat, _) => TimerKind::Heartbeat { epoch },
         }
+    }
+
+    fn check_request(&self, state: &State<M>, request: &Request<M>) -> Result<(), codec::Error> {
+        request.check(&state.applied, state.taken.as_deref())
+    }
+
+    fn default_timeout(&self, state: &State<M>, timer: &Timer) -> Option<Durations> {
+        Some(LogTimeouts::default().deployed().range(state, timer))
     }
 
     fn durable(&self, state: &State<M>) -> Durable<M> {

@@ -28,7 +28,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         let state = &mut *self.state;
         if let Some(snapshot) = &snapshot {
             let applied = Applied::restore(&snapshot.chunks);
-            state.applied = applied.expect("a snapshot is restored before it is written");
+            state.applied =
+                applied.expect("`StateMachine::restore` must accept the stored snapshot");
             state.commit = snapshot.last.index;
         }
         state.term = term;

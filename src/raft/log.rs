@@ -209,6 +209,10 @@ impl<C> Log<C> {
         self.runs.bytes(after, through, size)
     }
 
+    pub(super) fn runs(&self) -> &Runs<C> {
+        &self.runs
+    }
+
     /// All entries after the snapshot, each with its term.
     pub fn entries(&self) -> impl Iterator<Item = (Term, &Entry<C>)> {
         let runs = self.range(self.before.index + 1, self.last.index);

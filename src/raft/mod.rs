@@ -58,10 +58,12 @@ use core::marker::PhantomData;
 
 use derive_where::derive_where;
 
+use crate::codec;
 use crate::protocol::{
     Effects, Input, ProcessId, ProcessSet, Protocol, Step, TimerKind, with_timers,
 };
 use crate::replicated_log::server_ids;
+use crate::timing::{Durations, LogTimeouts, Timeouts};
 use roles::{LeaderStep, ServerStep};
 
 pub mod commitment;
@@ -433,6 +435,14 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
             }
             (Timer::Heartbeat, _) => TimerKind::Heartbeat { epoch },
         }
+    }
+
+    fn check_request(&self, state: &State<M>, request: &Request<M>) -> Result<(), codec::Error> {
+        request.check(&state.applied, state.taken.as_deref())
+    }
+
+    fn default_timeout(&self, state: &State<M>, timer: &Timer) -> Option<Durations> {
+        Some(LogTimeouts::default().deployed().range(state, timer))
     }
 
     fn durable(&self, state: &State<M>) -> Durable<M> {

@@ -46,7 +46,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
             return self.on_change(proposed, proposals);
         }
         let (commit, last) = (*self.state.commit, self.state.log.last().index);
-        let bytes = || self.state.log.bytes(commit, last, size::<M>);
+        let bytes = || self.state.log.runs().bytes_after(commit, size::<M>);
         let (limits, uncommitted) = (&self.protocol.limits, last.saturating_sub(commit));
         if let Err(why) = limits.admit_proposals(uncommitted, bytes, proposals.len()) {
             return self.reject(Request::Propose(proposals), why);
@@ -67,7 +67,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// the entries while it writes them to its own disk (thesis §10.2.1).
     pub(super) fn append_to_own_log(&mut self, entries: Vec<Entry<M::Command>>) {
         let after = self.state.log.last().index;
-        let batch = Batch::new(self.state.term, entries);
+        let batch = Batch::measured(self.state.term, entries, size::<M>);
         self.state.log.append(batch.clone());
         let entries = Entries::from(batch);
         self.append(Record::Append { after, entries });

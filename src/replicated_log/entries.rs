@@ -80,6 +80,8 @@ pub struct Batch<C> {
 struct Taken<C> {
     term: Term,
     entries: Vec<Entry<C>>,
+    /// The size of all entries, if [`Batch::measured`] has created them.
+    bytes: Option<usize>,
 }
 
 /// Consecutive entries, possibly of several terms, as carried by a message or a record.
@@ -92,10 +94,38 @@ pub struct Entries<C>(pub(super) SmallVec<[Batch<C>; 1]>);
 impl<C> Batch<C> {
     /// Creates a batch without copying the entries.
     pub fn new(term: Term, entries: Vec<Entry<C>>) -> Self {
+        Self::with_bytes(term, entries, None)
+    }
+
+    /// Creates a batch that remembers its size. Each proposal needs the size of all uncommitted
+    /// entries, and measuring a command can take as long as encoding it.
+    #[inline]
+    pub(crate) fn measured(
+        term: Term,
+        entries: Vec<Entry<C>>,
+        size: impl Fn(&Entry<C>) -> usize,
+    ) -> Self {
+        let bytes = entries.iter().map(size).sum();
+        Self::with_bytes(term, entries, Some(bytes))
+    }
+
+    /// The size that [`Self::measured`] has found, unless this is only a part of that batch.
+    pub(super) fn known_bytes(&self) -> Option<usize> {
+        self.taken
+            .bytes
+            .filter(|_| self.len() == self.taken.entries.len())
+    }
+
+    #[inline]
+    fn with_bytes(term: Term, entries: Vec<Entry<C>>, bytes: Option<usize>) -> Self {
         Self {
             begin: 0,
             end: entries.len(),
-            taken: Arc::new(Taken { term, entries }),
+            taken: Arc::new(Taken {
+                term,
+                entries,
+                bytes,
+            }),
         }
     }
 

@@ -5,6 +5,7 @@ use core::fmt::Debug;
 use core::hash::Hash;
 
 use super::{Entry, Membership};
+use crate::codec;
 use crate::protocol::Data;
 
 /// A deterministic state machine. The same sequence of commands must produce the same state and
@@ -74,16 +75,16 @@ pub trait StateMachine: Clone + Debug + Default + Eq + Hash + 'static {
     /// malformed.
     fn restore(chunks: &[Self::Chunk]) -> Option<Self>;
 
-    /// The approximate encoded size of a command, in bytes, for flow control.
+    /// The approximate encoded size of a command, in bytes, for flow control. The default measures
+    /// the encoding.
     fn size(command: &Self::Command) -> usize {
-        let _ = command;
-        size_of::<Self::Command>()
+        codec::size(command).max(size_of::<Self::Command>())
     }
 
-    /// The approximate encoded size of a chunk, in bytes, for flow control.
+    /// The approximate encoded size of a chunk, in bytes, for flow control. The default measures
+    /// the encoding.
     fn chunk_size(chunk: &Self::Chunk) -> usize {
-        let _ = chunk;
-        size_of::<Self::Chunk>()
+        codec::size(chunk).max(size_of::<Self::Chunk>())
     }
 
     /// The most recently applied membership. Snapshots must preserve it.

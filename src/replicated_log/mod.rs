@@ -20,6 +20,7 @@ mod machine;
 mod membership;
 pub(crate) mod probe;
 mod progress;
+mod read_back;
 mod reads;
 mod register;
 mod requests;

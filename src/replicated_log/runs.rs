@@ -8,6 +8,10 @@ use derive_where::derive_where;
 
 use super::{Batch, Entries, Entry, Index, Position, Term};
 
+/// The maximum number of entries in a message. An entry's size omits up to 38 bytes for its origin,
+/// which would dominate a message of tiny commands.
+const MESSAGE_ENTRIES_MAX: usize = 1 << 16;
+
 /// A contiguous sequence of non-empty batches, each paired with the index of its first entry.
 #[derive_where(Clone, Default)]
 pub(crate) struct Runs<C> {
@@ -146,6 +150,7 @@ impl<C> Runs<C> {
     ) -> (Entries<C>, usize) {
         let mut entries = Entries::default();
         let mut bytes = 0;
+        let mut count = 0;
         let Some(place) = self.place(from) else {
             return (entries, bytes);
         };
@@ -154,10 +159,11 @@ impl<C> Runs<C> {
             let mut end = begin;
             for entry in &batch[begin..] {
                 let more = bytes + size(entry);
-                if more > bytes_max && bytes > 0 {
+                if more > bytes_max && bytes > 0 || count == MESSAGE_ENTRIES_MAX {
                     break;
                 }
                 bytes = more;
+                count += 1;
                 end += 1;
             }
             if end > begin {
@@ -174,6 +180,24 @@ impl<C> Runs<C> {
     pub fn bytes(&self, after: Index, through: Index, size: impl Fn(&Entry<C>) -> usize) -> usize {
         let batches = self.range(after + 1, through);
         batches.flat_map(|(_, _, entries)| entries).map(size).sum()
+    }
+
+    /// The size of all entries after an index, in bytes. `size` must be the function with which the
+    /// leader has [measured](Batch::measured) its batches.
+    #[inline]
+    pub fn bytes_after(&self, after: Index, size: impl Fn(&Entry<C>) -> usize) -> usize {
+        let Some(place) = self.place(after + 1) else {
+            return 0;
+        };
+        let mut bytes = 0;
+        for (first, batch) in self.batches_from(place) {
+            let begin = (after + 1).saturating_sub(*first) as usize;
+            bytes += match batch.known_bytes() {
+                Some(known) if begin == 0 => known,
+                _ => batch[begin..].iter().map(&size).sum(),
+            };
+        }
+        bytes
     }
 
     /// All entries, each with its term.

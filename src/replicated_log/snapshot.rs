@@ -8,6 +8,7 @@ use derive_where::derive_where;
 use serde::{Deserialize, Serialize};
 
 use super::{Index, Limits, Position, Session, Sessions, StateMachine, Term, probe};
+use crate::codec;
 use crate::protocol::{MISSED_MAX, Permute};
 
 /// A snapshot of the [`Applied`](super::Applied) state. It replaces the log entries up to `last`.
@@ -203,7 +204,10 @@ impl<M: StateMachine> Chunk<M> {
     /// The approximate encoded size, in bytes.
     pub(super) fn size(&self) -> usize {
         match self {
-            Chunk::Sessions(sessions) => sessions.iter().count() * size_of::<Session<M::Reply>>(),
+            Chunk::Sessions(sessions) => {
+                let inline = sessions.iter().count() * size_of::<Session<M::Reply>>();
+                codec::size(sessions).max(inline)
+            }
             Chunk::Machine(chunk) => M::chunk_size(chunk),
         }
     }

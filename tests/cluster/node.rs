@@ -180,6 +180,10 @@ impl Service<Mutated<Server>> for MutatedService {
         self.service.tell(output);
     }
 
+    fn was_busy(&mut self, time: Duration) {
+        self.service.was_busy(time);
+    }
+
     fn turned(&mut self, state: &State<Map>) {
         self.service.turned(state);
     }

@@ -28,6 +28,10 @@ pub(crate) struct Observed<S, O, D: DiskState>(pub(crate) S, pub(crate) O, pub(c
 impl<P: Protocol, S: Service<P>, O: Observer<P>> Service<P> for Observed<S, O, P::Durable> {
     type Request = S::Request;
 
+    fn was_busy(&mut self, time: Duration) {
+        self.0.was_busy(time);
+    }
+
     fn turned(&mut self, state: &P::State) {
         self.1.on_state(state);
         self.0.turned(state);

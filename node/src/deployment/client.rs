@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use derive_where::derive_where;
 use futures_util::future::try_join_all;
+use quorate::codec;
 use quorate::protocol::{ProcessId, Protocol};
 use tokio::runtime::Runtime;
 use tokio::task::yield_now;
@@ -17,7 +18,7 @@ use crate::backoff::{Backoff, Clue, has_time};
 use crate::environment::{deadline_in, elapsed, now};
 use crate::pending::FULL;
 use crate::tls::{Files, Tls};
-use crate::transport::{Address, CallError, Calls};
+use crate::transport::{Address, CallError, Calls, TransportSettings};
 
 /// A client of a [`Deployment`]. Threads may share it.
 #[derive_where(Debug)]
@@ -36,7 +37,9 @@ impl<P: Protocol> Client<P> {
         });
         let tls = tls.transpose()?;
         Ok(Self {
-            calls: Calls::new(&deployment.name, PROTOCOL, addresses.clone()).with_tls(tls),
+            calls: Calls::new(&deployment.name, PROTOCOL, addresses.clone())
+                .with_tls(tls)
+                .with_version(deployment.version.clone()),
             addresses,
             timeout: deployment.timeout,
             event_loop: event_loop()?,
@@ -113,6 +116,16 @@ impl<P: Protocol> Client<P> {
         let address = address_of(&self.addresses, node)?;
         let deadline = deadline_in(self.timeout);
         let mut backoff = Backoff::until(deadline);
+        let failure = |error| Error::Request {
+            node,
+            address: address.clone(),
+            error,
+        };
+        // A node closes the whole connection if it cannot decode a request, and names no cause.
+        let frame_max = TransportSettings::default().frame_max;
+        let decoded =
+            codec::encode(request, frame_max).and_then(|it| codec::decode::<P::Request>(&it));
+        decoded.map_err(|error| failure(CallError::not_done(error)))?;
         let error = loop {
             match self.calls.ask(node, request, deadline).await {
                 Ok(Answer::Output(output)) => return Ok(output),
@@ -123,11 +136,7 @@ impl<P: Protocol> Client<P> {
                 Err(why) => break why.into(),
             }
         };
-        Err(Error::Request {
-            node,
-            address: address.clone(),
-            error,
-        })
+        Err(failure(error))
     }
 }
 

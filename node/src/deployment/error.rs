@@ -1,5 +1,6 @@
 //! The errors of a deployment's nodes and clients.
 
+use std::any::Any;
 use std::io;
 use std::path::PathBuf;
 
@@ -87,4 +88,22 @@ pub enum Error {
         /// The cause, and whether the request may take effect.
         error: CallError,
     },
+    /// The protocol or the state machine panicked, for example because it rejects a snapshot.
+    #[error("the node has panicked: {0}")]
+    Panicked(String),
+}
+
+impl Error {
+    pub(crate) fn of_panic(panic: &(dyn Any + Send)) -> Self {
+        let formatted = panic.downcast_ref::<String>().map(String::as_str);
+        let message = formatted.or(panic.downcast_ref::<&str>().copied());
+        Self::Panicked(message.unwrap_or("there is no message").to_owned())
+    }
+
+    pub(crate) fn of_listener(address: Address, error: transport::Error) -> Self {
+        match error {
+            transport::Error::NotLoopback { .. } => Self::Remote(address),
+            error => Self::Listen { address, error },
+        }
+    }
 }

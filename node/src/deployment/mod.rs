@@ -4,9 +4,10 @@
 //! block, so do not call them from async code. `docs/your-own/tutorial.md` has a complete example.
 //!
 //! Each node runs one process of the protocol. When a client sends a [`Protocol::Request`], the
-//! node submits it to that process, and responds with the next output that answers it. For
-//! redirects, sessions or batching, implement [`runtime::Service`](crate::runtime::Service)
-//! instead.
+//! node submits it to that process, and responds with the next output that answers it. To replicate
+//! a state machine, use [`state_machine`](crate::state_machine) instead, which has sessions,
+//! redirects and snapshots. For another service, implement
+//! [`runtime::Service`](crate::runtime::Service).
 //!
 //! # Stores
 //!
@@ -20,8 +21,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use quorate::protocol::{ProcessId, Protocol};
+use quorate::timing::Timeouts;
 
+use crate::runtime::draw;
 use crate::transport::Address;
+use crate::version::Version;
 
 mod client;
 mod error;
@@ -32,13 +36,15 @@ mod stores;
 pub use client::{Client, Throughput};
 pub use error::Error;
 pub use server::Server;
+pub(crate) use stores::Stores;
 
 /// The protocol name that every deployment uses in stores and handshakes. Deployments of different
 /// protocols are distinguished only by their cluster names.
 const PROTOCOL: &str = "custom protocol";
 
 type Answers<P> = fn(&<P as Protocol>::Request, &<P as Protocol>::Output) -> bool;
-type Durations<P> = Arc<dyn Fn(&<P as Protocol>::Timer) -> Duration + Send + Sync>;
+type Durations<P> =
+    Arc<dyn Fn(&<P as Protocol>::State, &<P as Protocol>::Timer) -> Duration + Send + Sync>;
 
 /// A protocol, the addresses of its nodes, and the settings that nodes and clients share.
 #[derive(Clone)]
@@ -47,7 +53,9 @@ pub struct Deployment<P: Protocol> {
     protocol: P,
     addresses: Vec<Address>,
     answers: Answers<P>,
-    durations: Durations<P>,
+    /// `None` leaves the durations to the protocol.
+    durations: Option<Durations<P>>,
+    version: Version,
     timeout: Duration,
     pending_max: usize,
     allows_remote: bool,
@@ -68,14 +76,7 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
         addresses: impl IntoIterator<Item: AsRef<str>>,
         answers: fn(&P::Request, &P::Output) -> bool,
     ) -> Result<Self, Error> {
-        let mut parsed = Vec::new();
-        for address in addresses {
-            let address: Address = address.as_ref().parse()?;
-            if parsed.contains(&address) {
-                return Err(Error::RepeatedAddress(address));
-            }
-            parsed.push(address);
-        }
+        let parsed = parse_addresses(addresses)?;
         let (addresses, processes) = (parsed.len(), protocol.processes());
         if addresses != processes {
             return Err(Error::AddressCount {
@@ -88,7 +89,8 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
             protocol,
             addresses: parsed,
             answers,
-            durations: Arc::new(|_| Duration::from_millis(100)),
+            durations: None,
+            version: Version::default(),
             timeout: Duration::from_secs(5),
             pending_max: 1024,
             allows_remote: false,
@@ -97,13 +99,36 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     }
 
     /// Sets the duration of each timer. The function is called whenever a timer is set, so it may
-    /// randomise the duration. The default is 100 ms.
+    /// randomise the duration. The default is the [protocol's](Protocol::default_timeout), or else
+    /// 100 ms.
     #[must_use]
     pub fn timers(
         mut self,
         duration: impl Fn(&P::Timer) -> Duration + Send + Sync + 'static,
     ) -> Self {
-        self.durations = Arc::new(duration);
+        self.durations = Some(Arc::new(move |_, timer| duration(timer)));
+        self
+    }
+
+    /// Like [`timers`](Self::timers), but draws each duration from the range that the models check,
+    /// such as that of [`LogTimeouts`](quorate::timing::LogTimeouts).
+    #[must_use]
+    pub fn timeouts(
+        mut self,
+        timeouts: impl Timeouts<P::State, P::Timer> + Send + Sync + 'static,
+    ) -> Self {
+        self.durations = Some(Arc::new(move |state, timer| {
+            draw(timeouts.range(state, timer))
+        }));
+        self
+    }
+
+    /// States the version of your application, which is 0 by default. `compatible` lists the other
+    /// versions that encode and apply all values as this one does. A store, a peer or a client of
+    /// any other version is refused, unless it lists this one.
+    #[must_use]
+    pub fn version(mut self, number: u32, compatible: impl IntoIterator<Item = u32>) -> Self {
+        self.version = Version::new(number, compatible);
         self
     }
 
@@ -150,17 +175,18 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     ///
     /// If the directory is not empty, or cannot be written.
     pub fn create(&self, directory: impl AsRef<Path>) -> Result<(), Error> {
-        stores::create(&self.name, self.nodes(), directory.as_ref())
+        self.stores(directory.as_ref()).create()
     }
 
-    /// Starts a node on its own thread. `directory` is the parent directory of the node's store, as
-    /// in [`create`](Self::create).
+    /// Starts a node on its own thread, and waits until it has recovered its state. `directory` is
+    /// the parent directory of the node's store, as in [`create`](Self::create).
     ///
     /// # Errors
     ///
     /// * The node does not exist.
     /// * The node cannot listen on its address, or cannot use its certificate.
     /// * The store is missing, is damaged, is in use, or belongs to another node.
+    /// * This program cannot read the records, or has an incompatible [version](Self::version).
     pub fn start(&self, node: ProcessId, directory: impl AsRef<Path>) -> Result<Server, Error> {
         Server::start(self, node, directory.as_ref())
     }
@@ -174,8 +200,14 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
         Client::new(self)
     }
 
-    fn nodes(&self) -> impl Iterator<Item = ProcessId> {
-        (0..).map(ProcessId).take(self.addresses.len())
+    fn stores<'a>(&'a self, root: &'a Path) -> Stores<'a> {
+        Stores {
+            root,
+            cluster: &self.name,
+            protocol: PROTOCOL,
+            version: &self.version,
+            nodes: self.addresses.len(),
+        }
     }
 }
 
@@ -188,12 +220,26 @@ impl<P: Protocol> Debug for Deployment<P> {
     }
 }
 
-fn address_of(addresses: &[Address], node: ProcessId) -> Result<&Address, Error> {
+pub(crate) fn parse_addresses(
+    addresses: impl IntoIterator<Item: AsRef<str>>,
+) -> Result<Vec<Address>, Error> {
+    let mut parsed = Vec::new();
+    for address in addresses {
+        let address: Address = address.as_ref().parse()?;
+        if parsed.contains(&address) {
+            return Err(Error::RepeatedAddress(address));
+        }
+        parsed.push(address);
+    }
+    Ok(parsed)
+}
+
+pub(crate) fn address_of(addresses: &[Address], node: ProcessId) -> Result<&Address, Error> {
     let nodes = addresses.len();
     (addresses.get(node.index())).ok_or(Error::NoSuchNode { node, nodes })
 }
 
-fn event_loop() -> Result<tokio::runtime::Runtime, Error> {
+pub(crate) fn event_loop() -> Result<tokio::runtime::Runtime, Error> {
     let mut builder = tokio::runtime::Builder::new_current_thread();
     builder.enable_all().build().map_err(Error::EventLoop)
 }

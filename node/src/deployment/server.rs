@@ -2,17 +2,17 @@
 
 use std::panic::resume_unwind;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
 
 use quorate::protocol::{ProcessId, Protocol};
 use tokio_util::sync::CancellationToken;
 
 use super::service::Service;
-use super::{Deployment, Error, PROTOCOL, address_of, event_loop, stores};
+use super::{Deployment, Error, PROTOCOL, address_of, event_loop};
 use crate::runtime::{self, Readiness, Site};
 use crate::tls::{Files, Mode, Tls};
-use crate::transport::{self, bind};
+use crate::transport::bind;
 
 /// The size of the log, in bytes, that triggers a checkpoint. The limit is low because recovery
 /// time depends on the number of records, and a record may be only a few bytes long.
@@ -35,8 +35,10 @@ impl Server {
     ) -> Result<Self, Error> {
         let addresses = &deployment.addresses;
         let address = address_of(addresses, me)?.clone();
-        let (store, disks) = stores::open(&deployment.name, me, addresses.len(), directory)?;
-        let data = stores::directory_of(directory, me);
+        let stores = deployment.stores(directory);
+        let store = stores.open(me)?;
+        let disks = stores.disks(me, &store)?;
+        let data = stores.directory(me);
         let tls = deployment.tls.as_ref().map(|(directory, _)| {
             let files = Files::of_node(directory, me).with_data_directory(&data);
             Tls::for_node(files, &deployment.name, me, Mode::Require)
@@ -44,11 +46,8 @@ impl Server {
         let tls = tls.transpose()?;
         let allows_remote = deployment.allows_remote || tls.is_some();
         let event_loop = event_loop()?;
-        let listener = match event_loop.block_on(bind(&address, allows_remote)) {
-            Ok(listener) => listener,
-            Err(transport::Error::NotLoopback { .. }) => return Err(Error::Remote(address)),
-            Err(error) => return Err(Error::Listen { address, error }),
-        };
+        let listener = event_loop.block_on(bind(&address, allows_remote));
+        let listener = listener.map_err(|error| Error::of_listener(address, error))?;
         tls.iter().try_for_each(Tls::keep_revoked)?;
         let mut site = Site::new(
             &deployment.name,
@@ -61,22 +60,24 @@ impl Server {
         site.disks = disks;
         site.tls = tls;
         site.settings.log_bytes_max = LOG_BYTES_MAX;
-        let service = Service::new(Deployment::clone(deployment));
+        let (on_recovery, recovered) = mpsc::channel();
+        let service = Service::new(Deployment::clone(deployment), on_recovery);
         let assembly = event_loop.block_on(site.assemble(deployment.protocol.clone(), service));
-        let assembly = assembly.map_err(|error| match error {
-            runtime::Error::Storage(error) => match Arc::try_unwrap(error) {
-                Ok(error) => stores::failure(&data)(error),
-                Err(shared) => Error::Stopped(runtime::Error::Storage(shared)),
-            },
-            error => Error::Stopped(error),
-        })?;
+        let assembly = assembly.map_err(|error| stores.explain(me, error))?;
         let stop = CancellationToken::new();
         let signal = stop.clone();
         let thread = thread::Builder::new()
             .name(format!("node-{}", me.0))
             .spawn(move || event_loop.block_on(assembly.run(signal, &Readiness::default())));
-        let thread = Some(thread.map_err(Error::EventLoop)?);
-        Ok(Self { stop, thread })
+        let thread = thread.map_err(Error::EventLoop)?;
+        if recovered.recv().is_ok() {
+            let thread = Some(thread);
+            return Ok(Self { stop, thread });
+        }
+        match thread.join() {
+            Ok(ended) => Err(stores.explain(me, ended.expect_err("nobody has stopped the node"))),
+            Err(panic) => Err(Error::of_panic(&*panic)),
+        }
     }
 
     /// Blocks until the node stops. It is safe to kill the program meanwhile: the node recovers at
@@ -84,7 +85,7 @@ impl Server {
     ///
     /// # Errors
     ///
-    /// If the disk fails, or the store's records cannot be read.
+    /// If the disk fails.
     ///
     /// # Panics
     ///

@@ -1,7 +1,7 @@
 //! A service that passes client requests straight to the protocol, and responds with its outputs.
 
 use std::collections::VecDeque;
-use std::sync::Arc;
+use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 
 use quorate::protocol::Protocol;
@@ -9,9 +9,12 @@ use serde::{Deserialize, Serialize};
 
 use super::Deployment;
 use crate::environment::{elapsed, now};
-use crate::runtime;
+use crate::runtime::{self, SlowSteps, draw};
 use crate::tls::ClientRole;
-use crate::transport::{Caller, Outbox, Request};
+use crate::transport::{Caller, Outbox, Request, Wire};
+
+/// The duration of a timer if neither the program nor the protocol has chosen one.
+const TIMEOUT: Duration = Duration::from_millis(100);
 
 /// A node's response to a client.
 #[derive(Debug, Serialize, Deserialize)]
@@ -33,20 +36,34 @@ pub(super) struct Service<P: Protocol> {
     queued: VecDeque<Call<P::Request>>,
     /// The requests that have been submitted but not yet answered, oldest first.
     pending: VecDeque<Call<P::Request>>,
+    /// Is notified once the process has recovered its state.
+    on_recovery: Option<mpsc::Sender<()>>,
+    /// The shortest election timeout so far, if the protocol has any.
+    election: Option<Duration>,
+    slow_steps: SlowSteps,
 }
 
 impl<P: Protocol> Service<P> {
-    pub(super) fn new(deployment: Deployment<P>) -> Self {
+    pub(super) fn new(deployment: Deployment<P>, on_recovery: mpsc::Sender<()>) -> Self {
         Self {
             deployment,
             queued: VecDeque::new(),
             pending: VecDeque::new(),
+            on_recovery: Some(on_recovery),
+            election: None,
+            slow_steps: SlowSteps::default(),
         }
     }
 }
 
 impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
     type Request = Request<P::Request>;
+
+    fn wire(&self) -> Wire<P::Message> {
+        let mut wire = Wire::default();
+        wire.features.application = Some(self.deployment.version.clone());
+        wire
+    }
 
     fn ask(&mut self, _: &P::State, client: &Arc<Outbox>, request: Self::Request) {
         // Drop expired requests. A protocol need not answer every request, and unanswered ones
@@ -70,13 +87,17 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
 
     /// Submits one request at a time, so that no output is matched to a request that the process
     /// has not received yet.
-    fn submit(&mut self, _: &P::State) -> Vec<P::Request> {
-        let Some(call) = self.queued.pop_front() else {
-            return Vec::new();
-        };
-        let request = call.request.clone();
-        self.pending.push_back(call);
-        vec![request]
+    fn submit(&mut self, state: &P::State) -> Vec<P::Request> {
+        while let Some(call) = self.queued.pop_front() {
+            if let Err(error) = self.deployment.protocol.check_request(state, &call.request) {
+                call.caller.reject(error);
+                continue;
+            }
+            let request = call.request.clone();
+            self.pending.push_back(call);
+            return vec![request];
+        }
+        Vec::new()
     }
 
     fn tell(&mut self, output: P::Output) {
@@ -89,13 +110,38 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
         });
     }
 
-    fn turned(&mut self, _: &P::State) {}
+    fn was_busy(&mut self, time: Duration) {
+        if let Some(election) = self.election {
+            self.slow_steps.note(time, election, "Deployment::timeouts");
+        }
+    }
+
+    fn turned(&mut self, _: &P::State) {
+        if let Some(on_recovery) = self.on_recovery.take() {
+            // Sending fails only if the thread that started the node has ended.
+            let _ = on_recovery.send(());
+        }
+    }
 
     fn leave(&mut self, _: &P::State) -> bool {
         true
     }
 
-    fn duration(&mut self, timer: &P::Timer) -> Duration {
-        (self.deployment.durations)(timer)
+    fn duration(&mut self, _: &P::Timer) -> Duration {
+        TIMEOUT
+    }
+
+    fn duration_in(&mut self, state: &P::State, timer: &P::Timer) -> Duration {
+        let protocol = &self.deployment.protocol;
+        let duration = match &self.deployment.durations {
+            Some(chosen) => chosen(state, timer),
+            None => protocol.default_timeout(state, timer).map_or(TIMEOUT, draw),
+        };
+        if self.election.is_none_or(|shortest| duration < shortest)
+            && protocol.timer_kind(state, timer).campaigns()
+        {
+            self.election = Some(duration);
+        }
+        duration
     }
 }

@@ -1,79 +1,104 @@
 //! Creates and opens the stores of a deployment's nodes.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use quorate::protocol::ProcessId;
 
-use super::{Error, PROTOCOL};
+use super::Error;
+use crate::runtime;
 use crate::storage::{self, Disks, Identity, Store, is_lost_and_found};
+use crate::version::Version;
 
-/// Creates a store for each node. Every store records the unique ids (incarnations) of all stores.
-pub(super) fn create(
-    cluster: &str,
-    nodes: impl Iterator<Item = ProcessId>,
-    root: &Path,
-) -> Result<(), Error> {
-    // If the directory exists but cannot be read, creating the first store reports the cause.
-    let mut entries = root.read_dir().into_iter().flatten().flatten();
-    if entries.any(|entry| !is_lost_and_found(&entry)) {
-        return Err(Error::NotEmpty(root.to_owned()));
-    }
-    let (mut stores, mut disks) = (Vec::new(), Disks::new());
-    for node in nodes {
-        let directory = directory_of(root, node);
-        let store = Store::create(&directory, &identity(cluster, node), 0);
-        let store = store.map_err(failure(&directory))?;
-        disks.insert(node, store.incarnation().map_err(failure(&directory))?);
-        stores.push((node, directory, store));
-    }
-    for (node, directory, store) in stores {
-        let kept = store.keep_disks(node, &disks).and_then(|()| store.close());
-        kept.map_err(failure(&directory))?;
-    }
-    Ok(())
+/// The stores of a cluster, which are `node-0`, `node-1` and so on in `root`.
+pub(crate) struct Stores<'a> {
+    pub(crate) root: &'a Path,
+    pub(crate) cluster: &'a str,
+    pub(crate) protocol: &'static str,
+    pub(crate) version: &'a Version,
+    /// The number of initial nodes.
+    pub(crate) nodes: usize,
 }
 
-/// Opens a node's store, and checks that it belongs to a cluster of size `nodes`. Also returns the
-/// unique id (incarnation) of every node's store.
-pub(super) fn open(
-    cluster: &str,
-    node: ProcessId,
-    nodes: usize,
-    root: &Path,
-) -> Result<(Store, Disks), Error> {
-    let directory = directory_of(root, node);
-    let opened = Store::open(&directory, &identity(cluster, node));
-    let (store, _) = opened.map_err(failure(&directory))?;
-    match store.disks().map_err(failure(&directory))? {
-        Some(disks) if disks.len() == nodes => Ok((store, disks)),
-        Some(disks) => Err(failure(&directory)(storage::Error::OtherSetting {
-            setting: "nodes".to_owned(),
-            kept: disks.len().to_string(),
-            given: nodes.to_string(),
-        })),
-        None => Err(Error::NoStore(directory)),
+impl Stores<'_> {
+    /// Creates a store for each node. Every store records the unique ids (incarnations) of all.
+    pub(crate) fn create(&self) -> Result<(), Error> {
+        // If the directory exists but cannot be read, creating the first store reports the cause.
+        let mut entries = self.root.read_dir().into_iter().flatten().flatten();
+        if entries.any(|entry| !is_lost_and_found(&entry)) {
+            return Err(Error::NotEmpty(self.root.to_owned()));
+        }
+        let mut stores = Vec::new();
+        let mut disks = Disks::new();
+        for node in (0..).map(ProcessId).take(self.nodes) {
+            let failure = |error| self.failure(node, error);
+            let store = Store::create(&self.directory(node), &self.identity(node), 0);
+            let store = store.map_err(failure)?;
+            store.keep_version(self.version).map_err(failure)?;
+            disks.insert(node, store.incarnation().map_err(failure)?);
+            stores.push((node, store));
+        }
+        for (node, store) in stores {
+            let kept = store.keep_disks(node, &disks).and_then(|()| store.close());
+            kept.map_err(|error| self.failure(node, error))?;
+        }
+        Ok(())
     }
-}
 
-pub(super) fn directory_of(root: &Path, node: ProcessId) -> PathBuf {
-    root.join(format!("node-{}", node.0))
-}
-
-fn identity(cluster: &str, node: ProcessId) -> Identity {
-    Identity {
-        cluster: cluster.to_owned(),
-        node: node.0.into(),
-        protocol: PROTOCOL.to_owned(),
+    /// Opens a node's store, and checks the version of its application.
+    pub(crate) fn open(&self, node: ProcessId) -> Result<Store, Error> {
+        let failure = |error| self.failure(node, error);
+        let opened = Store::open(&self.directory(node), &self.identity(node));
+        let (store, _) = opened.map_err(failure)?;
+        store.check_version(self.version).map_err(failure)?;
+        Ok(store)
     }
-}
 
-pub(super) fn failure(directory: &Path) -> impl FnOnce(storage::Error) -> Error {
-    let directory = directory.to_owned();
-    |error| match error {
-        storage::Error::Empty | storage::Error::Unfinished => Error::NoStore(directory),
-        error => Error::Store {
-            directory,
-            error: Box::new(error),
-        },
+    /// The unique id (incarnation) of every initial node's store, as such a node has recorded them.
+    pub(crate) fn disks(&self, node: ProcessId, store: &Store) -> Result<Disks, Error> {
+        let failure = |error| self.failure(node, error);
+        match store.disks().map_err(failure)? {
+            Some(disks) if disks.len() == self.nodes => Ok(disks),
+            Some(disks) => Err(failure(storage::Error::OtherSetting {
+                setting: "nodes".to_owned(),
+                kept: disks.len().to_string(),
+                given: self.nodes.to_string(),
+            })),
+            None => Err(Error::NoStore(self.directory(node))),
+        }
+    }
+
+    pub(crate) fn directory(&self, node: ProcessId) -> PathBuf {
+        self.root.join(format!("node-{}", node.0))
+    }
+
+    fn identity(&self, node: ProcessId) -> Identity {
+        Identity {
+            cluster: self.cluster.to_owned(),
+            node: node.0.into(),
+            protocol: self.protocol.to_owned(),
+        }
+    }
+
+    pub(crate) fn failure(&self, node: ProcessId, error: storage::Error) -> Error {
+        let directory = self.directory(node);
+        match error {
+            storage::Error::Empty | storage::Error::Unfinished => Error::NoStore(directory),
+            error => Error::Store {
+                directory,
+                error: Box::new(error),
+            },
+        }
+    }
+
+    /// Names the node's directory, if its store has caused the error.
+    pub(crate) fn explain(&self, node: ProcessId, error: runtime::Error) -> Error {
+        match error {
+            runtime::Error::Storage(error) => match Arc::try_unwrap(error) {
+                Ok(error) => self.failure(node, error),
+                Err(shared) => Error::Stopped(runtime::Error::Storage(shared)),
+            },
+            error => Error::Stopped(error),
+        }
     }
 }

@@ -22,6 +22,9 @@ use crate::transport::{Neighbours, Report, Reports};
 /// each attempt.
 const HAND_OVER_INTERVAL: Duration = Duration::from_secs(5);
 
+/// A restarted follower has nothing to respond to until the leader has dialled it again.
+const REDIAL: Duration = Duration::from_secs(2);
+
 #[derive(Debug)]
 pub(super) struct Space {
     me: ProcessId,
@@ -78,9 +81,14 @@ impl Space {
         able.without(self.silence.silent).both(self.voters)
     }
 
+    /// Whether a peer has no connection, or has stopped responding on one that is still open.
     pub(super) fn is_unreachable(&self, peer: ProcessId) -> bool {
-        let unreachable = self.neighbours.reports().unreachable;
-        unreachable.iter().any(|it| it == peer)
+        // A client chooses `peer`, and `contains` accepts only valid ids.
+        let is_in = |peers: ProcessSet| peers.iter().any(|it| it == peer);
+        if is_in(self.neighbours.reports().unreachable) {
+            return true;
+        }
+        is_in(self.silence.silent) && !self.neighbours.has_dialled_within(peer, REDIAL)
     }
 
     fn has_quorum(&self, reports: Reports) -> bool {

@@ -41,6 +41,7 @@ mod metrics;
 mod node;
 mod process;
 mod readiness;
+mod slow_steps;
 mod surroundings;
 mod timers;
 mod trace;
@@ -53,6 +54,7 @@ pub use error::Error;
 pub use node::{Node, NodeSettings};
 pub use process::{Given, Host, Log, Process};
 pub use readiness::Readiness;
+pub(crate) use slow_steps::SlowSteps;
 pub use timers::Timers;
 pub(crate) use timers::draw;
 pub use trace::Trace;
@@ -117,6 +119,9 @@ pub trait Service<P: Protocol>: Send + 'static {
 
     /// Handles an output of the process.
     fn tell(&mut self, output: P::Output);
+
+    /// Called after each iteration of the event loop, with its duration. No timer fired meanwhile.
+    fn was_busy(&mut self, _time: Duration) {}
 
     /// Called at the end of each iteration of the event loop.
     fn turned(&mut self, state: &P::State);

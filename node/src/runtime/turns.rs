@@ -76,6 +76,10 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
     };
     let now = now();
     let mut process = Process::start(node.protocol, node.me, durable, now, &mut surroundings);
+    // Only now is it certain that this version of the application can read the store.
+    if let Some(version) = &checks.features.application {
+        node.store.keep_version(version)?;
+    }
     process.delay_timers(elapsed(now));
     let space = surroundings.service.disk_space().or_of(&node.store);
     let (wakeups, to_written) = Wakeups::new(stop, space.clone());
@@ -273,7 +277,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         }
         host.network.flush_due(now);
         self.end_turn()?;
-        self.metrics.turn_seconds.record(elapsed(now));
+        let time = elapsed(now);
+        self.metrics.turn_seconds.record(time);
+        self.surroundings.service.was_busy(time);
         Ok(())
     }
 

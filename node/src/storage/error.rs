@@ -169,6 +169,17 @@ pub enum Error {
     /// The storage engine has failed.
     #[error("the storage engine has failed: {0}")]
     Engine(redb::Error),
+    /// An incompatible version of the application has written the store.
+    #[error(
+        "version {kept} of the application has written this store, but this is version {given}: \
+         run that version, or list it as compatible if both encode and apply commands alike"
+    )]
+    OtherApplication {
+        /// The stored version.
+        kept: u32,
+        /// This program's version.
+        given: u32,
+    },
 }
 
 impl Error {

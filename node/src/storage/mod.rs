@@ -79,6 +79,7 @@ use quorate::protocol::{DiskState, ProcessId, Protocol, RecordOf};
 use reader::Reader;
 use tables::{CLOSED_KEY, DISKS_KEY, INCARNATION_KEY};
 
+mod application;
 mod batch;
 mod blobs;
 mod conversion;

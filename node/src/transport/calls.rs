@@ -17,13 +17,15 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use super::meter::Meter;
 use super::{
     Address, Connection, Error, Hello, Outbox, Receiver, Speaker, TransportSettings, Urgency,
-    frame, lock,
+    application, frame, lock,
 };
+use crate::alert::alert;
 use crate::backoff::{Clue, Wait};
-use crate::compatibility::{DENIAL, DENIED, WRONG_STORE};
+use crate::compatibility::{DENIAL, DENIED, REJECTED, WRONG_STORE};
 use crate::environment::{elapsed, now, roster_rules, spawn_until, timeout_at};
 use crate::storage::DiskDelay;
 use crate::tls::{ClientRole, Principal, Tls};
+use crate::version::Version;
 use quorate::protocol::ProcessId;
 use quorate::roster::Disks;
 use quorate::timing::transmission;
@@ -88,12 +90,26 @@ impl Caller {
         Self::new(&self.client, DENIAL).answer((self.number, why));
     }
 
+    /// Refuses the request because of its contents.
+    pub(crate) fn reject(&self, why: impl Display) {
+        Self::new(&self.client, DENIAL).answer((self.number, format!("{REJECTED}{why}")));
+    }
+
     /// Sends the response. It is dropped if the client has disconnected or its outbox is full.
     pub fn answer(&self, answer: impl Serialize) {
         let number = self.number;
         if let Err(error) = self.client.put(&Response { number, answer }) {
-            tracing::debug!(%error, "cannot send a response to a client");
+            note_unsent(&error);
         }
+    }
+}
+
+fn note_unsent(error: &Error) {
+    match error {
+        Error::TooLong { .. } | Error::NotEncoded(_) => {
+            alert(format_args!("cannot send a response to a client: {error}"))
+        }
+        _ => tracing::debug!(%error, "cannot send a response to a client"),
     }
 }
 
@@ -123,7 +139,9 @@ impl NoAnswer {
         match self {
             Self::NotConnected(error) => match **error {
                 Error::Network(_) | Error::Silent | Error::Closed => Clue::Unreachable,
-                Error::Denied { .. } => Clue::Denied,
+                Error::Denied { .. } | Error::Rejected { .. } | Error::OtherApplication { .. } => {
+                    Clue::Denied
+                }
                 _ => Clue::Reason,
             },
             Self::Broken | Self::Silent => Clue::Unanswered,
@@ -144,7 +162,10 @@ impl Display for NoAnswer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotConnected(error)
-                if matches!(**error, Error::Denied { .. } | Error::WrongStore { .. }) =>
+                if matches!(
+                    **error,
+                    Error::Denied { .. } | Error::WrongStore { .. } | Error::Rejected { .. }
+                ) =>
             {
                 write!(f, "{error}")
             }
@@ -242,6 +263,7 @@ pub struct Calls<A> {
     disk_delays: Mutex<HashMap<ProcessId, Option<DiskDelay>>>,
     settings: TransportSettings,
     tls: Option<Tls>,
+    version: Version,
     connections: Mutex<HashMap<ProcessId, Arc<Calling<A>>>>,
     /// The pending attempt to connect to each node. Concurrent requests share it, so that they use
     /// only one of the node's connection slots.
@@ -296,6 +318,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
             dialling: Mutex::default(),
             settings: TransportSettings::default(),
             tls: None,
+            version: Version::default(),
             connections: Mutex::default(),
         }
     }
@@ -304,6 +327,10 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
     #[must_use]
     pub fn with_tls(self, tls: Option<Tls>) -> Self {
         Self { tls, ..self }
+    }
+
+    pub(crate) fn with_version(self, version: Version) -> Self {
+        Self { version, ..self }
     }
 
     /// The id and address of each node.
@@ -470,10 +497,11 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
             ..self.hello.clone()
         };
         let tls = self.tls.clone();
+        let version = self.version.clone();
         Box::pin(async move {
             let address = address.ok_or(Error::Stranger { node })?;
             let connection =
-                Connection::dial_with_tls(&address, &hello, &settings, tls.as_ref()).await?;
+                application::dial(&address, &hello, &settings, tls.as_ref(), &version).await?;
             match connection.hello.speaker {
                 Speaker::Node(found) if found == node => {
                     Ok(Arc::new(Calling::new(connection, &settings)))
@@ -596,7 +624,12 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
                     error = sender.send_all(&outbox) => error,
                     error = hand_out(receiver, &waiting, &progress) => error,
                 };
-                tracing::debug!(error = %end, "connection ended");
+                match end {
+                    Error::Malformed(_) | Error::Trailing { .. } => {
+                        alert(format_args!("cannot read a node's response: {end}"))
+                    }
+                    _ => tracing::debug!(error = %end, "connection ended"),
+                }
                 // Dropping the senders fails all pending requests.
                 *lock(&waiting) = None;
             }
@@ -646,7 +679,13 @@ fn decode_response<A: DeserializeOwned>(bytes: &[u8]) -> Result<Response<Result<
     let (number, answer) = match number {
         DENIAL => {
             let (number, why): (u64, String) = frame::decode(rest)?;
-            (number, Err(Error::Denied { why }))
+            let error = match why.strip_prefix(REJECTED) {
+                Some(why) => Error::Rejected {
+                    why: why.to_owned(),
+                },
+                None => Error::Denied { why },
+            };
+            (number, Err(error))
         }
         _ => (number, Ok(frame::decode(rest)?)),
     };

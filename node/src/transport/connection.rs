@@ -12,15 +12,16 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 
-use super::control::{ADDITIONS, Control};
+use super::control::{ADDITIONS, Control, LONG_FRAME_MAX};
 use super::hello::{Answer, HELLO_MAX, first, read};
 use super::meter::{Meter, Metered};
 use super::room::FREE;
 use super::stream;
 use super::{Address, Error, Hello, Outbox, TransportSettings, frame};
-use crate::compatibility::{CONTROL, NAME};
+use crate::compatibility::{APPLICATION, CONTROL, NAME};
 use crate::environment::{Halves, Stream, Writer, now, rarely, timeout};
 use crate::tls::{Authenticated, Principal, Tls, explain};
+use crate::version::Version;
 
 /// The receiver reports its progress while it reads a frame of more than this many bytes. Only
 /// messages that carry log entries or values are that long.
@@ -61,6 +62,10 @@ pub struct Receiver {
     frame_max: usize,
     /// The read buffer, which holds the most recently received frame.
     frame: Vec<u8>,
+    /// Whether a peer's messages may exceed `frame_max`.
+    pub(super) takes_long_frames: bool,
+    /// The first four bytes of the next frame, if they have been read already.
+    peeked: Option<u32>,
     /// The other side's certificate, or `None` for plain text.
     other: Option<Arc<Authenticated>>,
 }
@@ -266,6 +271,24 @@ impl Receiver {
         decode(self.body(length, on_progress).await?).map(Some)
     }
 
+    /// Receives the other side's version. Returns `None` if the connection ends, or if another
+    /// frame comes first, which then remains to be read.
+    pub(super) async fn announcement(&mut self) -> Result<Option<Version>, Error> {
+        if self.has_ended().await? {
+            return Ok(None);
+        }
+        let prefix = self.prefix().await?;
+        if prefix != APPLICATION {
+            self.peeked = Some(prefix);
+            return Ok(None);
+        }
+        let length = self.prefix().await? as usize;
+        if length > HELLO_MAX {
+            return Err(Error::TooLong { max: HELLO_MAX });
+        }
+        frame::decode(self.body(length, &|_, _| ()).await?).map(Some)
+    }
+
     /// Receives the first frame that a peer sends after its hello: a greeting or a message.
     pub(super) async fn opening<G: DeserializeOwned>(
         &mut self,
@@ -313,6 +336,10 @@ impl Receiver {
         has_controls: bool,
         on_progress: &OnProgress<'_>,
     ) -> Result<Option<Frame<'_>>, Error> {
+        // Long frames are rare, so do not keep their memory.
+        if self.frame.len() > self.frame_max {
+            self.frame = Vec::new();
+        }
         if self.has_ended().await? {
             return Ok(None);
         }
@@ -345,6 +372,9 @@ impl Receiver {
 
     /// Waits until a frame begins or the stream ends. Returns `true` if the stream has ended.
     pub(super) async fn has_ended(&mut self) -> Result<bool, Error> {
+        if self.peeked.is_some() {
+            return Ok(false);
+        }
         match self.stream.fill_buf().await {
             Ok(bytes) => Ok(bytes.is_empty()),
             // Treat a missing TLS `close_notify` alert as a normal end of the stream. The alert
@@ -365,6 +395,9 @@ impl Receiver {
 
     /// Reads the first four bytes of a frame: its length, or [`CONTROL`].
     async fn prefix(&mut self) -> io::Result<u32> {
+        if let Some(prefix) = self.peeked.take() {
+            return Ok(prefix);
+        }
         let Some(&bytes) = self.stream.buffer().first_chunk() else {
             return self.stream.read_u32_le().await;
         };
@@ -373,7 +406,12 @@ impl Receiver {
     }
 
     fn checked(&self, length: u32) -> Result<usize, Error> {
-        let (length, max) = (length as usize, self.frame_max);
+        let length = length as usize;
+        let max = if self.takes_long_frames {
+            LONG_FRAME_MAX
+        } else {
+            self.frame_max
+        };
         match length <= max {
             true => Ok(length),
             false => Err(Error::TooLong { max }),
@@ -442,6 +480,12 @@ impl Sender {
         Ok(self.write(&bytes).await?)
     }
 
+    pub(super) async fn announce(&mut self, version: &Version) -> Result<(), Error> {
+        let mut bytes = APPLICATION.to_le_bytes().to_vec();
+        frame::put(&mut bytes, version, HELLO_MAX)?;
+        Ok(self.write(&bytes).await?)
+    }
+
     pub(super) async fn control(&mut self, control: Control) -> Result<(), Error> {
         let mut bytes = Vec::new();
         control.put(&mut bytes);
@@ -467,6 +511,8 @@ fn ends((reader, stream): Halves) -> (Receiver, Sender) {
         stream: BufReader::with_capacity(FREE.get(), Metered(reader, Meter::default())),
         frame_max: HELLO_MAX,
         frame: Vec::new(),
+        takes_long_frames: false,
+        peeked: None,
         other: None,
     };
     let written = Meter::default();

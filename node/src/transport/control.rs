@@ -8,15 +8,21 @@
 //! The offer covers all wire extensions, which the code calls *additions*: control frames, and the
 //! messages that Multi-Paxos gained in 0.1.2.
 
+use quorate::codec::CHUNK_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
 use super::{Error, frame};
 use crate::compatibility::CONTROL;
 
 /// The version of the wire extensions that this release supports.
-pub(super) const ADDITIONS: u16 = 2;
+pub(super) const ADDITIONS: u16 = 3;
 /// The first version with [`Control::Receipt`].
 pub(super) const RECEIPTS: u16 = 2;
+/// The first version in which a message with a user's values may exceed `frame_max`.
+pub(super) const LONG_FRAMES: u16 = 3;
+
+/// The limit on such a message, in bytes: one chunk and its header.
+pub(super) const LONG_FRAME_MAX: usize = CHUNK_BYTES_MAX + (1 << 10);
 
 /// A node's report to its peers about disk space.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]

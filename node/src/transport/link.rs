@@ -5,12 +5,13 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::control::RECEIPTS;
+use super::control::{LONG_FRAMES, RECEIPTS};
 use super::peers::Direction;
 use super::{
     Address, Agreement, Checks, Connection, Counters, Error, Hello, Outbox, Peers, Program,
-    Speaker, TransportSettings, count, receipts,
+    Speaker, TransportSettings, application, count, receipts,
 };
+use crate::alert::alert;
 use crate::environment::{elapsed, now, rarely, sleep};
 use quorate::protocol::ProcessId;
 use quorate::roster::Route;
@@ -54,6 +55,10 @@ impl Link {
                     count(&self.counters.dialled);
                     tracing::info!(peer, %address, "connected to peer");
                     wait = self.settings.redial_min;
+                    if self.checks.features.application.is_some() && additions >= Some(LONG_FRAMES)
+                    {
+                        self.outbox.allow_long_frames();
+                    }
                     self.outbox.open(has_additions);
                     let error = tokio::select! {
                         biased;
@@ -66,12 +71,17 @@ impl Link {
                     error
                 }
                 Err(error) => error,
-            }
-            .to_string();
+            };
+            let is_of_application = matches!(error, Error::OtherApplication { .. });
+            let error = error.to_string();
             self.close();
             // Log only when the error changes, or a connection has lasted in between.
             if error != told {
-                tracing::warn!(peer, %address, %error, "no connection to peer, retrying");
+                if is_of_application {
+                    alert(format_args!("no connection to node {peer}: {error}"));
+                } else {
+                    tracing::warn!(peer, %address, %error, "no connection to peer, retrying");
+                }
                 told = error;
             }
             sleep(with_chance(wait)).await;
@@ -211,8 +221,9 @@ impl Link {
 
     async fn dial(&self, address: &Address) -> Result<Connection, Error> {
         let tls = self.checks.tls.as_ref();
+        let version = self.checks.features.application.clone().unwrap_or_default();
         let connection =
-            Connection::dial_with_tls(address, &self.hello, &self.settings, tls).await?;
+            application::dial(address, &self.hello, &self.settings, tls, &version).await?;
         match connection.hello.speaker {
             Speaker::Node(found) if found == self.peer => Ok(connection),
             Speaker::NewNode(found) if found == self.peer => Err(Error::New),

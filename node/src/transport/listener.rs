@@ -15,15 +15,16 @@ use tokio::task::coop::{consume_budget, unconstrained};
 use tokio::task::yield_now;
 use tokio_util::sync::CancellationToken;
 
-use super::connection::{Frame, Opening};
+use super::connection::{Frame, Opening, within};
 use super::control::{ADDITIONS, Control, RECEIPTS, Report};
 use super::outbox::ClientSlot;
 use super::peers::Direction;
 use super::room::FREE;
 use super::slots::{Slots, host, occupy};
 use super::{
-    Address, Checks, Connection, Counters, Error, Hello, Limit, Outbox, Peers, Receiver, Recipient,
-    ReplyTo, Room, Sender, Speaker, TransportSettings, count, lock, receipts,
+    Address, Caller, Checks, Connection, Counters, Error, Hello, Limit, Outbox, Peers, Receiver,
+    Recipient, ReplyTo, Room, Sender, Speaker, TransportSettings, application, count, lock,
+    receipts,
 };
 use crate::environment::{
     Accept, Listener, Stream, Tunable, bind_tcp, elapsed, look_up, now, rarely, simulator, sleep,
@@ -381,6 +382,10 @@ impl Reception {
         mut receiver: Receiver,
         sender: &mut Sender,
     ) -> Result<(), Error> {
+        if let Some(version) = &self.checks.features.application {
+            application::respond(&mut receiver, sender, version).await?;
+            receiver.takes_long_frames = true;
+        }
         let Some(peers) = &self.checks.members else {
             let first = match &self.checks.agreement {
                 Some(agreement) => agreement.respond(peer, &mut receiver, sender).await?,
@@ -422,21 +427,47 @@ impl Reception {
     /// Receives a client's requests, and sends it the answers.
     async fn serve(
         &self,
-        receiver: Receiver,
+        mut receiver: Receiver,
         mut sender: Sender,
         slot: Option<ClientSlot>,
     ) -> Result<(), Error> {
         let principal = receiver.principal().cloned();
         let outbox = Outbox::of_client(&self.settings, &self.room, principal, slot);
+        let invalid = receiver.until_invalid();
+        let exchange = async {
+            let mismatch = self.compare_with_client(&mut receiver, &mut sender).await?;
+            tokio::select! {
+                biased;
+                error = sender.send_all(&outbox) => Err(error),
+                ended = self.receive_requests(&outbox, receiver, mismatch) => ended,
+            }
+        };
         let ended = tokio::select! {
             biased;
-            error = receiver.until_invalid() => Err(error),
+            error = invalid => Err(error),
             error = rarely(outbox.evicted()) => Err(error),
-            error = sender.send_all(&outbox) => Err(error),
-            ended = self.receive_requests(&outbox, receiver) => ended,
+            ended = exchange => ended,
         };
         outbox.close();
         ended
+    }
+
+    /// Returns the reason to refuse a client's requests, if its application is incompatible. The
+    /// connection stays open, because a client without a version can learn that in no other way.
+    async fn compare_with_client(
+        &self,
+        receiver: &mut Receiver,
+        sender: &mut Sender,
+    ) -> Result<Option<Error>, Error> {
+        let Some(version) = &self.checks.features.application else {
+            return Ok(None);
+        };
+        let compared = application::respond(receiver, sender, version);
+        match within(self.settings.idle_max, compared).await {
+            Ok(()) => Ok(None),
+            Err(mismatch @ Error::OtherApplication { .. }) => Ok(Some(mismatch)),
+            Err(error) => Err(error),
+        }
     }
 
     async fn receive_messages(
@@ -529,6 +560,7 @@ impl Reception {
         &self,
         outbox: &Arc<Outbox>,
         mut receiver: Receiver,
+        mismatch: Option<Error>,
     ) -> Result<(), Error> {
         let (idle_max, stall_timeout) = (self.settings.idle_max, self.settings.stall_timeout);
         // Reuse one idle timer instead of resetting it for each request. If it fires too early, it
@@ -554,6 +586,12 @@ impl Reception {
                 outbox.note_activity();
             }
             let reply_to = self.admit(outbox, frame.len()).await;
+            if let Some(mismatch) = &mismatch {
+                let (number, _) = postcard::take_from_bytes(&frame).map_err(Error::Malformed)?;
+                Caller::new(&reply_to, number).reject(mismatch);
+                consume_budget().await;
+                continue;
+            }
             let delivery = self.inboxes.deliver_request(reply_to, &frame)?;
             drop(frame);
             if !delivery.await {

@@ -67,12 +67,14 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use quorate::protocol::{ProcessId, ProcessSet};
 
+use crate::alert::alert;
 use crate::environment::{Levels, spawn_until};
 use crate::locks::lock;
 use crate::storage::Stall;
 use crate::tls::Tls;
 
 mod agreement;
+mod application;
 mod calls;
 mod connection;
 mod control;
@@ -125,7 +127,8 @@ use slots::Slots;
 /// The transport's limits and timeouts.
 #[derive(Clone, Debug)]
 pub struct TransportSettings {
-    /// The maximum size of a frame, in bytes. Longer frames are neither sent nor read.
+    /// The maximum size of a frame, in bytes. Longer frames are neither sent nor read, except
+    /// between the nodes of a `Deployment` or of a `state_machine::Cluster`.
     pub frame_max: usize,
     /// The size of a connection's send queue, in bytes, at which further frames are dropped.
     pub outbox_max: usize,
@@ -251,6 +254,8 @@ pub struct Transport {
     outboxes: BTreeMap<ProcessId, Arc<Outbox>>,
     counters: Arc<Counters>,
     reception: Weak<listener::Reception>,
+    /// Limits the log lines about messages that no retry can deliver.
+    unsendable: Limit,
     _running: DropGuard,
 }
 
@@ -349,6 +354,7 @@ impl Transport {
             outboxes,
             counters,
             reception: Arc::downgrade(&reception),
+            unsendable: Limit::default(),
             _running: stop.drop_guard(),
         }
     }
@@ -385,6 +391,14 @@ impl Transport {
             Ok(()) => return count(&self.counters.sent),
             // Do not log this, because the link already logs that the peer is disconnected.
             Err(Error::Closed) => {}
+            Err(error @ (Error::TooLong { .. } | Error::NotEncoded(_))) => {
+                if self.unsendable.allows().is_some() {
+                    alert(format_args!(
+                        "cannot send a message to node {}: {error}",
+                        to.0
+                    ));
+                }
+            }
             Err(error) => tracing::debug!(peer = to.0, %error, "message dropped"),
         }
         count(&self.counters.dropped);

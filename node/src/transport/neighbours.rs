@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use tokio::sync::watch;
 
 use super::control::{Control, Report};
 use super::{Outbox, lock};
+use crate::environment::elapsed;
 
 /// The peers' connectivity and reported disk space. Peers on older releases send no reports.
 #[derive(Clone, Copy, Debug, Default)]
@@ -37,6 +38,13 @@ pub(crate) struct Neighbours {
 impl Neighbours {
     pub(crate) fn reports(&self) -> Reports {
         *lock(&self.reports)
+    }
+
+    /// Whether a peer has opened its connection to this node within the last `time`.
+    pub(crate) fn has_dialled_within(&self, peer: ProcessId, time: Duration) -> bool {
+        lock(&self.sources)
+            .get(&peer)
+            .is_some_and(|opened| elapsed(*opened) < time)
     }
 
     /// Sends this node's report to all peers.

@@ -7,7 +7,7 @@ use serde::Serialize;
 use tokio::sync::{Notify, OwnedSemaphorePermit};
 use twox_hash::XxHash3_64;
 
-use super::control::Control;
+use super::control::{Control, LONG_FRAME_MAX};
 use super::repeats::{Identity, Repeats};
 use super::room::{FREE, Room, Share};
 use super::{Error, TransportSettings, frame, lock};
@@ -22,8 +22,8 @@ const CAPACITY_MAX: Tunable = Tunable::new("bytes in an idle outbox", 0, 1 << 20
 /// identity.
 pub(super) type ClientSlot = (OwnedSemaphorePermit, Option<OwnedSemaphorePermit>);
 
-/// Appends a frame to the buffer. On an error, the buffer is unchanged.
-type Encode<'a> = dyn Fn(&mut Vec<u8>) -> Result<(), Error> + 'a;
+/// Appends a frame of at most the given size to the buffer. On an error, the buffer is unchanged.
+type Encode<'a> = dyn Fn(&mut Vec<u8>, usize) -> Result<(), Error> + 'a;
 
 /// A connection's queue of outgoing frames. Adding a frame never waits for the network.
 #[derive(Debug)]
@@ -47,6 +47,8 @@ struct Queue {
     is_due: bool,
     /// Whether the other side has accepted the wire extensions.
     has_additions: bool,
+    /// Whether the other side accepts frames above `frame_max`.
+    has_long_frames: bool,
     /// The filter for retransmissions, or `None` if they are not filtered.
     repeats: Option<Box<Repeats>>,
     /// Whether the queued frames already include a [`Control::Mark`].
@@ -124,6 +126,7 @@ impl Outbox {
             is_open: false,
             is_due: false,
             has_additions: false,
+            has_long_frames: false,
             repeats: None,
             is_marked: false,
             slot: None,
@@ -146,6 +149,11 @@ impl Outbox {
         (waiting.is_open, waiting.has_additions) = (true, has_additions);
     }
 
+    /// Lifts `frame_max` until the outbox is closed.
+    pub(super) fn allow_long_frames(&self) {
+        self.lock().has_long_frames = true;
+    }
+
     pub(super) fn is_open(&self) -> bool {
         self.lock().is_open
     }
@@ -163,6 +171,7 @@ impl Outbox {
     pub(super) fn close(&self) {
         let mut waiting = self.lock();
         waiting.is_open = false;
+        waiting.has_long_frames = false;
         waiting.frames = Vec::new();
         waiting.is_marked = false;
         waiting.slot = None;
@@ -223,7 +232,7 @@ impl Outbox {
         urgency: Urgency,
         position: Option<u64>,
     ) -> Result<usize, Error> {
-        let encode = |frames: &mut Vec<u8>| frame::put(frames, message, self.frame_max);
+        let encode = |frames: &mut Vec<u8>, max: usize| frame::put(frames, message, max);
         self.append(&encode, urgency, position)
     }
 
@@ -258,7 +267,12 @@ impl Outbox {
         }
         let before = waiting.frames.capacity();
         let begin = waiting.frames.len();
-        let put = encode(&mut waiting.frames).map(|()| waiting.frames.len() - begin);
+        let max = if waiting.has_long_frames {
+            LONG_FRAME_MAX
+        } else {
+            self.frame_max
+        };
+        let put = encode(&mut waiting.frames, max).map(|()| waiting.frames.len() - begin);
         match put {
             Ok(_) => waiting.drop_repeat(begin, position),
             Err(_) => waiting.frames.shrink_to(before),

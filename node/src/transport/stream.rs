@@ -36,11 +36,8 @@ pub(super) async fn dial(
     }
     let stream = connect_tcp(&look_up(address).await?).await?;
     configure(&stream, settings)?;
-    // Close a stalled connection, so that it is dialled again. TCP doubles its timeout with each
-    // retransmission, so the old connection would recover slowly from a long partition. Listeners
-    // omit this option, because it also disconnects a live client that delays reading.
     #[cfg(target_os = "linux")]
-    SockRef::from(&stream).set_tcp_user_timeout(Some(settings.stall_timeout))?;
+    close_when_stalled(&stream, settings.stall_timeout)?;
     match tls.filter(|tls| tls.mode() != Mode::Accept) {
         Some(tls) => {
             let (stream, node) = tls.connect(stream).await?;
@@ -116,4 +113,23 @@ fn configure(stream: &TcpStream, settings: &TransportSettings) -> Result<(), Err
         .with_retries(2);
     SockRef::from(stream).set_tcp_keepalive(&keepalive)?;
     Ok(())
+}
+
+/// Closes a stalled connection, so that it is dialled again. TCP doubles its timeout with each
+/// retransmission, so the old connection would recover slowly from a long partition. Listeners omit
+/// this option, because it also disconnects a live client that delays reading.
+#[cfg(target_os = "linux")]
+fn close_when_stalled(stream: &TcpStream, timeout: Duration) -> Result<(), Error> {
+    const PROBES: u32 = 3;
+    const SECOND: Duration = Duration::from_secs(1);
+    let socket = SockRef::from(stream);
+    socket.set_tcp_user_timeout(Some(timeout))?;
+    // The option also ends an idle connection after this time, however few keepalive probes have
+    // been sent. Probes are whole seconds apart, so all of them fit into 4 seconds or more.
+    let interval = Duration::from_secs(timeout.as_secs() / 5).max(SECOND);
+    let keepalive = TcpKeepalive::new()
+        .with_time(timeout.saturating_sub(PROBES * interval).max(SECOND))
+        .with_interval(interval)
+        .with_retries(PROBES);
+    Ok(socket.set_tcp_keepalive(&keepalive)?)
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use derive_where::derive_where;
 
 use super::Neighbours;
+use crate::version::Version;
 
 /// Decodes the first bytes of a partly received message into a short keep-alive message, which
 /// tells the protocol that the sender is still active.
@@ -29,6 +30,9 @@ pub(crate) struct Features {
     /// Whether the node offers [control frames](super::control) to its peers. The runtime sets this.
     pub(crate) negotiates: bool,
     pub(crate) drops_repeats: bool,
+    /// Set if the messages carry a user's values. Both sides then compare their versions. Messages
+    /// between peers may exceed `frame_max`, because no protocol can split such a value.
+    pub(crate) application: Option<Version>,
     pub(crate) neighbours: Option<Arc<Neighbours>>,
 }
 

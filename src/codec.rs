@@ -1,0 +1,110 @@
+//! The encoding of everything that nodes store or send, which is [postcard].
+//!
+//! Postcard writes fields and variants by position, without their names. It therefore cannot decode
+//! a type that uses serde's `skip_serializing_if`, `flatten`, `untagged` or `tag`. A reordered field
+//! or an inserted variant changes the meaning of stored values.
+//!
+//! [postcard]: https://postcard.jamesmunns.com/wire-format
+
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+use core::any::type_name;
+
+use postcard::ser_flavors::Size;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use thiserror::Error;
+
+/// The maximum encoded size of a command, a query or a reply, in bytes. Any message with one such
+/// value fits into a frame of 8 MiB.
+pub const VALUE_BYTES_MAX: usize = (8 << 20) - 256;
+
+/// The maximum encoded size of a snapshot's chunk, in bytes. All sessions share one chunk.
+pub const CHUNK_BYTES_MAX: usize = 3 << 30;
+
+/// Why a value cannot be stored or sent. `name` is the name of its type.
+#[derive(Clone, Debug, Eq, Error, PartialEq)]
+#[non_exhaustive]
+#[expect(missing_docs, reason = "the text of each error explains it")]
+pub enum Error {
+    #[error("postcard cannot encode a value of `{name}` ({why}): it does not support `flatten`")]
+    NotEncoded { name: &'static str, why: String },
+    #[error(
+        "postcard cannot decode a value of `{name}` ({why}): it does not support \
+         `skip_serializing_if`, `untagged` or `tag`, and both sides need the same type"
+    )]
+    NotDecoded { name: &'static str, why: String },
+    #[error(
+        "a value of `{name}` is different after postcard has encoded and decoded it: look for a \
+         skipped field"
+    )]
+    Changed { name: &'static str },
+    #[error("a value of `{name}` has {bytes} bytes, but the limit is {max}")]
+    TooLong {
+        name: &'static str,
+        bytes: usize,
+        max: usize,
+    },
+    #[error("`restore` of `{name}` rejects the result of `snapshot`")]
+    NotRestored { name: &'static str },
+    #[error(
+        "`restore` of `{name}` builds another state than the one that `snapshot` was called on: \
+         look for an omitted field"
+    )]
+    RestoredDifferently { name: &'static str },
+}
+
+/// The encoded size of a value in bytes, or 0 if it cannot be encoded. This does not allocate.
+#[inline]
+pub fn size(value: &impl Serialize) -> usize {
+    postcard::serialize_with_flavor(value, Size::default()).unwrap_or(0)
+}
+
+/// Encodes a value.
+///
+/// # Errors
+///
+/// If the value has no encoding, or needs more than `max` bytes.
+pub fn encode<T: Serialize>(value: &T, max: usize) -> Result<Vec<u8>, Error> {
+    let name = type_name::<T>();
+    let bytes = size(value);
+    if bytes > max {
+        return Err(Error::TooLong { name, bytes, max });
+    }
+    postcard::to_extend(value, Vec::with_capacity(bytes)).map_err(|error| Error::NotEncoded {
+        name,
+        why: error.to_string(),
+    })
+}
+
+/// Decodes a value.
+///
+/// # Errors
+///
+/// If the bytes are not exactly one value.
+pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Error> {
+    let why = match postcard::take_from_bytes(bytes) {
+        Ok((value, [])) => return Ok(value),
+        Ok(_) => "bytes are left over".to_string(),
+        Err(error) => error.to_string(),
+    };
+    let name = type_name::<T>();
+    Err(Error::NotDecoded { name, why })
+}
+
+/// Encodes a value, and checks that the result decodes to an equal one.
+///
+/// # Errors
+///
+/// If it does not, or as for [`encode`].
+pub fn encode_checked<T: Serialize + DeserializeOwned + PartialEq>(
+    value: &T,
+    max: usize,
+) -> Result<Vec<u8>, Error> {
+    let bytes = encode(value, max)?;
+    if decode::<T>(&bytes)? != *value {
+        let name = type_name::<T>();
+        return Err(Error::Changed { name });
+    }
+    Ok(bytes)
+}
