@@ -64,3 +64,6 @@ pub(crate) const APPLICATION: u32 = u32::MAX - 1;
 /// The prefix of a [`DENIAL`]'s reason if the node refuses the request itself, and not its sender.
 /// An older client reports it as denied access, which also means that the request has no effect.
 pub(crate) const REJECTED: &str = "rejected: ";
+
+/// The name of the key-value store on Raft, in handshakes and stores.
+pub(crate) const RAFT_KEY_VALUE: &str = "raft key-value";

@@ -28,8 +28,8 @@
 //! # }
 //! ```
 //!
-//! See [`key_value::Client`] for the other requests. To run a protocol of your own, start with
-//! [`Deployment`](deployment::Deployment).
+//! See [`key_value::Client`] for the other requests. To replicate a state machine of your own, see
+//! [`state_machine`]. To run a protocol of your own, see [`deployment`].
 //!
 //! # Modules
 //!
@@ -45,6 +45,7 @@
 //! Each of the remaining modules provides a service and its client:
 //!
 //! * [`key_value`] is a key-value store on Raft or Multi-Paxos.
+//! * [`state_machine`] is the same service for a state machine of your own.
 //! * [`ledger`] keeps sharded accounts, using two-phase or three-phase commit.
 //! * [`registers`] provides write-once registers on Paxos.
 //! * [`replication`] provides replicated registers, sets and counters with various consistency
@@ -64,6 +65,7 @@ pub mod environment;
 pub mod key_value;
 pub mod ledger;
 mod locks;
+mod log_service;
 mod network_error;
 mod pending;
 pub mod registers;
@@ -72,6 +74,7 @@ pub mod runtime;
 #[doc(hidden)]
 #[expect(clippy::disallowed_methods, reason = "these files are not simulated")]
 pub mod small_file;
+pub mod state_machine;
 pub mod storage;
 #[expect(clippy::disallowed_methods, reason = "TLS is not simulated")]
 pub mod tls;

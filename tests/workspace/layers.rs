@@ -19,11 +19,13 @@ const SYSTEM: [&str; 7] = [
     "checks",
 ];
 
-const NODE: [&str; 18] = [
+const NODE: [&str; 22] = [
     "compiled",
     "locks",
     "small_file",
     "environment",
+    "alert",
+    "version",
     "backoff",
     "compatibility",
     "network_error",
@@ -33,7 +35,9 @@ const NODE: [&str; 18] = [
     "window",
     "pending",
     "runtime",
+    "log_service",
     "deployment",
+    "state_machine",
     "key_value",
     "ledger",
     "registers",

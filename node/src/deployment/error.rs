@@ -91,6 +91,17 @@ pub enum Error {
     /// The protocol or the state machine panicked, for example because it rejects a snapshot.
     #[error("the node has panicked: {0}")]
     Panicked(String),
+    /// A node cannot join its cluster, or is no longer a member.
+    #[error("node {} cannot start: {why}", .node.0)]
+    NotAdmitted {
+        /// The node.
+        node: ProcessId,
+        /// The cause.
+        why: String,
+    },
+    /// A setting is out of range.
+    #[error("invalid setting: {0}")]
+    Setting(String),
 }
 
 impl Error {

@@ -6,9 +6,9 @@ use quorate::replicated_log::StateMachine;
 use quorate::timing::transmission;
 
 use super::backup::contents;
-use super::waiting::WaitingClient;
-use super::{Answer, Chunk, Map, Refusal, Replica, Summary};
+use super::{Answer, Chunk, Map, Summary};
 use crate::environment::{Levels, elapsed, now};
+use crate::log_service::{Refusal, View, WaitingClient};
 
 /// How long a backup is kept after the client's most recent request for it.
 const DROPPED_AFTER: Duration = Duration::from_secs(60);
@@ -31,7 +31,7 @@ struct BackupSource {
 }
 
 impl BackupSource {
-    fn new(number: u64, state: &Replica<'_>) -> Self {
+    fn new(number: u64, state: &View<'_, Map>) -> Self {
         let (summary, chunks) = contents(&state.applied.machine, state.commit);
         Self {
             number,
@@ -91,12 +91,12 @@ impl Backups {
     }
 
     /// Drops the current backup if its client has abandoned it, and answers the confirmed requests.
-    pub(super) fn update(&mut self, state: &Replica<'_>) {
+    pub(super) fn update(&mut self, state: &View<'_, Map>) {
         self.source.take_if(|source| source.is_abandoned());
         for (number, client) in self.confirmed.drain(..) {
             let source = self.source.as_ref();
             let is_busy = source.is_some_and(|other| other.number != number && other.is_busy());
-            client.answer(match is_busy {
+            client.respond(match is_busy {
                 true => Err(Refusal::Full),
                 false => Ok(self.source.insert(BackupSource::new(number, state)).begun()),
             });

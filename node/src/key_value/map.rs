@@ -59,7 +59,7 @@ impl Map {
     }
 
     pub(super) fn command(update: Update) -> Command {
-        Changes::encode_update(update)
+        <Changes as Encoding<Pairs>>::encode_update(update)
     }
 }
 

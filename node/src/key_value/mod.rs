@@ -18,55 +18,43 @@ use serde::{Deserialize, Serialize};
 use quorate::multi_paxos::MultiPaxos;
 use quorate::raft::Raft;
 
-mod access;
 mod assembly;
 mod backup;
 mod backups;
 mod client;
-mod compaction;
-mod extension;
-mod forwarding;
+mod machine;
 mod map;
 mod member_service;
-mod metrics;
 mod migration;
 mod operations;
 mod packed;
 mod page;
 mod pairs;
-mod reclaim;
 mod recovery;
 mod replica;
-mod routing;
 mod service;
-mod settings;
-mod space;
-mod start;
-mod status;
-mod transfers;
-mod waiting;
-mod wire;
 
-pub use assembly::{MemberSettings, assemble, assemble_multi_paxos};
+pub use crate::log_service::{
+    KeyValueSettings, Located, MemberSettings, Overview, Progress, Refusal, Role, StartError,
+    Startup, Status,
+};
+pub use assembly::{assemble, assemble_multi_paxos};
 pub use backup::{Backup, BackupError, Summary};
 pub use client::{Client, Session};
-pub use extension::{MemberRequest, Overview, Progress};
 pub use map::Map;
-pub use member_service::MemberService;
-pub use operations::{Answer, Operation, Refusal, Role, Status};
+pub use member_service::{MemberRequest, MemberService};
+pub use operations::{Answer, Operation};
 pub use pairs::Chunk;
 pub use quorate::roster::Change;
 pub use recovery::Survivor;
 pub use replica::{Replica, ReplicatedLog};
 pub use service::KeyValue;
-pub use settings::KeyValueSettings;
-pub use start::{Located, StartError, Startup};
 
 /// The protocol that the nodes of a Raft cluster run.
 pub type Protocol = Raft<Map>;
 
 /// The name by which nodes and clients identify the Raft-based protocol in handshakes.
-pub const PROTOCOL: &str = "raft key-value";
+pub const PROTOCOL: &str = crate::compatibility::RAFT_KEY_VALUE;
 
 /// The protocol of the nodes that [`assemble_multi_paxos`] builds.
 pub type MultiPaxosProtocol = MultiPaxos<Map>;
@@ -105,17 +93,6 @@ pub enum Command {
         /// The new value; `None` removes the key.
         new: Option<Bytes>,
     },
-}
-
-impl Command {
-    /// Whether the command stores a value. A node with a nearly full disk refuses only these
-    /// commands. Clients can still open sessions and delete keys, and so free some space.
-    fn stores_a_value(&self) -> bool {
-        matches!(
-            self,
-            Self::Put { .. } | Self::CompareAndSwap { new: Some(_), .. }
-        )
-    }
 }
 
 /// A read-only query of the map.

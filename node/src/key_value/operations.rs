@@ -1,10 +1,11 @@
 //! Client requests and the responses to them. Their encoding is part of the wire format.
 
 use quorate::protocol::ProcessId;
-use quorate::raft::{ClientId, Index, Origin, Term};
+use quorate::raft::{ClientId, Index, Origin};
 use serde::{Deserialize, Serialize};
 
-use super::{Chunk, Command, Query, Reply, Summary};
+use super::{Chunk, Command, Map, Query, Reply, Summary};
+use crate::log_service::{self, OperationOf, Status, Values};
 
 /// A client request.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -74,78 +75,35 @@ pub enum Answer {
     Hashes(Vec<(Index, u64)>),
 }
 
-/// The reason why a node refuses a request.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub enum Refusal {
-    /// The node is not the leader. The request has no effect.
-    NotLeader {
-        /// The leader, if the node knows one.
-        leader: Option<ProcessId>,
-    },
-    /// The node lost its leadership while the request was pending. The outcome is unknown.
-    Deposed {
-        /// The leader, if the node knows one.
-        leader: Option<ProcessId>,
-    },
-    /// The node is overloaded, or is transferring leadership. The request has no effect.
-    Full,
-    /// The session has expired or never existed. This attempt has no effect, but an earlier attempt
-    /// of the same command may have been applied.
-    Ended,
-    /// A key or a value is too long. The request has no effect.
-    TooLong {
-        /// The maximum size of a key, in bytes.
-        key_max: u64,
-        /// The maximum size of a value, in bytes.
-        value_max: u64,
-    },
-    /// The leadership transfer has failed: the target does not exist, or was not elected in time.
-    NotTransferred,
-    /// The backup is unknown to the node, or has been discarded.
-    NoBackup,
-    /// The disk is nearly full on the leader, or on a follower that is needed for a quorum. The
-    /// request has no effect.
-    DiskNearlyFull,
+impl Values for Map {
+    type Command = Command;
+    type Query = Query;
+    type Reply = Reply;
+    type Answer = Answer;
+
+    fn common(answer: Answer) -> Result<log_service::Answer<Reply>, Answer> {
+        match answer {
+            Answer::Opened(session) => Ok(log_service::Answer::Opened(session)),
+            Answer::Replied(reply) => Ok(log_service::Answer::Replied(reply)),
+            Answer::Status(status) => Ok(log_service::Answer::Status(status)),
+            Answer::Leads(leader) => Ok(log_service::Answer::Leads(leader)),
+            Answer::Backup { .. } | Answer::Part(_) | Answer::Hashes(_) => Err(answer),
+        }
+    }
 }
 
-/// The status of a node.
-#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub struct Status {
-    /// The node's id.
-    pub node: ProcessId,
-    /// The node's role in its term.
-    pub role: Role,
-    /// The node's current term, or its promised ballot with Multi-Paxos.
-    pub term: Term,
-    /// The leader, if the node knows one.
-    pub leader: Option<ProcessId>,
-    /// The commit index. All entries up to it have been applied.
-    pub commit: Index,
-    /// The last index in the node's log.
-    pub last: Index,
-    /// The last index that the node's snapshot covers, or 0 without a snapshot.
-    pub snapshot: Index,
-    /// The number of keys.
-    pub keys: u64,
-    /// The match index of each follower. Empty unless the node is the leader.
-    pub matched: Vec<(ProcessId, Index)>,
-    /// The followers that have lost acknowledged entries, which indicates that their disks were
-    /// restored from older copies. Empty unless the node is the leader.
-    pub forgetful: Vec<ProcessId>,
-    /// Whether the node's disk is nearly full. If so, a leader accepts no writes except deletes.
-    pub is_disk_low: bool,
-}
-
-/// The role of a node in its term.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
-pub enum Role {
-    /// A follower.
-    Follower,
-    /// A candidate or a pre-candidate.
-    Candidate,
-    /// The leader.
-    Leader,
-    /// A leader that has not heard from a quorum for an election timeout, and for at least a
-    /// second. Another node may already lead a later term.
-    LeaderWithoutQuorum,
+impl From<Operation> for OperationOf<Map> {
+    #[inline]
+    fn from(operation: Operation) -> Self {
+        match operation {
+            Operation::Open { client } => Self::Open { client },
+            Operation::Execute { origin, command } => Self::Execute { origin, command },
+            Operation::Read(query) => Self::Read(query),
+            Operation::Status => Self::Status,
+            Operation::TransferLeadership { to } => Self::TransferLeadership { to },
+            Operation::BeginBackup { backup } => Self::BeginBackup { backup },
+            Operation::CopyPart { backup, part } => Self::CopyPart { backup, part },
+            Operation::Hashes => Self::Hashes,
+        }
+    }
 }

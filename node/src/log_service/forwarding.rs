@@ -4,14 +4,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use quorate::codec;
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::replicated_log::StateMachine;
 use quorate::roster::Disks;
 use quorate::timing::transmission;
 use tokio::sync::Semaphore;
 
-use super::extension::{Call, Request};
-use super::{Answer, Map, Operation, PROTOCOL, Refusal};
+use super::extension::Call;
+use super::waiting::naming_only;
+use super::{Operation, OperationOf, Refusal, Values};
 use crate::environment::{Milestone, Tunable, deadline_in, reach, spawn};
 use crate::tls::Tls;
 use crate::transport::{Address, Caller, Calls};
@@ -23,14 +24,14 @@ const PENDING_MAX: Tunable = Tunable::new("forwarded requests", 1, 1 << 10);
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
-pub(super) struct Forwarder {
-    calls: Arc<Calls<Result<Answer, Refusal>>>,
+pub(super) struct Forwarder<V: Values> {
+    calls: Arc<Calls<Result<V::Answer, Refusal>>>,
     slots: Arc<Semaphore>,
 }
 
-impl Forwarder {
-    pub(super) fn new(cluster: &str, disks: Disks, tls: Option<Tls>) -> Self {
-        let calls = Calls::new(cluster, PROTOCOL, Vec::<Address>::new()).with_tls(tls);
+impl<V: Values> Forwarder<V> {
+    pub(super) fn new(cluster: &str, protocol: &str, disks: Disks, tls: Option<Tls>) -> Self {
+        let calls = Calls::new(cluster, protocol, Vec::<Address>::new()).with_tls(tls);
         calls.expect_disks(disks);
         Self {
             calls: Arc::new(calls),
@@ -48,52 +49,34 @@ impl Forwarder {
     pub(super) fn forward(
         &self,
         (leader, address): (ProcessId, &Address),
-        operation: Operation,
+        operation: OperationOf<V>,
         caller: Caller,
         listed: ProcessSet,
     ) {
         let Ok(slot) = Arc::clone(&self.slots).try_acquire_owned() else {
             count_shed();
-            return caller.answer(Err::<Answer, _>(Refusal::Full));
+            return caller.answer(Err::<(), _>(Refusal::Full));
         };
         reach(Milestone::Forwarded);
         let calls = Arc::clone(&self.calls);
         calls.set_address(leader, address.clone());
         // A command crosses two links: to the leader, and from there to its followers.
         let timeout = match &operation {
-            Operation::Execute { command, .. } => TIMEOUT + 2 * transmission(Map::size(command)),
+            Operation::Execute { command, .. } => TIMEOUT + 2 * transmission(codec::size(command)),
             _ => TIMEOUT,
         };
-        // Send a versioned request, so that the receiver does not forward it again. Use the maximum
-        // version, so that the receiver does not reject it as outdated.
-        let request = Request::Versioned(u64::MAX, Call::Operation(operation));
+        let call = Call::Operation(operation);
         spawn(async move {
+            // Send a versioned request, so that the receiver does not forward it again. Use the
+            // maximum version, so that the receiver does not reject it as outdated.
+            let request = call.versioned(u64::MAX);
             let response = calls.ask(leader, request, deadline_in(timeout)).await;
             let response = response.unwrap_or_else(|why| match why.is_unknown() {
                 true => Err(Refusal::Deposed { leader: None }),
                 false => Err(Refusal::NotLeader { leader: None }),
             });
-            caller.answer(naming_only(listed, response));
+            caller.answer(response.map_err(|refusal| naming_only(listed, refusal)));
             drop(slot);
         });
     }
-}
-
-/// Removes from a response the nodes whose addresses the client does not know.
-pub(super) fn naming_only(
-    known: ProcessSet,
-    mut response: Result<Answer, Refusal>,
-) -> Result<Answer, Refusal> {
-    match &mut response {
-        Err(Refusal::NotLeader { leader } | Refusal::Deposed { leader }) => {
-            leader.take_if(|leader| !known.contains(*leader));
-        }
-        Ok(Answer::Status(status)) => {
-            status.leader.take_if(|leader| !known.contains(*leader));
-            status.matched.retain(|(node, _)| known.contains(*node));
-            status.forgetful.retain(|node| known.contains(*node));
-        }
-        Ok(_) | Err(_) => {}
-    }
-    response
 }

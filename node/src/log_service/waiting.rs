@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use derive_where::derive_where;
 use metrics::Histogram;
-use quorate::protocol::ProcessSet;
-use quorate::raft::{ClientId, Index, Origin, Proposal, Request, Ticket};
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::raft::{ClientId, Index, Origin, Proposal, Request, StateMachine, Ticket};
+use serde::Serialize;
 
-use super::forwarding::naming_only;
-use super::{Answer, Command, Map, Query, Refusal};
+use super::{Answer, Refusal, Status};
 use crate::environment::elapsed;
 use crate::transport::Caller;
 use crate::window::Arrival;
@@ -24,7 +25,7 @@ pub(super) enum Purpose {
 }
 
 #[derive(Debug)]
-pub(super) struct WaitingClient {
+pub(crate) struct WaitingClient {
     caller: Caller,
     /// The nodes that the response may name, because the client knows their addresses. `None` means
     /// all nodes.
@@ -50,19 +51,49 @@ impl WaitingClient {
         }
     }
 
-    pub(super) fn answer(&self, result: Result<Answer, Refusal>) {
+    /// Sends a response that names no node.
+    pub(crate) fn respond(&self, response: impl Serialize) {
         self.latency.record(elapsed(self.arrival.since));
-        self.caller.answer(match self.known {
-            Some(known) => naming_only(known, result),
-            None => result,
-        });
+        self.caller.answer(response);
+    }
+
+    pub(super) fn answer(&self, answer: Answer<impl Serialize>) {
+        self.respond(Ok::<_, Refusal>(answer));
+    }
+
+    pub(super) fn name_leader(&self, leader: ProcessId) {
+        self.answer(Answer::<()>::Leads(leader));
+    }
+
+    pub(super) fn report(&self, mut status: Status) {
+        if let Some(known) = self.known {
+            status.leader.take_if(|leader| !known.contains(*leader));
+            status.matched.retain(|(node, _)| known.contains(*node));
+            status.forgetful.retain(|node| known.contains(*node));
+        }
+        self.answer(Answer::<()>::Status(status));
+    }
+
+    pub(super) fn refuse(&self, mut refusal: Refusal) {
+        if let Some(known) = self.known {
+            refusal = naming_only(known, refusal);
+        }
+        self.respond(Err::<(), _>(refusal));
     }
 }
 
-#[derive(Debug, Default)]
-pub(super) struct Waiting {
-    proposals: Vec<Proposal<Command>>,
-    reads: Vec<(Ticket, Query)>,
+/// Removes from a refusal the nodes whose addresses the client does not know.
+pub(super) fn naming_only(known: ProcessSet, mut refusal: Refusal) -> Refusal {
+    if let Refusal::NotLeader { leader } | Refusal::Deposed { leader } = &mut refusal {
+        leader.take_if(|leader| !known.contains(*leader));
+    }
+    refusal
+}
+
+#[derive_where(Debug, Default)]
+pub(super) struct Waiting<M: StateMachine> {
+    proposals: Vec<Proposal<M::Command>>,
+    reads: Vec<(Ticket, M::Query)>,
     /// The clients that are waiting for a session to open or for a read to complete.
     by_ticket: HashMap<Ticket, WaitingClient>,
     /// The clients that are waiting for a command's result, each with the command's log index.
@@ -71,7 +102,7 @@ pub(super) struct Waiting {
     replied: Index,
 }
 
-impl Waiting {
+impl<M: StateMachine> Waiting<M> {
     pub(super) fn count(&self) -> usize {
         self.by_ticket.len() + self.by_origin.len()
     }
@@ -90,7 +121,7 @@ impl Waiting {
     pub(super) fn execute(
         &mut self,
         origin: Origin,
-        command: Command,
+        command: M::Command,
         last: Index,
         waiting: WaitingClient,
     ) {
@@ -108,15 +139,9 @@ impl Waiting {
         self.by_origin.insert(origin, (waiting, index));
     }
 
-    pub(super) fn read(&mut self, query: Query, waiting: WaitingClient) {
+    pub(super) fn read(&mut self, query: M::Query, waiting: WaitingClient) {
         let ticket = self.draw_ticket(waiting);
         self.reads.push((ticket, query));
-    }
-
-    /// Queues a linearizable read only to confirm leadership. The value that it reads is ignored.
-    pub(super) fn confirm(&mut self, purpose: Purpose, waiting: WaitingClient) {
-        let key = bytes::Bytes::new();
-        self.read(Query::Get { key }, WaitingClient { purpose, ..waiting });
     }
 
     /// Registers a waiting client under a new ticket. Tickets are random, so that nodes do not use
@@ -129,7 +154,7 @@ impl Waiting {
     }
 
     /// Takes the queued proposals as one request, and the queued reads as another.
-    pub(super) fn take_requests(&mut self) -> impl Iterator<Item = Request<Map>> + use<> {
+    pub(super) fn take_requests(&mut self) -> impl Iterator<Item = Request<M>> + use<M> {
         let proposals = std::mem::take(&mut self.proposals);
         let reads = std::mem::take(&mut self.reads);
         let proposals = (!proposals.is_empty()).then_some(Request::Propose(proposals));
@@ -147,7 +172,7 @@ impl Waiting {
 
     pub(super) fn take_by_proposal(
         &mut self,
-        proposal: &Proposal<Command>,
+        proposal: &Proposal<M::Command>,
     ) -> Option<WaitingClient> {
         match *proposal {
             Proposal::OpenSession { ticket, .. } => self.take_by_ticket(ticket),
@@ -160,7 +185,7 @@ impl Waiting {
         let by_ticket = BTreeMap::from_iter(self.by_ticket.drain()).into_values();
         let by_origin = BTreeMap::from_iter(self.by_origin.drain()).into_values();
         for waiting in by_ticket.chain(by_origin.map(|(waiting, _)| waiting)) {
-            waiting.answer(Err(refusal.clone()));
+            waiting.refuse(refusal.clone());
         }
     }
 

@@ -8,15 +8,15 @@ use serde::{Serialize, Serializer};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
-use super::Operation;
-use super::extension::{Call, Request, Response};
+use super::extension::{Call, CallOf, Response, ResponseOf};
+use super::{Operation, Values};
 use crate::backoff::Wait;
 use crate::locks::lock;
 use crate::transport::{Address, Calls, Error, NoAnswer, Roster, Speaker};
 
 #[derive(Debug)]
-pub(super) struct Router {
-    pub(super) calls: Calls<Response>,
+pub(super) struct Router<V: Values> {
+    pub(super) calls: Calls<ResponseOf<V>>,
     known: Mutex<Known>,
     /// Allows only one call of `learn_from_occupant` at a time to fetch a roster.
     inquiry: Semaphore,
@@ -37,24 +37,24 @@ impl Known {
 }
 
 /// Serialises a call in the format that the receiving node understands.
-struct Encoded<'a> {
-    call: &'a Call,
+struct Encoded<'a, C, Q> {
+    call: &'a Call<C, Q>,
     /// The version of the client's roster, or `None` if the node does not support membership
     /// changes.
     version: Option<u64>,
 }
 
-impl Serialize for Encoded<'_> {
+impl<C: Serialize, Q: Serialize> Serialize for Encoded<'_, C, Q> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match (self.version, self.call) {
             (None, Call::Operation(operation)) => operation.serialize(serializer),
-            (version, call) => Request::Versioned(version.unwrap_or(0), call).serialize(serializer),
+            (version, call) => call.versioned(version.unwrap_or(0)).serialize(serializer),
         }
     }
 }
 
-impl Router {
-    pub(super) fn new(calls: Calls<Response>) -> Self {
+impl<V: Values> Router<V> {
+    pub(super) fn new(calls: Calls<ResponseOf<V>>) -> Self {
         assert!(calls.count() > 0, "a cluster has nodes");
         let known = Known {
             roster: None,
@@ -117,9 +117,9 @@ impl Router {
         &self,
         speaker: Speaker,
         node: ProcessId,
-        call: &Call,
+        call: &CallOf<V>,
         mut wait: Wait,
-    ) -> Result<Response, NoAnswer> {
+    ) -> Result<ResponseOf<V>, NoAnswer> {
         let connection = self.calls.connection(speaker, node, &mut wait).await;
         if let Err(NoAnswer::NotConnected(error)) = &connection
             && let Error::OtherNode {
@@ -150,7 +150,9 @@ impl Router {
         else {
             return;
         };
-        let status = Request::Versioned(self.known().version(), Call::Operation(Operation::Status));
+        let call = &CallOf::<V>::Operation(Operation::Status);
+        let version = Some(self.known().version());
+        let status = Encoded { call, version };
         if let Ok(connection) = self.calls.connection_at(found, address, deadline).await
             && connection.has_rosters
             && let Ok(Response::Outdated(roster)) = connection.ask(status, deadline.into()).await

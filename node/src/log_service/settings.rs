@@ -1,4 +1,4 @@
-//! The settings of the key-value service.
+//! The settings of a replicated log's service.
 
 use std::time::Duration;
 

@@ -8,7 +8,7 @@ use quorate::raft::{ClientId, Index, Origin};
 use quorate::roster::{Change, Roster};
 use serde::{Deserialize, Serialize};
 
-use super::{Answer, Command, Operation, Query, Refusal};
+use super::{Operation, Refusal, Values};
 
 /// The leader's view of the members.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -34,18 +34,17 @@ pub struct Progress {
     pub snapshot: Option<(u64, u64)>,
 }
 
-/// A request that a [`MemberService`](super::MemberService) receives.
-#[derive(Debug, Deserialize)]
-#[serde(transparent)]
-pub struct MemberRequest(pub(super) Request);
+pub(crate) type RequestOf<V> = Request<<V as Values>::Command, <V as Values>::Query>;
+pub(super) type CallOf<V> = Call<<V as Values>::Command, <V as Values>::Query>;
+pub(super) type ResponseOf<V> = Response<<V as Values>::Answer>;
 
 /// A request on the wire. It repeats the variants of [`Operation`] in the same order, so that their
 /// encodings match, and adds `Versioned`.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) enum Request<C = Call> {
+pub(crate) enum Request<C, Q, Inner = Call<C, Q>> {
     Open(ClientId),
-    Execute(Origin, Command),
-    Read(Query),
+    Execute(Origin, C),
+    Read(Q),
     Status,
     TransferLeadership(Option<ProcessId>),
     BeginBackup(u64),
@@ -53,19 +52,26 @@ pub(super) enum Request<C = Call> {
     Hashes,
     /// A call, preceded by the version of the client's roster. A node with a newer roster returns
     /// that roster instead of serving the call.
-    Versioned(u64, C),
+    Versioned(u64, Inner),
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) enum Call {
-    Operation(Operation),
+pub(crate) enum Call<C, Q> {
+    Operation(Operation<C, Q>),
     Overview,
     Change(Change),
 }
 
-impl Request {
+impl<C, Q> Call<C, Q> {
+    /// The request for this call from a client whose roster has this version.
+    pub(super) fn versioned(&self, version: u64) -> Request<(), (), &Self> {
+        Request::Versioned(version, self)
+    }
+}
+
+impl<C, Q> Request<C, Q> {
     /// Splits the request into the client's roster version, if it sent one, and the call.
-    pub(super) fn into_parts(self) -> (Option<u64>, Call) {
+    pub(super) fn into_parts(self) -> (Option<u64>, Call<C, Q>) {
         let operation = match self {
             Self::Versioned(version, call) => return (Some(version), call),
             Self::Open(client) => Operation::Open { client },
@@ -82,10 +88,10 @@ impl Request {
 }
 
 /// A response on the wire. The first two variants have the encoding of `Result<Answer, Refusal>`.
-/// The others are sent only in response to [`Request::Versioned`].
+/// The key-value store sends the others only in response to [`Request::Versioned`].
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) enum Response {
-    Answer(Answer),
+pub(crate) enum Response<A> {
+    Answer(A),
     Refusal(Refusal),
     /// The node has a newer roster than the client, and has ignored the call.
     Outdated(Box<Roster>),
@@ -94,6 +100,6 @@ pub(super) enum Response {
     Accepted(ProcessId),
     /// The leader cannot give a final response yet, so the client should repeat the call.
     Pending,
-    /// The change is refused for this reason.
+    /// The call is refused for this reason.
     Rejected(String),
 }

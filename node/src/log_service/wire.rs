@@ -5,16 +5,14 @@
 //! A keep-alive depends on nothing else. This module builds an empty message from those two fields,
 //! and returns that message's keep-alive.
 
-use quorate::replicated_log::{Entries, Position, Term};
+use quorate::replicated_log::{Entries, Position, StateMachine, Term};
 use quorate::{multi_paxos, raft};
-
-use super::Map;
 
 fn variant_and_epoch(head: &[u8]) -> Option<(u32, Term)> {
     postcard::take_from_bytes(head).ok().map(|(it, _)| it)
 }
 
-pub(super) fn raft_keep_alive(head: &[u8]) -> Option<raft::Message<Map>> {
+pub(super) fn raft_keep_alive<M: StateMachine>(head: &[u8]) -> Option<raft::Message<M>> {
     const APPEND_ENTRIES: u32 = 2;
     const INSTALL_SNAPSHOT: u32 = 6;
     let (APPEND_ENTRIES | INSTALL_SNAPSHOT, term) = variant_and_epoch(head)? else {
@@ -30,7 +28,9 @@ pub(super) fn raft_keep_alive(head: &[u8]) -> Option<raft::Message<Map>> {
     empty.keep_alive()
 }
 
-pub(super) fn multi_paxos_keep_alive(head: &[u8]) -> Option<multi_paxos::Message<Map>> {
+pub(super) fn multi_paxos_keep_alive<M: StateMachine>(
+    head: &[u8],
+) -> Option<multi_paxos::Message<M>> {
     const PROMISE: u32 = 1;
     const COMPACTED: u32 = 2;
     const ACCEPT: u32 = 3;

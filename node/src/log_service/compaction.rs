@@ -3,18 +3,22 @@
 //! A compaction has two steps, which the Raft model also separates in its `snapshot-first`
 //! instance:
 //!
-//! * First, the protocol takes a snapshot in memory. The node writes it in the background.
+//! * First, the protocol takes a snapshot in memory. The node writes it in the background, after
+//!   it has checked that a user's snapshot reads back.
 //! * Once the snapshot is durable, the protocol compacts its log. The log keeps the entries that
 //!   were committed during the write.
 
 use std::any::Any;
+use std::sync::Arc;
 use std::time::Instant;
 
 use quorate::protocol::{DiskState, ProcessId};
-use quorate::replicated_log::{Entry, Index, Request, StateMachine};
+use quorate::replicated_log::{Entry, Index, Request};
 
 use super::reclaim::{Reclaim, interval};
-use super::{Command, Map, Replica, ReplicatedLog};
+use super::snapshot_check::SnapshotCheck;
+use super::{Log, Machine, View};
+use crate::alert::alert;
 use crate::environment::{Levels, drop_in_background, now};
 use crate::storage::DiskSpace;
 
@@ -29,21 +33,21 @@ struct Uncompacted {
 
 impl Uncompacted {
     /// Counts the entries that were committed since the last call.
-    fn update(&mut self, log: &impl ReplicatedLog, state: &Replica<'_>) {
+    fn update<M: Machine>(&mut self, log: &impl Log<M>, state: &View<'_, M>) {
         let after = (state.taken).map_or(state.compacted(), |taken| taken.last.index);
         if after != self.after {
             (self.after, self.through, self.bytes) = (after, after, 0);
         }
         if self.through < state.commit {
-            self.bytes += log.committed_bytes(self.through, entry_bytes) as u64;
+            self.bytes += log.committed_bytes(self.through, entry_bytes::<M>) as u64;
             self.through = state.commit;
         }
     }
 }
 
-pub(super) fn entry_bytes(entry: &Entry<Command>) -> usize {
+pub(super) fn entry_bytes<M: Machine>(entry: &Entry<M::Command>) -> usize {
     match entry {
-        Entry::Command { command, .. } => Map::size(command).max(size_of_val(entry)),
+        Entry::Command { command, .. } => M::size(command).max(size_of_val(entry)),
         Entry::NoOp | Entry::OpenSession { .. } => size_of_val(entry),
     }
 }
@@ -57,6 +61,10 @@ enum Phase {
     Begins,
     /// The protocol has been asked to take the snapshot.
     Requested,
+    /// The snapshot is being read back.
+    Checks,
+    /// The snapshot may be written.
+    Approved,
     /// The snapshot is being written to the disk.
     Writes,
     /// The snapshot is durable, and can now replace the log.
@@ -73,6 +81,8 @@ pub(super) struct Compaction {
     /// A reference that keeps the log entries alive while the protocol discards them, so that they
     /// can be freed on a background thread instead of the event loop.
     compacted: Option<Box<dyn Any + Send>>,
+    /// `None` if the machine's snapshots are known to read back.
+    check: Option<SnapshotCheck>,
     reclaim: Reclaim,
     /// The size of the keys and values when the latest snapshot was requested, in bytes.
     live: u64,
@@ -81,13 +91,14 @@ pub(super) struct Compaction {
 }
 
 impl Compaction {
-    pub(super) fn new(snapshot_bytes: u64) -> Self {
+    pub(super) fn new(snapshot_bytes: u64, checks_snapshots: bool) -> Self {
         Self {
             phase: Phase::None,
             snapshot_bytes,
             uncompacted: Uncompacted::default(),
             threshold: draw_threshold(snapshot_bytes),
             compacted: None,
+            check: checks_snapshots.then(SnapshotCheck::new),
             reclaim: Reclaim::new(),
             live: 0,
             next_comparison: now(),
@@ -95,10 +106,10 @@ impl Compaction {
     }
 
     /// Begins a compaction if one is due. Called after each iteration of the event loop.
-    pub(super) fn update(
+    pub(super) fn update<M: Machine>(
         &mut self,
-        log: &impl ReplicatedLog,
-        state: &Replica<'_>,
+        log: &impl Log<M>,
+        state: &View<'_, M>,
         disk: &DiskSpace,
     ) {
         if state.taken.is_none() && self.phase != Phase::Begins {
@@ -106,6 +117,7 @@ impl Compaction {
             // the leader has superseded the node's own.
             self.phase = Phase::None;
         }
+        self.approve(state);
         if let Some(entries) = self.compacted.take() {
             drop_in_background(entries);
         }
@@ -116,26 +128,57 @@ impl Compaction {
         let is_postponed = self.phase == Phase::Writes && disk.has_postponed_write();
         if is_due && self.phase == Phase::None || is_postponed && self.has_shrunk(state) {
             self.threshold = draw_threshold(self.snapshot_bytes);
-            self.live = state.applied.machine.bytes();
+            self.live = state.applied.machine.live_bytes().unwrap_or(0);
             self.phase = Phase::Begins;
+        }
+    }
+
+    /// Lets a new snapshot be written, once it is known to read back. Otherwise the log stays, and
+    /// the next attempt follows when it has grown by another threshold.
+    fn approve(&mut self, state: &View<'_, impl Machine>) {
+        let Some(taken) = state.taken else { return };
+        match (self.phase, &mut self.check) {
+            (Phase::Requested, None) => self.phase = Phase::Approved,
+            (Phase::Requested, Some(check)) => {
+                // Only messages and syncs commit entries, and an iteration handles them first.
+                debug_assert_eq!(taken.last.index, state.commit);
+                check.begin(Arc::clone(taken), &state.applied.machine);
+                self.phase = Phase::Checks;
+            }
+            (Phase::Checks, Some(check)) => match check.verdict() {
+                None => {}
+                Some(Ok(())) => self.phase = Phase::Approved,
+                Some(Err(why)) => {
+                    metrics::counter!("quorate_snapshots_refused_total").increment(1);
+                    alert(format_args!(
+                        "the log keeps growing, because a snapshot does not read back: {why}"
+                    ));
+                    self.phase = Phase::None;
+                }
+            },
+            _ => {}
         }
     }
 
     /// Whether the map has shrunk since the latest snapshot was requested. If so, a new snapshot
     /// might fit on a disk that was too full for the previous one.
-    fn has_shrunk(&mut self, state: &Replica<'_>) -> bool {
+    fn has_shrunk(&mut self, state: &View<'_, impl Machine>) -> bool {
         if now() < self.next_comparison {
             return false;
         }
         self.next_comparison = now() + interval(self.live);
-        state.applied.machine.bytes() < self.live
+        state
+            .applied
+            .machine
+            .live_bytes()
+            .is_some_and(|live| live < self.live)
     }
 
-    pub(super) fn take_request(
+    pub(super) fn take_request<M: Machine>(
         &mut self,
-        log: &impl ReplicatedLog,
+        log: &impl Log<M>,
         me: ProcessId,
-    ) -> Option<Request<Map>> {
+    ) -> Option<Request<M>> {
         match self.phase {
             Phase::Begins => {
                 self.phase = Phase::Requested;
@@ -145,9 +188,11 @@ impl Compaction {
                 self.phase = Phase::None;
                 self.compacted = Some(log.share_log());
                 // Skip the compaction if a newer snapshot from the leader has superseded this one.
-                log.replica(me).taken.map(|_| Request::Compact)
+                log.view(me).taken.map(|_| Request::Compact)
             }
-            Phase::None | Phase::Requested | Phase::Writes => None,
+            Phase::None | Phase::Requested | Phase::Checks | Phase::Approved | Phase::Writes => {
+                None
+            }
         }
     }
 
@@ -156,11 +201,11 @@ impl Compaction {
     ///
     /// Writing the snapshot before compacting the log is safe, because the snapshot covers only
     /// committed entries, which never change.
-    pub(super) fn prepare<L: ReplicatedLog>(
+    pub(super) fn prepare<M: Machine, L: Log<M>>(
         &mut self,
         log: &L,
     ) -> Option<(<L::Durable as DiskState>::Record, L::Durable)> {
-        let compaction = (self.phase == Phase::Requested).then(|| log.compaction())??;
+        let compaction = (self.phase == Phase::Approved).then(|| log.compaction())??;
         self.phase = Phase::Writes;
         Some(compaction)
     }
@@ -174,7 +219,7 @@ impl Compaction {
         levels.empty("waiting reclamations", self.reclaim.has_goal().into());
     }
 
-    pub(super) fn take_shrink(&mut self, state: &Replica<'_>) -> bool {
+    pub(super) fn take_shrink(&mut self, state: &View<'_, impl Machine>) -> bool {
         self.reclaim.take_shrink(state)
     }
 }

@@ -1,14 +1,15 @@
 //! Authorises calls by the client's certificate, and binds sessions to the client's identity.
 
 use quorate::raft::ClientId;
+use quorate::roster::Change;
 use ring::digest::{SHA256, digest};
 
+use super::Operation;
 use super::extension::Call;
-use super::{Change, Operation};
 use crate::tls::{ClientRole, Principal};
 use crate::transport::{Caller, Roster};
 
-fn required_role(operation: &Operation) -> ClientRole {
+fn required_role<C, Q>(operation: &Operation<C, Q>) -> ClientRole {
     match operation {
         Operation::Read(_) | Operation::Status | Operation::Hashes => ClientRole::Read,
         Operation::Open { .. } | Operation::Execute { .. } => ClientRole::Write,
@@ -23,7 +24,7 @@ fn required_role(operation: &Operation) -> ClientRole {
 /// If the client is authenticated, a hash of its name replaces the client id in the operation. This
 /// keeps a client from using other clients' sessions. It also keeps a client from evicting those
 /// sessions by opening its own under many ids.
-pub(super) fn authorise(caller: Caller, operation: &mut Operation) -> Option<Caller> {
+pub(super) fn authorise<C, Q>(caller: Caller, operation: &mut Operation<C, Q>) -> Option<Caller> {
     let caller = caller.require(required_role(operation))?;
     let id = match operation {
         Operation::Open { client } => client,
@@ -40,7 +41,11 @@ pub(super) fn authorise(caller: Caller, operation: &mut Operation) -> Option<Cal
 ///
 /// * Any such node may read the membership, and may register its own store to join.
 /// * A member may also forward client operations. The member has already authorised them.
-pub(super) fn authorise_call(caller: Caller, call: &mut Call, roster: &Roster) -> Option<Caller> {
+pub(super) fn authorise_call<C, Q>(
+    caller: Caller,
+    call: &mut Call<C, Q>,
+    roster: &Roster,
+) -> Option<Caller> {
     let Some(&Principal::Node(from)) = caller.principal() else {
         return match call {
             Call::Operation(operation) => authorise(caller, operation),

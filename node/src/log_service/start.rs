@@ -6,14 +6,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
-use quorate::roster::{Address, Disks, Incarnation, Peering, Relocation, Roster};
+use quorate::roster::{Address, Change, Disks, Incarnation, Peering, Relocation, Roster};
 use thiserror::Error;
 
-use super::{Change, Client, MemberSettings, PROTOCOL};
+use super::{Client, Encoded, MemberSettings};
+use crate::compatibility::RAFT_KEY_VALUE;
 use crate::environment::{Listener, roster_rules};
 use crate::storage::{self, Batch, FixedSettings, Identity, Store};
 use crate::tls::Tls;
 use crate::transport::{self, CallError, listen};
+use crate::version::Version;
 
 /// How long a joining node waits for a leader.
 const JOIN_PATIENCE: Duration = Duration::from_secs(60);
@@ -29,6 +31,9 @@ pub struct Startup<'a> {
     nodes: &'a [Address],
     me: ProcessId,
     directory: &'a Path,
+    /// The name of the protocol in handshakes and stores.
+    pub(crate) protocol: &'static str,
+    pub(crate) version: Version,
     /// The random id (incarnation) of each initial node's store, if the cluster file lists them.
     /// These ids reveal when a node's disk has been replaced.
     pub disks: Disks,
@@ -104,6 +109,8 @@ impl<'a> Startup<'a> {
             nodes,
             me,
             directory,
+            protocol: RAFT_KEY_VALUE,
+            version: Version::default(),
             disks: Disks::new(),
             roster: None,
             fixed: FixedSettings::new(),
@@ -141,6 +148,7 @@ impl<'a> Startup<'a> {
         } else {
             self.open_added(may_join).await?
         };
+        store.check_version(&self.version)?;
         self.check_disk(Some(&store.incarnation()?))?;
         self.check_not_removed(&roster)?;
         Ok((store, roster))
@@ -233,6 +241,7 @@ impl<'a> Startup<'a> {
             None => Store::create(self.directory, &self.identity(), self.room)
                 .map_err(StartError::Create)?,
         };
+        store.keep_version(&self.version)?;
         let disk = store.incarnation()?;
         client
             .change(Change::Join { node, disk })
@@ -284,14 +293,16 @@ impl<'a> Startup<'a> {
         Identity {
             cluster: self.cluster.to_owned(),
             node: self.me.0.into(),
-            protocol: PROTOCOL.to_owned(),
+            protocol: self.protocol.to_owned(),
         }
     }
 
-    fn client(&self, patience: Duration) -> Client {
-        let client = Client::new(self.cluster, self.nodes.to_vec(), patience);
+    /// Requests about the members carry no values of the machine, so any client can send them.
+    fn client(&self, patience: Duration) -> Client<Encoded> {
+        let client = Client::new(self.protocol, self.cluster, self.nodes.to_vec(), patience);
         let client = client
             .with_tls(self.tls.clone())
+            .with_version(self.version.clone())
             .with_disks(self.disks.clone());
         self.roster.into_iter().fold(client, Client::with_roster)
     }
@@ -309,7 +320,7 @@ impl Located {
     }
 
     /// Moves the node's address and rosters into `settings`, for use by
-    /// [`assemble`](super::assemble). Returns the store.
+    /// [`assemble`](crate::key_value::assemble). Returns the store.
     pub fn into_store(self, settings: &mut MemberSettings) -> Store {
         (settings.joined, settings.relocation) = (self.joined, self.relocation);
         settings.listens_at = Some((self.address, self.newest.version));

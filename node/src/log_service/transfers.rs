@@ -5,7 +5,7 @@ use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Request, Term};
 
 use super::waiting::WaitingClient;
-use super::{Answer, Map, Refusal, Replica};
+use super::{Machine, Refusal, View};
 use crate::environment::Levels;
 use crate::transport::Reports;
 
@@ -62,7 +62,12 @@ impl Transfers {
     ///
     /// * the newer peer with the highest match index, or
     /// * `me` if no newer peer is connected, so that the transfer fails at once.
-    pub(super) fn avoid_older(&mut self, state: &Replica<'_>, me: ProcessId, reports: Reports) {
+    pub(super) fn avoid_older(
+        &mut self,
+        state: &View<'_, impl Machine>,
+        me: ProcessId,
+        reports: Reports,
+    ) {
         let current = reports
             .connected
             .both(reports.low.either(reports.with_space));
@@ -76,7 +81,7 @@ impl Transfers {
         }
     }
 
-    pub(super) fn take_requests(&mut self) -> impl Iterator<Item = Request<Map>> {
+    pub(super) fn take_requests<M: Machine>(&mut self) -> impl Iterator<Item = Request<M>> {
         self.requested.drain(..).map(Request::Transfer)
     }
 
@@ -91,20 +96,20 @@ impl Transfers {
     /// Called when this node becomes leader. Reports the transfers from earlier terms as failed.
     pub(super) fn on_election(&mut self, term: Term) {
         for (_, client) in self.waiting.extract_if(.., |(asked, _)| *asked < term) {
-            client.answer(Err(Refusal::NotTransferred));
+            client.refuse(Refusal::NotTransferred);
         }
     }
 
     pub(super) fn on_other_leader(&mut self, leader: ProcessId) {
         for (_, client) in self.waiting.drain(..) {
-            client.answer(Ok(Answer::Leads(leader)));
+            client.name_leader(leader);
         }
     }
 
     /// Prepares for shutdown, and returns whether the node may stop now. A leader first tries to
     /// transfer leadership, and keeps running until it can redirect clients to the new leader.
     /// `is_alone` means that no other voter is connected.
-    pub(super) fn leave(&mut self, state: &Replica<'_>, is_alone: bool) -> bool {
+    pub(super) fn leave(&mut self, state: &View<'_, impl Machine>, is_alone: bool) -> bool {
         if state.leadership.is_none() {
             return self.departure == Departure::None || state.leader.is_some() || is_alone;
         }

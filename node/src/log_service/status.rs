@@ -1,13 +1,11 @@
 //! What a node reports about itself and its followers.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::replicated_log::Index;
 use quorate::timing::LATENCY_MAX;
 
-use super::{KeyValueSettings, Replica, Role, Status};
-use crate::environment::Tunable;
+use super::{KeyValueSettings, Machine, Role, Status, View};
 use crate::storage::DiskSpace;
 
 /// The number of consecutive rejections after which the leader reports that a follower has lost
@@ -15,16 +13,10 @@ use crate::storage::DiskSpace;
 /// enough, because it may be a delayed message from an earlier connection.
 const REJECTIONS: u32 = 3;
 
-/// The maximum number of map hashes that a node keeps. The node records a hash whenever its commit
-/// index advances.
-const HASHES_MAX: Tunable = Tunable::new("remembered hashes", 1, 1 << 10);
-
 #[derive(Debug, Default)]
 pub(super) struct Observations {
     /// Each follower's number of consecutive rejections under this leader. See `REJECTIONS`.
     rejections: BTreeMap<ProcessId, u32>,
-    /// The recent hashes of the map, each with the index of the last entry that it reflects.
-    hashes: VecDeque<(Index, u64)>,
 }
 
 impl Observations {
@@ -49,27 +41,13 @@ impl Observations {
         self.rejections.clear();
     }
 
-    pub(super) fn record_hash(&mut self, state: &Replica<'_>) {
-        if self.hashes.back().map(|(index, _)| *index) != Some(state.commit) {
-            if self.hashes.len() == HASHES_MAX.get() {
-                self.hashes.pop_front();
-            }
-            let hash = state.applied.machine.pairs_hash();
-            self.hashes.push_back((state.commit, hash));
-        }
-    }
-
-    pub(super) fn hashes(&self) -> Vec<(Index, u64)> {
-        self.hashes.iter().copied().collect()
-    }
-
     pub(super) fn status(
         &self,
         me: ProcessId,
         voters: ProcessSet,
         settings: &KeyValueSettings,
         disk: &DiskSpace,
-        state: &Replica<'_>,
+        state: &View<'_, impl Machine>,
     ) -> Status {
         let (role, matched) = match &state.leadership {
             None if state.campaigns => (Role::Candidate, Vec::new()),
@@ -102,7 +80,7 @@ impl Observations {
             commit: state.commit,
             last: state.last,
             snapshot: state.compacted(),
-            keys: state.applied.machine.len() as u64,
+            keys: state.applied.machine.keys(),
             matched,
             forgetful: forgetful.map(|(follower, _)| *follower).collect(),
             is_disk_low: disk.is_low(),

@@ -7,9 +7,9 @@
 
 use std::time::{Duration, Instant};
 
-use quorate::replicated_log::{Chunk, Index, StateMachine};
+use quorate::replicated_log::{Chunk, Index};
 
-use super::{Map, Replica};
+use super::{Machine, View};
 use crate::environment::{Tunable, now};
 use crate::storage::DiskSpace;
 
@@ -45,14 +45,22 @@ impl Reclaim {
 
     /// Decides whether to reclaim space. `log_bytes_max` is the size of the log at which a regular
     /// snapshot is due.
-    pub(super) fn update(&mut self, state: &Replica<'_>, disk: &DiskSpace, log_bytes_max: u64) {
+    pub(super) fn update(
+        &mut self,
+        state: &View<'_, impl Machine>,
+        disk: &DiskSpace,
+        log_bytes_max: u64,
+    ) {
         self.smallest_file = self.smallest_file.min(disk.occupied());
         // Wait until the node has caught up. After a restart, the map is incomplete until the node
         // learns the commit index, so the live data would be underestimated.
         if self.goal.is_some() || !state.is_current || now() < self.next_decision {
             return;
         }
-        let (snapshot, live) = (snapshot_bytes(state), state.applied.machine.bytes());
+        let Some(live) = state.applied.machine.live_bytes() else {
+            return;
+        };
+        let snapshot = snapshot_bytes(state);
         self.next_decision = now() + interval(live);
         self.largest_snapshot = self.largest_snapshot.max(snapshot);
         // Estimate the reclaimable space as the file's growth plus the decrease in live data, both
@@ -76,13 +84,13 @@ impl Reclaim {
         self.goal.is_some()
     }
 
-    pub(super) fn needs_snapshot(&self, state: &Replica<'_>) -> bool {
+    pub(super) fn needs_snapshot(&self, state: &View<'_, impl Machine>) -> bool {
         self.goal.is_some_and(|goal| state.compacted() < goal)
     }
 
     /// Whether the file should shrink now. Returns true only once, after a snapshot has covered
     /// `goal`.
-    pub(super) fn take_shrink(&mut self, state: &Replica<'_>) -> bool {
+    pub(super) fn take_shrink(&mut self, state: &View<'_, impl Machine>) -> bool {
         let is_due = self.goal.is_some() && !self.needs_snapshot(state);
         if is_due {
             (self.goal, self.largest_snapshot) = (None, 0);
@@ -100,10 +108,10 @@ pub(super) fn interval(live: u64) -> Duration {
     Duration::from_secs_f64(seconds * (1.0 + fastrand::f64()))
 }
 
-fn snapshot_bytes(state: &Replica<'_>) -> u64 {
+fn snapshot_bytes<M: Machine>(state: &View<'_, M>) -> u64 {
     let chunks = state.snapshot.iter().flat_map(|snapshot| &snapshot.chunks);
-    let bytes = |chunk: &Chunk<Map>| match chunk {
-        Chunk::Machine(chunk) => Map::chunk_size(chunk) as u64,
+    let bytes = |chunk: &Chunk<M>| match chunk {
+        Chunk::Machine(chunk) => M::chunk_size(chunk) as u64,
         Chunk::Sessions(_) => 0,
     };
     chunks.map(bytes).sum()

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use quorate::protocol::{ProcessId, ProcessSet};
 
-use super::{Refusal, Replica};
+use super::{Machine, Refusal, View};
 use crate::environment::{Levels, now};
 use crate::storage::DiskSpace;
 use crate::transport::{Neighbours, Report, Reports};
@@ -104,7 +104,7 @@ impl Space {
 
     /// If this node is the leader and must refuse new values for lack of space, returns the
     /// refusal.
-    pub(super) fn refusal(&self, state: &Replica<'_>) -> Option<Refusal> {
+    pub(super) fn refusal(&self, state: &View<'_, impl Machine>) -> Option<Refusal> {
         let leader = state.leadership.as_ref()?;
         if !self.disk.is_low() {
             return self.announced.needs_all.then_some(Refusal::DiskNearlyFull);
@@ -122,7 +122,7 @@ impl Space {
 
     /// If a leadership transfer is due, returns a follower that has free space and all committed
     /// entries.
-    fn successor(&self, state: &Replica<'_>) -> Option<ProcessId> {
+    fn successor(&self, state: &View<'_, impl Machine>) -> Option<ProcessId> {
         let leader = state.leadership.as_ref().filter(|_| self.disk.is_low())?;
         let reports = self.neighbours.reports();
         let (best, matched) = leader.most_advanced(self.able(reports).both(reports.with_space))?;
@@ -131,7 +131,7 @@ impl Space {
 
     /// Sends this node's disk space report to its peers if it has changed. Returns the target of a
     /// leadership transfer, if one is due.
-    pub(super) fn update(&mut self, state: &Replica<'_>) -> Option<ProcessId> {
+    pub(super) fn update(&mut self, state: &View<'_, impl Machine>) -> Option<ProcessId> {
         let leads = state.leadership.is_some();
         self.silence.update(leads, self.voters);
         // Clear `is_behind` when the node becomes leader. `admits` normally clears the flag, but

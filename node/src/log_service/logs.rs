@@ -1,0 +1,245 @@
+//! The replicated logs on which the service can run.
+
+use std::any::Any;
+use std::sync::Arc;
+
+use quorate::protocol::{DiskState, ProcessId};
+use quorate::replicated_log::{Entries, Entry, Index, Timer};
+use quorate::timing::{Durations, LogTimeouts, Timeouts};
+use quorate::{multi_paxos, raft};
+
+use super::view::Leadership;
+use super::{Machine, View, wire};
+use crate::storage::{self, Version1Log};
+use crate::transport::Wire;
+
+pub(crate) type RecordOf<D> = <D as DiskState>::Record;
+
+/// The state of a Raft or Multi-Paxos server. [`ReplicatedLog`](crate::key_value::ReplicatedLog) is
+/// its public form for the key-value store, and documents each item.
+pub(crate) trait Log<M: Machine> {
+    type Message;
+    type Durable: DiskState;
+
+    const GAUGES: [&'static str; 4];
+
+    fn view(&self, me: ProcessId) -> View<'_, M>;
+    fn committed_bytes(&self, after: Index, size: impl Fn(&Entry<M::Command>) -> usize) -> usize;
+    fn uncommitted(&self) -> u64;
+    fn share_log(&self) -> Box<dyn Any + Send>;
+    fn compaction(&self) -> Option<(RecordOf<Self::Durable>, Self::Durable)>;
+    fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool>;
+    fn is_commit_notice(message: &Self::Message) -> bool;
+    fn timeouts(&self, timeouts: &LogTimeouts, timer: &Timer) -> Durations;
+    fn wire() -> Wire<Self::Message>;
+    fn replication(message: &Self::Message) -> Option<(Self::Message, bool)>;
+    fn migrate(log: Version1Log) -> Result<Vec<RecordOf<Self::Durable>>, storage::Error>;
+}
+
+fn has_values<M: Machine>(entries: &Entries<M::Command>) -> bool {
+    let mut entries = entries.batches().flat_map(|batch| batch.iter());
+    entries.any(|entry| {
+        matches!(entry, Entry::Command { command, .. } if M::stores_a_value(command) && !M::concerns_members(command))
+    })
+}
+
+impl<M: Machine> Log<M> for raft::State<M> {
+    type Message = raft::Message<M>;
+    type Durable = raft::Durable<M>;
+
+    const GAUGES: [&'static str; 4] = [
+        "quorate_raft_leads",
+        "quorate_raft_term",
+        "quorate_raft_commit_index",
+        "quorate_raft_last_index",
+    ];
+
+    #[inline]
+    fn view(&self, me: ProcessId) -> View<'_, M> {
+        use raft::Role;
+        View {
+            epoch: self.term,
+            leader: self.leader(me),
+            leadership: match &self.role {
+                Role::Leader(leader) => Some(Leadership {
+                    progress: &leader.progress,
+                    unanswered: leader.unanswered,
+                    heard: leader.heard,
+                    transfer: leader.transfer,
+                }),
+                _ => None,
+            },
+            campaigns: matches!(
+                self.role,
+                Role::PreCandidate { .. } | Role::Candidate { .. }
+            ),
+            commit: self.commit,
+            last: self.log.last().index,
+            is_current: self.log.term(self.commit) == Some(self.term),
+            applied: &self.applied,
+            snapshot: self.snapshot.as_deref(),
+            taken: self.taken.as_ref(),
+        }
+    }
+
+    fn committed_bytes(&self, after: Index, size: impl Fn(&Entry<M::Command>) -> usize) -> usize {
+        self.log.bytes(after, self.commit, size)
+    }
+
+    fn uncommitted(&self) -> u64 {
+        self.log.last().index - self.commit
+    }
+
+    fn share_log(&self) -> Box<dyn Any + Send> {
+        Box::new(self.log.clone())
+    }
+
+    fn compaction(&self) -> Option<(raft::Record<M>, Self::Durable)> {
+        let snapshot = self.taken.as_ref()?;
+        let record = raft::Record::Snapshot {
+            snapshot: Arc::clone(snapshot),
+            keeps_suffix: true,
+        };
+        Some((record, self.durable_with(snapshot)))
+    }
+
+    fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool> {
+        match message {
+            raft::Message::Appended { .. } => Some(false),
+            _ => self.shows_lost_entries(follower, message).then_some(true),
+        }
+    }
+
+    fn is_commit_notice(message: &Self::Message) -> bool {
+        matches!(message, raft::Message::Commit { .. })
+    }
+
+    fn timeouts(&self, timeouts: &LogTimeouts, timer: &Timer) -> Durations {
+        timeouts.range(self, timer)
+    }
+
+    fn wire() -> Wire<Self::Message> {
+        Wire {
+            keep_alive: Some(wire::raft_keep_alive),
+            ..Wire::default()
+        }
+    }
+
+    fn replication(message: &Self::Message) -> Option<(Self::Message, bool)> {
+        let has_values = match message {
+            raft::Message::AppendEntries { entries, .. } => has_values::<M>(entries),
+            raft::Message::InstallSnapshot { .. } => true,
+            _ => return None,
+        };
+        Some((message.keep_alive()?, has_values))
+    }
+
+    fn migrate(log: Version1Log) -> Result<Vec<raft::Record<M>>, storage::Error> {
+        M::migrate(log)
+    }
+}
+
+impl<M: Machine> Log<M> for multi_paxos::State<M> {
+    type Message = multi_paxos::Message<M>;
+    type Durable = multi_paxos::Durable<M>;
+
+    const GAUGES: [&'static str; 4] = [
+        "quorate_multi_paxos_leads",
+        "quorate_multi_paxos_ballot",
+        "quorate_multi_paxos_commit_index",
+        "quorate_multi_paxos_last_index",
+    ];
+
+    #[inline]
+    fn view(&self, me: ProcessId) -> View<'_, M> {
+        use multi_paxos::Role;
+        View {
+            epoch: self.promised,
+            leader: self.leader(me),
+            leadership: match &self.role {
+                Role::Leader(leader) => Some(Leadership {
+                    progress: &leader.progress,
+                    unanswered: leader.unanswered,
+                    heard: leader.heard,
+                    transfer: leader.transfer,
+                }),
+                _ => None,
+            },
+            campaigns: matches!(self.role, Role::PreCandidate(_) | Role::Candidate(_)),
+            commit: self.commit,
+            last: self.log.last(),
+            is_current: match &self.role {
+                Role::Leader(leader) => self.commit >= leader.recovered,
+                _ => self.leader(me).is_some() && self.installing.is_none(),
+            },
+            applied: &self.applied,
+            snapshot: self.snapshot.as_deref(),
+            taken: self.taken.as_ref(),
+        }
+    }
+
+    fn committed_bytes(&self, after: Index, size: impl Fn(&Entry<M::Command>) -> usize) -> usize {
+        self.log.bytes(after, self.commit, size)
+    }
+
+    fn share_log(&self) -> Box<dyn Any + Send> {
+        Box::new(self.log.clone())
+    }
+
+    /// Counts only the slots with a vote in the current ballot. A follower may also hold older
+    /// votes beyond the end of the leader's log. Those slots stay uncommitted until the leader
+    /// fills them with new commands.
+    fn uncommitted(&self) -> u64 {
+        let slots = self.commit + 1..=self.log.last();
+        slots
+            .filter(|slot| self.log.ballot(*slot) == Some(self.promised))
+            .count() as u64
+    }
+
+    fn compaction(&self) -> Option<(multi_paxos::Record<M>, Self::Durable)> {
+        let snapshot = self.taken.as_ref()?;
+        let record = multi_paxos::Record::Snapshot(Arc::clone(snapshot));
+        Some((record, self.durable_with(snapshot)))
+    }
+
+    fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool> {
+        use multi_paxos::{Message, Role};
+        match (message, &self.role) {
+            (Message::Accepted { .. }, _) => Some(false),
+            (Message::Missing { ballot, after, .. }, Role::Leader(leader)) => {
+                let acknowledged = leader.progress.get(follower)?.matched;
+                (*ballot == self.promised && *after <= acknowledged).then_some(true)
+            }
+            _ => None,
+        }
+    }
+
+    fn is_commit_notice(message: &Self::Message) -> bool {
+        matches!(message, multi_paxos::Message::Commit { .. })
+    }
+
+    fn timeouts(&self, timeouts: &LogTimeouts, timer: &Timer) -> Durations {
+        timeouts.range(self, timer)
+    }
+
+    fn wire() -> Wire<Self::Message> {
+        Wire {
+            keep_alive: Some(wire::multi_paxos_keep_alive),
+            without_additions: Some(multi_paxos::Message::without_additions),
+            ..Wire::default()
+        }
+    }
+
+    fn replication(message: &Self::Message) -> Option<(Self::Message, bool)> {
+        let has_values = match message {
+            multi_paxos::Message::Accept { entries, .. } => has_values::<M>(entries),
+            multi_paxos::Message::Install { .. } => true,
+            _ => return None,
+        };
+        Some((message.keep_alive()?, has_values))
+    }
+
+    fn migrate(log: Version1Log) -> Result<Vec<multi_paxos::Record<M>>, storage::Error> {
+        Err(log.refusal())
+    }
+}

@@ -1,0 +1,93 @@
+//! What the service needs to know about a state machine.
+
+use std::fmt::Debug;
+use std::time::Duration;
+
+use quorate::raft;
+use quorate::replicated_log::StateMachine;
+use quorate::roster::{Changes, Update};
+
+use super::{Response, Values, View, WaitingClient};
+use crate::environment::Levels;
+use crate::storage::{self, Version1Log};
+use crate::version::Version;
+
+/// A state machine that also keeps the cluster's roster.
+pub(crate) trait Machine: StateMachine {
+    /// What clients send and receive.
+    type Values: Values<Query = Self::Query, Reply = Self::Reply>;
+    type Extras: Extras<Self>;
+
+    /// The name of the service on Raft, in handshakes and stores.
+    const ON_RAFT: &'static str;
+
+    /// Whether a user has written the machine. Its snapshots must then read back before they
+    /// replace the log, and a node's certificate lets the user's program call the service.
+    const IS_USERS: bool;
+
+    /// Turns a client's command into one of the log, or returns the response that refuses it.
+    fn accept_command(
+        command: <Self::Values as Values>::Command,
+    ) -> Result<Self::Command, Response<()>>;
+
+    fn accept_query(query: &Self::Query) -> Result<(), Response<()>>;
+
+    /// A cheap query, with which a node only confirms that it leads.
+    fn empty_query() -> Self::Query;
+
+    /// Whether a node with a nearly full disk refuses the command.
+    fn stores_a_value(command: &Self::Command) -> bool;
+
+    /// The size that a snapshot would have, in bytes. If this is unknown, the node takes no early
+    /// snapshots to reclaim space.
+    fn live_bytes(&self) -> Option<u64> {
+        None
+    }
+
+    /// The value of [`Status::keys`](super::Status::keys).
+    fn keys(&self) -> u64 {
+        0
+    }
+
+    fn changes(&self) -> &Changes;
+
+    fn update_command(update: Update) -> Self::Command;
+
+    /// Converts a Raft log from version 1 of the record format.
+    fn migrate(log: Version1Log) -> Result<Vec<raft::Record<Self>>, storage::Error> {
+        Err(log.refusal())
+    }
+}
+
+/// The part of a node's service that only one kind of machine has.
+pub(crate) trait Extras<M: StateMachine>: Debug + Send + 'static {
+    /// Called at the end of each iteration of the event loop.
+    fn turned(&mut self, state: &View<'_, M>);
+
+    /// Called with the duration of each iteration.
+    fn was_busy(&mut self, _time: Duration) {}
+
+    /// The version of a user's application.
+    fn version(&self) -> Option<Version> {
+        None
+    }
+
+    /// Called once a linearizable read has confirmed that the state is current.
+    fn begin_backup(&mut self, _backup: u64, client: WaitingClient) {
+        client.respond(unsupported("backups"));
+    }
+
+    fn copy_part(&mut self, _backup: u64, _part: u64, client: &WaitingClient) {
+        client.respond(unsupported("backups"));
+    }
+
+    fn hashes(&self, client: &WaitingClient) {
+        client.respond(unsupported("hashes"));
+    }
+
+    fn add_levels(&self, _levels: &mut Levels) {}
+}
+
+fn unsupported(what: &str) -> Response<()> {
+    Response::Rejected(format!("only the key-value store has {what}"))
+}

@@ -1,0 +1,137 @@
+//! Client requests and the responses to them, for any machine. Their encoding is part of the wire
+//! format, and equals that of the public types in `key_value`, which document each variant.
+
+use std::fmt::Debug;
+
+use bytes::Bytes;
+use quorate::protocol::{Data, ProcessId};
+use quorate::raft::{ClientId, Index, Origin, Term};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+/// The types that a machine's clients send and receive.
+pub(crate) trait Values: Debug + 'static {
+    type Command: Data;
+    type Query: Data;
+    type Reply: Data;
+    /// [`Answer`], or an enum that appends variants to it.
+    type Answer: Debug + DeserializeOwned + Serialize + Send + Sync + 'static;
+
+    /// Fails for an appended variant.
+    fn common(answer: Self::Answer) -> Result<Answer<Self::Reply>, Self::Answer>;
+}
+
+/// Values that are already encoded. All machines of users share them, and therefore one client.
+#[derive(Debug)]
+pub(crate) struct Encoded;
+
+impl Values for Encoded {
+    type Command = Bytes;
+    /// `None` only confirms the leadership.
+    type Query = Option<Bytes>;
+    /// The error says why the reply cannot be sent.
+    type Reply = Result<Bytes, String>;
+    type Answer = Answer<Self::Reply>;
+
+    fn common(answer: Self::Answer) -> Result<Self::Answer, Self::Answer> {
+        Ok(answer)
+    }
+}
+
+pub(crate) type OperationOf<V> = Operation<<V as Values>::Command, <V as Values>::Query>;
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum Operation<C, Q> {
+    Open { client: ClientId },
+    Execute { origin: Origin, command: C },
+    Read(Q),
+    Status,
+    TransferLeadership { to: Option<ProcessId> },
+    BeginBackup { backup: u64 },
+    CopyPart { backup: u64, part: u64 },
+    Hashes,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum Answer<R> {
+    Opened(Index),
+    Replied(R),
+    Status(Status),
+    Leads(ProcessId),
+}
+
+/// The reason why a node refuses a request.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub enum Refusal {
+    /// The node is not the leader. The request has no effect.
+    NotLeader {
+        /// The leader, if the node knows one.
+        leader: Option<ProcessId>,
+    },
+    /// The node lost its leadership while the request was pending. The outcome is unknown.
+    Deposed {
+        /// The leader, if the node knows one.
+        leader: Option<ProcessId>,
+    },
+    /// The node is overloaded, or is transferring leadership. The request has no effect.
+    Full,
+    /// The session has expired or never existed. This attempt has no effect, but an earlier attempt
+    /// of the same command may have been applied.
+    Ended,
+    /// A key or a value is too long. The request has no effect.
+    TooLong {
+        /// The maximum size of a key, in bytes.
+        key_max: u64,
+        /// The maximum size of a value, in bytes.
+        value_max: u64,
+    },
+    /// The leadership transfer has failed: the target does not exist, or was not elected in time.
+    NotTransferred,
+    /// The backup is unknown to the node, or has been discarded.
+    NoBackup,
+    /// The disk is nearly full on the leader, or on a follower that is needed for a quorum. The
+    /// request has no effect.
+    DiskNearlyFull,
+}
+
+/// The status of a node.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub struct Status {
+    /// The node's id.
+    pub node: ProcessId,
+    /// The node's role in its term.
+    pub role: Role,
+    /// The node's current term, or its promised ballot with Multi-Paxos.
+    pub term: Term,
+    /// The leader, if the node knows one.
+    pub leader: Option<ProcessId>,
+    /// The commit index. All entries up to it have been applied.
+    pub commit: Index,
+    /// The last index in the node's log.
+    pub last: Index,
+    /// The last index that the node's snapshot covers, or 0 without a snapshot.
+    pub snapshot: Index,
+    /// The number of keys, or 0 for a state machine of your own.
+    pub keys: u64,
+    /// The match index of each follower. Empty unless the node is the leader.
+    pub matched: Vec<(ProcessId, Index)>,
+    /// The followers that have lost acknowledged entries, which indicates that their disks were
+    /// restored from older copies. Empty unless the node is the leader.
+    pub forgetful: Vec<ProcessId>,
+    /// Whether the node's disk is nearly full. If so, a leader accepts no writes except deletes.
+    pub is_disk_low: bool,
+}
+
+/// The role of a node in its term.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub enum Role {
+    /// A follower.
+    Follower,
+    /// A candidate or a pre-candidate.
+    Candidate,
+    /// The leader.
+    Leader,
+    /// A leader that has not heard from a quorum for an election timeout, and for at least a
+    /// second. Another node may already lead a later term.
+    LeaderWithoutQuorum,
+}

@@ -1,0 +1,406 @@
+//! Submits client requests to a replicated log, and returns the results.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::access::authorise;
+use super::compaction::{Compaction, entry_bytes};
+use super::metrics::Metrics;
+use super::space::Space;
+use super::status::Observations;
+use super::transfers::Transfers;
+use super::waiting::{Purpose, Waiting, WaitingClient};
+use super::{
+    Answer, Extras, KeyValueSettings, Log, Machine, Operation, OperationOf, RecordOf, Refusal, View,
+};
+use crate::environment::Levels;
+use crate::runtime::draw;
+use crate::storage::DiskSpace;
+use crate::tls::Principal;
+use crate::transport::{Caller, Wire};
+use crate::window::{ACCEPTED, Arrival, Window, count_shed};
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::replicated_log::{self as log, Origin, Output, Request, Term, Timer};
+use quorate::timing::LogTimeouts;
+
+/// A node's service for the machine `M`, on either log.
+#[derive(Debug)]
+pub(crate) struct LogService<M: Machine> {
+    me: ProcessId,
+    settings: KeyValueSettings,
+    pub(super) timeouts: LogTimeouts,
+    pub(super) space: Space,
+    /// The node's term, if it was the leader after the previous iteration of the event loop.
+    leads: Option<Term>,
+    waiting: Waiting<M>,
+    window: Window,
+    compaction: Compaction,
+    extras: M::Extras,
+    transfers: Transfers,
+    observations: Observations,
+    metrics: Metrics,
+}
+
+impl<M: Machine> LogService<M> {
+    /// Creates a service with no pending requests.
+    pub(crate) fn new(me: ProcessId, settings: KeyValueSettings, extras: M::Extras) -> Self {
+        Self {
+            me,
+            compaction: Compaction::new(settings.snapshot_bytes, M::IS_USERS),
+            timeouts: LogTimeouts::from(&settings),
+            space: Space::new(me, settings.election.saturating_mul(2)),
+            settings,
+            leads: None,
+            waiting: Waiting::default(),
+            window: Window::new(&ACCEPTED),
+            extras,
+            transfers: Transfers::default(),
+            observations: Observations::default(),
+            metrics: Metrics::new(),
+        }
+    }
+
+    pub(crate) fn with_disk(mut self, disk: DiskSpace) -> Self {
+        self.space.disk = disk;
+        self
+    }
+
+    pub(super) fn settings(&self) -> &KeyValueSettings {
+        &self.settings
+    }
+
+    /// Serves an operation. If `known` is given, the client has addresses only for those nodes, so
+    /// the response names no other node.
+    pub(super) fn serve(
+        &mut self,
+        state: &View<'_, M>,
+        caller: Caller,
+        operation: OperationOf<M::Values>,
+        known: Option<ProcessSet>,
+    ) {
+        let arrival = Arrival::beside(self.waiting.count());
+        let waiting = WaitingClient::new(caller, known, arrival, self.metrics.latency.clone());
+        match operation {
+            Operation::Open { client } => {
+                if !self.sheds(&waiting) {
+                    self.waiting.open(client, waiting);
+                }
+            }
+            Operation::Execute { origin, command } => match M::accept_command(command) {
+                Ok(command) => self.execute(state, origin, command, waiting),
+                Err(response) => waiting.respond(response),
+            },
+            Operation::Read(query) => {
+                if let Err(response) = M::accept_query(&query) {
+                    waiting.respond(response);
+                } else if !self.sheds(&waiting) {
+                    self.waiting.read(query, waiting);
+                }
+            }
+            // A linearizable read ensures that the backup includes all acknowledged writes.
+            Operation::BeginBackup { backup } => self.confirm(Purpose::Backup(backup), waiting),
+            Operation::CopyPart { backup, part } => self.extras.copy_part(backup, part, &waiting),
+            Operation::Hashes => self.extras.hashes(&waiting),
+            Operation::Status => {
+                let Space { voters, disk, .. } = &self.space;
+                waiting.report(self.observations.status(
+                    self.me,
+                    *voters,
+                    &self.settings,
+                    disk,
+                    state,
+                ));
+            }
+            Operation::TransferLeadership { to } => self.transfer(state, to, waiting),
+        }
+    }
+
+    /// Refuses a request that adds load if the node is overloaded, and returns whether it did.
+    fn sheds(&mut self, waiting: &WaitingClient) -> bool {
+        if self.window.has_room(self.waiting.count()) {
+            return false;
+        }
+        count_shed();
+        waiting.refuse(Refusal::Full);
+        true
+    }
+
+    fn execute(
+        &mut self,
+        state: &View<'_, M>,
+        origin: Origin,
+        command: M::Command,
+        waiting: WaitingClient,
+    ) {
+        if M::stores_a_value(&command)
+            && let Some(refusal) = self.space.refusal(state)
+        {
+            return waiting.refuse(refusal);
+        }
+        // The retry of a pending command adds no load.
+        if !self.window.has_room(self.waiting.count()) && !self.waiting.has(&origin) {
+            count_shed();
+            return waiting.refuse(Refusal::Full);
+        }
+        self.waiting.execute(origin, command, state.last, waiting);
+    }
+
+    /// Queues a linearizable read only to confirm leadership. The value that it reads is ignored.
+    fn confirm(&mut self, purpose: Purpose, mut waiting: WaitingClient) {
+        waiting.purpose = purpose;
+        self.waiting.read(M::empty_query(), waiting);
+    }
+
+    fn transfer(&mut self, state: &View<'_, M>, to: Option<ProcessId>, waiting: WaitingClient) {
+        match state.leader {
+            // This node is not the leader, so refuse at once. The protocol would refuse too,
+            // but possibly only after a disk sync. During that sync, `after_turn` would see
+            // that another node leads, and wrongly report that the transfer has succeeded.
+            leader if leader != Some(self.me) => {
+                waiting.refuse(Refusal::NotLeader { leader });
+            }
+            // The target is this node, which already leads. Confirm that with a quorum, because
+            // the node may have been deposed without knowing it.
+            leader if leader == to => self.confirm(Purpose::Leadership, waiting),
+            // A transfer stops all writes, so do not start one that cannot succeed. While
+            // one is under way, a refusal would wrongly tell its client that it has failed.
+            _ if let Some(peer) = to.filter(|it| self.space.is_unreachable(*it))
+                && self.transfers.is_idle() =>
+            {
+                tracing::warn!(
+                    peer = peer.0,
+                    "leadership transfer refused: its target does not respond"
+                );
+                waiting.refuse(Refusal::NotTransferred);
+            }
+            _ => self.transfers.request(to, state.epoch, waiting),
+        }
+    }
+
+    pub(crate) fn on_output(&mut self, output: Output<M>) {
+        let (waiting, result) = match output {
+            Output::Opened { ticket, session } => (
+                self.waiting.take_by_ticket(ticket),
+                Ok(Answer::Opened(session)),
+            ),
+            Output::Replied { origin, reply } => (
+                self.waiting.take_by_origin(origin),
+                Ok(Answer::Replied(reply)),
+            ),
+            Output::Ended { origin } => (self.waiting.take_by_origin(origin), Err(Refusal::Ended)),
+            Output::Answered { ticket, reply } => (
+                self.waiting.take_by_ticket(ticket),
+                Ok(Answer::Replied(reply)),
+            ),
+            Output::Refused { request, why } => return self.refuse(request, why),
+            Output::Leads { term } => return tracing::info!(term, "became leader"),
+            Output::Compacted { last } => {
+                self.metrics.snapshots.increment(1);
+                return tracing::info!(?last, "a snapshot has replaced the log");
+            }
+            Output::Malformed { last } => {
+                return tracing::error!(?last, "the leader sent an invalid snapshot");
+            }
+            Output::Committed { last, .. } => return self.waiting.on_committed(last),
+        };
+        if let Some(waiting) = waiting {
+            self.window.on_response(waiting.arrival, false);
+            match waiting.purpose {
+                Purpose::Reply => waiting.respond(result),
+                Purpose::Backup(backup) => self.extras.begin_backup(backup, waiting),
+                Purpose::Leadership => waiting.name_leader(self.me),
+            }
+        }
+    }
+
+    fn after_turn(&mut self, state: &View<'_, M>) {
+        let (leads, leader) = (state.leadership.as_ref().map(|_| state.epoch), state.leader);
+        if leads != self.leads {
+            if self.leads.is_some() {
+                // The next leader may still commit the pending commands, so their outcome is
+                // unknown.
+                self.waiting.refuse_all(&Refusal::Deposed { leader });
+            }
+            if let Some(term) = leads {
+                self.transfers.on_election(term);
+            }
+            self.observations.on_leadership_change();
+            self.leads = leads;
+        }
+        if let Some(leader) = leader.filter(|leader| *leader != self.me) {
+            self.transfers.on_other_leader(leader);
+        }
+        if let Some(successor) = self.space.update(state) {
+            self.transfers.hand_over(successor);
+        }
+        self.waiting.forget_past_commands(state.last);
+        self.extras.turned(state);
+    }
+
+    pub(crate) fn add_levels(&self, log: &impl Log<M>, levels: &mut Levels) {
+        let state = log.view(self.me);
+        levels.empty("waiting requests", self.waiting.count());
+        levels.at_most("uncommitted entries", log.uncommitted(), 0);
+        levels.empty("unwritten snapshots", state.taken.iter().len());
+        let bytes = log.committed_bytes(state.compacted(), entry_bytes::<M>) as u64;
+        let max = self.settings.snapshot_bytes.saturating_mul(2);
+        levels.at_most("bytes behind the snapshot", bytes, max);
+        let timeout = *log.timeouts(&self.timeouts, &Timer::Election).start();
+        let [timeout, set] = [timeout, self.settings.election].map(|it| it.as_millis() as u64);
+        levels.at_most("milliseconds of the election timeout", timeout, set);
+        self.transfers.add_levels(levels);
+        self.compaction.add_levels(levels);
+        self.extras.add_levels(levels);
+        self.space.add_levels(levels);
+    }
+
+    fn refuse(&mut self, request: Request<M>, why: log::Refusal) {
+        let refusal = match why {
+            log::Refusal::NotLeader { leader } => Refusal::NotLeader { leader },
+            log::Refusal::Full | log::Refusal::TooMuch { .. } | log::Refusal::Transferring => {
+                Refusal::Full
+            }
+            log::Refusal::NotTransferred => Refusal::NotTransferred,
+        };
+        let refused: Vec<_> = match request {
+            Request::Propose(proposals) => (proposals.iter())
+                .filter_map(|proposal| self.waiting.take_by_proposal(proposal))
+                .collect(),
+            Request::Read(reads) => (reads.iter())
+                .filter_map(|(ticket, _)| self.waiting.take_by_ticket(*ticket))
+                .collect(),
+            Request::TakeSnapshot | Request::Compact => Vec::new(),
+            // Another transfer is under way, so let the client wait for its result.
+            Request::Transfer(_) if why == log::Refusal::Transferring => Vec::new(),
+            Request::Transfer(_) => self.transfers.on_failure(),
+        };
+        for waiting in refused {
+            if refusal == Refusal::Full {
+                count_shed();
+            }
+            waiting.refuse(refusal.clone());
+        }
+    }
+}
+
+/// The hooks of [`Service`](crate::runtime::Service), for any [`Log`].
+impl<M: Machine> LogService<M> {
+    pub(crate) fn on_start(&mut self, servers: usize) {
+        self.space.voters = (0..).map(ProcessId).take(servers).collect();
+    }
+
+    pub(crate) fn wire<L: Log<M>>(&self) -> Wire<L::Message> {
+        let mut wire = L::wire();
+        wire.features.neighbours = Some(Arc::clone(&self.space.neighbours));
+        wire.features.application = self.extras.version();
+        wire
+    }
+
+    pub(crate) fn screen<L: Log<M>>(&mut self, message: L::Message) -> Option<L::Message> {
+        if self.space.is_ample() {
+            return Some(message);
+        }
+        match L::replication(&message) {
+            Some((keep_alive, has_values)) if !self.space.admits(has_values) => Some(keep_alive),
+            // While the node refuses values, drop commit notices too. A Raft follower rejects a
+            // notice for entries that it lacks, and the rejection makes the leader resend the
+            // values.
+            None if L::is_commit_notice(&message) => self.space.admits(false).then_some(message),
+            _ => Some(message),
+        }
+    }
+
+    /// Serves a request in a cluster with fixed members.
+    pub(crate) fn ask(
+        &mut self,
+        log: &impl Log<M>,
+        caller: Caller,
+        mut operation: OperationOf<M::Values>,
+    ) {
+        let authorised = match caller.principal() {
+            Some(Principal::Node(node))
+                if M::IS_USERS && node.index() < self.space.voters.len() =>
+            {
+                Some(caller)
+            }
+            _ => authorise(caller, &mut operation),
+        };
+        if let Some(caller) = authorised {
+            self.serve(&log.view(self.me), caller, operation, None);
+        }
+    }
+
+    pub(crate) fn arrived<L: Log<M>>(&mut self, log: &L, from: ProcessId, message: &L::Message) {
+        self.space.on_message(from);
+        if let Some(has_forgotten) = log.has_forgotten(from, message) {
+            self.observations.on_response(from, has_forgotten);
+        }
+    }
+
+    pub(crate) fn submit<L: Log<M>>(&mut self, log: &L) -> Vec<Request<M>> {
+        if self.transfers.has_requests() && L::wire().without_additions.is_some() {
+            let reports = self.space.neighbours.reports();
+            self.transfers
+                .avoid_older(&log.view(self.me), self.me, reports);
+        }
+        (self.waiting.take_requests())
+            .chain(self.compaction.take_request(log, self.me))
+            .chain(self.transfers.take_requests())
+            .collect()
+    }
+
+    pub(crate) fn was_busy(&mut self, time: Duration) {
+        self.extras.was_busy(time);
+    }
+
+    pub(crate) fn turned<L: Log<M>>(&mut self, log: &L) {
+        let view = log.view(self.me);
+        self.after_turn(&view);
+        self.compaction.update(log, &view, &self.space.disk);
+        self.metrics.update(L::GAUGES, &view, self.waiting.count());
+    }
+
+    pub(crate) fn prepare<L: Log<M>>(
+        &mut self,
+        log: &L,
+    ) -> Option<(RecordOf<L::Durable>, L::Durable)> {
+        self.compaction.prepare(log)
+    }
+
+    pub(crate) fn prepared(&mut self) {
+        self.compaction.on_prepared();
+    }
+
+    pub(crate) fn requests_shrink(&mut self, log: &impl Log<M>) -> bool {
+        self.compaction.take_shrink(&log.view(self.me))
+    }
+
+    pub(crate) fn disk_space(&self) -> DiskSpace {
+        self.space.disk.clone()
+    }
+
+    pub(crate) fn is_ready(&self, log: &impl Log<M>) -> bool {
+        log.view(self.me).leader.is_some()
+    }
+
+    pub(crate) fn leave(&mut self, log: &impl Log<M>) -> bool {
+        let connected = self.space.neighbours.reports().connected;
+        let is_alone = connected.both(self.space.voters).is_empty();
+        self.transfers.leave(&log.view(self.me), is_alone)
+    }
+
+    /// A leadership transfer takes three round trips, each shorter than an election timeout. The
+    /// upper limit is below the ten seconds after which `quorate cluster` kills a node.
+    pub(crate) fn leaves_within(&self) -> Duration {
+        (self.settings.election.saturating_mul(3))
+            .clamp(Duration::from_secs(1), Duration::from_secs(8))
+    }
+
+    pub(crate) fn duration(&self, timer: &Timer) -> Duration {
+        draw(self.timeouts.of_server(true, timer))
+    }
+
+    pub(crate) fn duration_in(&self, log: &impl Log<M>, timer: &Timer) -> Duration {
+        draw(log.timeouts(&self.timeouts, timer))
+    }
+}
