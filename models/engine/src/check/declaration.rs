@@ -31,8 +31,9 @@ pub struct Declaration<M: Model> {
     pub actors: Option<Actors<M>>,
     pub representative: Option<Representative<M::State>>,
     pub scopes: Scopes,
-    /// Set if the model is an `ActorModel` that may be searched by subsumption.
-    reducible: Option<fn(&Self) -> Synchrony>,
+    /// Set if the model is known to be an `ActorModel`.
+    as_actors: Option<fn(&Self) -> Synchrony>,
+    allows_subsumption: bool,
     /// Each constructor has its own, so that a program compiles only the searches that it can
     /// reach.
     erase: fn(&Self) -> Check,
@@ -67,7 +68,8 @@ impl<M: Checkable> Declaration<M> {
             actors: None,
             representative: None,
             scopes: Scopes::default(),
-            reducible: None,
+            as_actors: None,
+            allows_subsumption: false,
             erase,
         }
     }
@@ -91,8 +93,9 @@ impl<M: Checkable> Declaration<M> {
     pub fn erase(&self) -> Check {
         let mut check = (self.erase)(self);
         (check.scopes, check.default_strength) = (self.scopes.clone(), self.default_strength);
-        if let Some(erased) = self.reducible {
-            check.allow_subsumption(erased(self));
+        if let Some(erased) = self.as_actors {
+            check.set_actors(erased(self));
+            check.allows_subsumption = self.allows_subsumption;
         }
         check
     }
@@ -120,6 +123,7 @@ impl<M: Checkable> Declaration<M> {
             has_representative: self.representative.is_some(),
             scopes: Scopes::default(),
             actors: None,
+            allows_subsumption: false,
             outside_rounds: None,
             full: Box::new(move |task| {
                 let model: &M = task.model.revealed();
@@ -172,20 +176,25 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
     pub fn interning(model: ActorModel<A, C, H>) -> Self {
         Self {
             actors: Some(Self::actors_of(&model)),
+            as_actors: Some(Self::erased_actors),
             ..Self::erased_by(Arc::new(model), |it| it.with_full_search(explore_actors))
         }
     }
 
     /// Compiles no search for the types of `model`.
     pub fn erasing(model: ActorModel<A, C, H>) -> Self {
-        Self::erased_by(Arc::new(model), |it| {
+        let erase = |it: &Self| {
             let representative = it.representative.clone().map(erased::erased_representative);
-            of_actors(
-                it.phased().erased(&it.scopes),
-                it.default_strength,
-                representative,
-            )
-        })
+            of_actors(it.erased_actors(), it.default_strength, representative)
+        };
+        Self {
+            as_actors: Some(Self::erased_actors),
+            ..Self::erased_by(Arc::new(model), erase)
+        }
+    }
+
+    fn erased_actors(&self) -> Synchrony {
+        self.phased().erased(&self.scopes)
     }
 
     fn actors_of(model: &ActorModel<A, C, H>) -> Actors<ActorModel<A, C, H>> {
@@ -195,7 +204,8 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
     }
 
     pub fn allow_subsumption(&mut self) {
-        self.reducible = Some(|it| it.phased().erased(&it.scopes));
+        self.as_actors = Some(Self::erased_actors);
+        self.allows_subsumption = true;
     }
 
     fn phased(&self) -> PartialSynchrony<A, C, H> {
@@ -270,5 +280,6 @@ fn of_phases(
     // The searches know the built-in property, but the user cannot select it.
     check.claimed.properties.pop();
     (check.kind, check.actors) = (Kind::Phased, Some(claimed));
+    check.allows_subsumption = true;
     check
 }

@@ -6,13 +6,16 @@
 use stateright::Model;
 
 use super::{Check, Kind, Task, selected};
+use crate::properties::validate::steps;
 use crate::properties::{Exploration, Parts, Property, Run};
-use crate::search::actors::erased::Synchrony;
+use crate::search::actors::erased::{Action, State, Synchrony};
 use crate::search::actors::{
-    DELIVERIES_END, Declined, Facts, PhasedAction, Reduced, explore_timed, explore_tuples,
-    without_search,
+    DELIVERIES_END, Declined, Facts, NOT_REPLAYED, PhasedAction, Reduced, explore_timed,
+    explore_tuples, walk_actors, without_search,
 };
-use crate::search::erased::{ErasedModel, check_erased, erased_exploration, walk_erased};
+use crate::search::erased::{
+    ErasedAction, ErasedModel, ErasedState, check_erased, erased_exploration, walk_erased,
+};
 use crate::search::stateright_engine::StaterightSearch;
 use crate::search::{Search, Settings, Walks};
 
@@ -32,7 +35,7 @@ pub enum Method {
     Full,
     /// Checks only state properties.
     Stateright(StaterightSearch),
-    /// Finds examples and counterexamples of state and step properties, but proves nothing.
+    /// Finds examples and counterexamples, but proves nothing.
     Walks(Walks),
 }
 
@@ -81,17 +84,22 @@ impl Method {
         all.iter().filter(|it| it.1).map(|it| it.0).collect()
     }
 
-    /// Whether this is one of Quorate's exhaustive searches. Only those follow a run beyond
-    /// stabilisation, and support symmetry and a depth bound.
+    /// Whether this is one of Quorate's exhaustive searches. Only those support symmetry and a
+    /// depth bound.
     pub fn is_own_search(self) -> bool {
         !matches!(self, Self::Stateright(_) | Self::Walks(_))
+    }
+
+    /// Whether the search follows a run beyond stabilisation.
+    pub fn stabilises(self) -> bool {
+        !matches!(self, Self::Stateright(_))
     }
 
     pub fn coverage(self, check: &Check, property: &str) -> Coverage {
         let Some(phases) = check.phases() else {
             return Coverage::AllRuns;
         };
-        let continues = self.is_own_search() && phases.throughout.contains(&property);
+        let continues = self.stabilises() && phases.throughout.contains(&property);
         match (phases.is_timed_from_start, continues) {
             (false, false) => Coverage::BeforeStabilisation,
             (false, true) => Coverage::BothPhases,
@@ -111,6 +119,9 @@ impl Method {
         let (properties, _) = selected(check.claimed.parts(), &task.names);
         let mut facts = Facts::default();
         let exploration = match self {
+            Self::Subsumption if !check.allows_subsumption => {
+                return Err(Declined::new(NO_PROTOCOL));
+            }
             Self::Rounds | Self::Subsumption => {
                 return task.on_actors(&|parts| {
                     if check.has_representative || settings.depth_max != usize::MAX {
@@ -138,6 +149,7 @@ impl Method {
             }
             Self::Full => (check.full)(task),
             Self::Stateright(search) => check_erased(model, &properties, search, settings),
+            Self::Walks(walks) if check.actors.is_some() => return task.walk_actors(walks),
             Self::Walks(walks) => {
                 let (found, taken) = walk_erased(model, &properties, walks, settings);
                 facts.walks = Some(taken);
@@ -199,6 +211,25 @@ impl Task<'_> {
         Ok(Reduced { exploration, facts })
     }
 
+    fn walk_actors(&self, walks: Walks) -> Result<Reduced<ErasedModel>, Declined> {
+        let (scopes, is_phased) = (&self.check.scopes, self.phases().is_some());
+        let result = self
+            .on_actors(&|parts| Ok(walk_actors(parts, scopes, is_phased, walks, self.settings)))?;
+        for verdict in &result.exploration.verdicts {
+            let condition = &verdict.property.condition;
+            if let Some(run) = &verdict.witness
+                && !condition.is_liveness()
+            {
+                let is_shown = condition.is_shown_by(&self.model, run.last())
+                    || steps(run).last().is_some_and(|(from, action, to)| {
+                        condition.is_shown_by_step(&self.model, from, action, to)
+                    });
+                assert!(is_shown, "{NOT_REPLAYED}");
+            }
+        }
+        Ok(result)
+    }
+
     /// Converts a result of the actors' searches into one of the check's own model.
     fn erased(&self, found: Exploration<Synchrony>) -> Exploration<ErasedModel> {
         let Some(actors) = self
@@ -211,16 +242,22 @@ impl Task<'_> {
         };
         // An `ActorModel` state records the last delivered message, but the `PartialSynchrony`
         // wrapper clears that field. So replay each run. Both models sort their actions alike.
+        let own_action = |state: &State,
+                          taken: &PhasedAction<Action>,
+                          own: &ErasedState|
+         -> Option<ErasedAction> {
+            let (mut theirs, mut ours) = (Vec::new(), Vec::new());
+            actors.model.model.actions(&state.actors, &mut theirs);
+            self.model.actions(own, &mut ours);
+            let at = theirs
+                .into_iter()
+                .position(|it| PhasedAction::Actors(it) == *taken)?;
+            ours.into_iter().nth(at)
+        };
         let replayed = |run: &Run<Synchrony>| {
             let mut own = Run::<ErasedModel>::of(self.model.init_states().pop()?);
             for (state, (taken, _)) in run.states().zip(&run.steps) {
-                let (mut theirs, mut ours) = (Vec::new(), Vec::new());
-                actors.model.model.actions(&state.actors, &mut theirs);
-                self.model.actions(own.last(), &mut ours);
-                let at = theirs
-                    .into_iter()
-                    .position(|it| PhasedAction::Actors(it) == *taken)?;
-                let action = ours.into_iter().nth(at)?;
+                let action = own_action(state, taken, own.last())?;
                 own.steps
                     .push((action.clone(), self.model.next_state(own.last(), action)?));
             }
@@ -234,7 +271,10 @@ impl Task<'_> {
         found.map(
             &property,
             &|it| replayed(it).expect("the run has been replayed"),
-            &|_| None,
+            &|tried| {
+                let run = found.panic.as_ref()?.run.as_ref()?;
+                own_action(run.last(), tried, replayed(run)?.last())
+            },
         )
     }
 }

@@ -70,6 +70,7 @@ pub struct Check {
     pub scopes: Scopes,
     /// The model as the searches of actors see it.
     pub actors: Option<Claimed<Synchrony>>,
+    allows_subsumption: bool,
     /// If the search goes by rounds, the demands that it leaves unchecked.
     pub outside_rounds: Option<Vec<&'static str>>,
     full: FullSearch,
@@ -118,7 +119,7 @@ impl Check {
         }
     }
 
-    fn allow_subsumption(&mut self, declared: Synchrony) {
+    fn set_actors(&mut self, declared: Synchrony) {
         self.actors = Some(declared.claimed());
     }
 
@@ -235,9 +236,12 @@ impl Check {
         }
         let mut model = self.claimed.model.clone();
         if let Some(phases) = self.phases() {
-            let stabilises = method.is_own_search()
+            let stabilises = method.stabilises()
                 && (liveness.is_some() || names.iter().any(|it| phases.throughout.contains(it)));
-            let hides_network = !is_symmetric && self.scopes.hide_network(&properties, stabilises);
+            // A walk needs the drops, which keep its network small.
+            let hides_network = !is_symmetric
+                && !matches!(method, Method::Walks(_))
+                && self.scopes.hide_network(&properties, stabilises);
             model = ErasedModel::new(Arc::new(phases.narrowed(stabilises, hides_network)));
             names.extend(liveness.map(|_| DELIVERIES_END));
         }

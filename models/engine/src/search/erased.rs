@@ -172,6 +172,11 @@ impl<V: Value + ?Sized> Erased<V> {
         self.revealed::<T>().clone()
     }
 
+    /// The number of the value's enum variant, or 0 for any other type.
+    pub fn kind(&self) -> isize {
+        V::variant(&self.0)
+    }
+
     /// Whether both are clones of one value. This is much cheaper than `==`.
     pub fn is(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
@@ -368,13 +373,7 @@ pub fn walk_erased(
     walks: Walks,
     settings: &Settings<'_>,
 ) -> (Exploration<ErasedModel>, u64) {
-    take_walks(
-        model,
-        properties,
-        walks,
-        |it| Value::variant(&*it.0),
-        settings,
-    )
+    take_walks(model, properties, walks, ErasedAction::kind, settings)
 }
 
 pub fn erased_exploration<M: Checkable>(found: Exploration<M>) -> Exploration<ErasedModel> {

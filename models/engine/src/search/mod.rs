@@ -13,6 +13,7 @@
 
 pub mod actors;
 pub mod as_stateright;
+mod cardinality;
 mod ceilings;
 mod components;
 pub mod distinct;

@@ -105,5 +105,8 @@ pub struct Walks {
     pub count: u64,
     /// The maximum number of steps in one walk, including those taken after backtracking from a
     /// dead end. A walk keeps one state in memory for each step.
+    ///
+    /// A walk of `quorate_checker::actors` does not backtrack, and keeps only its actions. Drops and
+    /// the steps after stabilisation do not count there.
     pub steps: usize,
 }

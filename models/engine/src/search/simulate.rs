@@ -1,4 +1,5 @@
-//! Takes random walks through a model that is too large for an exhaustive search.
+//! Takes random walks through a model that is too large for an exhaustive search. Actor models
+//! have walks of their own, in `actors/walks/`.
 //!
 //! A walk starts in an initial state, and takes random steps to states that it has not visited. At
 //! a dead end, it branches from one of its earlier states. Restarting instead would spend most
@@ -16,7 +17,7 @@ use std::hash::{BuildHasher, Hash, Hasher};
 use std::mem::discriminant;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicU8, AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use derive_where::derive_where;
@@ -25,6 +26,7 @@ use foldhash::quality::FixedState;
 use hashbrown::HashTable;
 use stateright::Model;
 
+use super::cardinality::HyperLogLog;
 use super::distinct::lock;
 use super::identities::Comparison;
 use super::memory_limit::MemoryLimit;
@@ -39,7 +41,7 @@ const PREFERENCE: u64 = 6;
 /// The number of steps between two checks of the time and memory limits.
 const LIMITS_EVERY: usize = 1 << 12;
 /// The time limit for shrinking a run.
-const SMALLER_WITHIN: Duration = Duration::from_secs(20);
+pub(crate) const SMALLER_WITHIN: Duration = Duration::from_secs(20);
 
 /// Takes random walks, and checks each state and step. If `options.stop_at` names a property, stops
 /// at its first example or counterexample. Otherwise stops at the first unexpected violation.
@@ -123,7 +125,7 @@ where
 
 /// Runs `work(true)` on the calling thread, and `work(false)` on each additional thread. Returns
 /// the resource limit that a thread has hit, if any.
-fn on_all_threads(
+pub(crate) fn on_all_threads(
     options: &Options<'_>,
     work: &(dyn Fn(bool) -> Option<End> + Sync),
 ) -> Option<End> {
@@ -600,12 +602,7 @@ pub fn variant<T>(value: &T) -> isize {
 
 /// Returns the index of a random action. It first picks an enum variant, with weights derived from
 /// `seed`, and then picks uniformly among the actions of that variant.
-pub(crate) fn choose<A>(
-    actions: &[A],
-    kind: fn(&A) -> isize,
-    seed: u64,
-    random: &mut Rng,
-) -> usize {
+fn choose<A>(actions: &[A], kind: fn(&A) -> isize, seed: u64, random: &mut Rng) -> usize {
     let mut kinds: Vec<(isize, u64)> = Vec::new();
     for action in actions {
         let kind = kind(action);
@@ -625,41 +622,6 @@ pub(crate) fn choose<A>(
     let its = || (0..actions.len()).filter(|at| kind(&actions[*at]) == *chosen);
     let number = random.u64(..its().count() as u64) as usize;
     its().nth(number).expect("there are as many")
-}
-
-/// Estimates the number of distinct states in little memory, with an error of about 1% (P.
-/// Flajolet, É. Fusy, O. Gandouet, F. Meunier: HyperLogLog, AofA 2007).
-struct HyperLogLog(Vec<AtomicU8>);
-
-impl HyperLogLog {
-    /// The number of hash bits that select a `HyperLogLog` register.
-    const BITS: u32 = 14;
-
-    fn new() -> Self {
-        Self((0..1 << Self::BITS).map(|_| AtomicU8::new(0)).collect())
-    }
-
-    fn add(&self, hash: u64) {
-        let register = &self.0[(hash >> (u64::BITS - Self::BITS)) as usize];
-        let rank = 1
-            + (hash << Self::BITS)
-                .leading_zeros()
-                .min(u64::BITS - Self::BITS);
-        register.fetch_max(rank as u8, Ordering::Relaxed);
-    }
-
-    fn count(&self) -> usize {
-        let registers = self.0.len() as f64;
-        let ranks = || self.0.iter().map(|rank| rank.load(Ordering::Relaxed));
-        let sum: f64 = ranks().map(|rank| 0.5_f64.powi(rank.into())).sum();
-        let estimate = 0.7213 / (1.0 + 1.079 / registers) * registers * registers / sum;
-        let empty = ranks().filter(|rank| *rank == 0).count() as f64;
-        let is_small = estimate <= 2.5 * registers && empty > 0.0;
-        match is_small {
-            true => (registers * (registers / empty).ln()).round() as usize,
-            false => estimate.round() as usize,
-        }
-    }
 }
 
 #[cfg(test)]
@@ -796,17 +758,6 @@ mod tests {
         );
         assert!(*panic.run.expect("it is known").last() >= 50);
         assert!(panic.action.is_some());
-    }
-
-    #[test]
-    fn distinct_states_are_counted_to_a_hundredth() {
-        for count in [0_u32, 10, 1000, 100_000, 2_000_000] {
-            let sketch = HyperLogLog::new();
-            (0..count).for_each(|state| sketch.add(fingerprint(&state)));
-            (0..count / 2).for_each(|state| sketch.add(fingerprint(&state)));
-            let error = (sketch.count() as f64 - f64::from(count)).abs();
-            assert!(error <= 0.03 * f64::from(count), "{count}: {error}");
-        }
     }
 
     #[test]

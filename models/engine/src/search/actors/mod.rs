@@ -12,6 +12,7 @@
 //! | `asynchronous` | searches the phase before stabilisation, and skips subsumed states |
 //! | `stable` | searches the phase after stabilisation, from the states that `asynchronous` finds |
 //! | `rounds` | checks only safety, one term or ballot at a time |
+//! | `walks` | takes long random walks with faults, and then stabilises |
 //! | `sampling` | simulates random runs with message delays |
 //! | `verdicts` | replays each example or counterexample in the `model` |
 //! | `plan`, `phases`, `reduced` | choose how to check each property, and search both phases |
@@ -46,6 +47,7 @@ mod rounds;
 mod sampling;
 mod stable;
 mod verdicts;
+mod walks;
 
 pub use erased::{Renumbering, RoundHints, Scopes};
 pub use full::{explore_actors, explore_timed};
@@ -65,6 +67,8 @@ pub use sampling::course::{Beginning, Moment, Trial};
 pub use sampling::trial::{Target, Wait};
 pub use sampling::world::Sampled;
 pub use verdicts::conclusions::{Facts, Measured, Reduced, Settled};
+pub use verdicts::walked::{Walked, WalkedGoal};
+pub(crate) use walks::{NOT_REPLAYED, simulation::walk_actors};
 
 /// An error that says why a state-space reduction cannot be used on this model. The model must then
 /// be searched with fewer reductions.

@@ -43,6 +43,8 @@ pub struct Scopes {
     pub merges: bool,
     /// Describes the history at the end of a counterexample.
     pub describe_history: Option<Reader<Vec<String>>>,
+    /// Named numbers in the history, which walks sum up.
+    pub counters: Vec<(&'static str, Reader<u64>)>,
     /// Splits a state of the typed `ActorModel`. It is set if there are clauses.
     pub split: Option<fn(&ErasedState) -> Split<'_>>,
 }

@@ -3,7 +3,7 @@
 use std::collections::hash_map::Entry;
 use std::hash::Hash;
 
-use stateright::actor::{Envelope, Network};
+use stateright::actor::{Actor, ActorModelState, Envelope, Network};
 
 use crate::search::short::Short;
 
@@ -13,6 +13,28 @@ pub fn send<M: Eq + Hash>(network: &mut Network<M>, it: Envelope<M>) {
         Network::UnorderedNonDuplicating(bag) => *bag.entry(it).or_default() += 1,
         Network::Ordered(links) => links.entry((it.src, it.dst)).or_default().push_back(it.msg),
     }
+}
+
+/// Whether the message can be delivered next.
+pub fn offers<M: Eq + Hash>(network: &Network<M>, it: &Envelope<M>) -> bool {
+    match network {
+        Network::UnorderedDuplicating(set, _) => set.contains(it),
+        Network::UnorderedNonDuplicating(bag) => bag.contains_key(it),
+        Network::Ordered(links) => {
+            links.get(&(it.src, it.dst)).and_then(|link| link.front()) == Some(&it.msg)
+        }
+    }
+}
+
+/// Evaluates a predicate that ignores the network. Revealing the messages would take most of its time.
+pub fn hidden<A: Actor, H>(
+    state: &mut ActorModelState<A, H>,
+    holds: impl FnOnce(&ActorModelState<A, H>) -> bool,
+) -> bool {
+    let network = std::mem::replace(&mut state.network, Network::new_ordered([]));
+    let result = holds(state);
+    state.network = network;
+    result
 }
 
 /// Removes one copy of a message. Fails unless the message can be delivered next.

@@ -1,5 +1,6 @@
 //! Defines an actor's step after stabilisation. The searches, the replay and the sampler all take
-//! their steps here, and differ only in which steps they choose.
+//! their steps here, and differ only in which steps they choose. Walks take their earlier steps
+//! here too.
 //!
 //! A step has the effects of `ActorModel::next_state`. It also keeps what Stateright discards: the
 //! timers' durations, and the order of the sends.
@@ -37,6 +38,10 @@ impl<A: Actor> Reaction<A> {
             is_touched,
             out,
         }
+    }
+
+    pub fn state(&self) -> Option<&A::State> {
+        self.state.as_deref()
     }
 }
 

@@ -46,6 +46,7 @@ impl Sampled {
         properties.retain(|it| names.contains(&it.name) && !it.condition.is_liveness());
         Self {
             model: model.clone(),
+            scopes: scopes.clone(),
             reads_network: !scopes.hide_network(&properties, false),
             properties,
         }
@@ -108,7 +109,8 @@ impl Trial {
         let model = sampler.model.sampled(self.from != Beginning::Faults);
         panics::watch();
         let result = catch_unwind(AssertUnwindSafe(|| {
-            let world = &mut World::begin((sampler, &model), self, &mut course, random.fork());
+            let world =
+                &mut World::begin((sampler, &model), self, &mut course, random.fork(), monitor);
             let Some(own) = self.target else {
                 return self.settle(world, (&[], false, true), monitor);
             };

@@ -14,20 +14,22 @@ use stateright::actor::{ActorModelAction, Envelope, Id, Network};
 use super::course::{Beginning, Course, Moment, Trial};
 use crate::properties::Property;
 use crate::search::FingerprintBits::Bits64;
-use crate::search::actors::erased::{
-    Action, ActorsState, ErasedActor, ErasedActors, State, Synchrony,
-};
+use crate::search::actors::erased::{Action, ErasedActor, ErasedActors, Scopes, State, Synchrony};
 use crate::search::actors::model::network::in_flight;
+use crate::search::actors::model::running;
 use crate::search::actors::model::step::{Effects, Reaction, actor_of};
 use crate::search::actors::model::types::Host;
-use crate::search::actors::model::{PhasedAction, running};
+use crate::search::actors::walks::faults::{Faults, Turn};
+use crate::search::actors::walks::judge::Judge;
+use crate::search::actors::walks::position::Position;
 use crate::search::erased::{ErasedState, Key};
 use crate::search::fingerprint::{Fingerprint, fingerprint};
+use crate::search::monitor::Monitor;
 use crate::search::short::Short;
-use crate::search::simulate::{choose, pick, variant};
+use crate::search::simulate::pick;
 
 /// The maximum length of the random walk that injects faults before the simulated clock starts.
-const WALK_MAX: u32 = 60;
+const WALK_MAX: usize = 4000;
 /// A run counts as stuck if it takes more than this many steps without time passing, or if more
 /// than this many events are queued.
 const FLOOD: usize = 10_000;
@@ -61,6 +63,7 @@ pub struct Sampled {
     pub(super) model: Synchrony,
     /// The properties that are evaluated on a single state or a single step.
     pub properties: Vec<Property<ErasedActors>>,
+    pub(super) scopes: Scopes,
     /// Whether some property might read more than the actors' states and the history.
     pub(super) reads_network: bool,
 }
@@ -72,8 +75,7 @@ pub struct World<'a> {
     pub course: &'a mut Course,
     random: Rng,
     state: State,
-    /// The state in which the properties were last evaluated.
-    before: ActorsState,
+    judge: Judge<'a>,
     hosts: Vec<Box<dyn Host<ErasedActor>>>,
     reactions: HashMap<Fingerprint, (ErasedState, Action, Rc<Reaction<ErasedActor>>)>,
     messages: BTreeMap<Slot, Envelope<Key>>,
@@ -97,7 +99,13 @@ impl<'a> World<'a> {
         trial: &'a Trial,
         course: &'a mut Course,
         random: Rng,
+        monitor: &Monitor<'_>,
     ) -> Self {
+        let open = of
+            .properties
+            .iter()
+            .enumerate()
+            .filter(|(index, _)| trial.is_open[*index]);
         let state = model.init_states().pop().expect("`refusal` has found one");
         let hosts =
             (model.host.iter()).flat_map(|host| model.model.actors.iter().map(|it| host(it)));
@@ -107,7 +115,7 @@ impl<'a> World<'a> {
             trial,
             course,
             random,
-            before: state.actors.clone(),
+            judge: Judge::new(&model.model, &of.scopes, open),
             state,
             hosts: hosts.collect(),
             reactions: HashMap::default(),
@@ -118,47 +126,34 @@ impl<'a> World<'a> {
             instant: 0,
         };
         if trial.from == Beginning::Faults {
-            world.walk();
+            world.walk(monitor);
         }
         world.stabilise();
         world
     }
 
     /// Takes random steps within the model's bounds. A crashed actor restarts at once.
-    fn walk(&mut self) {
-        let (model, weights, mut actions) = (self.model, self.random.u64(..), Vec::new());
+    fn walk(&mut self, monitor: &Monitor<'_>) {
+        let mut position =
+            Position::initial(self.model, &self.of.scopes).expect("`refusal` has found one");
+        let length = Faults::any_length(&mut self.random, WALK_MAX);
+        let mut faults = Faults::new(&position, self.random.fork(), length, self.of.reads_network);
+        faults.restarts_at_once = true;
         self.record(None);
-        self.evaluate(None);
-        for _ in 0..self.random.u32(..=WALK_MAX) {
-            actions.clear();
-            model.model.actions(&self.state.actors, &mut actions);
-            actions.retain(|it| !matches!(it, ActorModelAction::Timeout(_, timer) if model.is_postponed(timer)));
-            if actions.is_empty() {
-                break;
+        self.judge(None);
+        while monitor.limit(0, 0).is_none() {
+            match faults.turn(&mut position) {
+                Turn::Stepped => {}
+                Turn::Idle => continue,
+                Turn::Over => break,
             }
-            let step = |state: &State, action: Action| {
-                Some((
-                    model.next_state(state, PhasedAction::Actors(action.clone()))?,
-                    action,
-                ))
-            };
-            let chosen = choose(&actions, variant, weights, &mut self.random);
-            let first = step(&self.state, actions.swap_remove(chosen));
-            let steps = match &first {
-                Some((down, ActorModelAction::Crash(id))) => {
-                    match step(down, ActorModelAction::Recover(*id)) {
-                        None => continue,
-                        second => [first, second],
-                    }
-                }
-                _ => [first, None],
-            };
-            for (next, action) in steps.into_iter().flatten() {
-                self.state = next;
-                self.record(Some(&|| Box::new(action.clone())));
-                self.evaluate(Some(&action));
-            }
+            let action = position.actions.last().expect("the walk has stepped");
+            std::mem::swap(&mut self.state, &mut position.state);
+            self.record(Some(&|| Box::new(action.clone())));
+            self.judge(Some(action));
+            std::mem::swap(&mut self.state, &mut position.state);
         }
+        self.state = position.state;
     }
 
     fn stabilise(&mut self) {
@@ -337,29 +332,15 @@ impl<'a> World<'a> {
     }
 
     /// Evaluates the properties on the current state, and on the `action` that has led to it.
+    fn judge(&mut self, action: Option<&Action>) {
+        for index in self.judge.observe(&mut self.state.actors, action) {
+            self.course.witnessed.push((index, self.course.states));
+        }
+    }
+
+    /// Like [`Self::judge`], but also evaluates the goals.
     fn evaluate(&mut self, action: Option<&Action>) {
-        let (model, actors) = (&*self.model.model, &mut self.state.actors);
-        let hidden = (!self.of.reads_network)
-            .then(|| std::mem::replace(&mut actors.network, Network::new_ordered([])));
-        for (index, Property { condition, .. }) in self.of.properties.iter().enumerate() {
-            let is_open =
-                self.trial.is_open[index] && self.course.witnessed.iter().all(|it| it.0 != index);
-            if is_open
-                && (condition.is_shown_by(model, actors)
-                    || action.is_some_and(|it| {
-                        condition.is_shown_by_step(model, &self.before, it, actors)
-                    }))
-            {
-                self.course.witnessed.push((index, self.course.states));
-            }
-        }
-        match hidden {
-            Some(network) => {
-                actors.network = network;
-                self.before.actor_states.clone_from(&actors.actor_states);
-            }
-            None => self.before = actors.clone(),
-        }
+        self.judge(action);
         self.state.pending = self.model.pending(Some(&self.state), &self.state);
         let waits = (0..self.model.liveness.len()).map(|it| self.model.is_waiting(&self.state, it));
         self.is_waiting = waits.collect();

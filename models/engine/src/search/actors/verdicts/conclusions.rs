@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use super::findings::{Finding, Within};
+use super::walked::Walked;
 use crate::properties::validate::{Treated, steps, treated, validate};
 use crate::properties::{
     Answer, Condition, End, Exploration, Memory, Parts, Progress, Property, Run, Verdict,
@@ -51,6 +52,8 @@ pub struct Facts {
     pub has_given_up: bool,
     /// The number of random walks taken.
     pub walks: Option<u64>,
+    /// Set by the walks of an actor model.
+    pub walked: Option<Walked>,
     pub settled: Vec<Settled>,
     /// The liveness properties that are undecided.
     pub refused: Vec<Refusal>,

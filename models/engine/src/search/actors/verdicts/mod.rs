@@ -6,3 +6,4 @@
 pub mod conclusions;
 pub mod findings;
 pub mod replay;
+pub mod walked;

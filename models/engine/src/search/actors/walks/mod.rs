@@ -1,0 +1,30 @@
+//! Takes long random walks through an actor model. A step updates one actor in place, so its cost
+//! does not depend on the length of the run.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `position` | takes the model's steps before stabilisation, in place |
+//! | `habits`, `cuts`, `queue` | hold a walk's weights, its lasting faults and its messages |
+//! | `faults` | chooses the steps before stabilisation, also for the sampler |
+//! | `ending` | stabilises a walk, and waits for the liveness goals |
+//! | `judge` | evaluates the properties whose inputs have changed |
+//! | `walk` | joins those parts into one walk |
+//! | `shrink`, `replay` | shorten a counterexample, and repeat it with `Model::next_state` |
+//! | `simulation` | takes many walks on all threads, and sums them up |
+
+mod cuts;
+mod ending;
+pub mod faults;
+mod habits;
+pub mod judge;
+pub mod position;
+mod queue;
+mod replay;
+mod shrink;
+pub mod simulation;
+mod walk;
+
+pub use replay::NOT_REPLAYED;
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,372 @@
+//! Takes many walks on all threads. Unless a limit stops them, the result does not depend on the
+//! number of threads, because the walks are summed up in the order of their seeds.
+
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use fastrand::Rng;
+use itertools::Itertools;
+
+use super::ending::{Ending, Fate, Step};
+use super::faults::Faults;
+use super::replay::{NOT_REPLAYED, replay};
+use super::shrink::shrink;
+use super::walk::{Ground, Shown, Walk};
+use crate::properties::{End, Exploration, Memory, Panic, Parts, Progress, Property, Run, Verdict};
+use crate::search::actors::erased::{Scopes, Synchrony};
+use crate::search::actors::verdicts::conclusions::{Facts, Measured, Reduced};
+use crate::search::actors::verdicts::walked::Walked;
+use crate::search::cardinality::HyperLogLog;
+use crate::search::distinct::lock;
+use crate::search::monitor::Monitor;
+use crate::search::panics::{self, panic_message};
+use crate::search::simulate::on_all_threads;
+use crate::search::{Settings, Walks};
+
+/// What one walk has done.
+#[derive(Default)]
+struct Trace {
+    steps: Vec<Step>,
+    /// The number of steps other than drops.
+    work: usize,
+    ending_seed: u64,
+    shown: Vec<Shown>,
+    fates: Vec<(&'static str, Fate)>,
+    /// The values of `Scopes::counters` when the faults ended.
+    counts: Vec<u64>,
+    hashes: Vec<u64>,
+    panic: Option<Caught>,
+}
+
+struct Caught {
+    message: String,
+    /// `None` if the initial state could not be built.
+    steps: Option<Vec<Step>>,
+    trying: Option<Step>,
+}
+
+/// The shortest example or counterexample of a property.
+struct Evidence {
+    steps: Vec<Step>,
+    ending_seed: u64,
+}
+
+/// The sum of the first `count` walks.
+struct Total {
+    count: u64,
+    /// Later walks, which wait for an earlier one to end.
+    early: BTreeMap<u64, Trace>,
+    progress: Progress,
+    states: HyperLogLog,
+    evidence: BTreeMap<usize, Evidence>,
+    walked: Walked,
+    panic: Option<Caught>,
+}
+
+struct Simulation<'a> {
+    ground: &'a Ground<'a>,
+    settings: &'a Settings<'a>,
+    steps_max: usize,
+    /// The properties whose example or counterexample ends the simulation.
+    decisive: Vec<usize>,
+    /// The number of the next walk.
+    next: AtomicU64,
+    /// No walk from this number on counts.
+    end: AtomicU64,
+    total: Mutex<Total>,
+}
+
+/// Takes random walks until one shows `options.stop_at`, or else an unexpected violation.
+/// `is_phased` says whether the user's model has partial synchrony.
+pub fn walk_actors(
+    (model, properties, _): Parts<'_, Synchrony>,
+    scopes: &Scopes,
+    is_phased: bool,
+    walks: Walks,
+    settings: &Settings<'_>,
+) -> Reduced<Synchrony> {
+    let is_selected = |name: &str| properties.iter().any(|property| property.name == name);
+    let ground = Ground {
+        model,
+        properties,
+        scopes,
+        goals: model
+            .liveness
+            .iter()
+            .positions(|goal| is_selected(goal.name))
+            .collect(),
+        names_last_delivery: !is_phased,
+        monitor: &Monitor::start(settings),
+    };
+    let is_decisive = |property: &Property<Synchrony>| match settings.options.stop_at {
+        Some(name) => name == property.name,
+        None => property.expected && !property.condition.witness_is_example(),
+    };
+    let mut walked = Walked::default();
+    for goal in &ground.goals {
+        walked.goals.entry(model.liveness[*goal].name).or_default();
+    }
+    let simulation = Simulation {
+        ground: &ground,
+        settings,
+        steps_max: walks.steps,
+        decisive: properties.iter().positions(is_decisive).collect(),
+        next: AtomicU64::new(0),
+        end: AtomicU64::new(walks.count),
+        total: Mutex::new(Total {
+            count: 0,
+            early: BTreeMap::new(),
+            progress: Progress {
+                depth: 1,
+                ..Progress::default()
+            },
+            states: HyperLogLog::new(),
+            evidence: BTreeMap::new(),
+            walked,
+            panic: None,
+        }),
+    };
+    let limit = on_all_threads(&settings.options, &|_| simulation.work());
+    simulation.result(limit)
+}
+
+impl Simulation<'_> {
+    /// Returns the limit that has stopped this thread, if any.
+    fn work(&self) -> Option<End> {
+        panics::watch();
+        loop {
+            let number = self.next.fetch_add(1, Ordering::Relaxed);
+            if number >= self.end.load(Ordering::Relaxed) {
+                return None;
+            }
+            let trace = self.walk(self.settings.first_seed.wrapping_add(number));
+            let is_decided = trace
+                .shown
+                .iter()
+                .any(|shown| self.decisive.contains(&shown.property));
+            if is_decided || trace.panic.is_some() {
+                self.end.fetch_min(number + 1, Ordering::Relaxed);
+            }
+            self.add(number, trace);
+            if let Some(limit) = self.ground.monitor.limit(0, 0) {
+                return Some(limit);
+            }
+        }
+    }
+
+    fn walk(&self, seed: u64) -> Trace {
+        let mut random = Rng::with_seed(seed);
+        let mut trace = Trace {
+            ending_seed: random.u64(..),
+            ..Trace::default()
+        };
+        let mut begun: Option<Walk<'_>> = None;
+        let mut ending: Option<Ending<'_>> = None;
+        let ended = catch_unwind(AssertUnwindSafe(|| {
+            begun = Walk::new(self.ground, &self.decisive);
+            let Some(walk) = &mut begun else { return };
+            walk.observe();
+            self.add_faults(walk, &mut trace, random);
+            ending = walk.prepare_ending(Rng::with_seed(trace.ending_seed));
+            if let Some(ending) = &mut ending {
+                trace.fates = walk.finish(ending);
+                trace.work += ending.steps.len();
+            }
+        }));
+
+        let has_begun = begun.is_some();
+        let mut trying = ending.as_mut().and_then(|ending| ending.trying.take());
+        if let Some(mut walk) = begun {
+            trying = trying.or(walk.position.trying.take().map(Step::Actors));
+            trace.shown = std::mem::take(&mut walk.shown);
+            trace.steps = walk.into_steps(ending);
+        }
+        trace.panic = ended.err().map(|panic| Caught {
+            message: panic_message(&*panic),
+            steps: has_begun.then(|| trace.steps.clone()),
+            trying,
+        });
+        trace
+    }
+
+    fn add_faults(&self, walk: &mut Walk<'_>, trace: &mut Trace, mut random: Rng) {
+        let Ground {
+            model,
+            scopes,
+            properties,
+            ..
+        } = self.ground;
+        let mut length = self.steps_max;
+        if model.stabilises && random.u32(..4) == 0 {
+            length = Faults::any_length(&mut random, length);
+        }
+        let reads_network = !scopes.hide_network(properties, false);
+        let mut faults = Faults::new(&walk.position, random, length, reads_network);
+        walk.suffer(&mut faults);
+        trace.work = faults.steps;
+        trace.hashes = faults.seen.into_iter().collect();
+        let history = walk.position.state.actors.history.as_any();
+        trace.counts = scopes
+            .counters
+            .iter()
+            .map(|(_, count)| count(history))
+            .collect();
+    }
+
+    fn add(&self, number: u64, trace: Trace) {
+        let total = &mut *lock(&self.total);
+        total.early.insert(number, trace);
+        while total.count < self.end.load(Ordering::Relaxed)
+            && let Some(trace) = total.early.remove(&total.count)
+        {
+            total.add(self.ground, trace);
+        }
+        // An estimate costs as much as a short walk.
+        if total.count.is_power_of_two() || total.count.is_multiple_of(64) {
+            total.progress.unique = total.states.count();
+        }
+        self.ground.monitor.enter(total.progress, String::new());
+    }
+
+    fn result(&self, limit: Option<End>) -> Reduced<Synchrony> {
+        let Ground {
+            model,
+            properties,
+            monitor,
+            ..
+        } = self.ground;
+        let total = &mut *lock(&self.total);
+        total.progress.unique = total.states.count();
+        total.progress.elapsed = monitor.elapsed();
+        let mut facts = Facts {
+            walks: Some(total.count),
+            walked: Some(std::mem::take(&mut total.walked)),
+            ..Facts::default()
+        };
+        let mut verdicts = Vec::new();
+        for (index, property) in properties.iter().enumerate() {
+            let mut run = None;
+            if let Some(mut evidence) = total.evidence.remove(&index) {
+                if !property.condition.witness_is_example() {
+                    monitor.enter(total.progress, "shrinking a counterexample".to_owned());
+                    evidence.steps =
+                        shrink(self.ground, index, &evidence.steps, evidence.ending_seed);
+                }
+                run = Some(self.confirmed(property, &evidence.steps, &mut facts));
+            }
+            verdicts.push(Verdict::new(property.clone(), run, false));
+        }
+        let panic = total.panic.take().map(|caught| {
+            panics::raise_if_own(&caught.message);
+            Panic {
+                message: caught.message,
+                run: caught.steps.map(|steps| replay(model, &steps)),
+                action: caught.trying,
+            }
+        });
+        let is_found = self.settings.options.stop_at.is_some()
+            && self
+                .decisive
+                .iter()
+                .any(|index| verdicts[*index].witness.is_some());
+        let end = if panic.is_some() {
+            End::Panicked
+        } else if is_found {
+            End::Found
+        } else {
+            limit.unwrap_or(End::Walks(total.count))
+        };
+        let exploration = Exploration {
+            progress: total.progress,
+            end,
+            verdicts,
+            steps: 0,
+            classes: 0,
+            memory: Memory::default(),
+            fingerprint_bits: u64::BITS,
+            panic,
+        };
+        Reduced { exploration, facts }
+    }
+
+    /// Replays `steps`, and confirms a violation of liveness. The caller confirms other properties
+    /// in the user's own model.
+    fn confirmed(
+        &self,
+        property: &Property<Synchrony>,
+        steps: &[Step],
+        facts: &mut Facts,
+    ) -> Run<Synchrony> {
+        let (model, name) = (self.ground.model, property.name);
+        let mut run = replay(model, steps);
+        let Some((index, goal)) = model
+            .liveness
+            .iter()
+            .find_position(|goal| goal.name == name)
+        else {
+            return run;
+        };
+        if let Some(deadline) = goal.deadline
+            && model.is_overdue(run.last(), name)
+        {
+            let time = model.waited(run.last(), name);
+            let has_trigger = goal.trigger.is_some();
+            facts.late.push((
+                Measured {
+                    name,
+                    has_trigger,
+                    time,
+                },
+                deadline,
+            ));
+        } else {
+            assert!(model.is_waiting(run.last(), index), "{NOT_REPLAYED}");
+            run.cycle = Some(run.steps.len());
+        }
+        run
+    }
+}
+
+impl Total {
+    fn add(&mut self, ground: &Ground<'_>, trace: Trace) {
+        self.count += 1;
+        self.progress.generated += trace.work;
+        self.progress.depth = self.progress.depth.max(trace.work + 1);
+        for hash in trace.hashes {
+            self.states.add(hash);
+        }
+        for Shown { property, length } in trace.shown {
+            *self
+                .walked
+                .shown
+                .entry(ground.properties[property].name)
+                .or_default() += 1;
+            if self
+                .evidence
+                .get(&property)
+                .is_none_or(|known| length < known.steps.len())
+            {
+                let evidence = Evidence {
+                    steps: trace.steps[..length].to_vec(),
+                    ending_seed: trace.ending_seed,
+                };
+                self.evidence.insert(property, evidence);
+            }
+        }
+        for ((name, _), count) in ground.scopes.counters.iter().zip(trace.counts) {
+            *self.walked.counts.entry(name).or_default() += count;
+        }
+        for (name, fate) in trace.fates {
+            let goal = self.walked.goals.entry(name).or_default();
+            if let Fate::Reached(wait) = fate {
+                goal.reached += 1;
+                goal.longest_wait = goal.longest_wait.max(wait);
+            } else {
+                goal.unreached += 1;
+            }
+        }
+        self.panic = self.panic.take().or(trace.panic);
+    }
+}

@@ -1,0 +1,183 @@
+//! One walk: it has faults, stabilises if the model does, and notes what it shows.
+
+use fastrand::Rng;
+use stateright::actor::ActorModelAction;
+
+use super::ending::{Ending, Fate, Step, draw_down};
+use super::faults::{Faults, Turn};
+use super::judge::Judge;
+use super::position::{Message, Position};
+use crate::properties::Property;
+use crate::search::actors::erased::{Action, Scopes, Synchrony};
+use crate::search::monitor::Monitor;
+
+/// What all walks of a simulation share.
+pub struct Ground<'a> {
+    pub model: &'a Synchrony,
+    /// Results name a property by its index in this list.
+    pub properties: &'a [Property<Synchrony>],
+    pub scopes: &'a Scopes,
+    /// The selected liveness properties, as indexes of `model.liveness`.
+    pub goals: Vec<usize>,
+    /// See [`Position::names_last_delivery`].
+    pub names_last_delivery: bool,
+    pub monitor: &'a Monitor<'a>,
+}
+
+impl Ground<'_> {
+    pub fn index_of(&self, name: &str) -> Option<usize> {
+        self.properties
+            .iter()
+            .position(|property| property.name == name)
+    }
+
+    pub fn is_stopped(&self) -> bool {
+        self.monitor.limit(0, 0).is_some()
+    }
+}
+
+/// The first `length` steps of a walk are an example or a counterexample of a property.
+#[derive(Clone, Copy)]
+pub struct Shown {
+    pub property: usize,
+    pub length: usize,
+}
+
+/// A walk before stabilisation.
+#[derive(Clone)]
+pub struct Walk<'a> {
+    ground: &'a Ground<'a>,
+    pub position: Position<'a>,
+    judge: Judge<'a>,
+    pub shown: Vec<Shown>,
+    /// The properties whose example or counterexample ends the walk.
+    decisive: &'a [usize],
+}
+
+impl<'a> Walk<'a> {
+    /// Returns `None` if the model has no initial state. Call [`Self::observe`] next.
+    pub fn new(ground: &'a Ground<'a>, decisive: &'a [usize]) -> Option<Self> {
+        let mut position = Position::initial(ground.model, ground.scopes)?;
+        position.names_last_delivery = ground.names_last_delivery;
+        let own = ground
+            .model
+            .own
+            .iter()
+            .filter(|property| !property.condition.is_liveness());
+        let selected = own.filter_map(|property| Some((ground.index_of(property.name)?, property)));
+        Some(Self {
+            ground,
+            position,
+            judge: Judge::new(&ground.model.model, ground.scopes, selected),
+            shown: Vec::new(),
+            decisive,
+        })
+    }
+
+    pub fn judge_only(&mut self, property: usize) {
+        self.judge.retain(&[self.ground.properties[property].name]);
+    }
+
+    /// Evaluates the properties on the position's last step.
+    pub fn observe(&mut self) {
+        let Position { state, actions, .. } = &mut self.position;
+        for property in self.judge.observe(&mut state.actors, actions.last()) {
+            let length = actions.len();
+            self.shown.push(Shown { property, length });
+        }
+    }
+
+    pub fn is_decisive(&self, shown: &Shown) -> bool {
+        self.decisive.contains(&shown.property)
+    }
+
+    pub fn is_decided(&self) -> bool {
+        self.shown.iter().any(|shown| self.is_decisive(shown))
+    }
+
+    fn may_go_on(&self) -> bool {
+        !self.is_decided() && !self.ground.is_stopped()
+    }
+
+    /// Like [`Position::take`].
+    pub fn take(&mut self, action: &Action) -> Option<Vec<Message>> {
+        let sent = self.position.take(action)?;
+        self.observe();
+        Some(sent)
+    }
+
+    pub fn suffer(&mut self, faults: &mut Faults) {
+        while self.may_go_on() {
+            match faults.turn(&mut self.position) {
+                Turn::Stepped => self.observe(),
+                Turn::Idle => {}
+                Turn::Over => break,
+            }
+        }
+    }
+
+    /// Leaves a random set of actors down that some goal tolerates. Returns `None` if the walk does
+    /// not stabilise. Pass the result to [`Self::finish`].
+    pub fn prepare_ending(&mut self, mut random: Rng) -> Option<Ending<'a>> {
+        let Ground { model, goals, .. } = self.ground;
+        if !model.stabilises || !self.may_go_on() {
+            return None;
+        }
+        let down = draw_down(model, goals, &mut random);
+        for id in self.position.crashed() {
+            if !down.contains(&id) {
+                self.take(&ActorModelAction::Recover(id));
+            }
+        }
+        for id in down {
+            self.take(&ActorModelAction::Crash(id));
+        }
+        Some(Ending::new(
+            model,
+            goals,
+            self.position.state.clone(),
+            random,
+        ))
+    }
+
+    /// Returns the fates of the goals, or none if the walk was cut short.
+    pub fn finish(&mut self, ending: &mut Ending<'_>) -> Vec<(&'static str, Fate)> {
+        self.judge.retain(&self.ground.model.throughout);
+        let mut length = self.position.actions.len();
+        while self.may_go_on() && ending.step() {
+            length += 1;
+            let action = match ending.steps.last() {
+                Some(Step::Actors(action) | Step::Timed { action, .. }) => Some(action),
+                _ => None,
+            };
+            for property in self.judge.observe(&mut ending.state.actors, action) {
+                self.shown.push(Shown { property, length });
+            }
+        }
+        if !self.may_go_on() {
+            return Vec::new();
+        }
+        let fates = ending.fates();
+        for (name, fate) in &fates {
+            if let Fate::Overdue | Fate::Stuck = fate {
+                let property = self.ground.index_of(name).expect("the goal is selected");
+                self.shown.push(Shown { property, length });
+            }
+        }
+        fates
+    }
+
+    /// All steps of the walk.
+    pub fn into_steps(self, ending: Option<Ending<'_>>) -> Vec<Step> {
+        let mut steps: Vec<Step> = self
+            .position
+            .actions
+            .into_iter()
+            .map(Step::Actors)
+            .collect();
+        if let Some(ending) = ending {
+            steps.extend(ending.steps);
+        }
+        steps
+    }
+}
