@@ -143,6 +143,19 @@ where
         self
     }
 
+    /// Makes random walks sum up a number in the history, which each reads when its faults end.
+    ///
+    /// This method is public for `quorate-actors`, and may change in any release.
+    #[doc(hidden)]
+    pub fn counting(
+        mut self,
+        name: &'static str,
+        count: impl Fn(&H) -> u64 + Send + Sync + 'static,
+    ) -> Self {
+        self.check.scopes.counters.push((name, reader(count)));
+        self
+    }
+
     /// Lets reports read the actors' states and the history.
     fn reveal_parts(&mut self) {
         self.check.scopes.split = Some(|state| {

@@ -45,6 +45,7 @@ pub struct Explanation<'a> {
 
 impl Explanation<'_> {
     pub fn add_to(&self, report: &mut Report) {
+        report.walked.clone_from(&self.checked.facts.walked);
         self.explain_end(report);
         let why_undecided = self.why_undecided(report);
         self.explain(&mut report.check, why_undecided);

@@ -102,12 +102,7 @@ impl Erased {
 impl Runner for Erased {
     fn run(&self, request: &Request<'_>) -> Report {
         let (check, settings) = (&self.check(), &self.choices.applied_to(&request.settings));
-        let (foreign, walks) = (foreign(request.engine), settings.options.walks.is_some());
-        if walks && check.phases().is_some() {
-            eprintln!(
-                "note: these walks never stabilise. `sample` takes timed runs, and measures liveness."
-            );
-        }
+        let foreign = foreign(request.engine);
         let checked = &check.run(foreign, settings, None);
         let unused = self.choices.unused(check, Some(checked.method), settings);
         if !unused.is_empty() {

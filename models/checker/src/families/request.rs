@@ -20,6 +20,7 @@ use crate::reports::report::{
 };
 use crate::reports::settled::Settled;
 use crate::search::Settings;
+use crate::search::actors::Walked;
 use crate::search::erased::{ErasedModel, check_erased, erased_property, revealed_exploration};
 use crate::search::growth::BOUNDED;
 use crate::search::model_stepper::explore_model;
@@ -99,6 +100,9 @@ pub struct Report {
     /// The lines of a warning that the state space looks infinite. The warning names the parts of
     /// the state that keep growing. Empty unless the search stopped for this reason.
     pub growth: Vec<String>,
+    /// What happened in the random walks of an actor model.
+    #[doc(hidden)]
+    pub walked: Option<Walked>,
     /// The unchecked demands that do not fail an assertion.
     pub(crate) excused: Vec<&'static str>,
     /// The length of the counterexample to the property that a mutant must violate.
@@ -261,6 +265,7 @@ impl From<CheckReport> for Report {
             growth: Vec::new(),
             excused: Vec::new(),
             steps: None,
+            walked: None,
             walks_taken: None,
         }
     }
