@@ -22,8 +22,6 @@ use crate::search::actors::model::step::actor_of;
 use crate::search::short::Short;
 use crate::search::simulate::pick;
 
-/// With more deliverable messages, no timer fires. Timeouts could otherwise flood the network.
-const BACKLOG: usize = 48;
 /// The longest delay of a single message, in turns.
 const DELAY_MAX: usize = 1024;
 /// A message that is refused this often is not tried again.
@@ -177,7 +175,7 @@ impl Faults {
         let weights = [
             if messages > 0 { Habits::DELIVERIES } else { 0 },
             if choosers > 0 { self.habits.choices } else { 0 },
-            if messages > BACKLOG {
+            if messages > self.habits.backlog {
                 1
             } else {
                 self.habits.timeouts

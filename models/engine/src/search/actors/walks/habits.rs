@@ -29,6 +29,9 @@ pub struct Habits {
     /// The weights of timeouts and of random choices, relative to [`Self::DELIVERIES`].
     pub timeouts: u64,
     pub choices: u64,
+    /// With more deliverable messages, timers hardly fire. Heartbeats and retries would otherwise
+    /// take most steps, and few operations would complete.
+    pub backlog: usize,
     /// Whether each link delivers in order, even if the model's network need not.
     pub keeps_order: bool,
     /// Whether a timer fires more often the shorter it is.
@@ -69,12 +72,13 @@ impl Habits {
         Self {
             crash: Chance(one_of(random, [0, 0, 2, 5, 15, 60])),
             recovery: Chance(one_of(random, [10, 100, 1000])),
-            cut: Chance(one_of(random, [0, 3, 10, 30])),
+            cut: Chance(one_of(random, [0, 3, 10, 30, 100])),
             loss: Chance(one_of(random, [0, 0, 20, 50, 200])),
             duplicate: Chance(one_of(random, [0, 0, 20, 100, 300])),
             long_delay: Chance(one_of(random, [0, 10, 100])),
             timeouts: one_of(random, [8, 24, 64, 160]),
             choices: one_of(random, [32, 128, 512]),
+            backlog: one_of(random, [1, 2, 4, 8, 48]),
             keeps_order: random.bool(),
             prefers_short_timers: random.u32(..4) > 0,
             leaves_messages: random.bool() && reads_network,
