@@ -22,9 +22,13 @@ use crate::{multi_paxos, paxos, raft, two_phase_commit};
 
 mod lines;
 mod scenarios;
+mod tally;
+mod walks;
 
 pub use lines::SampledLine;
 use scenarios::{NoScenarios, ScenarioFlags};
+pub use tally::{Goal, Tally};
+pub use walks::{Instance, Simulation};
 
 /// `cargo models` lists each actor model as an instance of its protocol, under this name.
 pub const INSTANCE: &str = "actors";
@@ -54,6 +58,16 @@ pub struct Flags<S: Args, C: Args = NoScenarios> {
     /// Plant a bug from `cargo actors mutants`, by default at a size that detects the bug
     #[arg(long, value_name = "NAME")]
     mutant: Option<String>,
+}
+
+impl<S: Args + Default, C: Args + Default> Flags<S, C> {
+    /// The default size, with the bug of this name.
+    pub fn planting(mutant: Option<String>) -> Self {
+        Self {
+            mutant,
+            ..Self::default()
+        }
+    }
 }
 
 /// The names of a model.
@@ -307,6 +321,7 @@ impl Model {
         | Self::MultiPaxos(Flags { mutant, .. })) = self;
         let mut known = self.mutants();
         known.extend(self.sampled_lines().into_iter().map(|it| it.mutant));
+        known.extend(self.walked_mutants());
         let find = |name: &str| {
             let names = known.iter().map(|it| it.mutant).join(", ");
             let unknown = || UsageError(format!("unknown mutant: {name:?}; the model has {names}"));
@@ -372,6 +387,9 @@ impl Model {
         match (chosen, name) {
             (Some(mutant), _) => Ok(mutant.code),
             (None, None) => Ok(Code::default()),
+            (None, Some(name)) if self.walked_mutants().iter().any(|it| it.mutant == name) => {
+                Err(UsageError(format!("the mutant {name} needs `simulate`")))
+            }
             (None, Some(name)) if self.scenario().is_some() => Err(UsageError(format!(
                 "the mutant {name} belongs to the model without clients: omit --scenario"
             ))),
@@ -387,8 +405,12 @@ impl Model {
     pub fn check(&self) -> Result<Box<dyn AnyModel>, UsageError> {
         if let Some((_, scenario)) = self.scenario() {
             return match self {
-                Self::Raft(_) => self.check_service(scenario, mutants::scenarios::raft()),
-                _ => self.check_service(scenario, mutants::scenarios::multi_paxos()),
+                Self::Raft(_) => Ok(Box::new(
+                    self.check_service(scenario, mutants::scenarios::raft())?,
+                )),
+                _ => Ok(Box::new(
+                    self.check_service(scenario, mutants::scenarios::multi_paxos())?,
+                )),
             };
         }
         Ok(match self {
@@ -417,7 +439,14 @@ impl Model {
     ///
     /// If `--mutant` names an unknown mutant, or a setting is invalid.
     pub fn sample(&self, settings: &Sampling, sync: Duration) -> Result<SampleReport, UsageError> {
-        self.refuse_scenario()?;
+        if let Some((_, scenario)) = self.scenario() {
+            if !sync.is_zero() {
+                return Err(UsageError(
+                    "a scenario's disks are atomic: omit --sync-ms".to_owned(),
+                ));
+            }
+            return self.sample_service(scenario, settings);
+        }
         if self.log().is_some_and(|it| it.2.lost_writes.is_some()) && !sync.is_zero() {
             return Err(UsageError(
                 "choose either --lost-writes or --sync-ms".to_owned(),
@@ -462,6 +491,7 @@ impl Model {
     /// The number of processes in words, such as "5 servers".
     pub fn processes(&self) -> String {
         match self {
+            _ if self.scenario().is_some() => self.bounds(),
             Self::TwoPhaseCommit(flags) => counted(flags.size.participants, "participant"),
             Self::Paxos(flags) => counted(flags.size.acceptors, "acceptor"),
             Self::Raft(_) | Self::MultiPaxos(_) => {

@@ -10,6 +10,9 @@ use serde::Serialize;
 
 use crate::Check;
 pub use crate::adapter::disk::LostWrites;
+// These are public for copies of the service, and may change in any release.
+#[doc(hidden)]
+pub use crate::adapter::disk::{Disk, buffered};
 use crate::adapter::{MessageOf, Node, disk};
 
 /// The flags that add faults.

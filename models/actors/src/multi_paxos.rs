@@ -243,7 +243,9 @@ fn chosen<C>(history: &Chosen<C>) -> impl Iterator<Item = &(Slot, Entry<C>)> {
 
 /// No two servers ever report different values for one slot.
 pub fn agreement<C>(history: &Chosen<C>) -> bool {
-    chosen(history).map(|(slot, _)| slot).all_unique()
+    chosen(history)
+        .map(|(slot, _)| slot)
+        .is_sorted_by(|slot, next| slot < next)
 }
 
 /// Each chosen value is a command that some leader has taken from the client.

@@ -30,7 +30,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use itertools::{Itertools, iproduct};
+use itertools::iproduct;
 use quorate::protocol::ProcessId;
 use quorate::raft::{
     self, Entry, Index, Limits, Log, Output, Proposal, Register, Request, Role, Rules,
@@ -189,6 +189,18 @@ impl History {
         &self.leaders
     }
 
+    /// Forgets all elections.
+    pub fn forget_leaders(&mut self) {
+        self.leaders = PerRound::default();
+    }
+
+    /// Forgets all but the last `count` committed entries.
+    pub fn keep_commits(&mut self, count: usize) {
+        while self.committed.len() > count {
+            self.committed.pop_first();
+        }
+    }
+
     /// The history after a server's output, or `None` if that is neither an election nor a commit.
     pub fn after<M: StateMachine>(&self, server: Id, output: &Output<M>) -> Option<Self> {
         let mut next = self.clone();
@@ -297,7 +309,7 @@ pub fn commits_agree(history: &History) -> bool {
         .committed
         .keys()
         .map(|(index, _)| index)
-        .all_unique()
+        .is_sorted_by(|index, next| index < next)
 }
 
 /// Two servers apply the same commands in the same order.

@@ -33,6 +33,7 @@ pub enum LostWrites {
     Lazy,
 }
 
+/// The writes that are not synced yet, and the effects that wait for them.
 #[derive_where(Clone, Default, Hash, PartialEq)]
 pub struct Disk<P: Protocol> {
     /// The durable contents, unless all writes are durable.
@@ -41,6 +42,11 @@ pub struct Disk<P: Protocol> {
 }
 
 impl<P: Protocol + Clone> Disk<P> {
+    /// What a crash would leave, or `None` if it would lose nothing.
+    pub fn synced(&self) -> Option<&P::Durable> {
+        self.synced.as_ref()
+    }
+
     /// Passes a message or a timeout to the process. Any other `action` ends a sync of `count`
     /// records.
     fn step(

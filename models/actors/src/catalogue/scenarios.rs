@@ -4,13 +4,12 @@ use clap::error::ErrorKind;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
 use itertools::Itertools;
-use quorate::replicated_log::Register;
-use quorate_checker::check::AnyModel;
 use quorate_checker::entry::UsageError;
+use quorate_checker::{SampleReport, Sampling};
 
 use super::{Model, counted};
-use crate::mutants::{Code, Mutant};
-use crate::service::{self, LogInvariants, Name, Scenario, Workload};
+use crate::mutants::{Code, Mutant, scenarios};
+use crate::service::{self, LogInvariants, Name, Scenario, Versioned, Workload};
 use crate::settings::LogSettings;
 
 /// The flags of the logs' own models that a scenario cannot honour, each with its advice.
@@ -192,25 +191,42 @@ impl Model {
         }
     }
 
-    pub(super) fn check_service<L: LogInvariants<Machine = Register>>(
+    pub(super) fn check_service<L: LogInvariants<Machine = Versioned>>(
         &self,
         scenario: &Scenario,
         mutants: Vec<Mutant<L, L::Rules>>,
-    ) -> Result<Box<dyn AnyModel>, UsageError>
+    ) -> Result<service::Check<L>, UsageError>
     where
         Code<L, L::Rules>: Default,
     {
         let workload = Workload::new((1..=u8::MAX).collect(), vec![()]);
-        match service::check(scenario, &workload, &self.code(mutants, Vec::new())?) {
-            Ok(check) => Ok(Box::new(check)),
-            Err(error) => Err(UsageError(error.to_string())),
+        service::check(scenario, &workload, &self.code(mutants, Vec::new())?)
+            .map_err(|error| UsageError(error.to_string()))
+    }
+
+    pub(super) fn sample_service(
+        &self,
+        scenario: &Scenario,
+        settings: &Sampling,
+    ) -> Result<SampleReport, UsageError> {
+        let mut scenario = scenario.clone();
+        scenario.live = true;
+        match self {
+            Self::Raft(_) => self
+                .check_service(&scenario, scenarios::raft())?
+                .ordered_links()
+                .sample(settings),
+            _ => self
+                .check_service(&scenario, scenarios::multi_paxos())?
+                .ordered_links()
+                .sample(settings),
         }
     }
 
     pub(super) fn refuse_scenario(&self) -> Result<(), UsageError> {
         match self.scenario() {
             Some(_) => Err(UsageError(
-                "only `check` and `explore` run a scenario".to_owned(),
+                "only `check`, `sample` and `explore` run a scenario".to_owned(),
             )),
             None => Ok(()),
         }

@@ -320,7 +320,7 @@ fn lines(text: &str) -> impl Iterator<Item = String> {
     })
 }
 
-fn item(label: &str, text: &str) {
+pub fn item(label: &str, text: &str) {
     let mut lines = lines(text);
     paragraph(&format!(
         "  {label:<11} {}",
@@ -329,11 +329,12 @@ fn item(label: &str, text: &str) {
     lines.for_each(|line| detail(&line));
 }
 
-fn detail(text: &str) {
+pub fn detail(text: &str) {
     lines(text).for_each(|line| paragraph(&format!("{:INDENT$}{line}", "")));
 }
 
-pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
+/// Prints the verdicts, and any panic.
+pub fn print_findings(model: &Model, report: &Report, is_alone: bool) {
     let has_failed = report.outcome() == Outcome::NotAsExpected;
     // If a property failed, show only the failures. The search stopped at the violation, and the
     // other verdicts would only distract the user.
@@ -370,6 +371,10 @@ pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
             .iter()
             .for_each(|line| paragraph(&format!("  {line}")));
     }
+}
+
+pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
+    print_findings(model, report, is_alone);
     if !report.unchecked.is_empty() {
         item("not checked", &report.unchecked.join("; "));
         if model.scenario().is_some_and(|(_, it)| !it.live) {

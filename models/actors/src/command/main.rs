@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
-use quorate_actors::catalogue::{INSTANCE, Model};
+use quorate_actors::catalogue::{INSTANCE, Instance, Model, Simulation};
 use quorate_checker::Options;
 use quorate_checker::cli::sample::SampleFlags;
 use quorate_checker::cli::{Format, Table, json, paragraph, print};
@@ -14,6 +14,7 @@ use quorate_checker::explorer::{About, DEFAULT_ADDRESS, Opened, Site};
 use quorate_checker::report::Outcome;
 
 mod check;
+mod simulate;
 mod spawn;
 mod summary;
 
@@ -41,7 +42,14 @@ enum Command {
         #[command(flatten)]
         search: check::Search,
     },
-    /// Simulate random runs with message and disk delays
+    /// Take long random walks with faults, until a violation, a limit or Ctrl-C
+    Simulate {
+        #[command(subcommand)]
+        subject: simulate::Subject,
+        #[command(flatten)]
+        flags: simulate::WalkFlags,
+    },
+    /// Measure recovery times in random runs with message and disk delays
     Sample {
         #[command(subcommand)]
         model: Model,
@@ -61,6 +69,9 @@ enum Command {
         /// Use Quorate's own Explorer instead of Stateright's
         #[arg(long, global = true, conflicts_with_all = ["threads", "time", "memory"])]
         quorate: bool,
+        /// Open the service that `simulate` draws for this seed (Raft and Multi-Paxos)
+        #[arg(long, global = true, value_name = "SEED")]
+        walk: Option<u64>,
     },
     /// Run a model's actors over UDP on loopback
     Spawn {
@@ -82,27 +93,53 @@ fn name() -> &'static str {
     }
 }
 
+/// The model of `explore --walk`. `matches` are the program's.
+fn instance_of_walk(model: &Model, seed: u64, matches: &ArgMatches) -> Result<Instance, String> {
+    if !model.is_log() {
+        return Err("all walks of this model have the same size: omit --walk".to_owned());
+    }
+    let mut simulation = Simulation::of_summary(model.clone());
+    for flag in simulate::given_flags(matches) {
+        match flag.split_once(' ') {
+            Some(("--servers", servers)) => simulation.servers = servers.parse().ok(),
+            Some(("--mutant", _)) => {}
+            _ => return Err(format!("--walk draws its own size: omit {flag}")),
+        }
+    }
+    simulation.instance(seed).map_err(|error| error.0)
+}
+
 fn explore(
     model: &Model,
+    walk: Option<Result<Instance, String>>,
     address: &str,
     is_quorate: bool,
     limits: &Options<'_>,
 ) -> Result<Outcome, String> {
     let mutant = model.mutant().map_err(|error| error.0)?;
-    let exhibit = model
-        .check()
-        .map_err(|error| error.0)?
-        .exhibit(mutant.as_ref());
+    let (exhibit, bounds) = match walk.transpose()? {
+        Some(walk) => (
+            walk.check.exhibit(None),
+            simulate::in_words(&walk.parameters),
+        ),
+        None => (
+            model
+                .check()
+                .map_err(|error| error.0)?
+                .exhibit(mutant.as_ref()),
+            model.bounds(),
+        ),
+    };
     let site = Site::claim(address).map_err(|error| error.to_string())?;
     eprintln!(
         "{}: {}; Ctrl-C stops the Explorer",
         model.names().heading,
-        model.bounds()
+        bounds
     );
     site.announce().map_err(|error| error.to_string())?;
     let about = About {
         model: model.names().report,
-        instance: model.bounds(),
+        instance: bounds,
         summary: INSTANCE,
         mutant,
     };
@@ -167,6 +204,13 @@ fn list_mutants(format: Format) {
                 &format!("{}\nviolates: {}", it.summary, it.breaks),
             ]);
         }
+        for it in model.walked_mutants() {
+            table.row([
+                model.names().command,
+                it.mutant,
+                &format!("{}\nviolates in `simulate`: {}", it.summary, it.breaks),
+            ]);
+        }
         for it in model.sampled_lines().into_iter().map(|it| it.mutant) {
             table.row([
                 model.names().command,
@@ -187,6 +231,7 @@ fn unused_flags(command: &str) -> Vec<Arg> {
         "explore" => ["threads", "time", "memory", "early_safety"].contains(&flag),
         "mutants" => flag == "format",
         "sample" => ["format", "threads", "time", "property", "worst_run"].contains(&flag),
+        "simulate" => ["format", "threads", "time"].contains(&flag),
         "spawn" => false,
         _ => true,
     };
@@ -198,13 +243,15 @@ fn unused_flags(command: &str) -> Vec<Arg> {
 }
 
 /// With `--mutant`, changes the default bounds to ones that expose the mutant's bug.
-fn with_mutant_sizes(mut command: clap::Command, is_sample: bool) -> clap::Command {
+fn with_mutant_sizes(mut command: clap::Command, verb: &str) -> clap::Command {
     let model = Model::all()
         .into_iter()
-        .find(|it| it.names().command == command.get_name());
+        .find(|it| it.names().command == command.get_name())
+        // The walks of a log draw their own sizes.
+        .filter(|it| verb != "simulate" || !it.is_log());
     let sampled = model
         .iter()
-        .filter(|_| is_sample)
+        .filter(|_| verb == "sample")
         .flat_map(Model::sampled_lines)
         .map(|it| (it.mutant.mutant, it.size));
     for (mutant, flags) in model.iter().flat_map(Model::mutant_sizes).chain(sampled) {
@@ -223,13 +270,11 @@ fn with_mutant_sizes(mut command: clap::Command, is_sample: bool) -> clap::Comma
 fn parser() -> clap::Command {
     let root = Arguments::command().name(name()).bin_name(name());
     root.mut_subcommands(|command| {
-        let (unused, is_sample) = (
-            unused_flags(command.get_name()),
-            command.get_name() == "sample",
-        );
+        let verb = command.get_name().to_owned();
+        let unused = unused_flags(&verb);
         command
             .args(unused.into_iter().map(|flag| flag.hide(true)))
-            .mut_subcommands(|it| with_mutant_sizes(it, is_sample))
+            .mut_subcommands(|it| with_mutant_sizes(it, &verb))
     })
 }
 
@@ -303,12 +348,18 @@ fn main() -> ExitCode {
             model,
             address,
             quorate,
+            walk,
         }) => explore(
             &arguments.search.scoped(&model),
+            walk.map(|seed| instance_of_walk(&model, seed, &matches)),
             &address,
             quorate,
             &arguments.search.options(),
         ),
+        Some(Command::Simulate { subject, flags }) => {
+            simulate::Job::new(subject, &flags, simulate::given_flags(&matches))
+                .and_then(|job| job.run(&arguments.search))
+        }
         Some(Command::Sample {
             model,
             flags,

@@ -4,19 +4,20 @@ use std::time::Duration;
 
 use console::{StyledObject, style};
 use itertools::Itertools;
-use quorate_actors::catalogue::{INSTANCE, Model, SampledLine};
+use quorate_actors::catalogue::{INSTANCE, Model, SampledLine, Simulation};
 use quorate_checker::Sampling;
 use quorate_checker::cli::sample::{print_sample, rounded};
-use quorate_checker::cli::{Format, interrupt, paragraph};
+use quorate_checker::cli::{Format, count, interrupt, paragraph};
 use quorate_checker::report::Outcome;
 use quorate_checker::request::Report;
 
 use super::check::{self, Search, kind};
+use super::simulate::Job;
 
-const LEGEND: &str = "✓ is exhaustive, with no delays after faults end. ≈ is 95% of sampled runs. \
-    \"Live\" is safe too, and recovers this soon, even with a minority down. Logs have 3 servers and \
-    the nodes' options, unless stated. Clients write (w), read (r) or open sessions (o). \
-    `check MODEL` lists the assumptions; `--deep` adds sizes.";
+const LEGEND: &str = "✓ is exhaustive, with no delays after faults end. ≈ is all walks, or 95% of \
+    sampled runs. \"Live\" is safe too, and recovers this soon with a minority down. By default, logs \
+    have 3 servers and the nodes' options. Clients write (w), read (r) or open sessions (o). \
+    `check MODEL` lists assumptions; `--deep` adds sizes.";
 
 const SERVICE: &str = "linearizable; all are served, all catch up";
 
@@ -68,6 +69,9 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     summary.heading("Raft and Multi-Paxos with clients", SERVICE);
     for (flags, logs) in scenarios {
         summary.row(&logs, flags, true)?;
+    }
+    for model in models.into_iter().filter(Model::is_log) {
+        summary.walks(model)?;
     }
     Ok(check::conclude(
         search,
@@ -138,6 +142,56 @@ impl Summary<'_> {
         self.has_stopped |= report.stopped.is_some();
         self.outcome = self.outcome.max(report.outcome());
         Ok(report)
+    }
+
+    /// JSON omits the result, as it does for samples.
+    fn walks(&mut self, model: Model) -> Result<(), String> {
+        let names = model.names();
+        let mut job = Job {
+            simulation: Simulation::of_summary(model),
+            flags: Vec::new(),
+            demand: Some(Simulation::WITNESSES),
+        };
+        let seeds = job.simulation.walks.count;
+        let tally = job.walk(self.search)?;
+        let mut outcome = tally.outcome(job.demand);
+        let is_cut_short = tally.walks < seeds
+            || tally
+                .goals
+                .values()
+                .any(|it| it.reached + it.unreached < seeds);
+        if is_cut_short && tally.violation.is_none() {
+            if interrupt::is_set() {
+                return Ok(());
+            }
+            job.demand = None;
+            outcome = Outcome::NotExhausted;
+            self.has_stopped = true;
+        }
+        self.outcome = self.outcome.max(outcome);
+        let command = format!(
+            "simulate {} --seeds {seeds} --witnesses {}",
+            names.command,
+            Simulation::WITNESSES
+        );
+        match (self.search.format, outcome) {
+            (Format::Json, Outcome::AsExpected) => {}
+            (Format::Json, _) => eprintln!("The walks of `{command}` did not pass."),
+            (Format::Table, Outcome::AsExpected) => {
+                let longest = tally.goals.values().map(|it| it.longest_milliseconds).max();
+                let verdict = format!("live {:>5} ms", count(longest.unwrap_or(0)));
+                let size = format!(
+                    "{}: {seeds} walks, 3 or 5 servers, all features",
+                    names.heading
+                );
+                print_row(style("≈"), &verdict, &size);
+            }
+            (Format::Table, _) => {
+                paragraph(&format!("  {}, random walks (`{command}`):", names.heading));
+                job.print(&tally);
+            }
+        }
+        Ok(())
     }
 
     fn samples(&mut self, model: &Model) -> Result<(), String> {

@@ -1,13 +1,11 @@
 //! Bugs in the options that nodes run, and bugs that only a lost write or a deaf server reveals.
 
 use quorate::protocol::{Input, ProcessId, ProcessSet, Protocol};
-use quorate::replicated_log::{Entries, Timer};
+use quorate::replicated_log::{Entries, StateMachine, Timer};
 use quorate::{multi_paxos, raft};
 
-use super::{Code, Mutant, SETTLES, with_constant, with_rule};
+use super::{Code, MultiPaxos, Mutant, Raft, SETTLES, with_constant, with_rule};
 use crate::adapter::code::{Ranges, Timers};
-use crate::multi_paxos::MultiPaxos;
-use crate::raft::Raft;
 use crate::sizes;
 
 const STAYS: &str = "CheckQuorum: a leader that hears from no quorum stays in office";
@@ -18,7 +16,7 @@ fn renew<P: Protocol<Timer = Timer>>(timers: &mut Timers<P>, range: &Ranges<'_, 
     timers.extend([Timer::Election, Timer::Heartbeat].map(|it| (it, Some(range(&it)))));
 }
 
-pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
+pub fn raft<M: StateMachine>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
     use raft::{Follower, Message::RequestPreVote, Role};
     vec![
         with_rule!(
@@ -36,18 +34,18 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
         with_constant!(raft::Rules, fn leads_on(u16, u16) -> bool = true)
             .named("never-steps-down", SETTLES, STAYS)
             .at(sizes::DEAF),
-        Code::<Raft, _>::retiming(|server, input, timers, range| {
+        Code::<Raft<M>, _>::retiming(|server, input, timers, range| {
             if let Input::Receive { message, .. } = input
                 && let RequestPreVote { .. } = message
                 && let Role::Follower(Follower { leader: Some(_) }) = server.role
             {
-                renew::<Raft>(timers, range);
+                renew::<Raft<M>>(timers, range);
             }
         })
         .named("sticks-to-a-dead-leader", SETTLES, STICKS)
         .at(sizes::DEPLOYED),
         // The first server wins every tie, so the others defer to it.
-        Code::<Raft, _>::retiming(|server, input, timers, range| {
+        Code::<Raft<M>, _>::retiming(|server, input, timers, range| {
             if let Input::Receive { from, message } = input
                 && let RequestPreVote { term, last } = *message
                 && let Role::PreCandidate { .. } = server.role
@@ -62,7 +60,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "tie-breaking: a pre-candidate defers to its rival at every request",
         )
         .at(sizes::DEAF),
-        Code::<Raft, _>::tampering(|server, _| {
+        Code::<Raft<M>, _>::tampering(|server, _| {
             if let Role::Leader(leader) = &mut server.role {
                 leader.durable = server.log.last().index;
             }
@@ -76,10 +74,10 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
     ]
 }
 
-pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
+pub fn multi_paxos<M: StateMachine>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_paxos::Rules>> {
     use multi_paxos::{Message, Role};
     vec![
-        Code::<MultiPaxos, _>::tampering(|server, input| {
+        Code::<MultiPaxos<M>, _>::tampering(|server, input| {
             if let Input::Receive { message, .. } = input
                 && let (Message::PreVote { .. }, Role::Candidate(_)) = (&message, &server.role)
             {
@@ -100,17 +98,17 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
         with_constant!(multi_paxos::Rules, fn leads_on(u16, u16) -> bool = true)
             .named("never-steps-down", super::timers::APPLIES, STAYS)
             .at(sizes::DEAF_BALLOT),
-        Code::<MultiPaxos, _>::retiming(|server, input, timers, range| {
+        Code::<MultiPaxos<M>, _>::retiming(|server, input, timers, range| {
             if let Input::Receive { message, .. } = input
                 && let Message::RequestPreVoteHolding { .. } = message
                 && let Role::Follower(Some(_)) = server.role
             {
-                renew::<MultiPaxos>(timers, range);
+                renew::<MultiPaxos<M>>(timers, range);
             }
         })
         .named("sticks-to-a-dead-leader", SETTLES, STICKS)
         .at(sizes::DEPLOYED),
-        Code::<MultiPaxos, _>::tampering(|server, _| {
+        Code::<MultiPaxos<M>, _>::tampering(|server, _| {
             if let Role::Leader(leader) = &mut server.role {
                 leader.durable = leader.durable.max(leader.recovered);
             }

@@ -1,13 +1,11 @@
 //! Classic safety bugs. Most of them appear only in an instance that is larger than the default.
 
 use quorate::protocol::{Input, ProcessId, ProcessSet};
-use quorate::raft::{Configuration, Index, Position, Purpose, Role, Term};
+use quorate::raft::{Configuration, Index, Position, Purpose, Role, StateMachine, Term};
 use quorate::{multi_paxos, paxos, raft};
 
-use super::{Code, Mutant, SETTLES, with_constant, with_rule};
-use crate::multi_paxos::MultiPaxos;
+use super::{Code, MultiPaxos, Mutant, Raft, SETTLES, with_constant, with_rule};
 use crate::paxos::Paxos;
-use crate::raft::Raft;
 use crate::sizes;
 
 pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
@@ -28,7 +26,7 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
     ]
 }
 
-pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
+pub fn raft<M: StateMachine>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
     vec![
         with_constant!(raft::Rules, fn commits(Term, Term) -> bool = true)
             .named(
@@ -39,7 +37,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             .at(sizes::FOUR_TERMS),
         // This mutant counts a duplicated vote twice. `votes` is a set and would ignore the
         // duplicate, so the mutant changes the vote's sender to a server that is not in the set.
-        Code::<Raft, _>::tampering(|server, input| {
+        Code::<Raft<M>, _>::tampering(|server, input| {
             if let Input::Receive {
                 from,
                 message: raft::Message::Vote { .. },
@@ -110,7 +108,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
     ]
 }
 
-pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
+pub fn multi_paxos<M: StateMachine>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_paxos::Rules>> {
     vec![
         with_rule!(
             multi_paxos::Rules,

@@ -8,9 +8,8 @@ use quorate::{multi_paxos, paxos, raft};
 pub use crate::adapter::Code;
 use crate::adapter::code::{Retime, Tamper};
 
-use crate::multi_paxos::MultiPaxos;
 use crate::paxos::Paxos;
-use crate::raft::Raft;
+use crate::service::{Replicated, Tagged, Versioned};
 use crate::two_phase_commit::TwoPhaseCommit;
 
 pub(crate) mod delays;
@@ -18,11 +17,32 @@ mod deployed;
 mod larger;
 pub(crate) mod scenarios;
 mod timers;
+pub(crate) mod walks;
 #[doc(hidden)]
 pub mod wrong_rules;
 
 const DECIDES: &str = "a proposed value leads to a decision";
 const SETTLES: &str = "all running servers commit one leader's log";
+
+type Raft<M> = raft::Raft<M, &'static dyn raft::Rules>;
+type MultiPaxos<M> = multi_paxos::MultiPaxos<M, &'static dyn multi_paxos::Rules>;
+
+/// A machine for which a bug can invent a command.
+trait Forged: StateMachine {
+    fn command(value: u8) -> Self::Command;
+}
+
+impl Forged for raft::Register {
+    fn command(value: u8) -> u8 {
+        value
+    }
+}
+
+impl Forged for Replicated<Versioned> {
+    fn command(command: u8) -> Self::Command {
+        raft::OrMembership::Machine(Tagged { ticket: 0, command })
+    }
+}
 
 /// A planted bug.
 #[derive(Debug)]
@@ -259,19 +279,23 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
 }
 
 /// The mutants of Raft.
-pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
+pub fn raft() -> Vec<Mutant<crate::raft::Raft, dyn raft::Rules>> {
+    raft_on()
+}
+
+fn raft_on<M: Forged>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
     let mut all = vec![
-        Code::<Raft, dyn raft::Rules>::with_rules(&wrong_rules::IgnoresVotedFor).named(
+        Code::<Raft<M>, dyn raft::Rules>::with_rules(&wrong_rules::IgnoresVotedFor).named(
             "votes-twice",
             "Election Safety",
             "a server votes for every candidate of its term",
         ),
-        Code::<Raft, _>::tampering(|server, input| {
+        Code::<Raft<M>, _>::tampering(|server, input| {
             let is_command = matches!(input, Input::Submit(raft::Request::Propose(_)));
             if is_command && matches!(server.role, Role::Leader(_)) && server.commit == 0 {
                 let entry = Entry::Command {
                     origin: None,
-                    command: 0,
+                    command: M::command(0),
                 };
                 server.log.truncate(server.log.last().index - 1);
                 server.log.append(Batch::new(server.term, vec![entry]));
@@ -296,7 +320,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "Log Matching",
             "a follower compares only the indexes of entries, not their terms",
         ),
-        Code::<Raft, dyn raft::Rules>::with_rules(&wrong_rules::AnyLogWillDo).named(
+        Code::<Raft<M>, dyn raft::Rules>::with_rules(&wrong_rules::AnyLogWillDo).named(
             "votes-for-stale-logs",
             "Leader Completeness",
             "a server votes without comparing logs",
@@ -337,7 +361,11 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
 }
 
 /// The mutants of Multi-Paxos.
-pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
+pub fn multi_paxos() -> Vec<Mutant<crate::multi_paxos::MultiPaxos, dyn multi_paxos::Rules>> {
+    multi_paxos_on()
+}
+
+fn multi_paxos_on<M: Forged>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_paxos::Rules>> {
     let mut all = vec![
         with_rule!(
             multi_paxos::Rules,
@@ -350,7 +378,7 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
             "one value in each slot",
             "a candidate leads without any promise but its own",
         ),
-        Code::<MultiPaxos, _>::tampering(|_, input| {
+        Code::<MultiPaxos<M>, _>::tampering(|_, input| {
             if let Input::Receive { message, .. } = input
                 && let multi_paxos::Message::Promise { votes, .. } = message
                 && let Some(ballot) = votes.last_term()
@@ -386,12 +414,12 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
             "one value in each slot",
             "a new leader adopts the vote of the lowest ballot",
         ),
-        Code::<MultiPaxos, _>::tampering(|_, input| {
+        Code::<MultiPaxos<M>, _>::tampering(|_, input| {
             if let Input::Receive { message, .. } = input
                 && let multi_paxos::Message::Promise { votes, .. } = message
                 && let Some(ballot) = votes.last_term()
             {
-                let (origin, command) = (None, 2);
+                let (origin, command) = (None, M::command(2));
                 *votes = Batch::new(
                     ballot,
                     vec![Entry::Command { origin, command }; votes.len()],

@@ -5,18 +5,18 @@ use std::sync::Arc;
 use quorate::protocol::{Input, ProcessId, Protocol};
 use quorate::raft::OrMembership;
 use quorate::replicated_log::{
-    Applied, Batch, Chunk, Entry, Proposal, Register, Request, SESSIONS_MAX, Sessions, Snapshot,
+    Applied, Batch, Chunk, Entry, Proposal, Request, SESSIONS_MAX, Sessions, Snapshot,
 };
 use quorate::{multi_paxos, raft};
 
 use super::wrong_rules::{self as wrong, wrong_rule};
 use super::{Code, Mutant};
-use crate::service::{self, Log, Replicated};
+use crate::service::{self, Log, Replicated, Versioned};
 use crate::sizes::scenarios as sizes;
 
-type Raft = service::Raft<Register>;
-type MultiPaxos = service::MultiPaxos<Register>;
-type Machine = Replicated<Register>;
+pub type Raft = service::Raft<Versioned>;
+pub type MultiPaxos = service::MultiPaxos<Versioned>;
+type Machine = Replicated<Versioned>;
 type Saved = Option<Arc<Snapshot<Machine>>>;
 
 const LINEARIZABLE: &str = "linearizable";
@@ -26,11 +26,11 @@ const SESSIONS: &str = "no session is lost";
 const QUORUM: &str = "only quorums decide";
 const ADVANCES: &str = "terms and snapshots only advance";
 const PANICS: &str = "no server panics";
-const RESPONDS: &str = "every operation gets its response";
+pub const RESPONDS: &str = "every operation gets its response";
 const CATCHES_UP: &str = "every running member catches up";
 
 /// The parts of a server that the bugs of both logs change.
-trait Parts: Log<Machine = Register> {
+trait Parts: Log<Machine = Versioned> {
     fn applied(state: &mut Self::State) -> &mut Applied<Machine>;
     fn taken(state: &mut Self::State) -> &mut Saved;
     /// The leader's latest round, if exactly one read is pending.

@@ -4,20 +4,18 @@
 use std::time::Duration;
 
 use quorate::protocol::{Input, PerProcess, ProcessId, Protocol};
-use quorate::replicated_log::{Index, Progress, Register, Sending, Timer};
+use quorate::replicated_log::{Index, Progress, Sending, StateMachine, Timer};
 use quorate::two_phase_commit as tpc;
 use quorate::{multi_paxos, paxos, raft};
 
-use super::{Code, DECIDES, Mutant, SETTLES};
+use super::{Code, DECIDES, MultiPaxos, Mutant, Raft, SETTLES};
 use crate::adapter::code::{Ranges, Timers};
-use crate::multi_paxos::MultiPaxos;
 use crate::paxos::Paxos;
-use crate::raft::Raft;
 use crate::two_phase_commit::TwoPhaseCommit;
 
 pub const APPLIES: &str = "all running servers apply a new command";
 
-fn stretch<P: Protocol>(
+pub fn stretch<P: Protocol>(
     timers: &mut Timers<P>,
     factor: u32,
     is_it: impl Fn(&P::Timer, Duration) -> bool,
@@ -46,7 +44,7 @@ fn slow_heartbeat<P: Protocol<Timer = Timer>>(
 }
 
 /// Bug: a message stays in the leader's in-flight window even after the follower acknowledges it.
-fn leak(progress: &mut PerProcess<Progress<Register>>) {
+fn leak<M: StateMachine>(progress: &mut PerProcess<Progress<M>>) {
     for follower in (0..).map(ProcessId).take(progress.iter().len()) {
         if let Sending::Pipeline { in_flight } = &mut progress[follower].sending {
             in_flight
@@ -57,11 +55,11 @@ fn leak(progress: &mut PerProcess<Progress<Register>>) {
 }
 
 /// Makes a follower restart its election timer even when it refuses an `Accept` message.
-pub fn any_accept_restarts_election(
-    server: &multi_paxos::State<Register>,
-    input: &Input<MultiPaxos>,
-    timers: &mut Timers<MultiPaxos>,
-    range: &Ranges<'_, MultiPaxos>,
+pub fn any_accept_restarts_election<M: StateMachine>(
+    server: &multi_paxos::State<M>,
+    input: &Input<MultiPaxos<M>>,
+    timers: &mut Timers<MultiPaxos<M>>,
+    range: &Ranges<'_, MultiPaxos<M>>,
 ) {
     if let Some(multi_paxos::Message::Accept { ballot, .. }) = received(input)
         && *ballot > server.promised
@@ -114,11 +112,11 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
     ]
 }
 
-pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
+pub fn raft<M: StateMachine>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
     use raft::Message::{AppendEntries, RequestPreVote, RequestVote};
     use raft::Role::Leader;
     vec![
-        Code::<Raft, _>::retiming(|server, input, timers, _| {
+        Code::<Raft<M>, _>::retiming(|server, input, timers, _| {
             if matches!(received(input), Some(AppendEntries { .. }))
                 && !matches!(server.role, Leader(_))
             {
@@ -130,7 +128,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             SETTLES,
             "a follower does not restart its election timer when it hears from the leader",
         ),
-        Code::<Raft, _>::retiming(|server, input, timers, range| {
+        Code::<Raft<M>, _>::retiming(|server, input, timers, range| {
             if matches!(
                 received(input),
                 Some(RequestVote { .. } | RequestPreVote { .. })
@@ -144,12 +142,12 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             SETTLES,
             "a server restarts its election timer when it refuses a vote",
         ),
-        Code::<Raft, _>::retiming(slow_heartbeat::<Raft>).named(
+        Code::<Raft<M>, _>::retiming(slow_heartbeat::<Raft<M>>).named(
             "slow-heartbeat",
             SETTLES,
             "the heartbeat is slower than the election timeout",
         ),
-        Code::<Raft, _>::tampering(|server, _| {
+        Code::<Raft<M>, _>::tampering(|server, _| {
             if let Leader(leader) = &mut server.role {
                 leak(&mut leader.progress);
             }
@@ -162,13 +160,13 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
     ]
 }
 
-pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
+pub fn multi_paxos<M: StateMachine>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_paxos::Rules>> {
     use multi_paxos::Message::{
         Accept, Prepare, PrepareHolding, RequestPreVote, RequestPreVoteHolding,
     };
     use multi_paxos::Role::Leader;
     vec![
-        Code::<MultiPaxos, _>::retiming(|server, input, timers, _| {
+        Code::<MultiPaxos<M>, _>::retiming(|server, input, timers, _| {
             if matches!(received(input), Some(Accept { .. })) && !matches!(server.role, Leader(_)) {
                 timers.retain(|(timer, _)| *timer != Timer::Election);
             }
@@ -178,7 +176,7 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
             SETTLES,
             "a follower does not restart its election timer when it hears from the leader",
         ),
-        Code::<MultiPaxos, _>::retiming(|server, input, timers, range| {
+        Code::<MultiPaxos<M>, _>::retiming(|server, input, timers, range| {
             if matches!(
                 received(input),
                 Some(
@@ -198,12 +196,12 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
             "a server restarts its election timer when it refuses a ballot or a pre-vote",
         )
         .deployed(),
-        Code::<MultiPaxos, _>::retiming(slow_heartbeat::<MultiPaxos>).named(
+        Code::<MultiPaxos<M>, _>::retiming(slow_heartbeat::<MultiPaxos<M>>).named(
             "slow-heartbeat",
             SETTLES,
             "the heartbeat is slower than the election timeout",
         ),
-        Code::<MultiPaxos, _>::tampering(|server, _| {
+        Code::<MultiPaxos<M>, _>::tampering(|server, _| {
             if let Leader(leader) = &mut server.role {
                 leak(&mut leader.progress);
             }

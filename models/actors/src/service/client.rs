@@ -13,13 +13,17 @@ use stateright::actor::{Actor, Id, Out};
 use super::logs::Log;
 use super::machine::{Machine, Output, Request, Tagged};
 use super::scenario::{Scenario, ScenarioError};
-use super::state::{Message, Progress, State, Storage, Timer};
+use super::state::{Lap, Message, Progress, State, Storage, Timer};
 
 /// The time before each request. A pause lets an operation begin after another client's has ended.
 pub const PAUSE: Duration = Duration::from_millis(50);
 
-/// Client 2 has the tickets 201, 202 and so on.
+/// Client 2 has the tickets 200 to 299, then 1200 to 1299, and so on.
 const TICKETS_PER_CLIENT: Ticket = 100;
+const TICKETS_PER_SERIES: Ticket = 1000;
+
+/// The number of steps that a client of a walk begins after [`Timer::Finish`].
+pub const LAST_STEPS: usize = 2;
 
 /// The commands and queries that fill a scenario's scripts.
 #[derive_where(Clone, Debug)]
@@ -52,6 +56,7 @@ pub struct Client<L: Log> {
     first_session: Index,
     /// A lone client needs no pause while the network can delay its requests.
     pauses: bool,
+    first_lap: Lap,
 }
 
 impl<L: Log> Actor for Client<L> {
@@ -62,6 +67,9 @@ impl<L: Log> Actor for Client<L> {
     type Random = ();
 
     fn on_start(&self, _: Id, saved: &Option<Storage<L>>, out: &mut Out<Self>) -> State<L> {
+        if self.first_lap == Lap::Endless {
+            out.set_timer(Timer::Finish, PAUSE..PAUSE);
+        }
         if let Some(Storage::Client(progress)) = saved {
             return self.enter(*progress, out);
         }
@@ -71,6 +79,7 @@ impl<L: Log> Actor for Client<L> {
             ticket: opening + 1,
             is_waiting: false,
             origin: Some(first_origin(opening, self.first_session)),
+            lap: self.first_lap,
         };
         self.enter(progress, out)
     }
@@ -79,6 +88,16 @@ impl<L: Log> Actor for Client<L> {
         let State::Client(progress) = **state else {
             return;
         };
+        if *timer == Timer::Finish {
+            *state = Cow::Owned(self.enter(
+                Progress {
+                    lap: Lap::Ending,
+                    ..progress
+                },
+                out,
+            ));
+            return;
+        }
         if *timer == Timer::Begin {
             *state = Cow::Owned(self.begin(progress, out));
             return;
@@ -137,6 +156,11 @@ impl<L: Log> Client<L> {
                 servers: (0..scenario.all_servers()).map(Id::from).collect(),
                 first_session: *session,
                 pauses: scenario.scripts.len() > 1 || scenario.live,
+                first_lap: if scenario.walk.is_some() {
+                    Lap::Endless
+                } else {
+                    Lap::Last
+                },
             });
         }
         Ok(clients)
@@ -170,29 +194,45 @@ impl<L: Log> Client<L> {
             return None;
         }
         match *response {
-            Output::Answered { ticket, .. } if ticket == progress.ticket => progress.left -= 1,
+            Output::Answered { ticket, .. } if ticket == progress.ticket => {
+                self.advance(&mut progress)
+            }
             Output::Replied { mut origin, .. } if Some(origin) == progress.origin => {
                 origin.sequence += 1;
                 progress.origin = Some(origin);
-                progress.left -= 1;
+                self.advance(&mut progress);
             }
             // An earlier copy of the command may have been applied, so the client must not repeat
             // it in another session.
             Output::Ended { origin } if Some(origin) == progress.origin => {
                 progress.origin = None;
-                progress.left -= 1;
+                self.advance(&mut progress);
             }
             Output::Opened { ticket, session } if ticket == progress.ticket => {
                 progress.origin = Some(first_origin(ticket, session));
                 if let Step::Open = self.step(progress) {
-                    progress.left -= 1;
+                    self.advance(&mut progress);
                 }
             }
             _ => return None,
         }
         progress.ticket += 1;
+        if progress.ticket.is_multiple_of(TICKETS_PER_CLIENT) {
+            progress.ticket += TICKETS_PER_SERIES - TICKETS_PER_CLIENT;
+        }
         progress.is_waiting = false;
         Some(progress)
+    }
+
+    fn advance(&self, progress: &mut Progress) {
+        match progress.lap {
+            Lap::Endless if progress.left == 1 => progress.left = self.script.len(),
+            Lap::Endless | Lap::Last => progress.left -= 1,
+            Lap::Ending => {
+                progress.left = LAST_STEPS;
+                progress.lap = Lap::Last;
+            }
+        }
     }
 
     fn step(&self, progress: Progress) -> &Step<L::Machine> {
@@ -222,7 +262,7 @@ pub fn first_ticket(client: u8) -> Ticket {
 
 /// The number of the client that owns a ticket.
 pub fn owner(ticket: Ticket) -> u8 {
-    (ticket / TICKETS_PER_CLIENT) as u8
+    (ticket % TICKETS_PER_SERIES / TICKETS_PER_CLIENT) as u8
 }
 
 /// Each session has a new identity, which is derived from the ticket that opens it.
@@ -230,6 +270,7 @@ pub fn identity(ticket: Ticket) -> ClientId {
     let mut bytes = [0; 16];
     bytes[0] = owner(ticket);
     bytes[1] = (ticket % TICKETS_PER_CLIENT) as u8;
+    bytes[2..10].copy_from_slice(&(ticket / TICKETS_PER_SERIES).to_le_bytes());
     ClientId(bytes)
 }
 

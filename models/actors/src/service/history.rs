@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
+use std::hash::Hash;
 
 use derive_where::derive_where;
 use itertools::Itertools;
@@ -15,7 +16,33 @@ use super::logs::Log;
 use super::machine::{Machine, Operation, Output, Reply, Request, Specification};
 use super::state::Message;
 
-/// Stateright's history variable. A crash does not erase it.
+/// Stateright's history variable, as the invariants read it. A crash does not erase it.
+pub trait Record<L: Log>: Clone + Debug + Hash + PartialEq + Send + Sync + 'static {
+    fn new() -> Self;
+
+    /// Returns `None` if the message changes nothing.
+    fn after_sending(&self, sent: Envelope<&Message<L>>) -> Option<Self>;
+
+    /// The history after a client has accepted a response.
+    fn with_response(&self, response: &Output<L::Machine>) -> Option<Self>;
+
+    /// Whether one copy of the machine could have given all replies, if each operation took effect
+    /// at some moment between its request and its response (Herlihy and Wing, 1990).
+    fn is_linearizable(&self) -> bool;
+
+    /// The newest session that a server has reported as ended to its client.
+    fn newest_ended(&self) -> Option<Index>;
+
+    /// Whether a client has sent this request. `None` stands for a new session.
+    fn has_request(&self, ticket: Ticket, operation: &Option<Operation<L::Machine>>) -> bool;
+
+    fn log(&self) -> &L::History;
+
+    /// The lines that end a counterexample.
+    fn describe(&self) -> Vec<String>;
+}
+
+/// The complete history of a scenario.
 #[derive_where(Clone, Hash, PartialEq)]
 pub struct History<L: Log> {
     /// Each operation is a thread of its own, named by its ticket. An operation with an unknown
@@ -23,7 +50,7 @@ pub struct History<L: Log> {
     tester: LinearizabilityTester<Ticket, Specification<L::Machine>>,
     /// The tester does not reveal its contents, so properties and reports read this record.
     pub(super) calls: BTreeMap<Ticket, Call<L::Machine>>,
-    pub(super) log: L::History,
+    log: L::History,
 }
 
 /// A client's request, and its outcome so far.
@@ -48,51 +75,6 @@ pub enum Outcome<M: Machine> {
 }
 
 impl<L: Log> History<L> {
-    pub(super) fn new() -> Self {
-        Self {
-            tester: LinearizabilityTester::default(),
-            calls: BTreeMap::new(),
-            log: L::first_history(),
-        }
-    }
-
-    /// Whether one copy of the machine could have given all replies, if each operation took effect
-    /// at some moment between its request and its response (Herlihy and Wing, 1990).
-    pub fn is_linearizable(&self) -> bool {
-        self.tester.is_consistent()
-    }
-
-    /// The sessions that a server has reported as ended to their clients.
-    pub(super) fn ended_sessions(&self) -> impl Iterator<Item = Index> {
-        self.calls.values().filter_map(|call| match call.outcome {
-            Outcome::Ended(session) => Some(session),
-            _ => None,
-        })
-    }
-
-    pub(super) fn record_sent(_: &(), history: &Self, sent: Envelope<&Message<L>>) -> Option<Self> {
-        match sent.msg {
-            Message::Request(request) => history.with_request(request),
-            Message::Report(output) => Some(Self {
-                log: L::record(&history.log, sent.src, output)?,
-                ..history.clone()
-            }),
-            _ => None,
-        }
-    }
-
-    /// Stateright calls this only if the receiver reacts, so a client has accepted the response.
-    pub(super) fn record_received(
-        _: &(),
-        history: &Self,
-        received: Envelope<&Message<L>>,
-    ) -> Option<Self> {
-        match received.msg {
-            Message::Response(response) => history.with_response(response),
-            _ => None,
-        }
-    }
-
     fn with_request(&self, request: &Request<L::Machine>) -> Option<Self> {
         let (ticket, operation) = contents(request)?;
         // The client sends its request to every server.
@@ -118,6 +100,49 @@ impl<L: Log> History<L> {
         next.calls.insert(ticket, call);
         Some(next)
     }
+}
+
+impl<L: Log> Record<L> for History<L> {
+    fn new() -> Self {
+        Self {
+            tester: LinearizabilityTester::default(),
+            calls: BTreeMap::new(),
+            log: L::first_history(),
+        }
+    }
+
+    fn is_linearizable(&self) -> bool {
+        self.tester.is_consistent()
+    }
+
+    fn newest_ended(&self) -> Option<Index> {
+        let ended = self.calls.values().filter_map(|call| match call.outcome {
+            Outcome::Ended(session) => Some(session),
+            _ => None,
+        });
+        ended.max()
+    }
+
+    fn has_request(&self, ticket: Ticket, operation: &Option<Operation<L::Machine>>) -> bool {
+        self.calls
+            .get(&ticket)
+            .is_some_and(|it| it.operation == *operation)
+    }
+
+    fn log(&self) -> &L::History {
+        &self.log
+    }
+
+    fn after_sending(&self, sent: Envelope<&Message<L>>) -> Option<Self> {
+        match sent.msg {
+            Message::Request(request) => self.with_request(request),
+            Message::Report(output) => Some(Self {
+                log: L::record(&self.log, sent.src, output)?,
+                ..self.clone()
+            }),
+            _ => None,
+        }
+    }
 
     fn with_response(&self, response: &Output<L::Machine>) -> Option<Self> {
         let client = addressee(response)?;
@@ -140,8 +165,7 @@ impl<L: Log> History<L> {
         Some(next)
     }
 
-    /// The lines that end a counterexample.
-    pub(super) fn describe(&self) -> Vec<String> {
+    fn describe(&self) -> Vec<String> {
         if self.calls.is_empty() {
             return vec!["No client has sent a request.".to_owned()];
         }
@@ -166,7 +190,7 @@ impl<L: Log> History<L> {
 }
 
 /// The ticket and the operation of a client's request.
-fn contents<M: Machine>(request: &Request<M>) -> Option<(Ticket, Option<Operation<M>>)> {
+pub fn contents<M: Machine>(request: &Request<M>) -> Option<(Ticket, Option<Operation<M>>)> {
     match request {
         Request::Read(reads) => {
             let (ticket, query) = reads.first()?;

@@ -8,20 +8,21 @@ use quorate_actors::settings::CLIENT_RETRY;
 use quorate_checker::{Liveness, Running};
 
 use super::Check;
-use super::client::PAUSE;
+use super::client::{LAST_STEPS, PAUSE};
+use super::history::Record;
 use super::logs::Log;
 use super::participant::Participant;
-use super::scenario::Scenario;
+use super::scenario::{FIRST_LEADER, Scenario};
 use super::state::{State, Timer};
 use super::view::View;
 
 const RESPONDS: &str = "every operation gets its response";
 const CATCHES_UP: &str = "every running member catches up";
 
-pub fn add_goals<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
-    let voters = scenario.first_voters();
+pub fn add_goals<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) -> Check<L, H> {
+    let own = scenario.clone();
     let mut goals = vec![Liveness::eventually_always(CATCHES_UP, move |running| {
-        has_stable_leader(running, voters)
+        stable_leader(running, &own).is_some()
     })];
     let mut names = vec![CATCHES_UP];
     if !scenario.scripts.is_empty() {
@@ -34,17 +35,24 @@ pub fn add_goals<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
 
     // Endless retries could hide a response that is never sent. A stable leader therefore gets a
     // request only once more.
+    let own = scenario.clone();
     let mut check = check.resolution(scenario.settings.resolution()).due(
         move |running, _, timer| match timer {
-            Timer::Retry => !has_stable_leader(running, voters),
-            Timer::LastRetry => has_stable_leader(running, voters),
+            Timer::Retry => !is_ready(running, &own),
+            Timer::LastRetry => is_ready(running, &own),
+            Timer::Transfer | Timer::Reconfigure => false,
             _ => true,
         },
     );
+    let down = if scenario.is_cut_off(FIRST_LEADER) {
+        0
+    } else {
+        scenario.minority()
+    };
     for goal in goals {
         check = check.liveness(
-            goal.within_without_delays(deadline(scenario))
-                .tolerating(scenario.minority(), 0..scenario.all_servers()),
+            goal.within_without_delays(deadline::<L>(scenario))
+                .tolerating(down, 0..scenario.all_servers()),
         );
     }
     if !scenario.live {
@@ -64,47 +72,62 @@ fn clients_are_finished<L: Log>(running: &Running<'_, Participant<L>>) -> bool {
     !running.iter().any(|(_, state)| state.is_unfinished())
 }
 
-/// Whether every running member has acknowledged and applied the whole log of one leader, and no
-/// transfer or membership change is under way.
-fn has_stable_leader<L: Log>(
-    running: &Running<'_, Participant<L>>,
-    first_voters: ProcessSet,
-) -> bool {
+/// Whether a stable leader has no reason to refuse a request.
+fn is_ready<L: Log>(running: &Running<'_, Participant<L>>, scenario: &Scenario) -> bool {
+    stable_leader(running, scenario)
+        .is_some_and(|leader| leader.pending_reads() < scenario.limits(leader.id).reads_max)
+}
+
+/// The leader whose whole log every running member has acknowledged and applied, unless a transfer
+/// or a membership change is under way.
+fn stable_leader<'a, L: Log>(
+    running: &'a Running<'_, Participant<L>>,
+    scenario: &Scenario,
+) -> Option<View<'a, L::Machine>> {
     if running
         .iter()
         .any(|(_, it)| matches!(it, State::Absent | State::Panicked(_)))
     {
-        return false;
+        return None;
     }
-    let servers: Vec<View<'_, L::Machine>> =
-        running.iter().filter_map(|(_, it)| it.server()).collect();
+    let servers: Vec<View<'_, L::Machine>> = running
+        .iter()
+        .filter_map(|(_, it)| it.server())
+        .filter(|it| !scenario.is_cut_off(it.id) && !scenario.is_deaf(it.id))
+        .collect();
     let leaders = servers.iter().filter_map(|it| Some((it, it.leader?)));
-    let Some((leader, role)) = leaders.max_by_key(|(it, _)| it.term) else {
-        return false;
-    };
+    let (leader, role) = leaders.max_by_key(|(it, _)| it.term)?;
     let membership = leader
         .membership_at(leader.last)
-        .unwrap_or(Membership::new(first_voters));
+        .unwrap_or(Membership::new(scenario.first_voters()));
     let up: ProcessSet = servers.iter().map(|it| it.id).collect();
     let is_learner_down = !membership.learners().without(up).is_empty();
     let is_changing = membership.stage != Stage::Stable && !is_learner_down;
     if is_changing || role.is_transferring || !membership.servers().contains(leader.id) {
-        return false;
+        return None;
     }
     let mut members = servers
         .iter()
         .filter(|it| membership.servers().contains(it.id));
-    members.all(|member| {
+    let is_stable = members.all(|member| {
         let has_acknowledged =
             member.id == leader.id || role.progress[member.id].matched == leader.last;
         member.term == leader.term && member.commit == leader.last && has_acknowledged
-    })
+    });
+    is_stable.then(|| leader.clone())
 }
 
 /// The time for an aborted transfer, two elections with back-off, and the longest script. Each of
 /// its requests may need one retry, and a command may need a new session first.
-fn deadline(scenario: &Scenario) -> Duration {
+fn deadline<L: Log>(scenario: &Scenario) -> Duration {
     let transfer = 2 * scenario.settings.timeouts().election;
+    if scenario.walk.is_some() {
+        // A leader may have to step down first, and a membership change may remove the next one.
+        let stepping_down = 4 * scenario.settings.timeouts().election;
+        let elections = 3 * L::BACK_OFF_MAX * scenario.settings.election_max();
+        let requests = 2 * (1 + LAST_STEPS as u32);
+        return transfer + stepping_down + elections + (PAUSE + CLIENT_RETRY) * requests;
+    }
     let back_off = 1 << (scenario.owners.len() - 1).min(4);
     let elections = 2 * back_off * scenario.settings.election_max();
     let mut requests = scenario.scripts.iter().map(String::len).max().unwrap_or(0);

@@ -6,7 +6,7 @@ use quorate_actors::{multi_paxos as paxos_model, raft as raft_model};
 use quorate_checker::ModelCheck;
 
 use super::Model;
-use super::history::History;
+use super::history::Record;
 use super::logs::{Log, MultiPaxos, Raft};
 use super::machine::{Machine, Operation};
 use super::state::State;
@@ -14,16 +14,23 @@ use super::state::State;
 /// A log with invariants of its own.
 pub trait LogInvariants: Log {
     /// Adds the invariants of the log's own model.
-    fn add_invariants(check: ModelCheck<Model<Self>>) -> ModelCheck<Model<Self>>;
+    fn add_invariants<H: Record<Self>>(
+        check: ModelCheck<Model<Self, H>>,
+    ) -> ModelCheck<Model<Self, H>>;
 }
 
 impl<M: Machine> LogInvariants for Raft<M> {
-    fn add_invariants(check: ModelCheck<Model<Self>>) -> ModelCheck<Model<Self>> {
+    fn add_invariants<H: Record<Self>>(
+        check: ModelCheck<Model<Self, H>>,
+    ) -> ModelCheck<Model<Self, H>> {
         let log = |state: &State<Self>| Some(state.protocol()?.log.clone());
         let leader = |state: &State<Self>| raft_model::leader(state.protocol()?);
         check
             .invariant("Election Safety", |it| {
-                it.each_round(|history| history.log.leaders(), raft_model::election_safety)
+                it.each_round(
+                    |history| history.log().leaders(),
+                    raft_model::election_safety,
+                )
             })
             .every_change("Leader Append-Only", |before, after| {
                 match (before.protocol(), after.protocol()) {
@@ -39,22 +46,24 @@ impl<M: Machine> LogInvariants for Raft<M> {
             })
             .invariant("Leader Completeness", |it| {
                 it.each_actor(leader, |leader, history| {
-                    raft_model::leader_completeness(leader, &history.log)
+                    raft_model::leader_completeness(leader, history.log())
                 })
             })
             .invariant("State Machine Safety", |it| {
-                it.history(|history| raft_model::commits_agree(&history.log))
+                it.history(|history| raft_model::commits_agree(history.log()))
             })
     }
 }
 
 impl<M: Machine> LogInvariants for MultiPaxos<M> {
-    fn add_invariants(check: ModelCheck<Model<Self>>) -> ModelCheck<Model<Self>> {
+    fn add_invariants<H: Record<Self>>(
+        check: ModelCheck<Model<Self, H>>,
+    ) -> ModelCheck<Model<Self, H>> {
         check
             .invariant("one value in each slot", |it| {
-                it.history(|history| paxos_model::agreement(&history.log))
+                it.history(|history| paxos_model::agreement(history.log()))
             })
-            .invariant("only proposed values", |it| it.history(validity))
+            .invariant("only proposed values", |it| it.history(validity::<M, H>))
             .invariant("leaders recover all chosen slots", |it| {
                 it.each_pair(extent, recovers_chosen_slots)
             })
@@ -62,8 +71,8 @@ impl<M: Machine> LogInvariants for MultiPaxos<M> {
 }
 
 /// Each chosen value is a request that a client has sent.
-fn validity<M: Machine>(history: &History<MultiPaxos<M>>) -> bool {
-    history.log.iter().all(|(_, entry)| {
+fn validity<M: Machine, H: Record<MultiPaxos<M>>>(history: &H) -> bool {
+    history.log().iter().all(|(_, entry)| {
         let (ticket, operation) = match entry.clone() {
             replicated_log::Entry::OpenSession { ticket, .. } => (ticket, None),
             replicated_log::Entry::Command {
@@ -72,10 +81,7 @@ fn validity<M: Machine>(history: &History<MultiPaxos<M>>) -> bool {
             } => (tagged.ticket, Some(Operation::Command(tagged.command))),
             _ => return false,
         };
-        history
-            .calls
-            .get(&ticket)
-            .is_some_and(|it| it.operation == operation)
+        history.has_request(ticket, &operation)
     })
 }
 

@@ -44,6 +44,8 @@ pub trait Log:
 
     /// Whether the log supports membership changes.
     const CHANGES_MEMBERS: bool;
+    /// The largest factor by which failed elections stretch the timeouts.
+    const BACK_OFF_MAX: u32;
 
     /// One server's protocol, with the nodes' options.
     fn of_server(id: ProcessId, scenario: &Scenario, rules: &'static Self::Rules) -> Self;
@@ -67,6 +69,12 @@ pub trait Log:
 
     /// The history after a server's output, or `None` if the output does not concern it.
     fn record(history: &Self::History, server: Id, output: &Self::Output) -> Option<Self::History>;
+
+    /// Forgets all but the last `count` committed entries.
+    fn keep_commits(history: &mut Self::History, count: usize);
+
+    /// Forgets all elections.
+    fn forget_leaders(history: &mut Self::History);
 }
 
 impl<M: Machine> Log for Raft<M> {
@@ -75,6 +83,7 @@ impl<M: Machine> Log for Raft<M> {
     type History = raft_model::History;
 
     const CHANGES_MEMBERS: bool = true;
+    const BACK_OFF_MAX: u32 = 4;
 
     fn of_server(id: ProcessId, scenario: &Scenario, rules: &'static Self::Rules) -> Self {
         Self::with_rules(scenario.all_servers(), scenario.limits(id), rules)
@@ -104,8 +113,11 @@ impl<M: Machine> Log for Raft<M> {
             }),
             _ => None,
         };
-        let entries = (state.log.before().index + 1..).zip(state.log.entries());
-        let entries = entries.map(|(index, (term, entry))| (Position { term, index }, entry));
+        let first = state.log.before().index + 1;
+        let mut entries = Vec::with_capacity((state.log.last().index + 1 - first) as usize);
+        for (index, (term, entry)) in (first..).zip(state.log.entries()) {
+            entries.push((Position { term, index }, entry));
+        }
         View {
             id,
             term: state.term,
@@ -114,7 +126,7 @@ impl<M: Machine> Log for Raft<M> {
             leader,
             snapshot: state.snapshot.as_deref(),
             taken: state.taken.as_ref().map(|it| it.last),
-            entries: entries.collect(),
+            entries,
             last: state.log.last().index,
             commit: state.commit,
             applied: &state.applied,
@@ -134,6 +146,14 @@ impl<M: Machine> Log for Raft<M> {
     fn record(history: &Self::History, server: Id, output: &Output<M>) -> Option<Self::History> {
         history.after(server, output)
     }
+
+    fn keep_commits(history: &mut Self::History, count: usize) {
+        history.keep_commits(count);
+    }
+
+    fn forget_leaders(history: &mut Self::History) {
+        history.forget_leaders();
+    }
 }
 
 impl<M: Machine> Log for MultiPaxos<M> {
@@ -142,6 +162,7 @@ impl<M: Machine> Log for MultiPaxos<M> {
     type History = BTreeSet<(Index, Entry<M>)>;
 
     const CHANGES_MEMBERS: bool = false;
+    const BACK_OFF_MAX: u32 = 16;
 
     fn of_server(id: ProcessId, scenario: &Scenario, rules: &'static Self::Rules) -> Self {
         multi_paxos::MultiPaxos::new(scenario.all_servers(), scenario.limits(id))
@@ -202,4 +223,12 @@ impl<M: Machine> Log for MultiPaxos<M> {
     fn record(history: &Self::History, _: Id, output: &Self::Output) -> Option<Self::History> {
         paxos_model::with_chosen(history, output)
     }
+
+    fn keep_commits(history: &mut Self::History, count: usize) {
+        while history.len() > count {
+            history.pop_first();
+        }
+    }
+
+    fn forget_leaders(_: &mut Self::History) {}
 }

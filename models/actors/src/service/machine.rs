@@ -8,6 +8,8 @@ use quorate::replicated_log::{self, ENTRY_BYTES, Membership, StateMachine, Ticke
 use serde::{Deserialize, Serialize};
 use stateright::semantics::SequentialSpec;
 
+use super::audit::Audit;
+
 /// A state machine that the checker's threads can share.
 pub trait Machine: StateMachine + Send + Sync {}
 
@@ -48,7 +50,9 @@ impl<M: Machine> SequentialSpec for Specification<M> {
 /// A command with the ticket of its operation, which tells equal commands apart.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Tagged<C> {
+    /// The ticket of the request.
     pub ticket: Ticket,
+    /// The command for the machine.
     pub command: C,
 }
 
@@ -79,13 +83,13 @@ pub fn membership_in<M: Machine>(entry: &Entry<M>) -> Option<Membership> {
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Audited<M> {
     pub machine: M,
-    pub tickets: Vec<Ticket>,
+    pub tickets: Audit,
 }
 
 /// The first chunk carries the tickets too, because a chunk of their own would add states.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Chunk<C> {
-    First(Vec<Ticket>, Option<C>),
+    First(Audit, Option<C>),
     Next(C),
 }
 
@@ -115,12 +119,12 @@ impl<M: Machine> StateMachine for Audited<M> {
     }
 
     fn restore(chunks: &[Self::Chunk]) -> Option<Self> {
-        let mut tickets = Vec::new();
+        let mut tickets = Audit::default();
         let mut own = Vec::new();
         for chunk in chunks.iter().cloned() {
             match chunk {
                 Chunk::First(applied, chunk) => {
-                    tickets.extend(applied);
+                    tickets = applied;
                     own.extend(chunk);
                 }
                 Chunk::Next(chunk) => own.push(chunk),

@@ -13,6 +13,7 @@
 //! Servers and clients are Stateright actors. The servers run the nodes' code with the nodes'
 //! options. Stateright's `LinearizabilityTester` judges the clients' operations. A [`Scenario`]
 //! bounds the runs, and lets an operator request snapshots, a transfer or a membership change.
+//! [`for_walks`] combines all features without those bounds, for random walks.
 //!
 //! ```
 //! use quorate::replicated_log::Register;
@@ -29,10 +30,12 @@
 //! Read [`check`] first, and then `client.rs`, `server.rs`, `history.rs`, `safety.rs` and
 //! `liveness.rs`. This directory uses only public items, so you can copy it into your own package.
 
+use quorate::replicated_log::Index;
 use quorate_actors::adapter::Code;
 use quorate_checker::{ModelCheck, PartialSynchrony};
 use stateright::actor::{Actor, ActorModel, LossyNetwork, Network};
 
+mod audit;
 mod client;
 mod history;
 mod liveness;
@@ -48,7 +51,9 @@ mod scenario;
 mod server;
 mod situations;
 mod state;
+mod versioned;
 mod view;
+mod walks;
 
 pub use client::Workload;
 pub use history::History;
@@ -58,16 +63,22 @@ pub use machine::{Machine, Replicated};
 pub use participant::Participant;
 pub use scenario::{Name, Scenario, ScenarioError};
 pub use state::{Message, State, Timer};
+pub use versioned::{Version, Versioned};
+pub use walks::recent::Recent;
+pub use walks::{OPERATIONS, for_walks};
+
+pub(crate) use machine::Tagged;
 
 use client::Client;
+use history::Record;
 use prefix::Prefix;
 use server::Server;
 
 /// The actors of a service on the log `L`, with their network and their history.
-pub type Model<L> = ActorModel<Participant<L>, (), History<L>>;
+pub type Model<L, H = History<L>> = ActorModel<Participant<L>, (), H>;
 
 /// A [`Model`] with its properties and bounds.
-pub type Check<L> = ModelCheck<PartialSynchrony<Participant<L>, (), History<L>>>;
+pub type Check<L, H = History<L>> = ModelCheck<PartialSynchrony<Participant<L>, (), H>>;
 
 /// Builds the model of a scenario, with its properties. `code` may have a planted bug.
 ///
@@ -79,32 +90,44 @@ pub fn check<L: LogInvariants>(
     workload: &Workload<L::Machine>,
     code: &Code<L, L::Rules>,
 ) -> Result<Check<L>, ScenarioError> {
+    let (check, prefix) = with_invariants(scenario, workload, code)?;
+    let check = situations::add_witnesses(check, scenario, prefix);
+    let check = add_bounds(check.partial_synchrony(), scenario);
+    Ok(liveness::add_goals(check, scenario))
+}
+
+/// The model with its invariants, and the index at which all logs end initially.
+fn with_invariants<L: LogInvariants, H: Record<L>>(
+    scenario: &Scenario,
+    workload: &Workload<L::Machine>,
+    code: &Code<L, L::Rules>,
+) -> Result<(ModelCheck<Model<L, H>>, Index), ScenarioError> {
     scenario.validate(L::CHANGES_MEMBERS)?;
     let prefix = Prefix::run(scenario, code.rules);
     let servers = Server::all(scenario, code, &prefix);
     let clients = Client::all(scenario, workload, &prefix.sessions)?;
     let requests = operator::requests(scenario);
-    let model = ActorModel::new((), History::new())
+    let model = ActorModel::new((), H::new())
         .actors(servers.into_iter().map(Participant::Server))
         .actors(clients.into_iter().map(Participant::Client))
         .init_network(Network::new_unordered_duplicating(requests))
         .lossy_network(LossyNetwork::Yes)
         .max_crashes(scenario.minority().max(1))
-        .record_msg_out(History::record_sent)
-        .record_msg_in(History::record_received);
+        .record_msg_out(|(), history, sent| history.after_sending(sent))
+        // Stateright calls this only if the receiver reacts, so the client has accepted it.
+        .record_msg_in(|(), history, received| match received.msg {
+            Message::Response(response) => history.with_response(response),
+            _ => None,
+        });
 
     let mut names: Vec<String> = model.actors.iter().map(Actor::name).collect();
     names.push("operator".to_owned());
     let mut check = ModelCheck::erased(model)
         .stop_early(true)
         .actor_names(names)
-        .describe_history(History::describe);
+        .describe_history(H::describe);
     check = safety::add_invariants(check, scenario, prefix.last);
-    check = L::add_invariants(check);
-    check = situations::add_witnesses(check, scenario, prefix.last);
-
-    let check = add_bounds(check.partial_synchrony(), scenario);
-    Ok(liveness::add_goals(check, scenario))
+    Ok((L::add_invariants(check), prefix.last))
 }
 
 /// Calls [`check`] with the nodes' Raft.

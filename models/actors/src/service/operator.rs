@@ -7,12 +7,16 @@ use quorate::replicated_log::{Membership, Proposal};
 use stateright::actor::{Envelope, Id};
 
 use super::logs::Log;
-use super::machine::Request;
+use super::machine::{Machine, Request};
 use super::scenario::{FIRST_LEADER, Scenario, server_id};
 use super::state::Message;
 
 pub fn requests<L: Log>(scenario: &Scenario) -> Vec<Envelope<Message<L>>> {
     let mut envelopes = Vec::new();
+    if scenario.walk.is_some() {
+        // The servers of a walk issue these requests themselves.
+        return envelopes;
+    }
     let mut send = |to: ProcessId, request: Request<L::Machine>| {
         envelopes.push(Envelope {
             src: scenario.operator_id(),
@@ -28,12 +32,16 @@ pub fn requests<L: Log>(scenario: &Scenario) -> Vec<Envelope<Message<L>>> {
         send(FIRST_LEADER, Request::Transfer(Some(server_id(target))));
     }
     if scenario.changes_members() {
-        let change = Membership::new(scenario.first_voters()).change_to(scenario.last_voters());
-        let proposal = Proposal::Command {
-            origin: None,
-            command: OrMembership::Membership(change.expect("this is the first change")),
-        };
-        send(FIRST_LEADER, Request::Propose(vec![proposal]));
+        send(FIRST_LEADER, membership_change(scenario));
     }
     envelopes
+}
+
+pub fn membership_change<M: Machine>(scenario: &Scenario) -> Request<M> {
+    let change = Membership::new(scenario.first_voters()).change_to(scenario.last_voters());
+    let proposal = Proposal::Command {
+        origin: None,
+        command: OrMembership::Membership(change.expect("this is the first change")),
+    };
+    Request::Propose(vec![proposal])
 }

@@ -3,11 +3,12 @@
 use std::borrow::Cow;
 
 use derive_where::derive_where;
-use stateright::actor::{Actor, Id, Out};
+use quorate_actors::faults::{Disk, LostWrites};
+use stateright::actor::{Actor, ActorModelAction, Id, Out};
 
 use super::client::Client;
 use super::logs::Log;
-use super::server::Server;
+use super::server::{Action, Server};
 use super::state::{Message, State, Storage, Timer};
 
 /// An actor of the service. The servers have the first ids.
@@ -59,6 +60,29 @@ impl<L: Log> Actor for Participant<L> {
         match self {
             Self::Server(server) => server.name(),
             Self::Client(client) => client.name(),
+        }
+    }
+}
+
+impl<L: Log> Participant<L> {
+    /// Takes a step of a model in which a crash loses the servers' unsynced writes.
+    pub(super) fn on_buffered(
+        &self,
+        lost: LostWrites,
+        disk: &mut Disk<L>,
+        state: &mut Cow<State<L>>,
+        action: Action<L>,
+        out: &mut Out<Self>,
+    ) {
+        match (self, action) {
+            (Self::Server(server), action) => relay(out, |out| {
+                server.on_buffered(lost, disk, state, action, out)
+            }),
+            (_, ActorModelAction::Deliver { src, dst, msg }) => {
+                self.on_msg(dst, state, src, msg, out)
+            }
+            (_, ActorModelAction::Timeout(id, timer)) => self.on_timeout(id, state, &timer, out),
+            _ => {}
         }
     }
 }

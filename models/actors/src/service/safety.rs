@@ -7,7 +7,7 @@ use quorate::replicated_log::{Applied, Chunk, ClientId, Entry, Index};
 use quorate_checker::ModelCheck;
 
 use super::Model;
-use super::history::History;
+use super::history::Record;
 use super::logs::Log;
 use super::machine::{Machine, Replicated};
 use super::quorums::{Seat, only_quorums_decide};
@@ -16,21 +16,21 @@ use super::state::State;
 use super::view::View;
 
 /// `prefix` is the index at which all logs end initially.
-pub fn add_invariants<L: Log>(
-    check: ModelCheck<Model<L>>,
+pub fn add_invariants<L: Log, H: Record<L>>(
+    check: ModelCheck<Model<L, H>>,
     scenario: &Scenario,
     prefix: Index,
-) -> ModelCheck<Model<L>> {
+) -> ModelCheck<Model<L, H>> {
     let voters = scenario.first_voters();
-    check
-        .invariant("linearizable", |it| it.history(History::is_linearizable))
+    let mut check = check
+        .invariant("linearizable", |it| it.history(H::is_linearizable))
         .invariant("applied at most once", |it| {
             it.each_actor(applies_at_most_once, |holds, _| *holds)
         })
         .invariant("replicas agree", |it| it.each_pair(replica, replicas_agree))
         .invariant("no session is lost", |it| {
             it.jointly(newest_session, move |all, history| {
-                ends_only_beyond_the_limit(all, history, prefix)
+                ends_only_beyond_the_limit(all, history.newest_ended(), prefix)
             })
             .each_actor(keeps_sessions, |holds, _| *holds)
         })
@@ -39,20 +39,23 @@ pub fn add_invariants<L: Log>(
                 move |state| Seat::of(state, voters),
                 move |all, _| only_quorums_decide(all, voters),
             )
-        })
-        .every_change("terms and snapshots only advance", only_advances)
-        .invariant("no server panics", |it| {
-            it.each_actor(
-                |state| !matches!(state, State::Panicked(_)),
-                |holds, _| *holds,
-            )
-        })
+        });
+    // A crash may otherwise lose a term or a snapshot that is not synced yet.
+    if scenario.lost_writes().is_none() {
+        check = check.every_change("terms and snapshots only advance", only_advances);
+    }
+    check.invariant("no server panics", |it| {
+        it.each_actor(
+            |state| !matches!(state, State::Panicked(_)),
+            |holds, _| *holds,
+        )
+    })
 }
 
 fn applies_at_most_once<L: Log>(state: &State<L>) -> bool {
     state
         .server()
-        .is_none_or(|it| it.audited().tickets.iter().all_unique())
+        .is_none_or(|it| !it.audited().tickets.has_repeated)
 }
 
 /// This holds across restarts too.
@@ -89,20 +92,15 @@ fn replicas_agree<M: Machine>(one: &Option<Replica<M>>, other: &Option<Replica<M
         return one.applied == other.applied;
     }
     let [own, others] = [one, other].map(|it| &it.applied.machine.machine.tickets);
-    one.commit > other.commit || others.starts_with(own)
+    one.commit > other.commit || own.is_prefix_of(others)
 }
 
 // Sessions
 
 /// An unknown outcome is always linearizable, so a lost session needs a condition of its own. The
 /// first sessions just fit the limit, so only a newer session from after the prefix can end one.
-fn ends_only_beyond_the_limit<L: Log>(
-    newest: &[&Index],
-    history: &History<L>,
-    prefix: Index,
-) -> bool {
-    let mut ended = history.ended_sessions();
-    ended.all(|session| newest.iter().any(|it| **it > session.max(prefix)))
+fn ends_only_beyond_the_limit(newest: &[&Index], ended: Option<Index>, prefix: Index) -> bool {
+    ended.is_none_or(|session| newest.iter().any(|it| **it > session.max(prefix)))
 }
 
 /// The highest session id that a server has applied or logged.

@@ -10,6 +10,7 @@ use thiserror::Error;
 
 use super::machine::Machine;
 use super::view::View;
+use super::walks::conditions::Conditions;
 
 pub const FIRST_LEADER: ProcessId = ProcessId(0);
 pub const FIRST_TERM: Term = 1;
@@ -78,6 +79,9 @@ pub struct Scenario {
     /// The nodes' timeouts.
     #[serde(flatten)]
     pub settings: LogSettings,
+    /// Set for a random walk, which repeats the scripts, and has no owners or quotas.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) walk: Option<Conditions>,
 }
 
 /// Why a scenario cannot be checked.
@@ -144,6 +148,7 @@ impl Scenario {
             live: false,
             early_safety: false,
             settings,
+            walk: None,
         };
         match name {
             Name::Reads => Self {
@@ -179,7 +184,7 @@ impl Scenario {
     /// Whether the check of liveness assumes FIFO links, because more than three servers have too
     /// many orders of delivery. The invariants are then checked only before stabilisation.
     pub fn orders_links(&self) -> bool {
-        self.all_servers() > 3
+        self.all_servers() > 3 && self.walk.is_none()
     }
 
     pub(super) fn validate(&self, can_change_members: bool) -> Result<(), ScenarioError> {
@@ -307,6 +312,9 @@ impl Scenario {
         };
         if self.single_entries {
             limits.message_bytes_max = ENTRY_BYTES;
+        }
+        if let Some(conditions) = &self.walk {
+            conditions.restrict(&mut limits);
         }
         // Servers must evict the same sessions even if their settings differ.
         if id == server_id(2) {

@@ -8,16 +8,22 @@ use std::time::Duration;
 use derive_where::derive_where;
 use quorate::protocol::ProcessId;
 use quorate::raft::OrMembership;
-use quorate::replicated_log::{self, Proposal, Term};
-use quorate_actors::adapter::{self, Code, Node};
-use stateright::actor::{Actor, Command, Id, Out};
+use quorate::replicated_log::{self, Proposal, Refusal, Term};
+use quorate_actors::adapter::{self, Code, MessageOf, Node};
+use quorate_actors::faults::{Disk, LostWrites, buffered};
+use stateright::actor::{Actor, ActorModelAction, Command, Id, Out};
 
 use super::client::{PAUSE, addressee};
 use super::logs::Log;
 use super::machine::{Output, Request};
 use super::prefix::{Prefix, Start};
-use super::scenario::{FIRST_TERM, Scenario, server_id};
+use super::scenario::{FIRST_LEADER, FIRST_TERM, Scenario, server_id};
 use super::state::{Message, State, Storage, Timer};
+use super::walks::chores;
+use super::walks::events::{self, Event, Note};
+
+pub type Action<L> = ActorModelAction<Message<L>, Timer, ()>;
+type NodeAction<L> = ActorModelAction<MessageOf<L>, replicated_log::Timer, ()>;
 
 #[derive_where(Clone, Debug)]
 pub struct Server<L: Log> {
@@ -40,9 +46,17 @@ impl<L: Log> Actor for Server<L> {
         if let Some(Storage::Server(disk)) = saved {
             return self.restart(id, disk, out);
         }
+        if let Some(Storage::Behind(disk)) = saved {
+            self.note(Note::Event(Event::LostWrite), out);
+            out.save(Storage::Server(disk.clone()));
+            return self.restart(id, disk, out);
+        }
         if self.scenario.absent.map(server_id) == Some(self.id) {
             out.set_timer(Timer::Return, PAUSE..PAUSE);
             return State::Absent;
+        }
+        if self.scenario.walk.is_some() && self.id == FIRST_LEADER {
+            chores::begin(&self.scenario, out);
         }
         // The server continues from the end of the prefix.
         for (timer, range) in &self.start.timers {
@@ -60,17 +74,7 @@ impl<L: Log> Actor for Server<L> {
         msg: Message<L>,
         out: &mut Out<Self>,
     ) {
-        self.step(state, out, |own, commands| {
-            let message = match msg {
-                Message::Peer(message) => adapter::Message::Peer(message),
-                Message::Request(request) if !self.admits(own, &request) => return,
-                Message::Request(request) | Message::Retry(request) => {
-                    adapter::Message::Request(request)
-                }
-                Message::Response(_) | Message::Report(_) => return,
-            };
-            self.node.on_msg(id, own, src, message, commands);
-        });
+        self.on_atomic(state, Action::Deliver { src, dst: id, msg }, out);
     }
 
     fn on_timeout(&self, id: Id, state: &mut Cow<State<L>>, timer: &Timer, out: &mut Out<Self>) {
@@ -79,13 +83,7 @@ impl<L: Log> Actor for Server<L> {
             *state = Cow::Owned(self.restart(id, &self.start.disk, out));
             return;
         }
-        let timer = match timer {
-            Timer::Election => replicated_log::Timer::Election,
-            _ => replicated_log::Timer::Heartbeat,
-        };
-        self.step(state, out, |own, commands| {
-            self.node.on_timeout(id, own, &timer, commands);
-        });
+        self.on_atomic(state, Action::Timeout(id, *timer), out);
     }
 
     fn name(&self) -> String {
@@ -116,16 +114,84 @@ impl<L: Log> Server<L> {
 
     fn restart(&self, id: Id, disk: &L::Durable, out: &mut Out<Self>) -> State<L> {
         let disk = Some(disk.clone());
-        let mut state = Cow::Owned(State::Server(self.id, self.start.state.clone()));
-        self.step(&mut state, out, |own, commands| {
+        let restarted = self.run(&self.start.state, out, |own, commands| {
             *own = Cow::Owned(self.node.on_start(id, &disk, commands));
         });
-        state.into_owned()
+        restarted.expect("the handler replaces the state")
+    }
+
+    fn on_atomic(&self, state: &mut Cow<State<L>>, action: Action<L>, out: &mut Out<Self>) {
+        self.step(state, action, out, |own, action, commands| match action {
+            ActorModelAction::Deliver { src, dst, msg } => {
+                self.node.on_msg(dst, own, src, msg, commands)
+            }
+            ActorModelAction::Timeout(id, timer) => self.node.on_timeout(id, own, &timer, commands),
+            _ => {}
+        });
+    }
+
+    /// Takes a step whose writes stay in `disk` until a random choice syncs them.
+    pub(super) fn on_buffered(
+        &self,
+        lost: LostWrites,
+        disk: &mut Disk<L>,
+        state: &mut Cow<State<L>>,
+        action: Action<L>,
+        out: &mut Out<Self>,
+    ) {
+        let was_synced = disk.synced().is_none();
+        self.step(state, action, out, |own, action, commands| {
+            buffered((&self.node, lost), disk, own, action, commands);
+        });
+        if let Some(synced) = disk.synced()
+            && (was_synced || out.iter().any(|it| matches!(it, Command::Save(_))))
+        {
+            out.save(Storage::Behind(synced.clone()));
+        }
+    }
+
+    /// The node's part of an action, or `None` if the server ignores it.
+    fn translate(
+        &self,
+        state: &L::State,
+        action: Action<L>,
+        out: &mut Out<Self>,
+    ) -> Option<NodeAction<L>> {
+        use ActorModelAction::{Deliver, SelectRandom, Timeout};
+        Some(match action {
+            Deliver { src, dst, msg } => {
+                let msg = match msg {
+                    Message::Peer(message) => adapter::Message::Peer(message),
+                    Message::Request(request) if !self.admits(state, &request) => return None,
+                    Message::Request(request) | Message::Retry(request) => {
+                        adapter::Message::Request(request)
+                    }
+                    Message::Response(_) | Message::Report(_) | Message::Note(_) => return None,
+                };
+                Deliver { src, dst, msg }
+            }
+            Timeout(dst, timer @ (Timer::Transfer | Timer::Reconfigure)) => {
+                let request = chores::request(&self.scenario, &L::view(self.id, state), timer)?;
+                out.set_timer(timer, chores::INTERVAL..chores::INTERVAL);
+                Deliver {
+                    src: self.scenario.operator_id(),
+                    dst,
+                    msg: adapter::Message::Request(request),
+                }
+            }
+            Timeout(id, Timer::Election) => Timeout(id, replicated_log::Timer::Election),
+            Timeout(id, _) => Timeout(id, replicated_log::Timer::Heartbeat),
+            SelectRandom { actor, key, random } => SelectRandom { actor, key, random },
+            _ => return None,
+        })
     }
 
     /// Whether a request is within the scenario's bounds. The network can deliver a request any
     /// number of times, and each delivery would append an entry or begin a round of heartbeats.
     fn admits(&self, state: &L::State, request: &Request<L::Machine>) -> bool {
+        if self.scenario.walk.is_some() {
+            return true;
+        }
         let server = L::view(self.id, state);
         match request {
             Request::Read(_) => {
@@ -150,28 +216,65 @@ impl<L: Log> Server<L> {
         }
     }
 
-    /// Runs one of the node's handlers, unless the server is absent or has panicked.
+    /// Passes an action to the node, unless the server is absent or has panicked.
     fn step(
         &self,
         state: &mut Cow<State<L>>,
+        action: Action<L>,
         out: &mut Out<Self>,
-        handler: impl FnOnce(&mut Cow<L::State>, &mut Out<Node<L>>),
+        handler: impl FnOnce(&mut Cow<L::State>, NodeAction<L>, &mut Out<Node<L>>),
     ) {
-        let Some(mut own) = state.protocol().map(Cow::Borrowed) else {
+        if let Some(before) = state.protocol()
+            && let Some(action) = self.translate(before, action, out)
+            && let Some(next) =
+                self.run(before, out, |own, commands| handler(own, action, commands))
+        {
+            self.follow_up(before, &next, out);
+            *state = Cow::Owned(next);
+        }
+    }
+
+    /// Adds a walk's chores and notes to a step.
+    fn follow_up(&self, before: &L::State, after: &State<L>, out: &mut Out<Self>) {
+        let (Some(conditions), Some(after)) = (&self.scenario.walk, after.protocol()) else {
             return;
         };
+        let (before, after) = (L::view(self.id, before), L::view(self.id, after));
+        if before.leader.is_none() && after.leader.is_some() {
+            chores::begin(&self.scenario, out);
+        }
+        chores::compact(conditions.snapshot_every, &before, &after, out);
+        for note in events::notes(&before, &after) {
+            self.note(note, out);
+        }
+    }
+
+    fn note(&self, note: Note, out: &mut Out<Self>) {
+        if self.scenario.walk.is_some() {
+            out.send(self.scenario.operator_id(), Message::Note(note));
+        }
+    }
+
+    /// Runs one of the node's handlers. Returns the next state if it differs.
+    fn run(
+        &self,
+        before: &L::State,
+        out: &mut Out<Self>,
+        handler: impl FnOnce(&mut Cow<L::State>, &mut Out<Node<L>>),
+    ) -> Option<State<L>> {
+        let mut own = Cow::Borrowed(before);
         let mut commands = Out::new();
         // The checker would look for a panic's run without reductions, which these runs are too
         // long for. As a state, the panic violates an invariant instead.
         if let Err(panic) = catch_unwind(AssertUnwindSafe(|| handler(&mut own, &mut commands))) {
             let formatted = panic.downcast_ref::<String>().map(String::as_str);
             let message = formatted.or(panic.downcast_ref::<&str>().copied());
-            *state = Cow::Owned(State::Panicked(message.unwrap_or_default().to_owned()));
-            return;
+            return Some(State::Panicked(message.unwrap_or_default().to_owned()));
         }
         self.forward(&own, commands, out);
-        if let Cow::Owned(own) = own {
-            *state = Cow::Owned(State::Server(self.id, own));
+        match own {
+            Cow::Owned(own) => Some(State::Server(self.id, own)),
+            Cow::Borrowed(_) => None,
         }
     }
 
@@ -180,7 +283,12 @@ impl<L: Log> Server<L> {
         for command in commands {
             match command {
                 Command::Send(to, adapter::Message::Peer(message)) => {
-                    out.send(to, Message::Peer(message));
+                    if self
+                        .scenario
+                        .has_link(self.id, ProcessId(usize::from(to) as u16))
+                    {
+                        out.send(to, Message::Peer(message));
+                    }
                 }
                 Command::Send(_, adapter::Message::Output(output)) => self.route(output, out),
                 Command::SetTimer(timer, range) => self.set_timer(state, timer, range, out),
@@ -189,9 +297,8 @@ impl<L: Log> Server<L> {
                 }
                 Command::CancelTimer(replicated_log::Timer::Heartbeat) => cancel_heartbeat(out),
                 Command::Save(disk) => out.save(Storage::Server(disk)),
-                Command::Send(..) | Command::ChooseRandom(..) => {
-                    unreachable!("a node sends no requests, and makes no random choices")
-                }
+                Command::ChooseRandom(key, options) => out.choose_random(key, options),
+                Command::Send(..) => unreachable!("a node sends no requests"),
             }
         }
     }
@@ -202,6 +309,11 @@ impl<L: Log> Server<L> {
             out.send(self.scenario.client_id(client), Message::Response(common));
         } else if let Output::Leads { .. } | Output::Committed { .. } = common {
             out.send(self.scenario.operator_id(), Message::Report(output));
+        } else if let Output::Refused {
+            why: Refusal::Full, ..
+        } = common
+        {
+            self.note(Note::Event(Event::Overloaded), out);
         }
     }
 
@@ -221,7 +333,7 @@ impl<L: Log> Server<L> {
         let server = L::view(self.id, state);
         if server.leader.is_some() {
             out.set_timer(Timer::Heartbeat, range);
-        } else if server.term < self.last_term {
+        } else if server.term < self.last_term || self.scenario.walk.is_some() {
             out.set_timer(Timer::Silence, range);
         } else {
             out.set_timer(Timer::LateSilence, range);

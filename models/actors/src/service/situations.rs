@@ -6,7 +6,8 @@ use quorate::replicated_log::{Entry, Index, Stage, Ticket};
 use quorate_checker::ModelCheck;
 
 use super::Model;
-use super::history::History;
+use super::audit::Audit;
+use super::history::{History, Record};
 use super::logs::Log;
 use super::machine::{Machine, Operation, membership_in, ticket_of};
 use super::scenario::{FIRST_TERM, Scenario, server_id};
@@ -62,7 +63,7 @@ fn reads<L: Log>(mut check: Check<L>, scenario: &Scenario) -> Check<L> {
 #[derive(Debug, Hash, PartialEq)]
 struct Reader {
     pending: Vec<Ticket>,
-    applied: Vec<Ticket>,
+    applied: Audit,
 }
 
 fn first_leader<L: Log>(state: &State<L>) -> Option<Reader> {
@@ -85,7 +86,7 @@ fn would_read_stale_data<L: Log>(leader: &Option<Reader>, history: &History<L>) 
             history.calls[earlier].operation,
             Some(Operation::Command(_))
         );
-        is_command && !leader.applied.contains(earlier)
+        is_command && !leader.applied.contains(*earlier)
     })
 }
 
@@ -146,7 +147,7 @@ fn eviction<L: Log>(mut check: Check<L>, scenario: &Scenario) -> Check<L> {
         return check;
     }
     check.witness("a command arrives after its session was evicted", |it| {
-        it.history(|history| history.ended_sessions().next().is_some())
+        it.history(|history| history.newest_ended().is_some())
     })
 }
 
@@ -252,7 +253,7 @@ fn membership<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
     }
 }
 
-fn is_replaced<M: Machine>(server: &View<'_, M>) -> bool {
+pub fn is_replaced<M: Machine>(server: &View<'_, M>) -> bool {
     let committed = server.applied.machine.membership;
     committed.is_some_and(|it| it.stage == Stage::Stable)
 }

@@ -9,6 +9,7 @@ use quorate::replicated_log::{Origin, Ticket};
 use super::logs::Log;
 use super::machine::{Output, Request};
 use super::view::View;
+use super::walks::events::Note;
 
 /// An actor's state.
 #[derive_where(Clone, Eq, Hash, PartialEq)]
@@ -34,6 +35,18 @@ pub struct Progress {
     pub(super) is_waiting: bool,
     /// The session and the sequence number of the next command. `None` after an eviction.
     pub(super) origin: Option<Origin>,
+    pub(super) lap: Lap,
+}
+
+/// How a client continues after its current step.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+pub enum Lap {
+    /// It repeats its script.
+    Endless,
+    /// It skips to the last steps of its script.
+    Ending,
+    /// It stops at the end of its script.
+    Last,
 }
 
 impl Progress {
@@ -46,6 +59,8 @@ impl Progress {
 #[derive_where(Clone, Eq, Hash, PartialEq)]
 pub enum Storage<L: Log> {
     Server(L::Durable),
+    /// The disk of a server whose later writes are not synced yet.
+    Behind(L::Durable),
     Client(Progress),
 }
 
@@ -57,12 +72,14 @@ pub enum Message<L: Log> {
     Peer(L::Message),
     /// A request of a client or the operator. The scenario limits how often a leader accepts it.
     Request(Request<L::Machine>),
-    /// A client's request that is repeated after stabilisation, when those limits do not apply.
+    /// A client's request that a timeout repeats. Those limits do not apply to it.
     Retry(Request<L::Machine>),
     /// A server's response to a client.
     Response(Output<L::Machine>),
     /// A server's report of an election or a commit. Only the history reads it.
     Report(L::Output),
+    /// A server's report for the witnesses of a walk.
+    Note(Note),
 }
 
 /// An actor's timers.
@@ -85,6 +102,12 @@ pub enum Timer {
     Retry,
     /// A client repeats its request to a stable leader, and then only waits.
     LastRetry,
+    /// A client of a walk turns to its last operations.
+    Finish,
+    /// A leader of a walk transfers its leadership.
+    Transfer,
+    /// A leader of a walk begins the membership change.
+    Reconfigure,
 }
 
 impl<L: Log> State<L> {
@@ -138,7 +161,7 @@ impl<L: Log> Debug for State<L> {
 impl<L: Log> Debug for Storage<L> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Server(disk) => disk.fmt(f),
+            Self::Server(disk) | Self::Behind(disk) => disk.fmt(f),
             Self::Client(_) => f.write_str("its progress"),
         }
     }
@@ -165,6 +188,7 @@ impl<L: Log> Debug for Message<L> {
             }
             Self::Response(response) => response.fmt(f),
             Self::Report(output) => output.fmt(f),
+            Self::Note(note) => note.fmt(f),
         }
     }
 }

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 
 use derive_where::derive_where;
 use quorate::protocol::{PerProcess, ProcessId};
+use quorate::raft::OrMembership;
 use quorate::replicated_log::{
     Applied, Chunk, Index, Membership, PendingReads, Position, Progress, Snapshot, StateMachine,
     Term, Ticket,
@@ -12,7 +13,7 @@ use quorate::replicated_log::{
 
 use super::machine::{Audited, Entry, Machine, Replicated, membership_in, ticket_of};
 
-#[derive_where(Debug)]
+#[derive_where(Clone, Debug)]
 pub struct View<'a, M: Machine> {
     pub id: ProcessId,
     pub term: Term,
@@ -70,6 +71,11 @@ impl<M: Machine> View<'_, M> {
         entries.take_while(|(position, _)| position.index <= self.commit)
     }
 
+    pub fn pending_reads(&self) -> usize {
+        let rounds = self.leader.iter().flat_map(|it| it.pending_reads);
+        rounds.map(|it| it.reads.len()).sum()
+    }
+
     pub fn has_committed_in_term(&self) -> bool {
         self.committed()
             .any(|(position, _)| position.term == self.term)
@@ -79,7 +85,7 @@ impl<M: Machine> View<'_, M> {
     pub fn copies(&self, ticket: Ticket) -> usize {
         let tickets = self.entries.iter().map(|(_, entry)| ticket_of::<M>(entry));
         let logged = tickets.filter(|it| *it == Some(ticket)).count();
-        let is_compacted = self.compacted_machine().machine.tickets.contains(&ticket);
+        let is_compacted = self.compacted_machine().machine.tickets.contains(ticket);
         logged + usize::from(is_compacted)
     }
 
@@ -93,6 +99,11 @@ impl<M: Machine> View<'_, M> {
         let logged = entries
             .rev()
             .find_map(|(_, entry)| membership_in::<M>(entry));
-        logged.or_else(|| self.compacted_machine().membership)
+        logged.or_else(|| {
+            self.chunks().iter().find_map(|chunk| match chunk {
+                Chunk::Machine(OrMembership::Membership(membership)) => Some(*membership),
+                _ => None,
+            })
+        })
     }
 }

@@ -1,0 +1,72 @@
+//! The bugs that random walks can plant: those of the exhaustive checks, and some that need more
+//! servers or longer logs than those have.
+
+use quorate::protocol::{Input, ProcessSet};
+use quorate::raft::{Configuration, Purpose};
+use quorate::replicated_log::Term;
+use quorate::{multi_paxos, raft};
+
+use super::scenarios::{self, MultiPaxos, RESPONDS, Raft};
+use super::{Code, Mutant, timers, with_rule};
+
+pub fn all_of_raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
+    itertools::concat([super::raft_on(), scenarios::raft(), raft()])
+}
+
+pub fn all_of_multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
+    itertools::concat([
+        super::multi_paxos_on(),
+        scenarios::multi_paxos(),
+        multi_paxos(),
+    ])
+}
+
+pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
+    vec![
+        Code::<Raft, _>::retiming(|server, _, timers, _| {
+            let factor = server.log.last().index.max(1) as u32;
+            timers::stretch::<Raft>(timers, factor, |timer, _| *timer == raft::Timer::Election);
+        })
+        .named(
+            "backs-off-by-index",
+            RESPONDS,
+            "the election timeout grows with the index of the last entry",
+        ),
+        with_rule!(
+            raft::Rules,
+            fn is_quorum(&self, voters: &Configuration, purpose: Purpose, set: ProcessSet) -> bool {
+                purpose == Purpose::Leading && set.len() > 1 || voters.is_quorum(set)
+            }
+        )
+        .named(
+            "leads-with-one-follower",
+            RESPONDS,
+            "CheckQuorum: one follower's responses keep a leader of five in office",
+        ),
+    ]
+}
+
+/// Gives all votes of a promise the ballot that `choose` selects from the first and the last one.
+fn use_one_ballot(input: &mut Input<MultiPaxos>, choose: fn(Term, Term) -> Term) {
+    if let Input::Receive { message, .. } = input
+        && let multi_paxos::Message::Promise { votes, .. } = message
+    {
+        let first = votes.batches().next().map(|batch| batch.term());
+        if let (Some(first), Some(last)) = (first, votes.last_term()) {
+            let entries = votes
+                .batches()
+                .flat_map(|batch| batch.to_vec())
+                .collect::<Vec<_>>();
+            *votes = raft::Batch::new(choose(first, last), entries).into();
+        }
+    }
+}
+
+pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
+    vec![
+        Code::<MultiPaxos, _>::tampering(|_, input| use_one_ballot(input, |first, _| first))
+            .named("ranks-by-the-first-vote", "one value in each slot", "a candidate ranks all votes of a promise by the ballot of the first"),
+        Code::<MultiPaxos, _>::tampering(|_, input| use_one_ballot(input, |_, last| last))
+            .named("ranks-by-the-last-vote", "one value in each slot", "a candidate ranks all votes of a promise by the ballot of the last, as Raft ranks logs"),
+    ]
+}

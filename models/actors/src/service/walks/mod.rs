@@ -1,0 +1,68 @@
+//! The service without owners or quotas, for long random walks. It has all features at once, and
+//! its clients work until stabilisation. Its states and its history have a bounded size.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `conditions` | draws the size, the limits and the faults from a seed |
+//! | `chores` | lets servers compact their logs, transfer leadership and change the members |
+//! | `events` | shows that each feature takes effect |
+//! | `recent`, `order` | keep the recent history, and check linearizability in linear time |
+
+use quorate_actors::adapter::Code;
+
+use super::state::Timer;
+use super::{Check, LogInvariants, Participant, Scenario, ScenarioError, Versioned, Workload};
+
+pub mod chores;
+pub mod conditions;
+pub mod events;
+mod order;
+pub mod recent;
+
+use events::Event;
+use recent::Recent;
+
+/// The counter of the operations that return during faults. Each other counter is 1 in a walk that
+/// has its event, and otherwise 0.
+#[doc(hidden)]
+pub const OPERATIONS: &str = "operations";
+
+/// Builds the service that `seed` selects, which only random walks can check. By default, the seed
+/// also chooses between three and five `servers`. The scenario describes the choices.
+///
+/// # Errors
+///
+/// If the number of servers is invalid.
+pub fn for_walks<L: LogInvariants<Machine = Versioned>>(
+    seed: u64,
+    servers: Option<u8>,
+    code: &Code<L, L::Rules>,
+) -> Result<(Scenario, Check<L, Recent<L>>), ScenarioError> {
+    let scenario = conditions::draw(seed, servers, L::CHANGES_MEMBERS)?;
+    let workload = Workload::new((1..=u8::MAX).collect(), vec![()]);
+    let (check, _) = super::with_invariants::<L, Recent<L>>(&scenario, &workload, code)?;
+    let mut check = check
+        .ignore_network()
+        .counting(OPERATIONS, |history| history.operations);
+    for (event, name) in Event::NAMES {
+        if event != Event::NewVoters || L::CHANGES_MEMBERS {
+            check = check.counting(name, move |history| history.has(event).into());
+        }
+    }
+
+    let mut check = check
+        .partial_synchrony()
+        .postpone("the last operations", |timer| {
+            matches!(timer, Timer::Finish | Timer::LastRetry)
+        });
+    if let Some(lost) = scenario.lost_writes() {
+        check = check.wrapped(move |actor: &Participant<L>, disk, state, action, out| {
+            actor.on_buffered(lost, disk, state, action, out);
+        });
+    }
+    check = super::liveness::add_goals(check, &scenario);
+    if let Some(deaf) = scenario.walk.and_then(|it| it.deaf) {
+        check = check.deaf(usize::from(deaf) - 1);
+    }
+    Ok((scenario, check))
+}
