@@ -9,7 +9,8 @@
 //!
 //! One group compares the full search, subsumption and Stateright on one instance of Raft, one
 //! compares the two searches for liveness, and two compare the searches of an `ActorModel`.
-//! The group `switch` compares `quorate()` with `checker()`.
+//! The group `switch` compares `quorate()` with `checker()`, and `walks` counts the steps of
+//! random walks through each log with clients.
 //!
 //! All searches share one allocator: the system's.
 
@@ -31,6 +32,7 @@ use criterion::{
     criterion_main,
 };
 use quorate::two_phase_commit::{Published, TwoPhaseCommit};
+use quorate_actors::catalogue::{Model as ActorModel, Simulation};
 use quorate_actors::{mutants::Code, raft};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{no_flags, parsed_flags};
@@ -370,6 +372,34 @@ fn raft_actors(criterion: &mut Criterion) {
     group.finish();
 }
 
+/// Steps per second on one thread. The longer walks show whether the cost of a step grows.
+fn walks(criterion: &mut Criterion) {
+    let mut group = group(criterion, "walks");
+    let options = Options {
+        threads: 1,
+        ..Options::default()
+    };
+    for model in ActorModel::all().into_iter().filter(ActorModel::is_log) {
+        for steps in [1_000, 10_000] {
+            let mut simulation = Simulation::of_summary(model.clone());
+            simulation.walks.count = 8;
+            simulation.walks.steps = steps;
+            let walk = || {
+                let tally = simulation
+                    .run(&options, &|_| {})
+                    .expect("the model is valid");
+                assert_eq!(tally.outcome(None), Outcome::AsExpected);
+                tally.steps as u64
+            };
+            group.throughput(Throughput::Elements(walk()));
+            group.bench_function(BenchmarkId::new(model.names().command, steps), |bencher| {
+                bencher.iter(walk)
+            });
+        }
+    }
+    group.finish();
+}
+
 criterion_group!(
     benches,
     small,
@@ -378,6 +408,7 @@ criterion_group!(
     liveness,
     switch,
     actor_model_of_a_user,
-    raft_actors
+    raft_actors,
+    walks
 );
 criterion_main!(benches);

@@ -9,6 +9,7 @@ mod check;
 mod explore;
 mod sample;
 mod scenarios;
+mod simulate;
 mod spawn;
 mod summary;
 

@@ -166,11 +166,19 @@ fn a_bad_scenario_is_refused_with_its_cause() {
         ("check raft --scenario nothing", "eviction"),
         ("check raft --live", "--live needs --scenario"),
         ("check multi-paxos --scenario membership", "only Raft"),
-        ("sample raft --scenario reads", "only `check` and `explore`"),
+        ("sample raft --scenario reads --sync-ms 1", "omit --sync-ms"),
         ("spawn raft --scenario reads --port 0", "only `check`"),
     ] {
         exits_with(2, arguments).assert_contains(cause);
     }
+}
+
+#[test]
+fn a_sample_of_a_scenario_checks_its_goals_and_its_invariants() {
+    let command = "sample raft --scenario retries --from faults --runs 20";
+    exits_with(0, command).assert_contains("every operation gets its response");
+    exits_with(1, &format!("{command} --mutant applies-again"))
+        .assert_contains("applied at most once");
 }
 
 #[test]

@@ -104,7 +104,7 @@ fn the_readme_has_the_output_of_the_default_run() {
     let readme = include_str!("../../README.md");
     let printed = String::from_utf8(crate::command("").output().unwrap().stdout).unwrap();
     assert!(
-        printed.contains("Passed") && printed.lines().count() <= 50,
+        printed.contains("Passed") && printed.lines().count() <= 52,
         "{printed}"
     );
     assert!(

@@ -43,7 +43,7 @@ impl Order {
         }
     }
 
-    /// `floor` was the newest version when the write began. An error says why `reply` is impossible.
+    /// `floor` was the newest version when the write began. An error explains a wrong `reply`.
     pub fn end_write(
         &mut self,
         value: u8,
