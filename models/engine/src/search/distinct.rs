@@ -64,6 +64,14 @@ impl<T: Clone + PartialEq> Distinct<T> {
         }
     }
 
+    pub fn retain(&self, keeps: fn(Fingerprint) -> bool) {
+        for shard in &self.shards {
+            let mut values = lock(shard);
+            values.retain(|key, _| keeps(*key));
+            values.shrink_to_fit();
+        }
+    }
+
     pub fn clear(&self) {
         for shard in &self.shards {
             *lock(shard) = HashMap::default();

@@ -38,6 +38,10 @@ pub enum Comparison {
     Sampled,
 }
 
+fn is_in_sample(hash: Fingerprint) -> bool {
+    ((hash >> 64) as u64).is_multiple_of(SAMPLED_ONE_IN)
+}
+
 /// Assigns fingerprints to states. A fingerprint is normally the state's hash. If `==` shows that
 /// two states with the same hash differ, they get different fingerprints.
 pub struct Identities<'a, S> {
@@ -92,10 +96,13 @@ impl<'a, S: Clone + Hash + PartialEq> Identities<'a, S> {
 
     fn sampled(&self, state: &S, hash: Fingerprint) -> Fingerprint {
         let is_early = self.count.load(Ordering::Relaxed) < SAMPLED_FIRST;
-        if is_early || ((hash >> 64) as u64).is_multiple_of(SAMPLED_ONE_IN) {
+        if is_early || is_in_sample(hash) {
             let identity = self.states.identify(state, hash);
-            if is_early && identity.is_new {
-                self.count.fetch_add(1, Ordering::Relaxed);
+            if is_early
+                && identity.is_new
+                && self.count.fetch_add(1, Ordering::Relaxed) + 1 == SAMPLED_FIRST
+            {
+                self.states.retain(is_in_sample);
             }
             if let Some(flag) = self.doubts_hash.filter(|_| identity.rank > 0) {
                 flag.store(true, Ordering::Relaxed);

@@ -13,6 +13,13 @@ use super::stepper::{Plane, Stepper, Successors, class_of, is_witness, is_witnes
 use super::{FingerprintBits, Options, Settings};
 use crate::properties::{Condition, Exploration, Fairness, Parts, Property};
 
+/// The index of a candidate that has been dropped.
+const DROPPED: usize = u32::MAX as usize;
+/// A stepper compares this many successors with their parents.
+const FIRST_COMPARISONS: usize = 1024;
+/// Each stuttering step allows this many more comparisons.
+const COMPARISONS_PER_STUTTER: usize = 8;
+
 /// Maps a state to a representative of its symmetry class. A class may have several
 /// representatives, although that makes symmetry reduction less effective.
 pub type Representative<S> = Arc<dyn Fn(&S) -> S + Send + Sync>;
@@ -83,6 +90,7 @@ where
         open_steps: Vec::new(),
         actions: Vec::new(),
         candidates: Vec::new(),
+        comparisons_left: FIRST_COMPARISONS,
     };
     explore_with(model, properties, fairness, &settings, &stepper)
 }
@@ -100,6 +108,8 @@ struct ModelStepper<'a, M: Model> {
     open_steps: Vec<usize>,
     actions: Vec<M::Action>,
     candidates: Vec<Option<M::State>>,
+    /// See [`Self::stutters`].
+    comparisons_left: usize,
 }
 
 impl<M: Model<State: Clone + Hash + PartialEq>> ModelStepper<'_, M> {
@@ -115,6 +125,22 @@ impl<M: Model<State: Clone + Hash + PartialEq>> ModelStepper<'_, M> {
             })
     }
 
+    /// Liveness must know each stuttering step. For safety, `==` only saves a hash, so it is used
+    /// only while it often succeeds.
+    fn stutters(&mut self, state: &M::State, next: &M::State, successors: &Successors<'_>) -> bool {
+        if self.comparisons_left == 0 && !successors.are_stored() {
+            return false;
+        }
+        let is_equal = next == state;
+        self.comparisons_left = if is_equal {
+            self.comparisons_left
+                .saturating_add(COMPARISONS_PER_STUTTER)
+        } else {
+            self.comparisons_left.saturating_sub(1)
+        };
+        is_equal
+    }
+
     fn candidate(&mut self, state: M::State) -> usize {
         self.candidates.push(Some(state));
         self.candidates.len() - 1
@@ -128,6 +154,8 @@ where
     M::Action: Clone + Send,
 {
     type Word = M::State;
+
+    const OWNS_MEMORY: bool = std::mem::needs_drop::<M::State>();
 
     fn width(&self) -> usize {
         1
@@ -160,6 +188,17 @@ where
     }
 
     fn expand(&mut self, state: &[M::State], successors: &mut Successors<'_>) {
+        self.comparisons_left = usize::MAX;
+        self.expand_unless_visited(state, successors, &mut |_| false);
+    }
+
+    #[inline]
+    fn expand_unless_visited(
+        &mut self,
+        state: &[M::State],
+        successors: &mut Successors<'_>,
+        is_visited: &mut dyn FnMut(Fingerprint) -> bool,
+    ) {
         let (model, fairness, state) = (self.model, self.fairness, &state[0]);
         let mut actions = std::mem::take(&mut self.actions);
         model.actions(state, &mut actions);
@@ -178,12 +217,17 @@ where
                     successors.witness(index, self.identities.of(&next));
                 }
             }
-            if next == *state || !self.is_first_of_class(&next) {
+            if self.stutters(state, &next, successors) || !self.is_first_of_class(&next) {
                 successors.stutter();
-            } else {
-                let fingerprint = self.identities.of(&next);
-                successors.step(self.candidate(next), fingerprint, class);
+                continue;
             }
+            let fingerprint = self.identities.of(&next);
+            let candidate = if Self::OWNS_MEMORY && is_visited(fingerprint) {
+                DROPPED
+            } else {
+                self.candidate(next)
+            };
+            successors.step(candidate, fingerprint, class);
         }
         self.actions = actions;
     }

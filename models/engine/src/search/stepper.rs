@@ -32,6 +32,11 @@ pub trait Stepper<M: Model>: Send {
     /// Whether [`Stepper::expand`] defers the boundary check to [`Stepper::is_within_boundary`].
     const DEFERS_BOUNDARY: bool = false;
 
+    /// Whether states own memory on the heap. The search then expands one at a time, with
+    /// [`Stepper::expand_unless_visited`]. The allocator's cache holds only a few blocks of each size,
+    /// so freeing a state at once saves more than prefetching for a batch would.
+    const OWNS_MEMORY: bool = false;
+
     /// Whether a newly generated state is within the model's boundary. The search calls this only
     /// for unvisited states, and only if `DEFERS_BOUNDARY` is set.
     fn is_within_boundary(&mut self, _candidate: usize) -> bool {
@@ -70,6 +75,17 @@ pub trait Stepper<M: Model>: Send {
 
     /// Reports the steps from a state, in the order of the model's actions.
     fn expand(&mut self, state: &[Self::Word], successors: &mut Successors<'_>);
+
+    /// Like [`Stepper::expand`], but may drop a visited successor at once. The search never keeps
+    /// such a candidate.
+    fn expand_unless_visited(
+        &mut self,
+        state: &[Self::Word],
+        successors: &mut Successors<'_>,
+        _is_visited: &mut dyn FnMut(Fingerprint) -> bool,
+    ) {
+        self.expand(state, successors);
+    }
 
     /// `propose` and `expand` store states in a temporary buffer. This method appends the buffered
     /// state at index `candidate` to `frontier`.
@@ -190,6 +206,11 @@ impl<'a> Successors<'a> {
     #[inline]
     pub fn fingerprint(&self, state: &impl Hash) -> Fingerprint {
         fingerprint(state, self.bits)
+    }
+
+    /// Whether the search stores the steps, for liveness.
+    pub(crate) fn are_stored(&self) -> bool {
+        self.classes.is_some()
     }
 
     /// Call this before trying each action, so that a panic can be traced to its action.

@@ -56,7 +56,7 @@ impl<W> Frontier<W> {
 
 /// A state whose successors have been generated in the current batch.
 struct Expanded {
-    /// The state's index in the chunk.
+    /// The state's index in the batch.
     at: usize,
     number: Number,
     /// The index in `successors.list` just past this state's last successor.
@@ -157,7 +157,7 @@ where
             if self.search.is_stopped() {
                 break;
             }
-            worker.expand_chunk(&chunk, level);
+            worker.expand_chunk(chunk, level);
         }
         *self.next.of(own) = worker.next;
         worker.part
@@ -188,46 +188,68 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
         search.unique.fetch_add(unique, Ordering::Relaxed);
     }
 
-    fn expand_chunk(&mut self, chunk: &Chunk<S::Word>, level: &Level) {
+    fn expand_chunk(&mut self, chunk: Chunk<S::Word>, level: &Level) {
         let (search, width) = (self.search, self.stepper.width());
-        let state = |at: usize| &chunk.words[at * width..][..width];
         let numbers: Vec<Number> = chunk.numbers.iter().map(|at| level.number(*at)).collect();
+        let mut words = chunk.words.into_iter();
         let mut batch = Vec::with_capacity(BATCH);
-        for first in (0..numbers.len()).step_by(BATCH) {
-            self.stepper.clear();
-            self.successors.list.clear();
+        let together = if S::OWNS_MEMORY { 1 } else { BATCH };
+        let mut expanded = 0;
+        for numbers in numbers.chunks(BATCH) {
+            if let Some(end) = search.monitor.interrupt_or_timeout() {
+                search.stop(end);
+                break;
+            }
             let mut visitor = search.visited.visitor();
-            for (at, &number) in numbers.iter().enumerate().skip(first).take(BATCH) {
-                // `caught_at` is the lowest number of any state in which the model has panicked.
-                // The search reports only that state's panic, so it skips states with higher
-                // numbers.
-                if number <= search.caught_at.load(Ordering::Relaxed) {
-                    let begin = self.successors.list.len();
-                    let is_complete = self.generate(state(at), number);
-                    for successor in &self.successors.list[begin..] {
-                        visitor.prefetch(successor.fingerprint);
-                    }
-                    batch.push(Expanded {
-                        at,
-                        number,
-                        end: self.successors.list.len(),
-                        is_complete,
-                    });
-                }
+            for numbers in numbers.chunks(together) {
+                self.expand_together(words.as_slice(), numbers, &mut batch, &mut visitor);
+                words.by_ref().take(numbers.len() * width).for_each(drop);
             }
-            let mut begin = 0;
-            for expanded in batch.drain(..) {
-                self.visit_all(state(expanded.at), &expanded, begin, &mut visitor);
-                begin = expanded.end;
-            }
+            expanded += numbers.len();
         }
         self.count();
-        search.expanded.fetch_add(numbers.len(), Ordering::Relaxed);
+        search.expanded.fetch_add(expanded, Ordering::Relaxed);
+    }
+
+    /// Expands the first states of `words`, and then visits their successors. `batch` is a buffer.
+    fn expand_together(
+        &mut self,
+        words: &[S::Word],
+        numbers: &[Number],
+        batch: &mut Vec<Expanded>,
+        visitor: &mut Visitor<'_>,
+    ) {
+        let width = self.stepper.width();
+        let state = |at: usize| &words[at * width..][..width];
+        self.stepper.clear();
+        self.successors.list.clear();
+        for (at, &number) in numbers.iter().enumerate() {
+            // `caught_at` is the lowest number of any state in which the model has panicked. The
+            // search reports only that state's panic, so it skips states with higher numbers.
+            if number <= self.search.caught_at.load(Ordering::Relaxed) {
+                let begin = self.successors.list.len();
+                let is_complete = self.generate(state(at), number, visitor);
+                for successor in &self.successors.list[begin..] {
+                    visitor.prefetch(successor.fingerprint);
+                }
+                batch.push(Expanded {
+                    at,
+                    number,
+                    end: self.successors.list.len(),
+                    is_complete,
+                });
+            }
+        }
+        let mut begin = 0;
+        for expanded in batch.drain(..) {
+            self.visit_all(state(expanded.at), &expanded, begin, visitor);
+            begin = expanded.end;
+        }
     }
 
     /// Generates the successors of `state`, and records which liveness predicates hold in `state`.
     /// Returns `false` if the model panicked.
-    fn generate(&mut self, state: &[S::Word], number: Number) -> bool {
+    fn generate(&mut self, state: &[S::Word], number: Number, visitor: &mut Visitor<'_>) -> bool {
         let search = self.search;
         self.successors.begun = 0;
         let result = catching(|| {
@@ -237,7 +259,13 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
                 let marks = self.indexes.iter().map(|plane| (*plane as u32, number));
                 self.part.marks.extend(marks);
             }
-            self.stepper.expand(state, &mut self.successors);
+            if S::OWNS_MEMORY {
+                let is_visited = &mut |fingerprint| visitor.contains(fingerprint);
+                self.stepper
+                    .expand_unless_visited(state, &mut self.successors, is_visited);
+            } else {
+                self.stepper.expand(state, &mut self.successors);
+            }
         });
         while let Some((property, target)) = self.successors.witnessed.pop() {
             search.witness(property, Witness::Step(number, target));
