@@ -10,6 +10,7 @@ mod explore;
 mod sample;
 mod scenarios;
 mod spawn;
+mod state_machine;
 mod summary;
 
 /// A user's copy of the service compiles outside its package.

@@ -45,7 +45,7 @@
 //! server.
 //!
 //! [`raft`] and [`multi_paxos`] model only the log. [`service`] adds clients, reads, sessions,
-//! snapshots, transfers and membership changes.
+//! snapshots, transfers and membership changes. [`state_machine`] checks a machine of your own.
 
 // Users may copy a model file, such as `raft.rs`, into their own package. The model files import
 // from `quorate_actors` instead of `crate`, so that they compile there too.
@@ -67,6 +67,7 @@ pub mod service;
 pub mod settings;
 mod sizes;
 pub mod spawn;
+pub mod state_machine;
 pub mod two_phase_commit;
 
 /// A model of the protocol `P` with its properties and bounds. `H` is Stateright's history type.
