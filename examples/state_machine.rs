@@ -1,4 +1,6 @@
-//! A state machine of your own on Raft: three servers in this process hand out numbered tickets.
+//! Drives Raft step by step, without I/O: three servers in memory hand out numbered tickets.
+//!
+//! For durable nodes, with sessions and retries built in, see `docs/your-own/state-machine.md`.
 //!
 //! `cargo run -p quorate-examples --bin state-machine`
 

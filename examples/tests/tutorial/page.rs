@@ -14,7 +14,9 @@ fn example(file: &str) -> String {
 fn the_listings_with_their_edits_equal_the_examples() {
     let directory = tempfile::tempdir().unwrap();
     let mut tool = Command::new(format!("{EXAMPLES}/../tools/tutorial"));
-    let status = tool.arg("--listings").arg(directory.path()).status();
+    let page = format!("{EXAMPLES}/../docs/your-own/tutorial.md");
+    tool.args(["--listings", &page]);
+    let status = tool.arg(directory.path()).status();
     assert!(status.unwrap().success());
     for file in ["lib.rs", "bin/model.rs", "bin/node.rs"] {
         let listed = read_to_string(directory.path().join("src").join(file)).unwrap();
