@@ -22,8 +22,7 @@ use core::ops::RangeInclusive;
 use core::time::Duration;
 
 use crate::protocol::Data;
-use crate::replicated_log::{self, StateMachine};
-use crate::{ledger, multi_paxos, paxos, raft, registers, three_phase_commit, two_phase_commit};
+use crate::{ledger, paxos, registers, replicated_log, three_phase_commit, two_phase_commit};
 
 /// The throughput of the slowest supported network link, in bytes per second. This is 2 Mbit/s,
 /// minus 20% for headers and other traffic.
@@ -57,8 +56,10 @@ fn exactly(duration: Duration) -> Durations {
     duration..=duration
 }
 
-/// The timeouts of Raft and Multi-Paxos. With [back-off](multi_paxos::MultiPaxos::with_back_off),
-/// the Multi-Paxos timeouts double after each ballot that elects no leader, up to a factor of 16.
+/// The timeouts of Raft and Multi-Paxos. With [back-off], the Multi-Paxos timeouts double after
+/// each ballot that elects no leader, up to a factor of 16.
+///
+/// [back-off]: crate::multi_paxos::MultiPaxos::with_back_off
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct LogTimeouts {
@@ -131,31 +132,6 @@ impl LogTimeouts {
                 least..=least.saturating_add(self.election / 2)
             }
         }
-    }
-}
-
-impl<M: StateMachine> Timeouts<raft::State<M>, replicated_log::Timer> for LogTimeouts {
-    fn range(&self, state: &raft::State<M>, timer: &replicated_log::Timer) -> Durations {
-        match state.role {
-            raft::Role::Leader(_) => self.of_server(true, timer),
-            raft::Role::Follower(raft::Follower { leader: Some(_) }) => {
-                self.of_server(false, timer)
-            }
-            _ => {
-                let terms = state.term.saturating_sub(state.log.last().term);
-                let factor = 2_u32.saturating_pow(self.raft_doublings(terms));
-                let election = self.election.saturating_mul(factor);
-                Self { election, ..*self }.of_server(false, timer)
-            }
-        }
-    }
-}
-
-impl<M: StateMachine> Timeouts<multi_paxos::State<M>, replicated_log::Timer> for LogTimeouts {
-    fn range(&self, state: &multi_paxos::State<M>, timer: &replicated_log::Timer) -> Durations {
-        let range = self.of_server(matches!(state.role, multi_paxos::Role::Leader(_)), timer);
-        let factor = 2_u32.saturating_pow(state.leaderless.saturating_sub(1).into());
-        range.start().saturating_mul(factor)..=range.end().saturating_mul(factor)
     }
 }
 

@@ -75,6 +75,7 @@ mod rules;
 mod snapshot;
 mod span;
 mod state;
+mod timeouts;
 mod transfer;
 
 pub use crate::paxos::Phase;

@@ -83,6 +83,7 @@ mod roles;
 mod rules;
 mod snapshot;
 mod state;
+mod timeouts;
 mod transfer;
 mod with_members;
 
