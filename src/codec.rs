@@ -67,14 +67,17 @@ pub fn size(value: &impl Serialize) -> usize {
 /// If the value has no encoding, or needs more than `max` bytes.
 pub fn encode<T: Serialize>(value: &T, max: usize) -> Result<Vec<u8>, Error> {
     let name = type_name::<T>();
-    let bytes = size(value);
+    let not_encoded = |error: postcard::Error| Error::NotEncoded {
+        name,
+        why: error.to_string(),
+    };
+    let bytes = postcard::serialize_with_flavor(value, Size::default()).map_err(not_encoded)?;
     if bytes > max {
         return Err(Error::TooLong { name, bytes, max });
     }
-    postcard::to_extend(value, Vec::with_capacity(bytes)).map_err(|error| Error::NotEncoded {
-        name,
-        why: error.to_string(),
-    })
+    let mut encoded = alloc::vec![0; bytes];
+    postcard::to_slice(value, &mut encoded).map_err(not_encoded)?;
+    Ok(encoded)
 }
 
 /// Decodes a value.

@@ -1,6 +1,7 @@
 //! A service that passes client requests straight to the protocol, and responds with its outputs.
 
 use std::collections::VecDeque;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 
@@ -54,6 +55,15 @@ impl<P: Protocol> Service<P> {
             slow_steps: SlowSteps::default(),
         }
     }
+
+    /// The check changes no state, so the node can go on if a user's `restore` panics in it.
+    fn check(&self, state: &P::State, request: &P::Request) -> Result<(), String> {
+        let check = || self.deployment.protocol.check_request(state, request);
+        match catch_unwind(AssertUnwindSafe(check)) {
+            Ok(result) => result.map_err(|error| error.to_string()),
+            Err(_) => Err("reading its values back has panicked".to_owned()),
+        }
+    }
 }
 
 impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
@@ -89,7 +99,7 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
     /// has not received yet.
     fn submit(&mut self, state: &P::State) -> Vec<P::Request> {
         while let Some(call) = self.queued.pop_front() {
-            if let Err(error) = self.deployment.protocol.check_request(state, &call.request) {
+            if let Err(error) = self.check(state, &call.request) {
                 call.caller.reject(error);
                 continue;
             }

@@ -139,9 +139,12 @@ impl Compaction {
         let Some(taken) = state.taken else { return };
         match (self.phase, &mut self.check) {
             (Phase::Requested, None) => self.phase = Phase::Approved,
+            // The check compares the snapshot with the machine. If a later step of this iteration
+            // has applied more entries, it would blame a correct snapshot, so take another.
+            (Phase::Requested, Some(_)) if taken.last.index != state.commit => {
+                self.phase = Phase::Begins;
+            }
             (Phase::Requested, Some(check)) => {
-                // Only messages and syncs commit entries, and an iteration handles them first.
-                debug_assert_eq!(taken.last.index, state.commit);
                 check.begin(Arc::clone(taken), &state.applied.machine);
                 self.phase = Phase::Checks;
             }

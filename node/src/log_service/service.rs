@@ -167,10 +167,13 @@ impl<M: Machine> LogService<M> {
             _ if let Some(peer) = to.filter(|it| self.space.is_unreachable(*it))
                 && self.transfers.is_idle() =>
             {
-                tracing::warn!(
-                    peer = peer.0,
-                    "leadership transfer refused: its target does not respond"
-                );
+                let unreachable = self.space.neighbours.reports().unreachable;
+                let why = if unreachable.iter().any(|it| it == peer) {
+                    "no connection to its target"
+                } else {
+                    "its target does not respond"
+                };
+                tracing::warn!(peer = peer.0, "leadership transfer refused: {why}");
                 waiting.refuse(Refusal::NotTransferred);
             }
             _ => self.transfers.request(to, state.epoch, waiting),
