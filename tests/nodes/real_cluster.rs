@@ -64,6 +64,10 @@ async fn each_majority_reads_what_the_previous_one_wrote_before_it_stopped() {
             .put("key".into(), vec![absent].into())
             .await
             .unwrap();
+        // The client decodes the generic service's answers as the released `Answer`.
+        let present = ProcessId(u16::from(absent + 1) % 3);
+        let status = client.status(present).await.unwrap();
+        assert_eq!(status.node, present);
         stop.cancel();
         for node in running {
             node.await.unwrap().unwrap();

@@ -4,7 +4,9 @@ use std::fmt::Write as _;
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Origin};
-use quorate_node::key_value::{Answer, Command, Operation, PROTOCOL, Query, Refusal, Reply};
+use quorate_node::key_value::{
+    Answer, Command, MemberRequest, Operation, PROTOCOL, Query, Refusal, Reply,
+};
 use quorate_node::storage::Disks;
 use quorate_node::transport::{Hello, Request, Response, Speaker, VERSION};
 use serde::Serialize;
@@ -77,5 +79,53 @@ fn the_documented_bytes_are_those_on_the_wire() {
     ];
     for (number, answer) in (1..).zip(answers) {
         is_documented(&[], &Response { number, answer });
+    }
+}
+
+/// The service's types are private, so this compares what `Debug` prints.
+#[test]
+fn the_generic_service_decodes_each_released_operation_as_the_same_one() {
+    /// The variants `Request::Versioned` and `Call::Operation`, around a roster's version.
+    const VERSIONED: [u8; 3] = [8, 5, 0];
+    let client = ClientId([7; 16]);
+    let origin = Origin {
+        client,
+        session: 300,
+        sequence: 2,
+    };
+    let command = Command::Put {
+        key: "key".into(),
+        value: "value".into(),
+    };
+    let decode = |bytes: &[u8]| {
+        let (request, rest) = postcard::take_from_bytes::<MemberRequest>(bytes).unwrap();
+        assert!(rest.is_empty());
+        format!("{request:?}")
+    };
+    let variants_and_values = |text: &str| {
+        let words = text.split([' ', ',', '(', ')', '{', '}']);
+        String::from_iter(words.filter(|word| !word.ends_with(':')))
+    };
+    for operation in [
+        Operation::Open { client },
+        Operation::Execute { origin, command },
+        Operation::Read(Query::Get { key: "key".into() }),
+        Operation::Status,
+        Operation::TransferLeadership {
+            to: Some(ProcessId(1)),
+        },
+        Operation::BeginBackup { backup: 3 },
+        Operation::CopyPart { backup: 3, part: 4 },
+        Operation::Hashes,
+    ] {
+        let bytes = postcard::to_stdvec(&operation).unwrap();
+        assert_eq!(
+            variants_and_values(&decode(&bytes)),
+            variants_and_values(&format!("MemberRequest({operation:?})"))
+        );
+        assert_eq!(
+            decode(&[&VERSIONED, &bytes[..]].concat()),
+            format!("MemberRequest(Versioned(5, Operation({operation:?})))")
+        );
     }
 }

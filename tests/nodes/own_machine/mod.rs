@@ -1,0 +1,11 @@
+//! A user's state machine on real disks and sockets, in a `Deployment` and in the service.
+
+mod deployed;
+mod deployment_faults;
+mod jobs;
+mod own_process;
+mod served;
+mod service;
+mod service_faults;
+mod tls;
+mod versions;
