@@ -28,6 +28,10 @@ const WALKS: Walks = Walks {
 /// With `--deep`, each model runs this many batches of `WALKS.count` random walks.
 const DEEP_BATCHES: usize = 100;
 
+/// A required event must occur within this many batches. Any change to a model changes its walks.
+/// An event of one walk in 50 is missing from one batch in 8, but from ten batches almost never.
+const EVENT_BATCHES: u64 = 10;
+
 /// The result of the random walks through one model.
 pub struct ShortSwarm<'a> {
     entry: &'a dyn Entry,
@@ -44,7 +48,8 @@ impl<'a> ShortSwarm<'a> {
     ) -> Result<Self, UsageError> {
         let start = Instant::now();
         let mut swarm = Self::batch(entry, 0, settings)?;
-        let is_sum = swarm.is_finished && swarm.report.instance == swarm::NAME;
+        swarm.find_missing_events(settings)?;
+        let is_sum = swarm.is_finished_sum();
         for verdict in swarm.report.check.properties.iter_mut().filter(|_| is_sum) {
             if swarm::events(entry).contains(&verdict.name) {
                 verdict.holds.get_or_insert(false);
@@ -54,6 +59,41 @@ impl<'a> ShortSwarm<'a> {
             swarm.add_batches(DEEP_BATCHES - 1, start, settings)?;
         }
         Ok(swarm)
+    }
+
+    /// Whether all walks have ended without a violation, so that the report has their totals.
+    fn is_finished_sum(&self) -> bool {
+        self.is_finished && self.report.instance == swarm::NAME
+    }
+
+    fn has_reached(&self, event: &str) -> bool {
+        let mut verdicts = self.report.properties.iter();
+        verdicts.any(|it| it.name == event && it.holds == Some(true))
+    }
+
+    /// Looks in later batches for the required events that the first has missed. The totals stay
+    /// those of the first batch, unless a later one fails or is interrupted.
+    fn find_missing_events(&mut self, settings: &Settings<'_>) -> Result<(), UsageError> {
+        for number in 1..EVENT_BATCHES {
+            let events = swarm::events(self.entry);
+            let missing = events.filter(|it| !self.has_reached(it)).collect_vec();
+            if missing.is_empty() || !self.is_finished_sum() {
+                break;
+            }
+            let batch = Self::batch(self.entry, number * WALKS.count, settings)?;
+            if !batch.is_finished_sum() {
+                *self = batch;
+                break;
+            }
+            for verdict in &mut self.report.check.properties {
+                if missing.contains(&verdict.name) && batch.has_reached(verdict.name) {
+                    let walks = batch.seeds.last_seed + 1;
+                    verdict.holds = Some(true);
+                    verdict.reason = vec![format!("Reached within {walks} walks")];
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Runs one batch of random walks in this process, with seeds from `first_seed` upwards.
@@ -358,6 +398,26 @@ mod tests {
         assert_eq!(walks(&Counters::<6>), (Outcome::NotAsExpected, 0));
         let failed = outcome(&[&Counters::<6>], "").expect("valid flags");
         assert_eq!(failed, Outcome::NotAsExpected);
+    }
+
+    #[test]
+    fn later_batches_supply_a_missing_event_and_report_their_own_violations() {
+        let continued_by = |entry: &'static dyn Entry| {
+            let settings = Settings::default();
+            let mut swarm = ShortSwarm::batch(&Counters::<6>, 0, &settings).expect("valid flags");
+            assert!(!swarm.has_reached("full"));
+            swarm.entry = entry;
+            swarm.find_missing_events(&settings).expect("valid flags");
+            swarm
+        };
+        let reached = continued_by(&Counters::<5>);
+        assert!(reached.has_reached("full"));
+        assert_eq!(reached.outcome(), Outcome::AsExpected);
+        assert_eq!(reached.seeds.last_seed, 99);
+
+        let violated = continued_by(&Counters::<4>);
+        assert!(violated.report.shows_bug());
+        assert!(violated.seeds.last_seed > 99);
     }
 
     #[test]
