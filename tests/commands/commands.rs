@@ -1,6 +1,7 @@
 //! The command `quorate` as people run it: clusters of processes on this machine, and their clients.
 
 mod addresses;
+mod applications;
 mod backup;
 mod bench;
 mod cluster;
@@ -34,6 +35,7 @@ mod recover;
 mod registers;
 mod sessions;
 mod simulate;
+mod simulated_machine;
 mod slow_links;
 mod stalled_links;
 mod status;

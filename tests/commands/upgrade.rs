@@ -16,16 +16,21 @@ use crate::load::Writers;
 
 /// Builds the program of a commit, unless it is built already.
 pub fn old_program(commit: &str) -> PathBuf {
+    build_old(&[commit])
+}
+
+/// Runs `tools/old-program`, and returns the path of the program.
+pub fn build_old(arguments: &[&str]) -> PathBuf {
     // One build at a time, because they share a directory.
     static BUILD: std::sync::Mutex<()> = std::sync::Mutex::new(());
     let _only = BUILD.lock();
     let tool = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tools/old-program");
     let output = Command::new(tool)
-        .arg(commit)
+        .args(arguments)
         .stderr(Stdio::inherit())
         .output();
     let output = output.unwrap();
-    assert!(output.status.success(), "{commit} cannot be built");
+    assert!(output.status.success(), "{arguments:?} cannot be built");
     String::from_utf8(output.stdout).unwrap().trim_end().into()
 }
 

@@ -35,6 +35,7 @@ mod scenarios;
 mod service;
 mod settings;
 mod shrink;
+mod state_machine;
 mod workload;
 mod world;
 
@@ -58,9 +59,11 @@ pub mod harness {
     pub use crate::plan::directed_plan;
     pub use crate::raft::{MemberBoot, restart_with_stale_votes, scenario as raft};
     pub use crate::scenarios::run_with;
+    pub use crate::state_machine::MachineCluster;
     pub use crate::world::disk::space::leave_free;
     pub use crate::world::disk::{count_writes, crash_after, cut_power};
     pub use crate::world::inspection::levels;
+    pub use crate::world::machine::current as current_machine;
     pub use crate::world::scheduler::kill;
     pub use crate::world::{Defects, simulate};
 }

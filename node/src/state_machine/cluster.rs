@@ -8,9 +8,11 @@ use derive_where::derive_where;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replicated_log::StateMachine;
 use quorate::roster::Roster;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
 
 use super::client::Client;
-use super::hosted::{ON_MULTI_PAXOS, ON_RAFT};
+use super::hosted::{Leadership, ON_MULTI_PAXOS, ON_RAFT};
 use super::node::Node;
 use super::settings::{Certificates, Settings};
 use super::start::{Launch, Run, run_multi_paxos, run_raft};
@@ -158,6 +160,22 @@ impl<M: StateMachine> Cluster<M> {
     ) -> Result<Node<M>, Error> {
         let launch = Launch::new(self.settings.clone(), node, directory.as_ref().to_owned())?;
         Node::start(self.run, launch).await
+    }
+
+    /// Runs a node on the calling task until `stop` is cancelled, because the simulation has no
+    /// threads. This may change in any release.
+    #[doc(hidden)]
+    pub async fn run_without_thread(
+        &self,
+        node: ProcessId,
+        directory: &Path,
+        stop: CancellationToken,
+        leadership: watch::Sender<Leadership>,
+    ) -> Result<(), Error> {
+        let mut launch = Launch::new(self.settings.clone(), node, directory.to_owned())?;
+        launch.stop = stop;
+        let application = launch.application(leadership);
+        (self.run)(launch, application).await
     }
 
     /// Creates a remote client, which connects to each node on demand.

@@ -23,8 +23,16 @@ thread_local! {
 }
 
 /// The machine of the running task.
-pub(crate) fn current() -> Machine {
+pub fn current() -> Machine {
     CURRENT.get()
+}
+
+/// Makes system calls on another machine.
+pub(crate) fn visit<T>(machine: Machine, calls: impl FnOnce() -> T) -> T {
+    let own = CURRENT.replace(machine);
+    let result = calls();
+    CURRENT.set(own);
+    result
 }
 
 pub(crate) fn name(machine: Machine) -> String {

@@ -1,0 +1,100 @@
+//! The stores of the `state_machine` service, as version 7 of an application has written them.
+
+use std::path::{Path, PathBuf};
+
+use quorate_node::state_machine::{Cluster, Error, ProcessId};
+use quorate_node::storage;
+use quorate_test_support::{PATIENCE, free_addresses};
+
+use super::{directory, unpack};
+use crate::simulated_machine::journal::{Append, Journal};
+
+const FIXTURE: &str = "state-machine-1";
+const LOGS: [&str; 2] = ["raft", "multi-paxos"];
+const NODE: ProcessId = ProcessId(0);
+const VERSION: u32 = 7;
+const COMMANDS: usize = 40;
+
+fn describe(log: &str) -> Cluster<Journal> {
+    let cluster = match log {
+        "raft" => Cluster::raft("journal", free_addresses(1)),
+        _ => Cluster::multi_paxos("journal", free_addresses(1)),
+    };
+    cluster.unwrap().timeout(PATIENCE)
+}
+
+/// Leaves half of the commands in a snapshot, and half in the log.
+async fn fill(log: &str, directory: &Path) {
+    let cluster = describe(log).version(VERSION, [6]).snapshot_bytes(10_000);
+    cluster.create(directory).unwrap();
+    let node = cluster.start(NODE, directory).await.unwrap();
+    for id in 0..COMMANDS {
+        let is_long = id == COMMANDS / 2;
+        let text = "x".repeat(if is_long { 20_000 } else { 1 });
+        node.client().execute(&Append { id, text }).await.unwrap();
+        let snapshot =
+            async { while is_long && node.client().status(NODE).await.unwrap().snapshot == 0 {} };
+        tokio::time::timeout(PATIENCE, snapshot).await.unwrap();
+    }
+    node.shutdown().await.unwrap();
+}
+
+async fn check(cluster: Cluster<Journal>, directory: &Path) {
+    let node = cluster.start(NODE, directory).await.unwrap();
+    let status = node.client().status(NODE).await.unwrap();
+    assert!(
+        0 < status.snapshot && status.snapshot + 10 < status.last,
+        "{status:?}"
+    );
+    let next = Append {
+        id: COMMANDS,
+        text: String::new(),
+    };
+    let reply = node.client().execute(&next).await.unwrap();
+    assert_eq!(reply.journal, Vec::from_iter(0..=COMMANDS));
+    node.shutdown().await.unwrap();
+}
+
+/// If `QUORATE_NEW_FIXTURE` names a directory, this also writes stores for a new fixture there.
+#[tokio::test]
+async fn a_new_store_of_the_service_opens_whole() {
+    for log in LOGS {
+        let directory = directory();
+        fill(log, directory.path()).await;
+        check(describe(log).version(VERSION, []), directory.path()).await;
+        if let Some(fixture) = std::env::var_os("QUORATE_NEW_FIXTURE") {
+            fill(log, &PathBuf::from(fixture).join(log)).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_fixture_of_the_service_opens_whole_for_each_compatible_version() {
+    for log in LOGS {
+        for (version, compatible) in [(VERSION, None), (6, None), (8, Some(VERSION))] {
+            let cluster = describe(log).version(version, compatible);
+            check(cluster, &unpack(FIXTURE).path().join(log)).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_fixture_of_the_service_is_refused_by_other_versions() {
+    let fixture = unpack(FIXTURE);
+    for log in LOGS {
+        for version in [0, 8] {
+            let cluster = describe(log).version(version, []);
+            let started = cluster.start(NODE, fixture.path().join(log)).await;
+            let Err(Error::Store { error, .. }) = started else {
+                panic!("{log}, version {version}: {started:?}");
+            };
+            assert!(
+                matches!(
+                    *error,
+                    storage::Error::OtherApplication { kept: VERSION, .. }
+                ),
+                "{error}"
+            );
+        }
+    }
+}
