@@ -16,6 +16,7 @@ mod early_stop;
 mod exact;
 mod fairness;
 mod integer_clocks;
+mod interrupts;
 mod keyed;
 mod merging;
 mod new_work;
@@ -46,6 +47,7 @@ mod three_models;
 mod timed_runs;
 mod verdicts;
 mod view;
+mod walks;
 
 fn property<'a>(report: &'a CheckReport, name: &str) -> &'a PropertyReport {
     let found = report.properties.iter().find(|p| p.name == name);

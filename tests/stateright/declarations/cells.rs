@@ -29,7 +29,7 @@ fn words_of(column: &str) -> String {
         "rounds" => "check --rounds=true",
         "timed" => "check timed_from_start",
         "stateright" => "check --engine=stateright-bfs",
-        "simulate" => "simulate --seeds=20",
+        "simulate" => "simulate --seeds=100",
         "sample" => "sample --runs=60",
         _ => panic!("there is no column {column}"),
     };
@@ -106,13 +106,10 @@ impl<'a> Case<'a> {
             "Not ",
             "? no run",
             "note: this",
-            "note: these",
+            "Liveness was not checked",
             "note: symmetry",
         ];
-        // Walks have one note for all liveness properties.
-        let of_walks = "Liveness was not checked, because random walks";
-        let text = run.text.replace(of_walks, "not checked: goal");
-        let lines = text.lines();
+        let lines = run.text.lines();
         let mut notes = lines.filter(|line| marks.iter().any(|mark| line.starts_with(mark)));
         run.has_verdict() && notes.any(|line| self.names.iter().any(|name| line.contains(name)))
     }

@@ -101,6 +101,7 @@ impl Choices {
         );
         let has_depth =
             is_full || matches!(method, Some(Method::Timed)) && !check.is_timed_from_start();
+        let is_walk = matches!(method, Some(Method::Walks(_)));
         let strength = check.phases().map(|_| check.default_strength);
         let all = [
             (
@@ -129,7 +130,11 @@ impl Choices {
                 self.flags.trust_hash == Some(false)
                     && matches!(method, Some(Method::Stateright(_))),
             ),
-            ("added fairness", self.has_fairness && method.is_none()),
+            (
+                "added fairness",
+                self.has_fairness && (method.is_none() || is_walk),
+            ),
+            ("--worst-run", self.flags.worst_run == Some(true) && is_walk),
             (
                 "`with_strong_fairness`",
                 strength == Some(Some(Strength::Strong)),
@@ -148,7 +153,7 @@ impl Choices {
             (
                 "deaf actors",
                 check.phases().is_some_and(|it| !it.deaf.is_empty())
-                    && method.is_some_and(|it| !it.is_own_search() || matches!(it, Method::Rounds)),
+                    && method.is_some_and(|it| !it.stabilises() || matches!(it, Method::Rounds)),
             ),
             (
                 "a host",
@@ -191,7 +196,9 @@ fn can_trust_hash(check: &Check, method: Option<Method>) -> bool {
             let mut all = check.claimed.properties.iter();
             all.any(|it| it.condition.is_liveness() && check.declared_kind(it.name).is_some())
         }
-        Some(Method::Full | Method::Timed | Method::Stateright(_) | Method::Walks(_)) => true,
+        // A walk of actors keeps no visited states.
+        Some(Method::Walks(_)) => check.actors.is_none(),
+        Some(Method::Full | Method::Timed | Method::Stateright(_)) => true,
         Some(Method::Rounds | Method::Subsumption) | None => false,
     }
 }

@@ -103,6 +103,21 @@ impl Explanation<'_> {
         if { late }.any(is_early) && !unchecked.contains(&LATE_SAFETY) {
             unchecked.push(LATE_SAFETY);
         }
+        if let method @ Method::Walks(_) = self.checked.method {
+            // Walks leave every property undecided, so that verdict would not reveal the omission.
+            for it in &report.check.properties {
+                let is_skipped = method.coverage(self.check, it.name) == Coverage::NoRun;
+                let is_refused = self
+                    .checked
+                    .facts
+                    .refused
+                    .iter()
+                    .any(|own| own.name == it.name);
+                if is_refused || is_skipped && it.holds.is_none() && !is_liveness(it.kind) {
+                    unchecked.push(it.name);
+                }
+            }
+        }
         if self.check.scopes.demands_all_rounds() && !matches!(self.checked.method, Method::Rounds)
         {
             unchecked.push(ALL_ROUNDS);
@@ -234,7 +249,7 @@ impl Explanation<'_> {
             return;
         };
         let stabilises = report.has_liveness()
-            || self.checked.method.is_own_search() && !phases.throughout.is_empty();
+            || self.checked.method.stabilises() && !phases.throughout.is_empty();
         report.timing = stabilises.then_some(INSTANT);
         report.restrictions.clone_from(&self.checked.restrictions);
         if let Some(parameters) = report.check.parameters.as_object_mut() {

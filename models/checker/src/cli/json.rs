@@ -10,6 +10,7 @@ use serde_json::Value;
 
 use super::layout::print;
 use super::verdict::why_expected;
+use super::walked::Counts;
 use crate::families::request::Report;
 use crate::reports::listed::MutantSummary;
 use crate::reports::presentation::Presentation;
@@ -75,6 +76,8 @@ struct Check<'a> {
     rounds: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     timing: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    walks: Option<Counts<'a>>,
     #[serde(flatten)]
     seeds: Option<Seeds>,
 }
@@ -125,6 +128,7 @@ fn titled<'a>(presentation: &Presentation, report: &'a Report, seeds: Option<See
         timing: report.timing,
         rounds: report.rounds.as_deref(),
         symmetry: report.symmetry.as_deref(),
+        walks: report.walked.as_ref().map(Counts::of),
         seeds,
     }
 }

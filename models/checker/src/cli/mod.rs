@@ -51,6 +51,7 @@ mod syntax;
 mod tests;
 mod verdict;
 mod violations;
+mod walked;
 
 pub use json::json;
 pub use layout::{Table, paragraph, print};

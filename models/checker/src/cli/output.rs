@@ -6,6 +6,7 @@ use super::json::Seeds;
 use super::layout::{Table, count, counted, paragraph, print};
 use super::line::CommandLine;
 use super::verdict::{NOTHING_CHECKED, Shown, kind, rank, why_expected};
+use super::walked;
 use crate::families::entry::Entry;
 use crate::families::request::Report;
 use crate::families::selection::Selection;
@@ -271,13 +272,11 @@ impl<'a> Printer<'a> {
             paragraph(&format!("The simulation stopped {why}."));
         }
         self.findings(report, |_| false);
-        for property in (report.properties.iter()).filter(|p| kind(p) == "reachability") {
-            let title = self.presentation.title(property.name);
-            match (property.holds, &property.reason[..]) {
-                (None, _) => paragraph(&format!("Not reached: {title}")),
-                (Some(true), [walks]) => paragraph(&format!("{walks}: {title}")),
-                _ => {}
-            }
+        for line in walked::findings(&self.presentation, report, seeds) {
+            paragraph(&line);
+        }
+        if let Some(timing) = report.timing {
+            paragraph(timing);
         }
         let has_failed = report.outcome() == Outcome::NotAsExpected;
         print_seeds(seeds, has_failed);
@@ -286,8 +285,13 @@ impl<'a> Printer<'a> {
         }
         for name in &report.unchecked {
             paragraph(&format!("Not checked: {}", self.presentation.title(name)));
+            if let Some(property) = report.properties.iter().find(|it| it.name == *name) {
+                indented(&property.reason);
+            }
         }
-        print("Liveness was not checked, because random walks cannot decide it.");
+        for line in walked::unchecked_liveness(&self.presentation, report) {
+            paragraph(&line);
+        }
     }
 
     /// Prints a mutant and its shortest counterexample. `flags` holds the user's parameter

@@ -277,6 +277,8 @@ fn simulate(line: &CommandLine) -> Command {
         .about("Take random walks through a model that is too large to check")
         .long_about(
             "Take random walks through a model that is too large to check, or through a mutant.\n\n\
+             A walk of an actor model has lasting faults. Under partial synchrony it then stabilises, \
+             and waits for the liveness goals. Other walks check no liveness.\n\n\
              Exit status:\n  \
              0  no walk found an unexpected violation; with --mutant, a walk found it\n  \
              1  a walk found an unexpected violation, or the model panicked\n  \
@@ -297,7 +299,7 @@ fn simulate(line: &CommandLine) -> Command {
             .value_parser(value_parser!(NonZeroU64))
             .default_value("1000"),
         option("steps", "COUNT")
-            .help("Maximum number of steps in a walk, over all its branches")
+            .help("Maximum number of steps in a walk, over all its branches or until it stabilises")
             .value_parser(value_parser!(NonZeroU32))
             .default_value("10000"),
         Arg::new(SWARM)

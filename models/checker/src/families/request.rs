@@ -7,6 +7,7 @@ use std::hash::Hash;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Instant;
 
 use stateright::Model;
 
@@ -48,7 +49,8 @@ pub struct Request<'a> {
 
 impl<'a> Request<'a> {
     /// Creates a request to decide the selected properties of an instance.
-    pub fn instance(named: Named, engine: Engine, settings: Settings<'a>) -> Self {
+    pub fn instance(named: Named, engine: Engine, mut settings: Settings<'a>) -> Self {
+        settings.started.get_or_insert_with(Instant::now);
         Self {
             named,
             engine,
@@ -59,6 +61,7 @@ impl<'a> Request<'a> {
 
     /// Creates a request to look for the violation that exposes a mutant.
     pub fn mutant(mutant: &MutantSummary, mut settings: Settings<'a>) -> Self {
+        settings.started.get_or_insert_with(Instant::now);
         settings.properties = None;
         settings.options.stop_at = Some(mutant.breaks);
         Self {

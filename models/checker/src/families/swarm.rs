@@ -192,6 +192,7 @@ impl Swarm<'_> {
 
     fn walk(&self, seed: u64) -> Result<CheckReport, UsageError> {
         let mut settings = self.settings.clone();
+        settings.started = Some(self.start);
         let (count, steps) = (1, self.steps);
         settings.options.walks = Some(Walks { count, steps });
         (settings.options.threads, settings.options.progress) = (1, None);

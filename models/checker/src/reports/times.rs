@@ -29,7 +29,7 @@ pub struct WorstCase {
     pub run: Option<RunReport>,
 }
 
-pub(super) fn in_milliseconds<S: Serializer>(
+pub(crate) fn in_milliseconds<S: Serializer>(
     time: &Option<Duration>,
     to: S,
 ) -> Result<S::Ok, S::Error> {

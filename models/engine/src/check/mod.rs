@@ -210,6 +210,7 @@ impl Check {
             settings.decides_within_boundary,
             settings.names_nondeterminism,
         ) = (true, true);
+        settings.started.get_or_insert_with(std::time::Instant::now);
         let methods = Method::candidates(self, foreign, &settings);
         let task = self.task(methods[0], &settings, early);
         let (method, result) = methods::first_applicable(&methods, &task);

@@ -12,6 +12,7 @@
 //! | Stateright's searches | `stateright_engine`, which uses `as_stateright` and `erased` |
 
 pub mod actors;
+mod alarm;
 pub mod as_stateright;
 mod cardinality;
 mod ceilings;

@@ -4,6 +4,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use super::alarm::Alarm;
 use super::distinct::lock;
 use super::memory_limit::MemoryLimit;
 use super::{Listener, Settings};
@@ -11,6 +12,18 @@ use crate::properties::{End, Progress};
 
 /// How often progress is reported.
 pub(crate) const REPORT_EVERY: Duration = Duration::from_millis(200);
+
+/// An exhaustive search shortens its runs when it ends, so it gets this much time beyond its limit.
+const SHORTENING_GRACE: Duration = Duration::from_millis(500);
+
+impl Settings<'_> {
+    /// Whether an exhaustive search may try to remove another step from a run.
+    #[doc(hidden)]
+    pub fn may_shorten(&self) -> bool {
+        let start = self.started.unwrap_or_else(Instant::now) + SHORTENING_GRACE;
+        self.options.interrupt_or_timeout(start).is_none()
+    }
+}
 
 /// Checks a search against the limits in its settings.
 #[derive(Debug)]
@@ -21,6 +34,7 @@ pub struct Monitor<'a> {
     /// measures only at intervals, and a caller may already have skipped work.
     is_out_of_memory: AtomicBool,
     start: Instant,
+    alarm: Option<Alarm>,
     status: Mutex<Status>,
 }
 
@@ -35,11 +49,15 @@ struct Status {
 impl<'a> Monitor<'a> {
     /// Starts to measure the time and the memory of a search.
     pub fn start(settings: &'a Settings<'a>) -> Self {
+        let start = Instant::now();
+        let spent = settings.started.map_or(Duration::ZERO, |it| start - it);
+        let time_left = settings.options.time_max.map(|it| it.saturating_sub(spent));
         Self {
             settings,
             memory: MemoryLimit::starting_now(settings.options.memory_max),
             is_out_of_memory: AtomicBool::new(false),
-            start: Instant::now(),
+            start,
+            alarm: time_left.and_then(Alarm::after),
             status: Mutex::default(),
         }
     }
@@ -51,6 +69,14 @@ impl<'a> Monitor<'a> {
         (status.progress, status.phase) = (progress, phase);
         drop(status);
         self.count(0);
+    }
+
+    /// Like [`Self::enter`], but tells the listener at once.
+    pub(crate) fn announce_phase(&self, progress: Progress, phase: String) {
+        if let Some(Listener(note)) = self.settings.phases {
+            note(&phase);
+        }
+        self.enter(progress, phase);
     }
 
     /// Adds `states` to the count of states that the search has generated but does not store. Then
@@ -78,10 +104,30 @@ impl<'a> Monitor<'a> {
         self.start.elapsed()
     }
 
+    /// Returns the reason to stop, if the search was interrupted or its time is up. This only reads
+    /// two flags. A search calls it for each state, because a model's steps may be slow, and calls
+    /// [`Self::limit`] at longer intervals.
+    #[inline]
+    pub fn cancellation(&self) -> Option<End> {
+        if self.settings.options.is_interrupted() {
+            return Some(End::Interrupted);
+        }
+        self.alarm
+            .as_ref()
+            .is_some_and(Alarm::has_rung)
+            .then_some(End::Time)
+    }
+
+    #[inline]
+    pub fn is_cancelled(&self) -> bool {
+        self.cancellation().is_some()
+    }
+
     /// Returns the reason to stop, if the search was interrupted or has exceeded a limit. `states`
     /// and `bytes` give the current size of the search.
     pub fn limit(&self, states: usize, bytes: usize) -> Option<End> {
-        if let Some(end) = self.settings.options.interrupt_or_timeout(self.start) {
+        let started = self.settings.started.unwrap_or(self.start);
+        if let Some(end) = self.settings.options.interrupt_or_timeout(started) {
             Some(end)
         } else if states > self.settings.states_max {
             if let Some(flag) = self.settings.exceeds_states_max {
@@ -99,7 +145,7 @@ impl<'a> Monitor<'a> {
     }
 
     /// Updates `progress.elapsed`, and reports the progress if a report is due.
-    pub fn report(&mut self, progress: &mut Progress) {
+    pub fn report(&self, progress: &mut Progress) {
         progress.elapsed = self.elapsed();
         self.enter(*progress, String::new());
     }
@@ -108,6 +154,23 @@ impl<'a> Monitor<'a> {
 #[cfg(all(test, target_os = "linux"))]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_time_limit_cancels_a_search_and_each_later_one_that_shares_it() {
+        let mut settings = Settings::default();
+        settings.options.time_max = Some(Duration::from_millis(20));
+        settings.started = Some(Instant::now());
+        let monitor = Monitor::start(&settings);
+        while !monitor.is_cancelled() {
+            std::thread::yield_now();
+        }
+        for monitor in [monitor, Monitor::start(&settings)] {
+            assert_eq!(
+                [monitor.cancellation(), monitor.limit(0, 0)],
+                [Some(End::Time); 2]
+            );
+        }
+    }
 
     #[test]
     fn a_monitor_that_has_run_out_of_memory_keeps_saying_so() {

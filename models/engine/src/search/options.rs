@@ -32,6 +32,7 @@ pub struct Options<'a> {
 
 impl Options<'_> {
     #[doc(hidden)]
+    #[inline]
     pub fn is_interrupted(&self) -> bool {
         self.interrupt
             .is_some_and(|flag| flag.load(Ordering::Relaxed))
@@ -107,6 +108,6 @@ pub struct Walks {
     /// dead end. A walk keeps one state in memory for each step.
     ///
     /// A walk of `quorate_checker::actors` does not backtrack, and keeps only its actions. Drops and
-    /// the steps after stabilisation do not count there.
+    /// the steps after stabilisation do not count there, unless the model is timed from its start.
     pub steps: usize,
 }

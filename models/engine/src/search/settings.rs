@@ -61,6 +61,9 @@ pub struct Settings<'a> {
     pub fails_fast: bool,
     /// The seed of the first random walk (default 0). Each further walk increments the seed.
     pub first_seed: u64,
+    /// When the time limit began to run, if several searches share it.
+    #[doc(hidden)]
+    pub started: Option<std::time::Instant>,
     /// Receives the number of random walks taken. If a violation ends the simulation, walks are
     /// counted up to and including the one that found the violation.
     pub walks_taken: Option<&'a AtomicU64>,
@@ -218,6 +221,7 @@ impl<'a> From<Options<'a>> for Settings<'a> {
             properties: None,
             fails_fast: false,
             first_seed: 0,
+            started: None,
             walks_taken: None,
             mutant_states: None,
             decides_within_boundary: false,

@@ -15,6 +15,7 @@
 
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::mem::discriminant;
+use std::ops::Deref;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -29,16 +30,17 @@ use stateright::Model;
 use super::cardinality::HyperLogLog;
 use super::distinct::lock;
 use super::identities::Comparison;
-use super::memory_limit::MemoryLimit;
-use super::monitor::REPORT_EVERY;
+use super::monitor::{Monitor, REPORT_EVERY};
 use super::panics::{self, panic_message};
 use super::{Options, Settings, Walks};
 use crate::properties::validate::validate;
-use crate::properties::{End, Exploration, Memory, Panic, Progress, Property, Run, Verdict};
+use crate::properties::{
+    Answer, End, Exploration, Memory, Panic, Progress, Property, Run, Verdict,
+};
 
 /// Each kind of action gets a random weight between 1 and `2^PREFERENCE`.
 const PREFERENCE: u64 = 6;
-/// The number of steps between two checks of the time and memory limits.
+/// The number of steps between two checks of the memory limit.
 const LIMITS_EVERY: usize = 1 << 12;
 /// The time limit for shrinking a run.
 pub(crate) const SMALLER_WITHIN: Duration = Duration::from_secs(20);
@@ -112,8 +114,7 @@ where
         steps: AtomicUsize::new(0),
         longest: AtomicUsize::new(0),
         states: HyperLogLog::new(),
-        memory: MemoryLimit::starting_now(options.memory_max),
-        start: Instant::now(),
+        monitor: Monitor::start(settings),
     };
     let stopped = on_all_threads(options, &|is_first| {
         simulation.work(options.progress.filter(|_| is_first))
@@ -219,8 +220,7 @@ struct Simulation<'a, M: Model> {
     steps: AtomicUsize,
     longest: AtomicUsize,
     states: HyperLogLog,
-    memory: MemoryLimit,
-    start: Instant,
+    monitor: Monitor<'a>,
 }
 
 impl<M> Simulation<'_, M>
@@ -237,7 +237,7 @@ where
             if seed >= self.end.load(Ordering::Relaxed) {
                 return None;
             }
-            if let Some(end) = self.limit() {
+            if let Some(end) = self.monitor.limit(0, 0) {
                 return Some(end);
             }
             let mut walk = None;
@@ -259,12 +259,6 @@ where
                 reported = Instant::now();
             }
         }
-    }
-
-    fn limit(&self) -> Option<End> {
-        self.options
-            .interrupt_or_timeout(self.start)
-            .or_else(|| self.memory.is_exceeded(0).then_some(End::Memory))
     }
 
     /// Takes one random walk, and records it in `walk`. Returns the resource limit it hit, if any.
@@ -297,6 +291,7 @@ where
         let (mut longest, mut limit) = (0, None);
         while branches.steps.len() < self.walks.steps
             && limit.is_none()
+            && !self.monitor.is_cancelled()
             && let Some(mut fork) = current
         {
             let Some(next) = self.step(&mut fork, &mut branches, walk) else {
@@ -308,13 +303,13 @@ where
             current = Some(self.fork(next, Some(branches.steps.len() - 1)));
             longest = longest.max(walk.actions.len());
             if branches.steps.len().is_multiple_of(LIMITS_EVERY) {
-                limit = self.limit();
+                limit = self.monitor.limit(0, 0);
             }
         }
         self.steps
             .fetch_add(branches.steps.len(), Ordering::Relaxed);
         self.longest.fetch_max(longest, Ordering::Relaxed);
-        limit
+        limit.or(self.monitor.cancellation())
     }
 
     /// Adds `state` to the walk's visited states, unless it is among them.
@@ -349,7 +344,7 @@ where
         branches: &mut Branches<M>,
         walk: &mut Walk<M>,
     ) -> Option<M::State> {
-        while !untried.is_empty() {
+        while !untried.is_empty() && !self.monitor.is_cancelled() {
             let chosen = choose(
                 untried,
                 self.kind,
@@ -417,7 +412,7 @@ where
             generated: self.steps.load(Ordering::Relaxed),
             depth: self.longest.load(Ordering::Relaxed) + 1,
             frontier: 0,
-            elapsed: self.start.elapsed(),
+            elapsed: self.monitor.elapsed(),
         }
     }
 
@@ -429,6 +424,12 @@ where
             // Other threads may have taken walks with seeds beyond `end`. Ignore those walks, so
             // that the result does not depend on the number of threads.
             let shown = lock(shown).take().filter(|walk| walk.seed < end);
+            if shown.is_some()
+                && self.monitor.is_cancelled()
+                && let Some(verdict) = reached_without_run(property)
+            {
+                return verdict;
+            }
             let run = shown.map(|walk| self.run(property, walk));
             Verdict::new(property.clone(), run, false)
         });
@@ -436,7 +437,7 @@ where
         let found = |name| {
             verdicts
                 .iter()
-                .any(|v| v.property.name == name && v.witness.is_some())
+                .any(|v| v.property.name == name && v.answer != Answer::Undecided)
         };
         let caught = lock(&self.caught).take().filter(|(seed, _)| *seed < end);
         if let Some((_, (_, message))) = &caught {
@@ -463,7 +464,7 @@ where
         let mut action = None;
         let run = walk.map(|mut walk| {
             action = walk.actions.pop_if(|_| walk.is_trying);
-            self.replay(&walk.initial, &walk.actions, |_, _, _, _| false)
+            self.replay(&walk.initial, walk.actions.iter(), |_, _, _, _| false)
                 .0
         });
         Panic {
@@ -477,7 +478,7 @@ where
         if !property.condition.witness_is_example() {
             self.make_smaller(property, &mut walk);
         }
-        let run = self.shows(property, &walk.initial, &walk.actions);
+        let run = self.shows(property, &walk.initial, walk.actions.iter());
         let run = run.expect("it has shown it before: otherwise the model is not deterministic");
         let valid = catch_unwind(AssertUnwindSafe(|| {
             validate(self.model, property, &[], &run)
@@ -492,17 +493,21 @@ where
     /// time limit.
     fn make_smaller(&self, property: &Property<M>, walk: &mut Walk<M>) {
         let begin = Instant::now();
+        let is_stopped = || begin.elapsed() > SMALLER_WITHIN || self.monitor.is_cancelled();
         let mut part = walk.actions.len().div_ceil(2);
         while part > 0 {
             let (mut at, mut is_smaller) = (0, false);
             while at < walk.actions.len() {
-                if begin.elapsed() > SMALLER_WITHIN || self.options.is_interrupted() {
+                if is_stopped() {
                     return;
                 }
                 let rest = (at + part).min(walk.actions.len());
-                let fewer = [&walk.actions[..at], &walk.actions[rest..]].concat();
+                let fewer = walk.actions[..at]
+                    .iter()
+                    .chain(&walk.actions[rest..])
+                    .take_while(|_| !self.monitor.is_cancelled());
                 // Reject the shorter run if it reaches a state in which the model panics.
-                let shows = AssertUnwindSafe(|| self.shows(property, &walk.initial, &fewer));
+                let shows = AssertUnwindSafe(|| self.shows(property, &walk.initial, fewer));
                 match catch_unwind(shows).unwrap_or(None) {
                     Some(run) => {
                         walk.actions = run.steps.into_iter().map(|(action, _)| action).collect();
@@ -524,7 +529,7 @@ where
         &self,
         property: &Property<M>,
         initial: &M::State,
-        actions: &[M::Action],
+        actions: impl Iterator<Item: Deref<Target = M::Action>>,
     ) -> Option<Run<M>> {
         let condition = &property.condition;
         if condition.is_shown_by(self.model, initial) {
@@ -541,12 +546,13 @@ where
     fn replay(
         &self,
         initial: &M::State,
-        actions: &[M::Action],
+        actions: impl Iterator<Item: Deref<Target = M::Action>>,
         is_last: impl Fn(&M, &M::State, &M::Action, &M::State) -> bool,
     ) -> (Run<M>, bool) {
         let mut run = Run::<M>::of(initial.clone());
         let mut possible = Vec::new();
         for action in actions {
+            let action = &*action;
             possible.clear();
             self.model.actions(run.last(), &mut possible);
             if !possible.contains(action) {
@@ -567,6 +573,15 @@ where
         }
         (run, false)
     }
+}
+
+/// The verdict on a property that a walk has shown, if no report prints the run. A cancelled
+/// simulation does not replay such a run, because that takes as long as the walk.
+pub(crate) fn reached_without_run<M: Model>(property: &Property<M>) -> Option<Verdict<M>> {
+    (property.expected && property.condition.witness_is_example()).then(|| Verdict {
+        answer: Answer::Holds,
+        ..Verdict::new(property.clone(), None, false)
+    })
 }
 
 /// Like `Rng::choice`, whose result depends on the width of `usize`.

@@ -70,7 +70,7 @@ pub(super) fn explore<'a>(
         if subsumed.witnesses[index].is_some() && mode != Mode::Merging && is_reported {
             let mut run = confirmed(model, &subsumed, index)?;
             if !is_example {
-                run = replay::shortened(model.model.0, index, run);
+                run = replay::shortened(model.model.0, index, run, settings);
             }
             witness = Some(lifted(model, run));
         }

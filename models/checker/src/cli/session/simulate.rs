@@ -79,12 +79,12 @@ impl Session<'_> {
                 let report = match arguments::wants_swarm(flags) {
                     true => swarm::run(entry, walks, &settings).map(|(report, count)| {
                         taken.store(count, Ordering::Relaxed);
-                        report
+                        report.into()
                     }),
-                    false => entry.check_with(instance, flags, Engine::default(), &settings),
+                    false => entry.report(instance, flags, Engine::default(), &settings),
                 };
                 watch.finish();
-                let report = report?.into();
+                let report = report?;
                 match self.format {
                     Format::Json => json::check(&entry.presentation(), &report, seeds()),
                     Format::Table => printer.simulated(&report, seeds()),

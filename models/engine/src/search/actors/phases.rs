@@ -151,7 +151,8 @@ impl Phases<'_, '_> {
             }
             // Small chunks at first, so that a shallow violation stops the search promptly.
             let chunk = (expanded / 256).clamp(1, CHUNK);
-            self.prefix.expand(chunk.min(next_batch - expanded))?;
+            self.prefix
+                .expand(chunk.min(next_batch - expanded), &self.monitor)?;
         }
     }
 
@@ -171,8 +172,9 @@ impl Phases<'_, '_> {
         while wanted & !prefix.witnessed != 0
             && !prefix.is_complete()
             && prefix.search.expanded < last
+            && !self.monitor.is_cancelled()
         {
-            prefix.expand(1)?;
+            prefix.expand(1, &self.monitor)?;
         }
         Ok(())
     }
@@ -285,7 +287,7 @@ impl Phases<'_, '_> {
         let method = self.plan.methods[index];
         let is_complete = self.complete >> index & 1 == 1;
         let is_safety = matches!(method, Method::States | Method::Steps);
-        if let Some(script) = self.prefix.witness(index) {
+        if let Some(script) = self.prefix.witness(index, self.settings) {
             return Finding::Witness(script);
         }
         if is_safety && self.plan.throughout >> index & 1 == 0 {
@@ -304,7 +306,9 @@ impl Phases<'_, '_> {
         {
             return Finding::Refused(why);
         }
-        finding.map(|((number, _), stable)| self.prefix.script(number, stable, is_safety))
+        finding.map(|((number, _), stable)| {
+            self.prefix.script(number, stable, is_safety, self.settings)
+        })
     }
 
     /// Why the search from every tuple cannot prove a property, if it cannot.

@@ -1,6 +1,7 @@
 //! Computes successor states for the subsumption search. Each thread has its own `Expander`.
 
 use quorate::protocol::ProcessId;
+use quorate_checker::stepper::Monitor;
 use quorate_checker::subsumption::{Antichains, Candidate, NO_PARENT, Number};
 use smallvec::SmallVec;
 
@@ -107,13 +108,21 @@ impl<'a> Expander<'a> {
     /// Evaluates the properties on the stored states whose indexes are `numbers`, and returns their
     /// successors. `kept` holds the states stored so far. A successor is omitted if one of those
     /// states subsumes it.
-    pub(super) fn expand(&mut self, numbers: &[Number], kept: &Antichains) -> Expansion {
+    pub(super) fn expand(
+        &mut self,
+        numbers: &[Number],
+        kept: &Antichains,
+        monitor: &Monitor<'_>,
+    ) -> Expansion {
         let (steps, mut expansion) = (&mut self.steps, Expansion::default());
         let system = &IdSystem {
             record_cache: &self.record_cache,
             ..steps.subject.system()
         };
         for &number in numbers {
+            if monitor.is_cancelled() {
+                break;
+            }
             let (tuple, messages) = kept.state(number);
             steps.evaluate(system, tuple, messages, number);
             let mut visit = |steps: &mut Steps<'a>,

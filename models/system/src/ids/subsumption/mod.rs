@@ -14,7 +14,6 @@
 //! one exception: the liveness search may hit the state limit at a different point.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use quorate_checker::stepper::Monitor;
 use quorate_checker::subsumption::{Antichains, Candidate, Number, Queue};
@@ -219,6 +218,10 @@ impl Search<'_> {
             for expansion in self.expand(&batch)? {
                 self.insert(expansion);
             }
+            // The batch may be incomplete, so an empty queue would prove nothing.
+            if let Some(end) = self.monitor.cancellation() {
+                return Ok(end);
+            }
         }
     }
 
@@ -233,11 +236,10 @@ impl Search<'_> {
         let Some(liveness) = liveness else {
             return Ok(None);
         };
-        let monitor = Mutex::new(&mut self.monitor);
+        let monitor = &self.monitor;
         let all_transient = &self.transient;
         let limit = |states: usize, transient: usize| {
             let transient = transient + all_transient.fetch_add(transient, Ordering::Relaxed);
-            let mut monitor = monitor.lock().unwrap_or_else(PoisonError::into_inner);
             monitor.report(&mut Progress {
                 unique: progress.unique + states,
                 ..*progress
@@ -248,7 +250,7 @@ impl Search<'_> {
             self.mode == Mode::Exact
                 && ends_search(self.settings, &self.outlines[index], is_witness)
         };
-        liveness.advance(kept, witnesses, &limit, &is_enough)
+        liveness.advance(kept, witnesses, monitor, &limit, &is_enough)
     }
 
     fn suspects_violation(&self) -> bool {
@@ -290,7 +292,7 @@ impl Search<'_> {
             .iter_mut()
             .for_each(|it| it.begin_batch(&open));
         parallel::map_chunks(&mut self.expanders, (batch, CHUNK), |expander, chunk| {
-            expander.expand(chunk, kept)
+            expander.expand(chunk, kept, &self.monitor)
         })
     }
 

@@ -1,5 +1,6 @@
 //! Turns the path to a stored state into a run of the unreduced system, and shortens that run.
 
+use quorate_checker::Settings;
 use quorate_checker::subsumption::{Antichains, NO_PARENT, Node, Number};
 
 use super::expander::{Expander, Split, Steps};
@@ -61,26 +62,33 @@ pub fn witness(
 }
 
 /// Removes steps from `run` while it remains an example or counterexample of `property`.
-pub fn shortened(subject: &dyn Subject, property: usize, run: IdRun) -> IdRun {
+pub fn shortened(
+    subject: &dyn Subject,
+    property: usize,
+    run: IdRun,
+    settings: &Settings<'_>,
+) -> IdRun {
     shorten(
         run,
+        settings,
         |run| run.steps.iter().map(|(action, _)| *action).collect(),
         |run, actions| to_witness(subject, property, &run.initial, actions),
     )
 }
 
-/// Shortens `run` by removing one action at a time, until no action can be removed.
+/// Shortens `run` by removing one action at a time, until no action can be removed or time is up.
 ///
 /// After each removal, `replay` builds a run from the remaining actions. If `replay` returns
 /// `None`, the removed action is put back.
 pub(super) fn shorten<R>(
     mut run: R,
+    settings: &Settings<'_>,
     actions_of: impl Fn(&R) -> Vec<Action>,
     replay: impl Fn(&R, &[Action]) -> Option<R>,
 ) -> R {
     loop {
         let length = actions_of(&run).len();
-        for at in (0..length).rev() {
+        for at in (0..length).rev().take_while(|_| settings.may_shorten()) {
             let mut actions = actions_of(&run);
             if at < actions.len() {
                 actions.remove(at);

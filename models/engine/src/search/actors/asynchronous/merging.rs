@@ -65,7 +65,7 @@ pub fn search(
         if let Some(limit) = monitor.limit(merged.search.progress.unique, 0) {
             break limit;
         }
-        merged.expand(CHUNK)?;
+        merged.expand(CHUNK, monitor)?;
     };
     if end == End::Exhausted {
         if merged.first_states.contains(&None) {
@@ -109,7 +109,7 @@ fn confirm(
         Some(&mut distance),
     )?;
     loop {
-        if let Some(script) = exact.witness(property) {
+        if let Some(script) = exact.witness(property, monitor.settings) {
             return Ok(script);
         }
         let is_over = exact.is_complete() || exact.search.expanded >= GUIDED_MAX;
@@ -119,7 +119,7 @@ fn confirm(
                 "no run has confirmed a suspect of '{name}'"
             )));
         }
-        exact.expand(CHUNK)?;
+        exact.expand(CHUNK, monitor)?;
     }
 }
 

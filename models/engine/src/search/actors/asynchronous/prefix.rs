@@ -16,6 +16,7 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, at, locals};
 use crate::search::actors::model::Mark;
 use crate::search::actors::plan::Plan;
+use crate::search::monitor::Monitor;
 use crate::search::subsumption::Number;
 use crate::search::synchronous::{Mask, each};
 
@@ -82,10 +83,13 @@ impl<'a> Prefix<'a> {
         self.search.progress.frontier == 0
     }
 
-    /// Expands at most `count` states.
-    pub fn expand(&mut self, count: usize) -> Result<(), Declined> {
+    /// Expands at most `count` states, and none once the search is cancelled.
+    pub fn expand(&mut self, count: usize, monitor: &Monitor<'_>) -> Result<(), Declined> {
         let (mut parent, end) = (Parent::default(), self.search.expanded + count);
-        while self.search.expanded < end && self.search.next(&mut self.steps, &mut parent) {
+        while self.search.expanded < end
+            && !monitor.is_cancelled()
+            && self.search.next(&mut self.steps, &mut parent)
+        {
             self.check_network(&parent.tuple, &parent.network)?;
             parent
                 .moves

@@ -5,6 +5,7 @@ use itertools::Itertools;
 use super::moves::{Space, StepId};
 use super::prefix::{Prefix, Witness};
 use super::steps::Steps;
+use crate::search::Settings;
 use crate::search::actors::ids::network::{HISTORY, LOCALS};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Event, Input, Part, Tuple, locals};
@@ -116,6 +117,7 @@ impl Prefix<'_> {
     fn shortened(
         &mut self,
         (number, last): (Number, Option<Event>),
+        settings: &Settings<'_>,
         is_wanted: &IsWanted<'_>,
     ) -> Vec<Event> {
         let cause = |number: Number| {
@@ -131,7 +133,10 @@ impl Prefix<'_> {
         }
         let (mut events, mut before) = (walk.events, usize::MAX);
         while std::mem::replace(&mut before, events.len()) > events.len() {
-            for omitted in (0..events.len()).rev() {
+            for omitted in (0..events.len())
+                .rev()
+                .take_while(|_| settings.may_shorten())
+            {
                 let fewer = events.iter().enumerate().filter(|(at, _)| *at != omitted);
                 if let Some(shorter) = Walk::of(steps, fewer.map(|(_, event)| *event))
                     && is_wanted(&mut steps.cache, &shorter.tuple, &walk.tuple)
@@ -146,13 +151,17 @@ impl Prefix<'_> {
     }
 
     /// Returns an example or a counterexample for property `index`, if the search has found one.
-    pub fn witness(&mut self, index: usize) -> Option<Script> {
+    pub fn witness(&mut self, index: usize, settings: &Settings<'_>) -> Option<Script> {
         let Witness(number, last) = self.witnesses[index]?;
         let last = last.map(|id| self.steps.step(id).event);
-        let prefix = self.shortened((number, last), &|cache, tuple, target| match last {
-            Some((actor, _)) => locals(tuple)[actor] == locals(target)[actor],
-            None => cache.model.evaluate((tuple, &[]), &[], 1 << index).1 != 0,
-        });
+        let prefix = self.shortened(
+            (number, last),
+            settings,
+            &|cache, tuple, target| match last {
+                Some((actor, _)) => locals(tuple)[actor] == locals(target)[actor],
+                None => cache.model.evaluate((tuple, &[]), &[], 1 << index).1 != 0,
+            },
+        );
         Some(Script {
             prefix,
             stable: None,
@@ -164,8 +173,14 @@ impl Prefix<'_> {
     ///
     /// Needless steps before stabilisation are removed. Every running actor still reaches the same
     /// state. If `is_whole` is true, the history and the crashed actors' states stay the same too.
-    pub fn script(&mut self, number: Number, stable: Stabilised, is_whole: bool) -> Script {
-        let prefix = self.shortened((number, None), &|_, tuple, target| {
+    pub fn script(
+        &mut self,
+        number: Number,
+        stable: Stabilised,
+        is_whole: bool,
+        settings: &Settings<'_>,
+    ) -> Script {
+        let prefix = self.shortened((number, None), settings, &|_, tuple, target| {
             let mut differing = locals(tuple)
                 .iter()
                 .zip(locals(target))

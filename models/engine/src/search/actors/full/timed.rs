@@ -111,8 +111,8 @@ fn search(
     let end = loop {
         let number: Id = numbers.next().expect("the memory limit comes first");
         let (is_over, witnessed) = (stable.has_reached_limit(), stable.witnessed(&plan));
-        let limit =
-            (number.is_multiple_of(64) || is_over).then(|| monitor.limit(progress.unique, 0));
+        let limit = (number.is_multiple_of(64) || is_over || monitor.is_cancelled())
+            .then(|| monitor.limit(progress.unique, 0));
         match limit.flatten() {
             end if is_over => break end.unwrap_or(End::Memory),
             _ if witnessed & plan.ending != 0 => break End::Found,

@@ -114,7 +114,9 @@ fn search_for(
     let mut evaluated = 0;
     let mut expansions_max = usize::MAX;
     while round.search.expanded < expansions_max && round.expand(steps, pooled)? {
-        if round.search.expanded.is_multiple_of(CHUNK) && monitor.limit(0, 0).is_some() {
+        if monitor.is_cancelled()
+            || round.search.expanded.is_multiple_of(CHUNK) && monitor.limit(0, 0).is_some()
+        {
             return Ok(None);
         }
         for &(step, to) in &round.edges {
@@ -233,8 +235,8 @@ impl Guide {
         };
         let mut prefix = Prefix::new(cache.fork(Mask::MAX), plan, Some(&mut distance))?;
         for _ in (0..CHUNKS_MAX).take_while(|_| monitor.limit(0, 0).is_none()) {
-            prefix.expand(CHUNK)?;
-            if let Some(script) = prefix.witness(property) {
+            prefix.expand(CHUNK, monitor)?;
+            if let Some(script) = prefix.witness(property, monitor.settings) {
                 return Ok(Ok(script));
             }
             if prefix.is_complete() {

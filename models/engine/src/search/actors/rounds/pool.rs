@@ -166,6 +166,9 @@ impl Pool {
                 inputs.extend(inbox.iter().copied().map(Input::Deliver));
                 monitor.count(inputs.len());
                 for input in inputs {
+                    if monitor.is_cancelled() {
+                        return Ok(None);
+                    }
                     let Some((_, round)) = worker.step(orbit.local, input) else {
                         continue;
                     };

@@ -13,7 +13,7 @@ use crate::search::actors::ids::{Cache, at, locals};
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
-/// A search checks its resource limits each time it has expanded this many states.
+/// A search checks its limits on memory and states each time it has expanded this many states.
 const CHECK_EVERY: usize = 1024;
 
 /// A round is searched once per start state. At most this many searches form one parallel batch.
@@ -70,7 +70,13 @@ impl RoundSearch {
         monitor: &Monitor<'_>,
         may_continue: &dyn Fn() -> bool,
     ) -> Result<Option<End>, Declined> {
-        while self.suspected & urgent == 0 && may_continue() && self.expand(steps, pooled)? {
+        while self.suspected & urgent == 0 && may_continue() {
+            if let Some(end) = monitor.cancellation() {
+                return Ok(Some(end));
+            }
+            if !self.expand(steps, pooled)? {
+                break;
+            }
             if self.search.expanded.is_multiple_of(CHECK_EVERY) {
                 monitor.count(CHECK_EVERY);
                 if let Some(limit) = monitor.limit(self.search.progress.unique, 0) {

@@ -18,7 +18,7 @@ use crate::search::erased::Key;
 pub enum Beginning {
     /// In the initial state, with fresh timers
     Start,
-    /// After a random walk with losses, restarts and early timeouts
+    /// After a random walk with partitions, losses, restarts and early timeouts
     Faults,
     /// When actors crash after the system has reached its goal
     Failover,

@@ -16,8 +16,6 @@ use crate::search::monitor::Monitor;
 use crate::search::panics::{self, panic_message};
 use crate::search::simulate::pick;
 
-/// The number of steps between two checks of the resource limits.
-const CHECK_EVERY: usize = 1024;
 /// The most steps before each crash of [`Beginning::Crashes`].
 const CRASH_STEPS_MAX: u32 = 1024;
 
@@ -92,8 +90,7 @@ pub struct Wait {
 }
 
 fn advance(world: &mut World<'_>, until: Duration, monitor: &Monitor<'_>) -> bool {
-    (!world.course.states.is_multiple_of(CHECK_EVERY) || monitor.limit(0, 0).is_none())
-        && world.step(until)
+    world.may_go_on(monitor) && world.step(until)
 }
 
 impl Trial {
@@ -106,6 +103,9 @@ impl Trial {
         monitor: &Monitor<'_>,
     ) -> (Option<Wait>, Course) {
         let (mut random, mut course) = (Rng::with_seed(self.seed), Course::default());
+        if monitor.is_cancelled() {
+            return (None, course);
+        }
         let model = sampler.model.sampled(self.from != Beginning::Faults);
         panics::watch();
         let result = catch_unwind(AssertUnwindSafe(|| {

@@ -35,6 +35,8 @@ const WALK_MAX: usize = 4000;
 const FLOOD: usize = 10_000;
 /// The number of reactions that a run remembers. A settled system repeats a few of them.
 const REACTIONS_MAX: usize = 256;
+/// The number of steps between two checks of the memory limit.
+const CHECK_EVERY: usize = 1024;
 const ENABLED: &str = "the scheduler takes only enabled steps";
 
 /// Simultaneous events run in the order of these variants, as they do in the exhaustive search.
@@ -86,6 +88,8 @@ pub struct World<'a> {
     pub is_waiting: Vec<bool>,
     /// The number of steps since the simulated clock last advanced.
     instant: usize,
+    /// Set at a limit. Later steps, such as a crash, are not those of the run's seed.
+    is_cut_short: bool,
 }
 
 fn slot(random: &mut Rng, now: Duration, [least, most]: [Duration; 2], priority: Priority) -> Slot {
@@ -124,12 +128,22 @@ impl<'a> World<'a> {
             links: BTreeMap::new(),
             is_waiting: Vec::new(),
             instant: 0,
+            is_cut_short: false,
         };
         if trial.from == Beginning::Faults {
             world.walk(monitor);
         }
         world.stabilise();
         world
+    }
+
+    /// Returns `false` at a limit, and once a repeated run has recorded all that it should.
+    pub fn may_go_on(&mut self, monitor: &Monitor<'_>) -> bool {
+        let (states, recorded) = (self.course.states, &self.trial.recorded);
+        self.is_cut_short |= monitor.is_cancelled()
+            || states.is_multiple_of(CHECK_EVERY) && monitor.limit(0, 0).is_some()
+            || !recorded.is_empty() && states >= recorded.end;
+        !self.is_cut_short
     }
 
     /// Takes random steps within the model's bounds. A crashed actor restarts at once.
@@ -141,7 +155,7 @@ impl<'a> World<'a> {
         faults.restarts_at_once = true;
         self.record(None);
         self.judge(None);
-        while monitor.limit(0, 0).is_none() {
+        while self.may_go_on(monitor) {
             match faults.turn(&mut position) {
                 Turn::Stepped => {}
                 Turn::Idle => continue,
@@ -333,9 +347,11 @@ impl<'a> World<'a> {
 
     /// Evaluates the properties on the current state, and on the `action` that has led to it.
     fn judge(&mut self, action: Option<&Action>) {
-        for index in self.judge.observe(&mut self.state.actors, action) {
-            self.course.witnessed.push((index, self.course.states));
+        if self.is_cut_short {
+            return;
         }
+        let note = |index| self.course.witnessed.push((index, self.course.states));
+        self.judge.observe(&mut self.state.actors, action, note);
     }
 
     /// Like [`Self::judge`], but also evaluates the goals.

@@ -26,7 +26,7 @@ pub const IN_FLIGHT_MAX: usize = 256;
 /// A run that keeps reaching new states has no end and no cycle, so a report must cut it short. The
 /// report shows this many steps of the endless part.
 pub const SHOWN_STEPS: usize = 40;
-/// The search checks its resource limits once per this many states.
+/// The search checks its memory once per this many states.
 pub const CHECK_EVERY: u32 = 1 << 12;
 
 /// In an encoded state, `encoded[DOWN]` says which actors have crashed. The value is an index into

@@ -50,7 +50,13 @@ pub struct Context<'a> {
 }
 
 impl Context<'_> {
-    /// Reports progress, and checks the limits. Called once every [`CHECK_EVERY`] states.
+    /// Whether to call [`Self::must_stop`] at the state with this number.
+    #[inline]
+    fn is_check_due(&self, number: u32) -> bool {
+        number.is_multiple_of(CHECK_EVERY) || self.monitor.is_cancelled()
+    }
+
+    /// Reports progress, and checks the limits.
     fn must_stop(&self) -> bool {
         self.monitor.count(CHECK_EVERY as usize);
         self.is_abandoned.is_some_and(|it| it.load(Relaxed))
@@ -100,6 +106,15 @@ impl Search {
             _ if !self.decides(method) => None,
             Timers::Timed(timed) => timed.witness((index, method)).map(|it| it.2.origin),
             Timers::InTurns(turns) => turns.witness_origin(method),
+        }
+    }
+
+    fn has_reached_limit(&self) -> bool {
+        match &self.timers {
+            Timers::Timed(timed) => {
+                timed.has_reached_limit() && !self.configurations.cache.model.is_refused()
+            }
+            Timers::InTurns(turns) => matches!(turns.stopped, Some((Stop::Limit, ..))),
         }
     }
 
@@ -194,6 +209,9 @@ impl Searches {
                     open: 0,
                 };
                 search.visit(monitor, is_abandoned, &start);
+                if monitor.is_cancelled() && search.has_reached_limit() {
+                    break;
+                }
             }
             has_livelock.fetch_or(
                 is_abandoned.is_none() && search.witnessed(plan) & plan.ending != 0,
@@ -281,12 +299,7 @@ impl Searches {
     }
 
     pub fn has_reached_limit(&self) -> bool {
-        self.0.iter().any(|it| match &it.timers {
-            Timers::Timed(timed) => {
-                timed.has_reached_limit() && !it.configurations.cache.model.is_refused()
-            }
-            Timers::InTurns(turns) => matches!(turns.stopped, Some((Stop::Limit, ..))),
-        })
+        self.0.iter().any(Search::has_reached_limit)
     }
 
     /// Combines the results of all searches for one property. `is_complete` is true if the searches

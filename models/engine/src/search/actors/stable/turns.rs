@@ -6,7 +6,7 @@
 //! updated.
 
 use super::Context;
-use super::configurations::{CHECK_EVERY, Configuration, IN_FLIGHT_MAX, IdList, SHOWN_STEPS};
+use super::configurations::{Configuration, IN_FLIGHT_MAX, IdList, SHOWN_STEPS};
 use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Event, Input};
@@ -184,7 +184,7 @@ impl Synchronous for Stepping<'_, '_> {
         if self.0.get(state).len() > IN_FLIGHT_MAX {
             return Err(Stop::Grows);
         }
-        if state.is_multiple_of(CHECK_EVERY) && (self.0.is_full() || self.1.must_stop()) {
+        if self.1.is_check_due(state) && (self.0.is_full() || self.1.must_stop()) {
             return Err(Stop::Limit);
         }
         self.successors(state, |(_, input), to| {

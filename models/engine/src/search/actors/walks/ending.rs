@@ -1,5 +1,5 @@
-//! Chooses the steps of a walk after stabilisation, and watches its liveness goals. These steps are
-//! few, so they use the model's own `actions` and `next_state`.
+//! Chooses the steps of a walk after stabilisation, and watches its liveness goals. These steps
+//! use the model's own `actions` and `next_state`.
 
 use std::time::Duration;
 
@@ -23,8 +23,8 @@ const TIMEOUTS_MAX: usize = 50;
 const CASCADE_MAX: usize = 16;
 /// A timeout could undo a goal, so the goals must hold for this many timeouts per actor.
 const CALM_TIMEOUTS: usize = 2;
-/// If the model is timed from its start, one in this many steps is a crash.
-const CRASH_EVERY: u32 = 32;
+/// If the model is timed from its start, at most one in this many steps is a crash.
+const CRASH_EVERY: u64 = 32;
 
 /// What has become of a liveness property in one walk.
 #[derive(Clone, Copy, Eq, PartialEq)]
@@ -58,6 +58,8 @@ pub struct Ending<'a> {
     /// The selected properties, as indexes of `model.liveness`.
     goals: &'a [usize],
     random: Rng,
+    /// The walk goes on for this many steps even if its goals hold.
+    steps_min: usize,
     pub state: State,
     pub steps: Vec<Step>,
     /// The step that is being taken, to which a panic is attributed.
@@ -71,11 +73,18 @@ pub struct Ending<'a> {
 }
 
 impl<'a> Ending<'a> {
-    pub fn new(model: &'a Synchrony, goals: &'a [usize], state: State, random: Rng) -> Self {
+    pub fn new(
+        model: &'a Synchrony,
+        goals: &'a [usize],
+        state: State,
+        random: Rng,
+        steps_min: usize,
+    ) -> Self {
         Self {
             model,
             goals,
             random,
+            steps_min,
             timeouts: 0,
             cascade_end: cascade_max(&state),
             state,
@@ -99,7 +108,9 @@ impl<'a> Ending<'a> {
             self.trying = None;
             if let Some(next) = next {
                 if let Step::Timed { .. } | Step::Actors(ActorModelAction::Timeout(..)) = step {
-                    self.timeouts += 1;
+                    if self.steps.len() >= self.steps_min {
+                        self.timeouts += 1;
+                    }
                     self.cascade_end = self.steps.len() + cascade_max(&next);
                     self.calm = if self.is_waiting() { 0 } else { self.calm + 1 };
                 }
@@ -120,7 +131,8 @@ impl<'a> Ending<'a> {
             return options;
         }
         let is_crash = |step: &Step| matches!(step, Step::Actors(ActorModelAction::Crash(_)));
-        let crashes = self.random.u32(..CRASH_EVERY) == 0 && options.iter().any(is_crash);
+        let crashes = self.random.u64(..CRASH_EVERY.max(self.steps_min as u64)) == 0
+            && options.iter().any(is_crash);
         // A `Timed` step lets time pass too, so waits are rare, and never the only option.
         let waits = self.random.u32(..8) == 0;
         options
@@ -129,8 +141,9 @@ impl<'a> Ending<'a> {
     }
 
     fn is_over(&self) -> bool {
-        let is_calm =
-            self.calm > CALM_TIMEOUTS * self.state.actors.crashed.len() && !self.is_waiting();
+        let is_calm = self.steps.len() >= self.steps_min
+            && self.calm > CALM_TIMEOUTS * self.state.actors.crashed.len()
+            && !self.is_waiting();
         is_calm || self.gives_up() || self.awaited().any(|goal| self.is_overdue(goal))
     }
 
@@ -139,7 +152,10 @@ impl<'a> Ending<'a> {
             self.model.liveness[goal].deadline.is_some() && self.model.is_waiting(&self.state, goal)
         };
         let has_waited_long = self.timeouts > TIMEOUTS_MAX * self.state.actors.crashed.len();
-        self.steps.len() >= STEPS_MAX.min(self.cascade_end)
+        self.steps.len()
+            >= STEPS_MAX
+                .saturating_add(self.steps_min)
+                .min(self.cascade_end)
             || has_waited_long && !self.awaited().any(awaits_deadline)
     }
 

@@ -82,9 +82,16 @@ impl<'a> Judge<'a> {
         self.open.retain(|open| names.contains(&open.property.name));
     }
 
-    /// Returns the properties of which the run has just become an example or a counterexample.
+    /// Calls `note` for each property of which the run has just become an example or a
+    /// counterexample. It does so at once, because the next property may panic.
+    ///
     /// `action` has led to `state`, which this function leaves unchanged.
-    pub fn observe(&mut self, state: &mut ActorsState, action: Option<&Action>) -> Vec<usize> {
+    pub fn observe(
+        &mut self,
+        state: &mut ActorsState,
+        action: Option<&Action>,
+        mut note: impl FnMut(usize),
+    ) {
         let is_changed = |actor: &usize| {
             self.states
                 .get(*actor)
@@ -100,7 +107,6 @@ impl<'a> Judge<'a> {
         };
         let has_changed = changes.has_history || !changes.actors.is_empty();
         let step = self.before.as_ref().zip(action);
-        let mut shown = Vec::new();
         self.open.retain_mut(|open| {
             let condition = &open.property.condition;
             let is_shown = if open.reads_network {
@@ -118,7 +124,7 @@ impl<'a> Judge<'a> {
                     .any(|clause| clause.is_shown(state, &changes))
             };
             if is_shown {
-                shown.push(open.index);
+                note(open.index);
             }
             !is_shown
         });
@@ -143,7 +149,6 @@ impl<'a> Judge<'a> {
             .iter()
             .any(Open::reads_whole_steps)
             .then(|| state.clone());
-        shown
     }
 }
 

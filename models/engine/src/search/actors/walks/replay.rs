@@ -8,8 +8,6 @@ use crate::search::actors::erased::Synchrony;
 
 pub const NOT_REPLAYED: &str = "the model is not deterministic, because a walk cannot be replayed";
 
-/// Omits the steps that change nothing, except the last.
-///
 /// # Panics
 ///
 /// If the model lacks one of the steps.
@@ -27,10 +25,7 @@ pub fn replay(model: &Synchrony, steps: &[Step]) -> Run<Synchrony> {
         let Some(next) = next else {
             panic!("{NOT_REPLAYED}: step {number} is not a transition of the model");
         };
-        // Equal states may differ in their time, which a deadline depends on.
-        if next.is_stable() || next != *run.last() || number == steps.len() {
-            run.steps.push((step.clone(), next));
-        }
+        run.steps.push((step.clone(), next));
     }
     run
 }

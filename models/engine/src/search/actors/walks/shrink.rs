@@ -147,6 +147,7 @@ pub fn shrink(ground: &Ground<'_>, property: usize, steps: &[Step], ending_seed:
         }
     }
     if shrinker.faults.len() > WITHOUT_DROPS_MAX
+        && ground.model.is_lossy()
         && ground.scopes.hide_network(ground.properties, false)
     {
         return shrinker.with_drops();

@@ -14,16 +14,21 @@ use super::faults::Faults;
 use super::replay::{NOT_REPLAYED, replay};
 use super::shrink::shrink;
 use super::walk::{Ground, Shown, Walk};
-use crate::properties::{End, Exploration, Memory, Panic, Parts, Progress, Property, Run, Verdict};
+use crate::properties::{
+    Answer, End, Exploration, Memory, Panic, Parts, Progress, Property, Run, Verdict,
+};
 use crate::search::actors::erased::{Scopes, Synchrony};
-use crate::search::actors::verdicts::conclusions::{Facts, Measured, Reduced};
+use crate::search::actors::verdicts::conclusions::{Conclusions, Facts, Measured, Reduced};
 use crate::search::actors::verdicts::walked::Walked;
 use crate::search::cardinality::HyperLogLog;
 use crate::search::distinct::lock;
 use crate::search::monitor::Monitor;
 use crate::search::panics::{self, panic_message};
-use crate::search::simulate::on_all_threads;
+use crate::search::simulate::{on_all_threads, reached_without_run};
 use crate::search::{Settings, Walks};
+
+/// A walk of at most this many steps is cheap enough to take again.
+const REPEATED_MAX: usize = 256;
 
 /// What one walk has done.
 #[derive(Default)]
@@ -68,7 +73,6 @@ struct Total {
 struct Simulation<'a> {
     ground: &'a Ground<'a>,
     settings: &'a Settings<'a>,
-    steps_max: usize,
     /// The properties whose example or counterexample ends the simulation.
     decisive: Vec<usize>,
     /// The number of the next walk.
@@ -98,6 +102,7 @@ pub fn walk_actors(
             .positions(|goal| is_selected(goal.name))
             .collect(),
         names_last_delivery: !is_phased,
+        steps_max: walks.steps,
         monitor: &Monitor::start(settings),
     };
     let is_decisive = |property: &Property<Synchrony>| match settings.options.stop_at {
@@ -111,7 +116,6 @@ pub fn walk_actors(
     let simulation = Simulation {
         ground: &ground,
         settings,
-        steps_max: walks.steps,
         decisive: properties.iter().positions(is_decisive).collect(),
         next: AtomicU64::new(0),
         end: AtomicU64::new(walks.count),
@@ -198,13 +202,23 @@ impl Simulation<'_> {
             properties,
             ..
         } = self.ground;
-        let mut length = self.steps_max;
+        let mut length = self.ground.steps_max;
         if model.stabilises && random.u32(..4) == 0 {
             length = Faults::any_length(&mut random, length);
         }
         let reads_network = !scopes.hide_network(properties, false);
-        let mut faults = Faults::new(&walk.position, random, length, reads_network);
+        let start = walk.clone();
+        let mut faults = Faults::new(&walk.position, random.clone(), length, reads_network);
         walk.suffer(&mut faults);
+        // A small model runs out of new states long before `length`, usually with its goals reached.
+        // Half of those walks begin again, and stabilise on the way.
+        let has_run_out = faults.steps < length.min(REPEATED_MAX);
+        if model.stabilises && has_run_out && walk.may_go_on() && random.bool() {
+            length = Faults::any_length(&mut random, faults.steps);
+            *walk = start;
+            faults = Faults::new(&walk.position, random, length, reads_network);
+            walk.suffer(&mut faults);
+        }
         trace.work = faults.steps;
         trace.hashes = faults.seen.into_iter().collect();
         let history = walk.position.state.actors.history.as_any();
@@ -249,8 +263,17 @@ impl Simulation<'_> {
         for (index, property) in properties.iter().enumerate() {
             let mut run = None;
             if let Some(mut evidence) = total.evidence.remove(&index) {
+                if monitor.is_cancelled()
+                    && let Some(verdict) = reached_without_run(property)
+                {
+                    verdicts.push(verdict);
+                    continue;
+                }
                 if !property.condition.witness_is_example() {
-                    monitor.enter(total.progress, "shrinking a counterexample".to_owned());
+                    monitor.announce_phase(
+                        total.progress,
+                        format!("shrinking a counterexample to {:?}", property.name),
+                    );
                     evidence.steps =
                         shrink(self.ground, index, &evidence.steps, evidence.ending_seed);
                 }
@@ -258,6 +281,7 @@ impl Simulation<'_> {
             }
             verdicts.push(Verdict::new(property.clone(), run, false));
         }
+        let facts = self.apply_refusal(facts, &mut verdicts);
         let panic = total.panic.take().map(|caught| {
             panics::raise_if_own(&caught.message);
             Panic {
@@ -270,7 +294,7 @@ impl Simulation<'_> {
             && self
                 .decisive
                 .iter()
-                .any(|index| verdicts[*index].witness.is_some());
+                .any(|index| verdicts[*index].answer != Answer::Undecided);
         let end = if panic.is_some() {
             End::Panicked
         } else if is_found {
@@ -289,6 +313,23 @@ impl Simulation<'_> {
             panic,
         };
         Reduced { exploration, facts }
+    }
+
+    /// Discards what depends on time if the model cannot represent a timer's duration.
+    fn apply_refusal(&self, facts: Facts, verdicts: &mut [Verdict<Synchrony>]) -> Facts {
+        let mut conclusions = Conclusions {
+            parts: (self.ground.model, self.ground.properties, &[]),
+            facts,
+        };
+        conclusions.apply_refusal(verdicts);
+        let mut facts = conclusions.facts;
+        if let Some(walked) = &mut facts.walked {
+            for refused in &facts.refused {
+                walked.goals.remove(refused.name);
+                walked.shown.remove(refused.name);
+            }
+        }
+        facts
     }
 
     /// Replays `steps`, and confirms a violation of liveness. The caller confirms other properties

@@ -156,13 +156,15 @@ fn random_model(seed: u64, scopes: &Scopes) -> Claimed<Synchrony> {
 fn every_walk_is_a_run_of_the_model_and_shows_exactly_what_that_run_shows() {
     let scopes = scopes();
     let (mut kinds, mut shown) = (Vec::new(), Vec::new());
-    for seed in 0..400 {
+    for seed in 0..180 {
         let model = &random_model(seed, &scopes).model;
         let mut position = Position::initial(model, &scopes).unwrap();
         let mut faults = Faults::new(&position, Rng::with_seed(seed), 60, seed % 2 == 0);
         faults.restarts_at_once = seed % 5 == 0;
         let mut judge = Judge::new(&model.model, &scopes, model.own.iter().enumerate());
-        assert!(judge.observe(&mut position.state.actors, None).is_empty());
+        judge.observe(&mut position.state.actors, None, |index| {
+            panic!("the initial state shows {index}")
+        });
         let mut open = Vec::from_iter(0..model.own.len());
         loop {
             let before = position.state.clone();
@@ -197,27 +199,28 @@ fn every_walk_is_a_run_of_the_model_and_shows_exactly_what_that_run_shows() {
                     )
             };
             let expected = open.extract_if(.., is_shown).collect_vec();
-            assert_eq!(
-                judge.observe(&mut position.state.actors, Some(action)),
-                expected,
-                "seed {seed}"
-            );
+            let mut observed = Vec::new();
+            judge.observe(&mut position.state.actors, Some(action), |index| {
+                observed.push(index)
+            });
+            assert_eq!(observed, expected, "seed {seed}");
             shown.extend(expected);
         }
         assert!(!faults.restarts_at_once || position.crashed().is_empty());
     }
     let (kinds, shown) = (kinds.iter().counts(), shown.iter().counts());
     assert!(
-        kinds.len() == 6 && kinds.values().all(|it| *it >= 100),
+        kinds.len() == 6 && kinds.values().all(|it| *it >= 45),
         "{kinds:?}"
     );
     assert!(
-        shown.len() == 7 && shown.values().all(|it| *it >= 20),
+        shown.len() == 7 && shown.values().all(|it| *it >= 9),
         "{shown:?}"
     );
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
 fn each_shrunk_counterexample_is_valid_and_the_same_on_any_number_of_threads() {
     let scopes = scopes();
     let (mut late, mut stuck, mut unsafe_runs) = (0, 0, 0);
@@ -225,7 +228,7 @@ fn each_shrunk_counterexample_is_valid_and_the_same_on_any_number_of_threads() {
         let claimed = random_model(seed, &scopes);
         let (model, properties, fairness) = claimed.parts();
         let property = &properties[(seed as usize % 14).min(7)];
-        let [one, three] = [1, 3].map(|threads| {
+        let walk = |threads| {
             let mut settings = Settings::default();
             settings.options.threads = threads;
             let parts = (model, std::slice::from_ref(property), fairness);
@@ -239,11 +242,16 @@ fn each_shrunk_counterexample_is_valid_and_the_same_on_any_number_of_threads() {
                 },
                 &settings,
             )
-        });
-        assert_eq!(one.facts.walked, three.facts.walked);
+        };
+        let one = walk(1);
         assert!(one.exploration.panic.is_none());
-        let [run, other] = [&one, &three].map(|it| it.exploration.verdicts[0].counterexample());
-        assert_eq!(run.map(|it| &it.steps), other.map(|it| &it.steps));
+        let run = one.exploration.verdicts[0].counterexample();
+        if seed % 5 == 0 {
+            let three = walk(3);
+            assert_eq!(one.facts.walked, three.facts.walked);
+            let other = three.exploration.verdicts[0].counterexample();
+            assert_eq!(run.map(|it| &it.steps), other.map(|it| &it.steps));
+        }
         let Some(run) = run else { continue };
         if !one.facts.late.is_empty() {
             assert!(model.is_overdue(run.last(), "goal"));

@@ -21,6 +21,8 @@ pub struct Ground<'a> {
     pub goals: Vec<usize>,
     /// See [`Position::names_last_delivery`].
     pub names_last_delivery: bool,
+    /// The most steps before a walk waits for its goals.
+    pub steps_max: usize,
     pub monitor: &'a Monitor<'a>,
 }
 
@@ -81,10 +83,9 @@ impl<'a> Walk<'a> {
     /// Evaluates the properties on the position's last step.
     pub fn observe(&mut self) {
         let Position { state, actions, .. } = &mut self.position;
-        for property in self.judge.observe(&mut state.actors, actions.last()) {
-            let length = actions.len();
-            self.shown.push(Shown { property, length });
-        }
+        let length = actions.len();
+        let note = |property| self.shown.push(Shown { property, length });
+        self.judge.observe(&mut state.actors, actions.last(), note);
     }
 
     pub fn is_decisive(&self, shown: &Shown) -> bool {
@@ -95,7 +96,7 @@ impl<'a> Walk<'a> {
         self.shown.iter().any(|shown| self.is_decisive(shown))
     }
 
-    fn may_go_on(&self) -> bool {
+    pub fn may_go_on(&self) -> bool {
         !self.is_decided() && !self.ground.is_stopped()
     }
 
@@ -132,11 +133,18 @@ impl<'a> Walk<'a> {
         for id in down {
             self.take(&ActorModelAction::Crash(id));
         }
+        // A model that is timed from its start has had no step yet.
+        let steps_min = if model.is_timed_from_start {
+            Faults::any_length(&mut random, self.ground.steps_max)
+        } else {
+            0
+        };
         Some(Ending::new(
             model,
             goals,
             self.position.state.clone(),
             random,
+            steps_min,
         ))
     }
 
@@ -150,9 +158,8 @@ impl<'a> Walk<'a> {
                 Some(Step::Actors(action) | Step::Timed { action, .. }) => Some(action),
                 _ => None,
             };
-            for property in self.judge.observe(&mut ending.state.actors, action) {
-                self.shown.push(Shown { property, length });
-            }
+            let note = |property| self.shown.push(Shown { property, length });
+            self.judge.observe(&mut ending.state.actors, action, note);
         }
         if !self.may_go_on() {
             return Vec::new();

@@ -38,8 +38,9 @@ pub enum DeliveryError {
 }
 
 /// A callback that checks the resource limits, and returns `Some` if the search must stop. Its
-/// argument is the number of states visited since the last call.
-pub type Limit<'a> = &'a dyn Fn(usize) -> Option<quorate_checker::End>;
+/// argument is the number of states visited since the last such check. With `None`, it only tests
+/// for cancellation, which is cheap.
+pub type Limit<'a> = &'a dyn Fn(Option<usize>) -> Option<quorate_checker::End>;
 
 type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
@@ -336,9 +337,8 @@ impl<'a> Deliveries<'a> {
         if let Some(ends) = self.ends.get(&key) {
             return Ok(*ends);
         }
-        if (self.ends.len() + 1).is_multiple_of(CHECK_EVERY)
-            && let Some(end) = context.1(std::mem::take(&mut self.uncounted))
-        {
+        let is_due = (self.ends.len() + 1).is_multiple_of(CHECK_EVERY);
+        if let Some(end) = context.1(is_due.then(|| std::mem::take(&mut self.uncounted))) {
             return Err(Halt::DeliveryError(DeliveryError::Limit(end)));
         }
         self.uncounted += 1;

@@ -9,6 +9,7 @@ use std::ops::Range;
 
 use foldhash::HashMap;
 use quorate_checker::End;
+use quorate_checker::stepper::Monitor;
 use quorate_checker::synchronous::{Edge, Mask, Node, Stop, Synchronous};
 
 use super::deliveries::DeliveryError;
@@ -119,6 +120,7 @@ impl Graph {
         goals: &Goals<'_>,
         runners: &mut [Runner<'_>],
         timeouts_max: u16,
+        monitor: &Monitor<'_>,
         limit: &(dyn Fn(usize, usize) -> Option<End> + Sync),
     ) -> Result<Option<Unfinished>, Declined> {
         while let Some(&newest) = self.unexpanded.last() {
@@ -131,16 +133,20 @@ impl Graph {
                 return Ok(Some(Unfinished::Limit(end)));
             }
             let batch = (self.unexpanded).split_off(self.unexpanded.len().saturating_sub(size));
+            let poll = |visits: Option<usize>| match visits {
+                Some(visits) => limit(self.states(), visits),
+                None => monitor.cancellation(),
+            };
             let exchanges = map_chunks(runners, (&batch, CHUNK), |runner, nodes| {
                 let quiescent_states = nodes
                     .iter()
                     .filter_map(|it| self.vertices[*it as usize].quiescent);
                 quiescent_states
                     .map(|quiescent| {
-                        (
-                            runner.exchanges(quiescent, &|visits| limit(self.states(), visits)),
-                            runner.take_violated(),
-                        )
+                        if let Some(end) = monitor.cancellation() {
+                            return (Err(DeliveryError::Limit(end)), runner.take_violated());
+                        }
+                        (runner.exchanges(quiescent, &poll), runner.take_violated())
                     })
                     .collect::<Vec<_>>()
             })?;

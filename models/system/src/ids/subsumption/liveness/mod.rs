@@ -29,6 +29,7 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 use quorate::protocol::Permute;
 use quorate_checker::End;
+use quorate_checker::stepper::Monitor;
 use quorate_checker::subsumption::{Antichains, Number};
 use quorate_checker::synchronous::{Mask, Node, SynchronousSearch, Trace, Wait, each};
 
@@ -203,6 +204,7 @@ impl<'a> Liveness<'a> {
         &mut self,
         kept: &Antichains,
         witnesses: &[Option<Number>],
+        monitor: &Monitor<'_>,
         limit: &(dyn Fn(usize, usize) -> Option<End> + Sync),
         is_enough: &dyn Fn((usize, bool)) -> bool,
     ) -> Result<Option<End>, Declined> {
@@ -214,8 +216,15 @@ impl<'a> Liveness<'a> {
                 .collect_vec();
             let starts = map_chunks(&mut self.runners, (&numbers, CHUNK), |runner, numbers| {
                 let of = |number: &Number| (*number, runner.starts(kept.state(*number).0));
-                numbers.iter().map(of).collect_vec()
+                numbers
+                    .iter()
+                    .take_while(|_| !monitor.is_cancelled())
+                    .map(of)
+                    .collect_vec()
             })?;
+            if let Some(end) = monitor.cancellation() {
+                return Ok(Some(end));
+            }
             let mut origins = Vec::new();
             for (number, quiescent_states) in starts.into_iter().flatten() {
                 origins.extend(
@@ -228,6 +237,7 @@ impl<'a> Liveness<'a> {
                 &self.goals,
                 &mut self.runners,
                 self.timeouts_max,
+                monitor,
                 limit,
             )? {
                 Some(Unfinished::Limit(end)) => return Ok(Some(end)),
@@ -246,7 +256,7 @@ impl<'a> Liveness<'a> {
                 self.drop_symmetry();
                 continue;
             }
-            guarded(|| self.note_findings(kept, &origins, unfinished))?;
+            guarded(|| self.note_findings(kept, &origins, unfinished, monitor))?;
             self.next = end;
             if self.found().any(is_enough) {
                 return Ok(Some(End::Found));
@@ -275,13 +285,14 @@ impl<'a> Liveness<'a> {
         kept: &Antichains,
         origins: &[(Node, Number)],
         unfinished: Option<Unfinished>,
+        monitor: &Monitor<'_>,
     ) {
         let Self { goals, graph, .. } = &*self;
         let follow = |trace: &Trace, bit: Mask| {
             let start = trace.states[0];
             let (_, number) = origins.iter().find(|it| self.replays && it.0 == start)?;
             let target = goals.subject.system().tables.list(graph.state(start)?);
-            let mut replay = Replay::to_start(goals, kept, *number, target)?;
+            let mut replay = Replay::to_start(goals, kept, *number, target, monitor.settings)?;
             let cycle = replay.follow(graph, trace, bit)?;
             Some((replay, cycle))
         };

@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 
 use foldhash::HashSet;
+use quorate_checker::Settings;
 use quorate_checker::subsumption::{Antichains, Number};
 use quorate_checker::synchronous::{Class, Mask, Trace};
 
@@ -43,6 +44,7 @@ impl<'a> Replay<'a> {
         kept: &Antichains,
         number: Number,
         target: &[Id],
+        settings: &Settings<'_>,
     ) -> Option<Self> {
         let system = goals.subject.system();
         let down = system.down(target);
@@ -79,6 +81,7 @@ impl<'a> Replay<'a> {
         }
         replay = shorten(
             replay,
+            settings,
             |run| run.actions.clone(),
             |run, actions| Some(of(&run.states[0], actions)).filter(|it| is_wanted(it.last())),
         );

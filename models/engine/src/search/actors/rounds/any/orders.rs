@@ -105,8 +105,13 @@ pub fn until_limit<'a>(
     monitor: &'a Monitor<'a>,
 ) -> impl Iterator<Item = &'a Order> {
     const POLL_EVERY: usize = 16;
-    let may_go_on =
-        |index: usize| !(index + 1).is_multiple_of(POLL_EVERY) || monitor.limit(0, 0).is_none();
+    let may_go_on = |index: usize| {
+        if (index + 1).is_multiple_of(POLL_EVERY) {
+            monitor.limit(0, 0).is_none()
+        } else {
+            !monitor.is_cancelled()
+        }
+    };
     orders
         .iter()
         .enumerate()

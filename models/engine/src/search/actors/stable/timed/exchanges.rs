@@ -28,9 +28,7 @@ use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
 
 use super::super::Context;
-use super::super::configurations::{
-    CHECK_EVERY, Configuration, Configurations, IN_FLIGHT_MAX, IdList,
-};
+use super::super::configurations::{Configuration, Configurations, IN_FLIGHT_MAX, IdList};
 use super::memo::Memo;
 use super::watch::{Status, Watch};
 use crate::search::FingerprintBits::Bits128;
@@ -377,7 +375,7 @@ impl Exchanges {
             return Err(Unfinished::Endless(self.path(), None));
         }
         self.visits = self.visits.wrapping_add(1);
-        if self.visits.is_multiple_of(CHECK_EVERY)
+        if context.is_check_due(self.visits)
             && !self.is_replaying
             && (self.kept.is_full() || self.ends.is_full() || context.must_stop())
         {

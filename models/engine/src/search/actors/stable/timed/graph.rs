@@ -27,7 +27,7 @@ use foldhash::HashMap;
 use smallvec::{SmallVec, smallvec};
 
 use super::super::Context;
-use super::super::configurations::{CHECK_EVERY, Configuration, IdList};
+use super::super::configurations::{Configuration, IdList};
 use super::exchanges::{CLIENT, Exchanges, State, Unfinished};
 use super::schedule::Segment;
 use super::watch::{Status, Watch};
@@ -433,10 +433,10 @@ impl<'b> Walker<'_, 'b> {
         }
     }
 
-    /// Whether the search has hit a limit. Only one call in `CHECK_EVERY` tests the limits.
+    /// Whether the search has hit a limit.
     pub fn must_stop(&mut self) -> bool {
         self.shared.expansions = self.shared.expansions.wrapping_add(1);
-        self.shared.expansions.is_multiple_of(CHECK_EVERY)
+        self.context.is_check_due(self.shared.expansions)
             && (self.graph.nodes.is_full() || self.context.must_stop())
     }
 

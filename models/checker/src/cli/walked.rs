@@ -1,0 +1,144 @@
+//! Says what random walks have shown about each property, as text and as JSON.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde::Serialize;
+
+use super::json::Seeds;
+use super::layout::{count, counted};
+use super::verdict::kind;
+use crate::families::request::Report;
+use crate::reports::presentation::Presentation;
+use crate::reports::report::{PropertyReport, is_liveness};
+use crate::reports::times::{in_milliseconds, milliseconds};
+use crate::search::actors::{Walked, WalkedGoal};
+
+const NO_LIVENESS: &str = "Liveness was not checked, because random walks cannot decide it";
+const GAVE_UP: &str = "A walk that gives up on a goal shows no violation. Give the goal a deadline \
+                       with `Liveness::within`, or use `check`.";
+
+/// The lines on the events and goals that the walks did or did not reach.
+pub fn findings(presentation: &Presentation, report: &Report, seeds: Option<Seeds>) -> Vec<String> {
+    let walks = seeds.map_or(0, |it| it.last_seed - it.first_seed + 1);
+    let mut lines = Vec::new();
+    let mut has_given_up = false;
+    for property in &report.properties {
+        let title = presentation.title(property.name);
+        if let Some(words) = of_property(report, property, walks) {
+            lines.push(format!("{words}: {title}"));
+        }
+        if let Some(goal) = goal_of(report, property) {
+            lines.push(format!("{}: {title}", of_goal(goal)));
+            has_given_up |= goal.unreached > 0 && property.expected && property.holds.is_none();
+        }
+    }
+    if has_given_up {
+        lines.push(GAVE_UP.to_owned());
+    }
+    lines
+}
+
+/// The lines on the liveness properties that walks ignore.
+pub fn unchecked_liveness(presentation: &Presentation, report: &Report) -> Vec<String> {
+    if report.walked.is_none() {
+        return vec![format!("{NO_LIVENESS}.")];
+    }
+    let is_ignored = |it: &&PropertyReport| {
+        is_liveness(it.kind)
+            && goal_of(report, it).is_none()
+            && !report.unchecked.contains(&it.name)
+    };
+    let ignored = report.properties.iter().filter(is_ignored);
+    ignored
+        .map(|it| format!("{NO_LIVENESS}: {}", presentation.title(it.name)))
+        .collect()
+}
+
+fn goal_of<'a>(report: &'a Report, property: &PropertyReport) -> Option<&'a WalkedGoal> {
+    report.walked.as_ref()?.goals.get(property.name)
+}
+
+fn of_property(report: &Report, property: &PropertyReport, walks: u64) -> Option<String> {
+    let shown = report
+        .walked
+        .as_ref()
+        .and_then(|it| it.shown.get(property.name));
+    let share = shown.map(|shown| share(*shown, walks, "walk"));
+    if kind(property) == "reachability" {
+        return match (property.holds, share, &property.reason[..]) {
+            (None, ..) => Some("Not reached".to_owned()),
+            (_, Some(share), _) => Some(format!("Reached in {share}")),
+            // A swarm has counted its own walks.
+            (Some(true), None, [reached]) => Some(reached.clone()),
+            _ => None,
+        };
+    }
+    let is_judged = !is_liveness(property.kind) || goal_of(report, property).is_some();
+    if property.expected || report.walked.is_none() || !is_judged {
+        return None;
+    }
+    Some(match share {
+        Some(share) => format!("Violated (expected) in {share}"),
+        None => "Not violated, although a violation is expected".to_owned(),
+    })
+}
+
+fn of_goal(goal: &WalkedGoal) -> String {
+    let walks = goal.reached + goal.unreached;
+    if walks == 0 {
+        return "Not checked, because no walk waited for this goal".to_owned();
+    }
+    let reached = format!(
+        "Goal reached in {}",
+        share(goal.reached, walks, "stabilised walk")
+    );
+    match goal.longest_wait {
+        Some(wait) => format!("{reached}, within {}", milliseconds(wait)),
+        None => reached,
+    }
+}
+
+fn share(part: u64, all: u64, noun: &str) -> String {
+    format!(
+        "{} of {}",
+        count(part as usize),
+        counted(all as usize, noun)
+    )
+}
+
+/// The JSON form of [`Walked`].
+#[derive(Serialize)]
+pub struct Counts<'a> {
+    shown: &'a BTreeMap<&'static str, u64>,
+    goals: BTreeMap<&'static str, Goal>,
+}
+
+#[derive(Serialize)]
+struct Goal {
+    reached: u64,
+    unreached: u64,
+    #[serde(
+        rename = "longest_wait_milliseconds",
+        serialize_with = "in_milliseconds"
+    )]
+    longest_wait: Option<Duration>,
+}
+
+impl<'a> Counts<'a> {
+    pub fn of(walked: &'a Walked) -> Self {
+        let goal = |goal: &WalkedGoal| Goal {
+            reached: goal.reached,
+            unreached: goal.unreached,
+            longest_wait: goal.longest_wait,
+        };
+        Self {
+            shown: &walked.shown,
+            goals: walked
+                .goals
+                .iter()
+                .map(|(name, it)| (*name, goal(it)))
+                .collect(),
+        }
+    }
+}
