@@ -210,7 +210,7 @@ impl Simulation<'_> {
         let start = walk.clone();
         let mut faults = Faults::new(&walk.position, random.clone(), length, reads_network);
         walk.suffer(&mut faults);
-        // A small model runs out of new states long before `length`, usually with its goals reached.
+        // A small model runs out of new states long before `length`, usually at its goals.
         // Half of those walks begin again, and stabilise on the way.
         let has_run_out = faults.steps < length.min(REPEATED_MAX);
         if model.stabilises && has_run_out && walk.may_go_on() && random.bool() {
