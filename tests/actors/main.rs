@@ -11,6 +11,7 @@ mod sample;
 mod scenarios;
 mod simulate;
 mod spawn;
+mod state_machine;
 mod summary;
 
 /// A user's copy of the service compiles outside its package.
