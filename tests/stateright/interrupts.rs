@@ -265,9 +265,10 @@ fn a_sample_stops_within_a_run() {
     });
 }
 
+type Begin = fn(ActorModel<Fuse>) -> ModelCheck<ActorModel<Fuse>>;
+
 /// Only `actors` takes the walks of an actor model.
-const BOTH_WALKS: [fn(ActorModel<Fuse>) -> ModelCheck<ActorModel<Fuse>>; 2] =
-    [ModelCheck::new, quorate_checker::actors];
+const BOTH_WALKS: [Begin; 2] = [ModelCheck::new, quorate_checker::actors];
 
 #[test]
 fn a_walk_stops_and_keeps_its_examples_without_a_replay() {

@@ -68,7 +68,7 @@ fn a_snapshot_with_ten_megabytes_of_cached_replies_is_transferred<P: Log>() {
 }
 
 fn a_follower_catches_up_on_a_backlog_of_tiny_commands<P: Log>() {
-    const BATCH: u64 = 200;
+    const BATCH: u64 = 5000;
     let mut cluster = Deployed::<P>::majority();
     for _ in 0..14 {
         let first = cluster.open();

@@ -100,11 +100,6 @@ impl<'a> Monitor<'a> {
         }
     }
 
-    /// The cheap part of [`Self::limit`].
-    pub(crate) fn interrupt_or_timeout(&self) -> Option<End> {
-        self.settings.options.interrupt_or_timeout(self.start)
-    }
-
     pub fn elapsed(&self) -> Duration {
         self.start.elapsed()
     }

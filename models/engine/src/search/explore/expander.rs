@@ -195,17 +195,17 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
         let mut batch = Vec::with_capacity(BATCH);
         let together = if S::OWNS_MEMORY { 1 } else { BATCH };
         let mut expanded = 0;
-        for numbers in numbers.chunks(BATCH) {
-            if let Some(end) = search.monitor.interrupt_or_timeout() {
-                search.stop(end);
-                break;
-            }
+        'chunk: for numbers in numbers.chunks(BATCH) {
             let mut visitor = search.visited.visitor();
             for numbers in numbers.chunks(together) {
+                if let Some(end) = search.monitor.cancellation() {
+                    search.stop(end);
+                    break 'chunk;
+                }
                 self.expand_together(words.as_slice(), numbers, &mut batch, &mut visitor);
                 words.by_ref().take(numbers.len() * width).for_each(drop);
+                expanded += numbers.len();
             }
-            expanded += numbers.len();
         }
         self.count();
         search.expanded.fetch_add(expanded, Ordering::Relaxed);
