@@ -5,7 +5,7 @@ use std::fmt::{self, Debug};
 use quorate::replicated_log::Ticket;
 use serde::{Deserialize, Serialize};
 
-use super::client::owner;
+use super::tickets::owner;
 
 const RECENT_MAX: usize = 8;
 const FNV_PRIME: u64 = 0x100_0000_01b3;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use derive_where::derive_where;
 use quorate::raft::OrMembership;
-use quorate::replicated_log::{ClientId, Index, Origin, Proposal, Ticket};
+use quorate::replicated_log::{Index, Origin, Proposal, Ticket};
 use quorate_actors::settings::CLIENT_RETRY;
 use stateright::actor::{Actor, Id, Out};
 
@@ -14,13 +14,10 @@ use super::logs::Log;
 use super::machine::{Machine, Output, Request, Tagged};
 use super::scenario::{Scenario, ScenarioError};
 use super::state::{Lap, Message, Progress, State, Storage, Timer};
+use super::tickets::{first_ticket, identity, next_ticket, owner};
 
 /// The time before each request. A pause lets an operation begin after another client's has ended.
 pub const PAUSE: Duration = Duration::from_millis(50);
-
-/// Client 2 has the tickets 200 to 299, then 1200 to 1299, and so on.
-const TICKETS_PER_CLIENT: Ticket = 100;
-const TICKETS_PER_SERIES: Ticket = 1000;
 
 /// The number of steps that a client of a walk begins after [`Timer::Finish`].
 pub const LAST_STEPS: usize = 2;
@@ -216,10 +213,7 @@ impl<L: Log> Client<L> {
             }
             _ => return None,
         }
-        progress.ticket += 1;
-        if progress.ticket.is_multiple_of(TICKETS_PER_CLIENT) {
-            progress.ticket += TICKETS_PER_SERIES - TICKETS_PER_CLIENT;
-        }
+        progress.ticket = next_ticket(progress.ticket);
         progress.is_waiting = false;
         Some(progress)
     }
@@ -253,25 +247,6 @@ impl<L: Log> Client<L> {
             }
         }
     }
-}
-
-/// The ticket with which a client has opened its first session.
-pub fn first_ticket(client: u8) -> Ticket {
-    Ticket::from(client) * TICKETS_PER_CLIENT
-}
-
-/// The number of the client that owns a ticket.
-pub fn owner(ticket: Ticket) -> u8 {
-    (ticket % TICKETS_PER_SERIES / TICKETS_PER_CLIENT) as u8
-}
-
-/// Each session has a new identity, which is derived from the ticket that opens it.
-pub fn identity(ticket: Ticket) -> ClientId {
-    let mut bytes = [0; 16];
-    bytes[0] = owner(ticket);
-    bytes[1] = (ticket % TICKETS_PER_CLIENT) as u8;
-    bytes[2..10].copy_from_slice(&(ticket / TICKETS_PER_SERIES).to_le_bytes());
-    ClientId(bytes)
 }
 
 /// The number of the client that an output responds to. A refusal is no response, because the

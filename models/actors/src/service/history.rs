@@ -11,10 +11,11 @@ use quorate::replicated_log::{Index, Proposal, Ticket};
 use stateright::actor::Envelope;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 
-use super::client::{addressee, owner};
+use super::client::addressee;
 use super::logs::Log;
 use super::machine::{Machine, Operation, Output, Reply, Request, Specification};
 use super::state::Message;
+use super::tickets::owner;
 
 /// Stateright's history variable, as the invariants read it. A crash does not erase it.
 pub trait Record<L: Log>: Clone + Debug + Hash + PartialEq + Send + Sync + 'static {

@@ -51,6 +51,7 @@ mod scenario;
 mod server;
 mod situations;
 mod state;
+mod tickets;
 mod versioned;
 mod view;
 mod walks;

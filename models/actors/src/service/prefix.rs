@@ -10,9 +10,9 @@ use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Index, Proposal, Request, Timer};
 use quorate::timing::Timeouts;
 
-use super::client::{first_ticket, identity};
 use super::logs::Log;
 use super::scenario::{FIRST_LEADER, Scenario};
+use super::tickets::{first_ticket, identity};
 
 /// The result of the run.
 pub struct Prefix<L: Log> {

@@ -2,7 +2,7 @@
 //! Each witness is demanded whenever the scenario has what that situation needs.
 
 use itertools::Itertools;
-use quorate::replicated_log::{Entry, Index, Stage, Ticket};
+use quorate::replicated_log::{Entry, Index, Ticket};
 use quorate_checker::ModelCheck;
 
 use super::Model;
@@ -12,7 +12,7 @@ use super::logs::Log;
 use super::machine::{Machine, Operation, membership_in, ticket_of};
 use super::scenario::{FIRST_TERM, Scenario, server_id};
 use super::state::State;
-use super::view::View;
+use super::view::{View, is_replaced};
 
 type Check<L> = ModelCheck<Model<L>>;
 
@@ -251,11 +251,6 @@ fn membership<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
     } else {
         some_server(check, "the voters are replaced", Box::new(is_replaced))
     }
-}
-
-pub fn is_replaced<M: Machine>(server: &View<'_, M>) -> bool {
-    let committed = server.applied.machine.membership;
-    committed.is_some_and(|it| it.stage == Stage::Stable)
 }
 
 /// Only the first leader gets the operator's request, so a later leader has finished its work.

@@ -7,8 +7,8 @@ use derive_where::derive_where;
 use quorate::protocol::{PerProcess, ProcessId};
 use quorate::raft::OrMembership;
 use quorate::replicated_log::{
-    Applied, Chunk, Index, Membership, PendingReads, Position, Progress, Snapshot, StateMachine,
-    Term, Ticket,
+    Applied, Chunk, Index, Membership, PendingReads, Position, Progress, Snapshot, Stage,
+    StateMachine, Term, Ticket,
 };
 
 use super::machine::{Audited, Entry, Machine, Replicated, membership_in, ticket_of};
@@ -106,4 +106,10 @@ impl<M: Machine> View<'_, M> {
             })
         })
     }
+}
+
+/// Whether a membership change is complete.
+pub fn is_replaced<M: Machine>(server: &View<'_, M>) -> bool {
+    let committed = server.applied.machine.membership;
+    committed.is_some_and(|it| it.stage == Stage::Stable)
 }

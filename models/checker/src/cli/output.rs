@@ -272,7 +272,8 @@ impl<'a> Printer<'a> {
             paragraph(&format!("The simulation stopped {why}."));
         }
         self.findings(report, |_| false);
-        for line in walked::findings(&self.presentation, report, seeds) {
+        let walks = seeds.map_or(0, |it| it.last_seed - it.first_seed + 1);
+        for line in walked::findings(&self.presentation, report, walks) {
             paragraph(&line);
         }
         if let Some(timing) = report.timing {

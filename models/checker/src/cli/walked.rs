@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::json::Seeds;
 use super::layout::{count, counted};
 use super::verdict::kind;
 use crate::families::request::Report;
@@ -19,8 +18,7 @@ const GAVE_UP: &str = "A walk that gives up on a goal shows no violation. Give t
                        with `Liveness::within`, or use `check`.";
 
 /// The lines on the events and goals that the walks did or did not reach.
-pub fn findings(presentation: &Presentation, report: &Report, seeds: Option<Seeds>) -> Vec<String> {
-    let walks = seeds.map_or(0, |it| it.last_seed - it.first_seed + 1);
+pub fn findings(presentation: &Presentation, report: &Report, walks: u64) -> Vec<String> {
     let mut lines = Vec::new();
     let mut has_given_up = false;
     for property in &report.properties {

@@ -3,13 +3,12 @@
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
-use stateright::actor::{Id, Out};
+use stateright::actor::{Actor, Id, Out};
 
 use super::super::logs::Log;
 use super::super::machine::{Machine, Request};
 use super::super::operator;
 use super::super::scenario::Scenario;
-use super::super::server::Server;
 use super::super::state::{Message, Timer};
 use super::super::view::View;
 
@@ -17,7 +16,7 @@ use super::super::view::View;
 pub const INTERVAL: Duration = Duration::from_millis(1400);
 
 /// Starts the timers of a new leader.
-pub fn begin<L: Log>(scenario: &Scenario, out: &mut Out<Server<L>>) {
+pub fn begin(scenario: &Scenario, out: &mut Out<impl Actor<Timer = Timer>>) {
     out.set_timer(Timer::Transfer, INTERVAL..INTERVAL);
     if scenario.changes_members() {
         out.set_timer(Timer::Reconfigure, INTERVAL..INTERVAL);
@@ -46,7 +45,7 @@ pub fn compact<L: Log>(
     every: u64,
     before: &View<'_, L::Machine>,
     after: &View<'_, L::Machine>,
-    out: &mut Out<Server<L>>,
+    out: &mut Out<impl Actor<Msg = Message<L>>>,
 ) {
     if after.commit == before.commit && after.taken == before.taken {
         return;

@@ -1,40 +1,23 @@
-//! Draws the size, the limits and the faults of one walk's service.
+//! The limits and the faults that a walk's service has beyond its scenario.
 
-use fastrand::Rng;
-use quorate::protocol::ProcessId;
 use quorate::replicated_log::{ENTRY_BYTES, Limits};
 use quorate_actors::faults::LostWrites;
 use serde::Serialize;
 
-use super::super::scenario::{FIRST_LEADER, Name, Scenario, ScenarioError, server_id};
-
-const CLIENTS: usize = 3;
-
-/// Each script ends with a write and a read, which its client performs after stabilisation.
-const SCRIPTS: [&str; 6] = [
-    "wrwrwrwr",
-    "wwwwwwwr",
-    "wwrwwrwwr",
-    "rrrrwr",
-    "wrwowwr",
-    "owrowr",
-];
-
-/// What a walk's service has beyond a [`Scenario`].
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Conditions {
     /// A server takes a snapshot once it has committed this many entries since the last one.
     pub snapshot_every: u64,
-    entries_per_message: usize,
-    messages_in_flight: usize,
-    uncommitted_max: u64,
-    unmarked_max: u64,
-    reads_max: usize,
+    pub(super) entries_per_message: usize,
+    pub(super) messages_in_flight: usize,
+    pub(super) uncommitted_max: u64,
+    pub(super) unmarked_max: u64,
+    pub(super) reads_max: usize,
     pub lost_writes: Option<LostWrites>,
     /// This server receives nothing after stabilisation.
     pub deaf: Option<u8>,
     /// Whether only a bare majority is connected. Server 1 is outside it, but reaches server 2.
-    partial_partition: bool,
+    pub(super) partial_partition: bool,
 }
 
 impl Conditions {
@@ -45,76 +28,4 @@ impl Conditions {
         limits.unmarked_max = self.unmarked_max;
         limits.reads_max = self.reads_max;
     }
-}
-
-impl Scenario {
-    pub(in super::super) fn lost_writes(&self) -> Option<LostWrites> {
-        self.walk?.lost_writes
-    }
-
-    pub(in super::super) fn is_deaf(&self, id: ProcessId) -> bool {
-        self.walk.and_then(|it| it.deaf).map(server_id) == Some(id)
-    }
-
-    /// Whether a partial partition permanently separates a server from the majority.
-    pub(in super::super) fn is_cut_off(&self, id: ProcessId) -> bool {
-        let majority = 1..=usize::from(self.servers) / 2 + 1;
-        self.walk.is_some_and(|it| it.partial_partition) && !majority.contains(&id.index())
-    }
-
-    pub(in super::super) fn has_link(&self, one: ProcessId, other: ProcessId) -> bool {
-        let is_bridge = one.min(other) == FIRST_LEADER && one.max(other) == ProcessId(1);
-        is_bridge || !self.is_cut_off(one) && !self.is_cut_off(other)
-    }
-}
-
-fn one_of<T: Copy, const N: usize>(random: &mut Rng, options: [T; N]) -> T {
-    options[random.u32(..N as u32) as usize]
-}
-
-pub fn draw(
-    seed: u64,
-    servers: Option<u8>,
-    can_change_members: bool,
-) -> Result<Scenario, ScenarioError> {
-    // The walk draws its weights from the same seed, and must not get the same numbers.
-    let random = &mut Rng::with_seed(!seed);
-    let mut scenario = Scenario::named(Name::Retries);
-    let servers = servers.unwrap_or(one_of(random, [3, 3, 5]));
-    scenario.servers = servers;
-    scenario.validate(can_change_members)?;
-    scenario.scripts = (0..CLIENTS)
-        .map(|_| one_of(random, SCRIPTS).to_owned())
-        .collect();
-    scenario.tail = one_of(random, [0, 0, 2, 4]);
-    scenario.settings.heartbeat_milliseconds = one_of(random, [50, 100]);
-    scenario.live = true;
-
-    let mut conditions = Conditions {
-        snapshot_every: one_of(random, [1, 3, 6, 16]),
-        entries_per_message: one_of(random, [1, 1, 2, 8]),
-        messages_in_flight: one_of(random, [1, 2, 4]),
-        uncommitted_max: one_of(random, [2, 4, 12]),
-        unmarked_max: one_of(random, [1, 4, 64]),
-        reads_max: one_of(random, [2, 8]),
-        lost_writes: one_of(
-            random,
-            [None, None, Some(LostWrites::Lazy), Some(LostWrites::All)],
-        ),
-        deaf: None,
-        partial_partition: false,
-    };
-    // Two of these together could leave no majority.
-    match random.u8(..8) {
-        0 | 1 => conditions.deaf = Some(random.u8(1..=servers)),
-        // Among three servers, the two that the partition still links would be a majority.
-        2 | 3 => conditions.partial_partition = servers > 3,
-        4..=6 if can_change_members => {
-            let (removed, added) = one_of(random, [(1, 1), (1, 1), (2, 2), (1, 0), (0, 1)]);
-            scenario.next_voters = (1 + removed..=servers + added).collect();
-        }
-        _ => {}
-    }
-    scenario.walk = Some(conditions);
-    Ok(scenario)
 }

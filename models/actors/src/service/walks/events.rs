@@ -4,8 +4,7 @@
 use quorate::replicated_log::Term;
 
 use super::super::machine::{Machine, ticket_of};
-use super::super::situations::is_replaced;
-use super::super::view::View;
+use super::super::view::{View, is_replaced};
 
 /// Shows that a feature has taken effect.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]

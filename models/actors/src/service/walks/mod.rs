@@ -3,7 +3,7 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `conditions` | draws the size, the limits and the faults from a seed |
+//! | `conditions`, `drawn` | draw the size, the limits and the faults from a seed |
 //! | `chores` | lets servers compact their logs, transfer leadership and change the members |
 //! | `events` | shows that each feature takes effect |
 //! | `recent`, `order` | keep the recent history, and check linearizability in linear time |
@@ -15,6 +15,7 @@ use super::{Check, LogInvariants, Participant, Scenario, ScenarioError, Versione
 
 pub mod chores;
 pub mod conditions;
+mod drawn;
 pub mod events;
 mod order;
 pub mod recent;
@@ -38,7 +39,7 @@ pub fn for_walks<L: LogInvariants<Machine = Versioned>>(
     servers: Option<u8>,
     code: &Code<L, L::Rules>,
 ) -> Result<(Scenario, Check<L, Recent<L>>), ScenarioError> {
-    let scenario = conditions::draw(seed, servers, L::CHANGES_MEMBERS)?;
+    let scenario = drawn::draw(seed, servers, L::CHANGES_MEMBERS)?;
     let workload = Workload::new((1..=u8::MAX).collect(), vec![()]);
     let (check, _) = super::with_invariants::<L, Recent<L>>(&scenario, &workload, code)?;
     let mut check = check

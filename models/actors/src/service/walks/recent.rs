@@ -9,11 +9,12 @@ use quorate::raft::OrMembership;
 use quorate::replicated_log::{Index, Term, Ticket};
 use stateright::actor::{Envelope, Id};
 
-use super::super::client::{addressee, owner};
+use super::super::client::addressee;
 use super::super::history::{Record, contents};
 use super::super::logs::Log;
 use super::super::machine::{Operation, Output, Request};
 use super::super::state::Message;
+use super::super::tickets::owner;
 use super::super::versioned::{Version, Versioned};
 use super::events::{Event, Note};
 use super::order::Order;
