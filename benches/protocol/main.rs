@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use criterion::{Criterion, criterion_group, criterion_main};
 
+mod compared;
 mod paxos;
 mod raft;
 mod replicas;
@@ -15,6 +16,6 @@ criterion_group! {
     config = Criterion::default()
         .warm_up_time(Duration::from_secs(1))
         .measurement_time(Duration::from_secs(2));
-    targets = paxos::decrees, raft::commands, two_phase_commit::transactions
+    targets = compared::decisions, paxos::decrees, raft::commands, two_phase_commit::transactions
 }
 criterion_main!(benches);

@@ -20,9 +20,10 @@
 
 use std::hint::black_box;
 use std::ops::RangeInclusive;
+use std::sync::Once;
 
 use bytes::Bytes;
-use criterion::{BatchSize, Criterion, Throughput};
+use criterion::{BatchSize, Bencher, Criterion, Throughput};
 use fastrand::Rng;
 use quorate::cluster::{Cluster, Envelope};
 use quorate::paxos::{Message, Output, Paxos, Progress, Quorums, Request, State, Timer};
@@ -241,19 +242,44 @@ fn count(scenario: &Scenario) {
     );
 }
 
+fn measure<V: Data>(
+    bencher: &mut Bencher<'_>,
+    scenario: &Scenario,
+    numbers: &mut impl Iterator<Item = u64>,
+    value: fn(u64) -> V,
+) {
+    bencher.iter_batched(
+        || scenario.decree(numbers.next().expect("they never end"), value),
+        |decree| black_box(decree).decide(),
+        // Few enough for the cache.
+        BatchSize::NumIterations(100),
+    );
+}
+
+/// Times both phases of one proposer.
+pub fn one_decree(bencher: &mut Bencher<'_>) {
+    let scenario = Scenario::all()
+        .into_iter()
+        .find(|it| it.proposers == 1 && !it.holds_promises);
+    measure(
+        bencher,
+        &scenario.expect("it is listed"),
+        &mut (0..),
+        |value| value,
+    );
+}
+
 /// Times decrees with values of one kind.
 fn decide<V: Data>(criterion: &mut Criterion, name: &str, value: fn(u64) -> V) {
     let mut group = criterion.benchmark_group(format!("decree of {name}"));
     group.throughput(Throughput::Elements(1));
     for scenario in Scenario::all() {
         let mut numbers = (0..DECREES).cycle();
+        let counted = Once::new();
         group.bench_function(scenario.name, |bencher| {
-            bencher.iter_batched(
-                || scenario.decree(numbers.next().expect("they never end"), value),
-                |decree| black_box(decree).decide(),
-                // Few enough for the cache.
-                BatchSize::NumIterations(100),
-            );
+            // Only a selected benchmark prints its counts.
+            counted.call_once(|| count(&scenario));
+            measure(bencher, &scenario, &mut numbers, value);
         });
     }
     group.finish();
@@ -261,7 +287,6 @@ fn decide<V: Data>(criterion: &mut Criterion, name: &str, value: fn(u64) -> V) {
 
 /// Decrees, each way.
 pub fn decrees(criterion: &mut Criterion) {
-    Scenario::all().iter().for_each(count);
     decide(criterion, "8 bytes", |value| value);
     decide(criterion, "1 KiB, shared", |value| {
         let mut bytes = vec![0; 1024];

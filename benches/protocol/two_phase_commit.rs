@@ -9,13 +9,13 @@ use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::TwoPhaseCommit;
 
 /// A coordinator and its participants.
-struct Transactions {
+pub struct Transactions {
     cluster: Cluster<TwoPhaseCommit>,
     participants: BTreeSet<ProcessId>,
 }
 
 impl Transactions {
-    fn new(participants: usize) -> Self {
+    pub fn new(participants: usize) -> Self {
         let protocol = TwoPhaseCommit::new(participants).expect("there are participants");
         Self {
             participants: protocol.participants().collect(),
@@ -26,7 +26,7 @@ impl Transactions {
     /// Runs this number of concurrent transactions, and checks that every process commits each.
     // `tools/instructions` finds it by its name.
     #[inline(never)]
-    fn commit(&mut self, count: usize) {
+    pub fn commit(&mut self, count: usize) {
         let cluster = &mut self.cluster;
         for _ in 0..count {
             cluster.submit(COORDINATOR, Request::Begin);
