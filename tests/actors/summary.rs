@@ -38,6 +38,8 @@ pub fn detects(model: &Model) -> bool {
     (report.properties.iter()).any(|it| it.name == name[0] && it.counterexample.is_some())
 }
 
+const MANUAL: &str = include_str!("../../docs/checking/actor-model.md");
+
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can_fail() {
@@ -100,15 +102,14 @@ fn each_mutant_is_detected_at_its_default_size_and_each_deep_line_can_fail() {
 
 #[test]
 #[ignore = "slow: .ci/run runs it"]
-fn the_readme_has_the_output_of_the_default_run() {
-    let readme = include_str!("../../README.md");
+fn the_manual_has_the_output_of_the_default_run() {
     let printed = String::from_utf8(crate::command("").output().unwrap().stdout).unwrap();
     assert!(
         printed.contains("Passed") && printed.lines().count() <= 52,
         "{printed}"
     );
     assert!(
-        readme.contains(&format!("```text\n{printed}```")),
+        MANUAL.contains(&format!("```text\n{printed}```")),
         "{printed}"
     );
 }
@@ -150,5 +151,41 @@ fn the_readme_has_the_counterexample_of_its_bug() {
     let mut lines = printed.lines();
     for line in rest.lines().take_while(|it| *it != "```") {
         assert!(lines.any(|it| it == line), "{line:?} is not in:\n{printed}");
+    }
+}
+
+#[test]
+fn the_table_of_the_readme_has_rows_of_the_default_run_and_of_the_benchmark() {
+    for model in Model::all() {
+        let name = model.names().heading;
+        let mut readme = include_str!("../../README.md").lines();
+        let row = readme
+            .find(|it| it.starts_with(&format!("| [{name}]")))
+            .unwrap();
+        let [_, _, properties, safe, live, writes, _] =
+            Vec::from_iter(row.split('|').map(str::trim))[..]
+        else {
+            panic!("{row}");
+        };
+        let (_, section) = MANUAL
+            .split_once(&format!("\n{name}: {properties}\n"))
+            .expect(row);
+        let has_row = |verdict: &str, bounds: &str| {
+            let mut rows = section.lines().take_while(|it| it.starts_with(' '));
+            rows.any(|it| it.starts_with(verdict) && it.ends_with(&format!("  {bounds}")))
+        };
+        assert!(has_row("  ✓", safe), "{row}");
+        assert!(
+            has_row("  ✓ live", if live == "the same" { safe } else { live }),
+            "{row}"
+        );
+
+        let start = format!("| {} |", name.replace("Two-phase commit", "2PC"));
+        let mut measured = include_str!("../../docs/comparing/benchmarks.md").lines();
+        let first = measured.find(|it| it.starts_with(&start) && it.contains("| 64 |"));
+        assert!(
+            first.unwrap().contains(&format!("| 64 | {writes} |")),
+            "{row}"
+        );
     }
 }
