@@ -32,8 +32,8 @@ fn the_documented_commands_of_the_checker_work() {
 #[test]
 fn every_documented_command_that_no_test_runs_says_why() {
     for (page, examples) in pages() {
-        // Skip the tutorial, because `tools/tutorial` runs all its commands in `.ci/nightly`.
-        if page.ends_with("docs/your-own/tutorial.md") {
+        // `tools/tutorial` runs all commands of these pages in `.ci/nightly`.
+        if page.ends_with("your-own/tutorial.md") || page.ends_with("your-own/state-machine.md") {
             continue;
         }
         for example in examples {
