@@ -25,7 +25,7 @@
 //!    follower's response waits for its record. A leader writes to its disk in parallel with
 //!    replication (thesis §10.2.1), and requests an [`Input::Durable`] for its record.
 //! 4. *Group commit.* Sync many records at once, and then release the effects that waited for them.
-//! 5. *Timers.* [`LogTimeouts`](crate::timing::LogTimeouts) gives each timer's duration. It also
+//! 5. *Timers.* [`LogTimeouts`] gives each timer's duration. It also
 //!    gives the heartbeat counts that [`Extensions`] needs. The election timeout must be above the
 //!    round-trip time, and must be randomised (§5.6, §9.3).
 //! 6. *Messages.* They may be lost, duplicated and delayed. Reordering should be rare, because a

@@ -18,7 +18,7 @@ use crate::tls::{Authenticated, Mode, Tls, linger};
 /// The other side's certificate, or `None` for plain text.
 type Credential = Option<Authenticated>;
 
-/// The most bytes that the kernel queues without sending them, which is a quarter of a second on
+/// The kernel accepts no write while this many bytes are unsent, which is a quarter of a second on
 /// the slowest link. Bytes in flight do not count, so long links keep their throughput.
 #[cfg(target_os = "linux")]
 const UNSENT_MAX: u32 = 1 << 16;

@@ -16,7 +16,7 @@ type ClassName = (usize, u64);
 /// Checks that `model` allows `run`, and that `run` is an example or counterexample of `property`.
 ///
 /// For a step property, the last action may be one for which `next_state` returns `None`. Such an
-/// action counts as a stuttering step. For [`Condition::stays_reachable`], only the 256 states
+/// action counts as a stuttering step. For `Condition::stays_reachable`, only the 256 states
 /// nearest to the run's end are checked for the goal.
 ///
 /// # Errors
