@@ -19,6 +19,8 @@ fn one_command(bencher: &mut Bencher<'_>, servers: impl Replicas<Command>) {
 pub fn decisions(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("decisions without disk or network");
     group.throughput(Throughput::Elements(1));
+    // The profile `models` does not optimise Criterion, whose default analysis would take a minute.
+    group.nresamples(5000);
     group.bench_function("two-phase commit", |bencher| {
         let mut transactions = two_phase_commit::Transactions::new(REPLICAS);
         bencher.iter(|| transactions.commit(1));
