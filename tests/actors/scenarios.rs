@@ -17,7 +17,7 @@ fn claims(model: &Model, is_witness: bool) -> Vec<&'static str> {
 }
 
 #[test]
-#[ignore = "slow: .ci/run runs it"]
+#[ignore = "slow: .ci/nightly runs it"]
 fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fail() {
     let [mut expected, mut detected, mut claimed, mut broken] = [(); 4].map(|()| BTreeSet::new());
     for (flags, logs) in Model::scenario_lines(false) {

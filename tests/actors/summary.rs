@@ -41,7 +41,7 @@ pub fn detects(model: &Model) -> bool {
 const MANUAL: &str = include_str!("../../docs/checking/actor-model.md");
 
 #[test]
-#[ignore = "slow: .ci/run runs it"]
+#[ignore = "slow: .ci/nightly runs it"]
 fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can_fail() {
     for model in Model::all() {
         let (mut detected, mut broken) = (BTreeSet::new(), BTreeSet::new());
