@@ -73,3 +73,31 @@ fn a_given_percentage_replaces_that_of_a_mutants_line() {
     };
     assert_eq!(["", "--percent 99"].map(percent), [Some(95.0), Some(99.0)]);
 }
+
+#[test]
+fn a_plot_shows_a_curve_for_each_beginning_and_all_of_its_text() {
+    let beginnings = "start,faults,failover,crashes";
+    let flags = format!("--runs 5 --property commit --from {beginnings} --plot beginnings.svg");
+    crate::exits_with(0, &format!("sample raft {flags}"));
+    let plot = std::fs::read_to_string(format!("{}/beginnings.svg", crate::SCRATCH)).unwrap();
+    let mut hidden = Vec::new();
+    for class in beginnings.split(',') {
+        assert!(plot.contains(&format!("<path class=\"{class}\"")), "{plot}");
+        if !plot.contains(&format!(".{class}{{stroke:")) {
+            hidden.push(class);
+        }
+    }
+
+    let number = |text: &str| text.split('"').next().unwrap().parse::<usize>().unwrap();
+    let width = number(plot.split_once(" width=\"").unwrap().1);
+    let labels = Vec::from_iter(plot.split("<text class=\"\" x=\"").skip(1));
+    assert!(labels.len() > 4, "{plot}");
+    for label in labels {
+        let text = label.split(['>', '<']).nth(1).unwrap();
+        // A character takes about 7 pixels in a wide font.
+        if number(label) + 7 * text.len() > width {
+            hidden.push(text);
+        }
+    }
+    assert_eq!(hidden, [""; 0]);
+}

@@ -48,6 +48,35 @@ impl Svg {
     }
 }
 
+/// Wraps text to `characters_max` characters per line, at spaces if possible.
+pub(crate) fn wrapped(text: &str, characters_max: usize) -> Vec<String> {
+    let mut lines = vec![String::new()];
+    let mut length = 0;
+    for word in text.split_inclusive(' ') {
+        let word: Vec<char> = word.chars().collect();
+        let needed = word
+            .iter()
+            .rposition(|c| *c != ' ')
+            .map_or(0, |last| last + 1);
+        if length > 0 && length + needed > characters_max {
+            lines.push(String::new());
+            length = 0;
+        }
+        for character in word {
+            if length >= characters_max && character != ' ' {
+                lines.push(String::new());
+                length = 0;
+            }
+            lines.last_mut().expect("there is one").push(character);
+            length += 1;
+        }
+    }
+    lines
+        .iter()
+        .map(|line| line.trim_end().to_owned())
+        .collect()
+}
+
 /// Escapes text for XML and HTML.
 pub(crate) fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());

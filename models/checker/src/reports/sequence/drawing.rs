@@ -6,7 +6,7 @@
 //! Arrows pass behind the labels.
 
 use crate::reports::shown::Colours;
-use crate::reports::svg::Svg;
+use crate::reports::svg::{Svg, wrapped};
 
 use super::style::style;
 use super::{Beat, End, Flight, Line, LineKind, Mark, Sequence, TurningPoint};
@@ -39,35 +39,6 @@ const CHARACTER: i32 = 67;
 /// The width of a text, in pixels.
 fn width(text: &str) -> i32 {
     i32::try_from(text.chars().count()).expect("a short text") * CHARACTER / 10
-}
-
-/// Wraps text to `characters_max` characters per line, at spaces if possible.
-fn wrapped(text: &str, characters_max: usize) -> Vec<String> {
-    let mut lines = vec![String::new()];
-    let mut length = 0;
-    for word in text.split_inclusive(' ') {
-        let word: Vec<char> = word.chars().collect();
-        let needed = word
-            .iter()
-            .rposition(|c| *c != ' ')
-            .map_or(0, |last| last + 1);
-        if length > 0 && length + needed > characters_max {
-            lines.push(String::new());
-            length = 0;
-        }
-        for character in word {
-            if length >= characters_max && character != ' ' {
-                lines.push(String::new());
-                length = 0;
-            }
-            lines.last_mut().expect("there is one").push(character);
-            length += 1;
-        }
-    }
-    lines
-        .iter()
-        .map(|line| line.trim_end().to_owned())
-        .collect()
 }
 
 /// The vertical extent of one row of the diagram.
