@@ -65,6 +65,7 @@ fn every_slower_suite_and_every_ignored_test_belongs_to_a_part() {
 
 #[test]
 fn exactly_the_instances_outside_all_tiers_are_listed_as_not_run_regularly() {
+    assert!(PARTS.contains("\n    tools/checks\n"));
     assert!(PARTS.contains("\n    optimised models --deep "));
     let mut outside = Vec::new();
     for model in MODELS {
