@@ -63,7 +63,10 @@ pub(super) fn write<R: Serialize>(record: &R, mut writer: impl io::Write) -> Res
 }
 
 pub(super) fn encode<R: Serialize>(record: &R) -> Result<Vec<u8>, Error> {
-    postcard::to_extend(record, vec![VERSION]).map_err(Error::NotEncoded)
+    // `postcard::to_extend` would copy a large value byte by byte in an unoptimised build.
+    let mut bytes = Vec::new();
+    write(record, &mut bytes)?;
+    Ok(bytes)
 }
 
 /// The size of an encoded record in bytes, including its version byte.
