@@ -31,6 +31,7 @@ pub async fn is_served() -> Result<(), String> {
         ("ce0721a3", true),
         ("e88237df", true),
         ("753c2fcc", true),
+        ("a4e64bba", true),
     ] {
         let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
         let archive = format!("{fixtures}/{release}.tar.gz");

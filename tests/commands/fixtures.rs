@@ -22,7 +22,7 @@ use toml::{Table, Value};
 use crate::upgrade::{convert, old_program};
 
 /// Each released commit, with the version of its records and its latest store format.
-const RELEASES: [(&str, u8, u8); 8] = [
+const RELEASES: [(&str, u8, u8); 9] = [
     ("a58f207", 1, 2),
     ("9b648b5", 3, 2),
     ("20210d0", 3, 3),
@@ -31,6 +31,7 @@ const RELEASES: [(&str, u8, u8); 8] = [
     ("ce0721a3", 3, 4),
     ("e88237df", 3, 4),
     ("753c2fcc", 3, 4),
+    ("a4e64bba", 3, 4),
 ];
 
 /// The first store format that has a roster.

@@ -119,6 +119,14 @@ fn a_rolling_upgrade_and_downgrade_of_753c2fcc_lose_no_write_with_either_protoco
 
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
+fn a_rolling_upgrade_and_downgrade_of_a4e64bba_lose_no_write_with_either_protocol() {
+    upgrade_and_downgrade("a4e64bba", "raft", false);
+    upgrade_and_downgrade("a4e64bba", "raft", true);
+    upgrade_and_downgrade("a4e64bba", "multi-paxos", false);
+}
+
+#[test]
+#[ignore = "builds the released program from git history: .ci/nightly runs it"]
 fn a_leader_of_multi_paxos_hands_over_only_to_an_upgraded_node() {
     let cluster = Cluster::made(&["--protocol", "multi-paxos"]);
     let old = serve_with(

@@ -88,3 +88,10 @@ fn a_deployment_of_753c2fcc_is_upgraded_and_downgraded_one_node_at_a_time() {
     upgrade_and_downgrade::<Raft<Tickets>>("753c2fcc");
     upgrade_and_downgrade::<MultiPaxos<Tickets>>("753c2fcc");
 }
+
+#[test]
+#[ignore = "builds the released program from git history: .ci/nightly runs it"]
+fn a_deployment_of_a4e64bba_is_upgraded_and_downgraded_one_node_at_a_time() {
+    upgrade_and_downgrade::<Raft<Tickets>>("a4e64bba");
+    upgrade_and_downgrade::<MultiPaxos<Tickets>>("a4e64bba");
+}

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use itertools::iproduct;
 use quorate_node::state_machine::{Cluster, Error, ProcessId};
 use quorate_node::storage;
 use quorate_test_support::{PATIENCE, free_addresses};
@@ -9,7 +10,8 @@ use quorate_test_support::{PATIENCE, free_addresses};
 use super::{directory, unpack};
 use crate::simulated_machine::journal::{Append, Journal};
 
-const FIXTURE: &str = "state-machine-1";
+/// [`fill`] wrote both fixtures, and the second with the libraries of the release a4e64bba.
+const FIXTURES: [&str; 2] = ["state-machine-1", "state-machine-a4e64bba"];
 const LOGS: [&str; 2] = ["raft", "multi-paxos"];
 const NODE: ProcessId = ProcessId(0);
 const VERSION: u32 = 7;
@@ -69,19 +71,19 @@ async fn a_new_store_of_the_service_opens_whole() {
 }
 
 #[tokio::test]
-async fn the_fixture_of_the_service_opens_whole_for_each_compatible_version() {
-    for log in LOGS {
+async fn each_fixture_of_the_service_opens_whole_for_each_compatible_version() {
+    for (fixture, log) in iproduct!(FIXTURES, LOGS) {
         for (version, compatible) in [(VERSION, None), (6, None), (8, Some(VERSION))] {
             let cluster = describe(log).version(version, compatible);
-            check(cluster, &unpack(FIXTURE).path().join(log)).await;
+            check(cluster, &unpack(fixture).path().join(log)).await;
         }
     }
 }
 
 #[tokio::test]
-async fn the_fixture_of_the_service_is_refused_by_other_versions() {
-    let fixture = unpack(FIXTURE);
-    for log in LOGS {
+async fn each_fixture_of_the_service_is_refused_by_other_versions() {
+    for (fixture, log) in iproduct!(FIXTURES, LOGS) {
+        let fixture = unpack(fixture);
         for version in [0, 8] {
             let cluster = describe(log).version(version, []);
             let started = cluster.start(NODE, fixture.path().join(log)).await;

@@ -1,6 +1,6 @@
 //! A state machine whose replies reveal the order of all commands.
 //!
-//! `tests/fixtures/state-machine-1.tar.gz` stores its values, so their encoding must not change.
+//! `tests/fixtures/state-machine-*.tar.gz` store its values, so their encoding must not change.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
