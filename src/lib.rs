@@ -1,7 +1,7 @@
 //! Consensus, atomic commit and replication protocols as deterministic state machines. They include
 //! Paxos, Multi-Paxos, Raft, two-phase commit and three-phase commit.
 //!
-//! The same code is model-checked with Stateright (`quorate-models`) and runs on real disks and
+//! The same code is model-checked with Stateright (`quorate-actors`) and runs on real disks and
 //! sockets (`quorate-node`). This example runs Paxos in memory, with one acceptor down:
 //!
 //! ```
@@ -92,6 +92,8 @@ pub mod consistency;
 mod deployed;
 pub mod ledger;
 pub mod multi_paxos;
+#[doc(hidden)]
+pub mod mutant;
 pub mod paxos;
 pub mod protocol;
 pub mod raft;

@@ -1,18 +1,17 @@
-//! What clients have asked and were answered, in a file as `quorate bench --history` writes it, and whether that is linearizable,
-//! as `cargo models history` judges it.
+//! Records the clients' operations in a file, as `quorate bench --history` does, and checks that
+//! they are linearizable.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
-use std::io::BufReader;
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
-use quorate::consistency::{Budget, Consistency, RegisterRequest, RegisterResponse, Session};
+use quorate::consistency::{RegisterRequest, RegisterResponse, Session};
 use quorate_command::history::{self, End, Recorder};
-use quorate_histories::{Finding, Reading, picture, read};
 
 use crate::failure::{Failure, Violation};
+use crate::recorded::judged;
 
 /// The value of a key, if it has one.
 pub type Value = Option<Bytes>;
@@ -45,9 +44,6 @@ pub struct Totals {
     pub answered: usize,
     pub unknown: usize,
 }
-
-/// Far more than a key needs.
-const BUDGET: Budget = Budget { steps: 10_000_000 };
 
 fn recorded(operation: &Operation) -> history::Operation<'_> {
     match operation {
@@ -117,30 +113,17 @@ impl History {
     /// How much there was, or the part of a key's history that is not linearizable.
     pub fn check(&self) -> Result<Totals, Failure> {
         self.recorder.flush().expect("a history can be written");
-        let file = File::open(&self.path).expect("it was written");
-        let history = read(BufReader::new(file), &Reading::default());
-        let history = history.expect("what is recorded is a history");
-        let seen = self.seen();
-        let totals = Totals {
-            keys: seen.keys.len(),
-            answered: seen.answered,
-            unknown: history.operations() - seen.answered,
-        };
-        let judged = history.judge(Consistency::Linearizable, BUDGET);
-        for judgement in judged.expect("of registers") {
-            let key = judgement.object.unwrap_or_default();
-            match judgement.finding {
-                Finding::Holds(_) => {}
-                Finding::Undecided => return Err(format!("{key} is undecided").into()),
-                Finding::Violated(operations) => {
-                    return Err(Violation::InconsistentHistory.shown_by(format!(
-                        "{key} is not linearizable:\n{}\nsee cargo models history {}",
-                        picture::text(&operations),
-                        self.path.display()
-                    )));
-                }
-            }
+        let judgement = judged(&fs::read_to_string(&self.path).expect("it was written"));
+        if let Some((key, operations)) = judgement.violated.first_key_value() {
+            return Err(Violation::InconsistentHistory.shown_by(format!(
+                "{key} is not linearizable:\n{operations}see cargo catalogue history {}",
+                self.path.display()
+            )));
         }
-        Ok(totals)
+        Ok(Totals {
+            keys: judgement.keys,
+            answered: self.seen().answered,
+            unknown: judgement.unknown,
+        })
     }
 }

@@ -19,6 +19,8 @@ mod place;
 mod processes;
 mod promises;
 mod python;
+#[path = "../commands/recorded.rs"]
+mod recorded;
 mod simulated;
 mod snapshots;
 mod steadiness;

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt;
+use quorate::mutant::{Mutated, unforced};
 use quorate::protocol::{Effect, ProcessId};
 use quorate::raft::{
     self, Chunk, Durable, Extensions, Published, Raft, Role, Rules, Sessions, Snapshot, State,
 };
-use quorate_models::mutant::{Mutated, unforced};
 use quorate_node::key_value::{
     self, KeyValueSettings, Map, MemberRequest, MemberService, MemberSettings, PROTOCOL,
 };

@@ -12,6 +12,7 @@ use futures_util::future::join_all;
 use quorate::consistency::{
     self, Budget, Consistency, Register, RegisterRequest, RegisterResponse, Verdict, judge,
 };
+use quorate::mutant::{Mutated, RewriteRecovered, unforced};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::replication::operation_based::{self, OperationBased};
 use quorate::replication::primary_backup::{self, PrimaryBackup, Reads, Replication};
@@ -20,8 +21,6 @@ use quorate::replication::state_based::{self, StateBased};
 use quorate::replication::t_connected::TConnected;
 use quorate::replication::{Output, Request, SetWrite};
 use quorate_command::links::Condition;
-use quorate_models::mutant::{self, Mutated, RewriteRecovered, unforced};
-use quorate_models::replication::quorum as quorum_model;
 use quorate_node::environment::{now, sleep};
 use quorate_node::replication::{
     CAUSAL_REGISTERS, Client, Counters, MERGED_COUNTERS, MERGED_REGISTERS, MERGED_SETS, Objects,
@@ -167,18 +166,18 @@ impl Kind {
     }
 
     /// The strongest consistency models that the atlas promises: those of the instance that it is computed from.
-    fn promises(self) -> Vec<Consistency> {
+    fn promises(self) -> &'static [Consistency] {
         match self {
-            Self::PrimaryBackup => promises::primary_backup("default"),
-            Self::Asynchronous => promises::primary_backup("asynchronous"),
-            Self::ReadsAnywhere => promises::primary_backup("reads-anywhere"),
-            Self::TConnected => promises::t_connected(),
-            Self::Abd => promises::quorum("default"),
-            Self::LastWriterWins => promises::quorum("last-writer-wins"),
-            Self::AnyReplica => promises::quorum("own-replica"),
-            Self::CausalMemory => promises::causal_memory(),
-            Self::MergedRegisters => promises::merged_registers(),
-            Self::MergedSets | Self::MergedCounters => Vec::new(),
+            Self::PrimaryBackup => promises::SYNCHRONOUS_BACKUPS,
+            Self::Asynchronous => promises::ASYNCHRONOUS_BACKUPS,
+            Self::ReadsAnywhere => promises::READS_AT_BACKUPS,
+            Self::TConnected => promises::T_CONNECTED,
+            Self::Abd => promises::ABD,
+            Self::LastWriterWins => promises::LAST_WRITER_WINS,
+            Self::AnyReplica => promises::ANY_REPLICA,
+            Self::CausalMemory => promises::CAUSAL_MEMORY,
+            Self::MergedRegisters => promises::MERGED_REGISTERS,
+            Self::MergedSets | Self::MergedCounters => &[],
         }
     }
 }
@@ -193,17 +192,20 @@ fn primary_backup(replication: Replication, reads: Reads) -> PrimaryBackup<Strin
     PrimaryBackup::new(configuration).expect("a configuration that makes sense")
 }
 
+struct NeverWritesBack;
+
+impl quorum::Rules for NeverWritesBack {
+    fn writes_back(&self, _: quorate::protocol::ProcessSet, _: u16) -> bool {
+        false
+    }
+}
+
 fn quorums(
     bug: Bug,
     configuration: quorum::Configuration,
 ) -> QuorumRegisters<String, Bytes, &'static dyn quorum::Rules> {
-    let mut mutants = quorum_model::mutants::MUTANTS.iter();
-    let no_write_back = mutants.find_map(|mutant| match mutant.bug {
-        mutant::Bug::Rule("writes_back", rules) => Some(rules),
-        _ => None,
-    });
-    let rules = match bug {
-        Bug::ReadsWithoutWriteBack => no_write_back.expect("a mutant"),
+    let rules: &'static dyn quorum::Rules = match bug {
+        Bug::ReadsWithoutWriteBack => &NeverWritesBack,
         _ => &quorum::Published,
     };
     QuorumRegisters::with_rules(configuration, rules).expect("a configuration that makes sense")
@@ -592,7 +594,7 @@ async fn registers_withstand(kind: Kind, mut nodes: impl Faulty) -> Result<Strin
 /// That a history keeps what is promised.
 fn check(kind: Kind, history: &History) -> Result<(), Failure> {
     let register = Register { initial: None };
-    for model in kind.promises() {
+    for &model in kind.promises() {
         let verdicts = judge(model, &register, history.operations(), BUDGET);
         for verdict in verdicts.map_err(|error| error.to_string())?.into_values() {
             match verdict {

@@ -19,40 +19,28 @@ enum Served {
 /// Without flags, the command uses network namespaces where they are allowed, and else proxies.
 pub fn assert_cut_is_as_promised(network: &[&str]) {
     use Served::{All, Known, Nothing, Reads};
-    let linearizable = || vec![Consistency::Linearizable];
+    let linearizable: &[Consistency] = &[Consistency::Linearizable];
     let expected = [
-        ("two-phase commit", Vec::new(), [Nothing, Nothing]),
-        ("Raft", linearizable(), [All, Nothing]),
-        ("Paxos", linearizable(), [All, Known]),
-        ("ABD", promises::quorum("default"), [All, Nothing]),
+        ("two-phase commit", &[][..], [Nothing, Nothing]),
+        ("Raft", linearizable, [All, Nothing]),
+        ("Paxos", linearizable, [All, Known]),
+        ("ABD", promises::ABD, [All, Nothing]),
         (
             "backups, synchronous",
-            promises::primary_backup("default"),
+            promises::SYNCHRONOUS_BACKUPS,
             [Reads, Nothing],
         ),
         (
             "asynchronous",
-            promises::primary_backup("asynchronous"),
+            promises::ASYNCHRONOUS_BACKUPS,
             [All, Nothing],
         ),
-        (
-            "reads anywhere",
-            promises::primary_backup("reads-anywhere"),
-            [Reads, Reads],
-        ),
-        ("t-connected", promises::t_connected(), [All, All]),
-        (
-            "quorums of 2",
-            promises::quorum("last-writer-wins"),
-            [All, Nothing],
-        ),
-        ("any replica", promises::quorum("own-replica"), [All, All]),
-        ("causal memory", promises::causal_memory(), [All, All]),
-        (
-            "register by state",
-            promises::merged_registers(),
-            [All, All],
-        ),
+        ("reads anywhere", promises::READS_AT_BACKUPS, [Reads, Reads]),
+        ("t-connected", promises::T_CONNECTED, [All, All]),
+        ("quorums of 2", promises::LAST_WRITER_WINS, [All, Nothing]),
+        ("any replica", promises::ANY_REPLICA, [All, All]),
+        ("causal memory", promises::CAUSAL_MEMORY, [All, All]),
+        ("register by state", promises::MERGED_REGISTERS, [All, All]),
     ];
     let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let mut bench = quorate(words("bench --cut --seconds 3 --format json"));
@@ -69,7 +57,7 @@ pub fn assert_cut_is_as_promised(network: &[&str]) {
             .iter()
             .filter(|model| keeps.contains(&model.name().into()));
         let kept: Vec<_> = kept.collect();
-        for promise in promises {
+        for promise in *promises {
             let is_kept = kept.iter().any(|model| model.implies(*promise));
             assert!(is_kept, "{kind} does not keep {promise}: {outcome}");
         }

@@ -1,46 +1,23 @@
-//! The atlas' promises to clients of each kind of replicated objects: the consistency models of the instance that it is computed
-//! from.
+//! The consistency models that the atlas promises for each kind of replicated object.
+//! `catalogue/tests/catalogue/expectations.rs` checks them against the instances of the models.
 
-use quorate::consistency::Consistency;
-use quorate_models::replication::entry::ModelParameters;
-use quorate_models::replication::promise::Promise;
-use quorate_models::replication::{
-    operation_based, primary_backup, quorum, state_based, t_connected,
-};
+use quorate::consistency::Consistency::{self, CausalMemory, Linearizable, Regular, Sequential};
+use quorate::consistency::{Agreement, Arbitration, Guarantee};
 
-/// Registers at a primary.
-pub fn primary_backup(instance: &str) -> Vec<Consistency> {
-    kept::<primary_backup::parameters::Parameters>(instance)
-}
+const READ_YOUR_WRITES: Consistency =
+    Consistency::Guarantee(Guarantee::ReadYourWrites, Arbitration::OfAll);
+const MONOTONIC_READS: Consistency =
+    Consistency::Guarantee(Guarantee::MonotonicReads, Arbitration::OfAll);
+const WRITES_FOLLOW_READS: Consistency =
+    Consistency::Guarantee(Guarantee::WritesFollowReads, Arbitration::OfEach);
 
-/// T-connected registers.
-pub fn t_connected() -> Vec<Consistency> {
-    kept::<t_connected::parameters::Parameters>("default")
-}
-
-/// Registers at quorums.
-pub fn quorum(instance: &str) -> Vec<Consistency> {
-    kept::<quorum::parameters::Parameters>(instance)
-}
-
-/// Causal memory.
-pub fn causal_memory() -> Vec<Consistency> {
-    kept::<operation_based::parameters::Parameters>("memory")
-}
-
-/// Registers whose copies are merged.
-pub fn merged_registers() -> Vec<Consistency> {
-    kept::<state_based::parameters::Parameters>("register")
-}
-
-fn kept<P: ModelParameters>(name: &str) -> Vec<Consistency> {
-    let mut instances = P::instances().into_iter();
-    let named = instances.find(|instance| instance.name == name);
-    let parameters = named.expect("an instance of this name").parameters;
-    let promises = parameters.scenario().keeps.iter();
-    let models = promises.filter_map(|promise| match promise {
-        Promise::Consistency(model) => Some(*model),
-        _ => None,
-    });
-    models.collect()
-}
+pub const SYNCHRONOUS_BACKUPS: &[Consistency] = &[Linearizable];
+pub const ASYNCHRONOUS_BACKUPS: &[Consistency] = &[Linearizable];
+pub const READS_AT_BACKUPS: &[Consistency] = &[Sequential, Regular(Agreement::OnWrites)];
+pub const T_CONNECTED: &[Consistency] = &[READ_YOUR_WRITES, MONOTONIC_READS, WRITES_FOLLOW_READS];
+pub const ABD: &[Consistency] = &[Linearizable];
+pub const LAST_WRITER_WINS: &[Consistency] = &[READ_YOUR_WRITES, WRITES_FOLLOW_READS];
+pub const ANY_REPLICA: &[Consistency] = &[READ_YOUR_WRITES, WRITES_FOLLOW_READS, MONOTONIC_READS];
+pub const CAUSAL_MEMORY: &[Consistency] = &[CausalMemory];
+pub const MERGED_REGISTERS: &[Consistency] =
+    &[READ_YOUR_WRITES, WRITES_FOLLOW_READS, MONOTONIC_READS];

@@ -10,9 +10,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use quorate::consistency::{Budget, Consistency};
-use quorate_histories::files::FileError;
-use quorate_histories::{Finding, Reading};
 use quorate_node::key_value::Client;
 use quorate_node::transport::CallError;
 use quorate_test_support::{
@@ -668,16 +665,10 @@ fn what_is_in_memory_is_not_measured() {
 }
 
 /// The objects of a history in a file that are not linearizable registers.
-pub fn objects_violated(file: &str) -> Result<Vec<String>, FileError> {
-    let history = quorate_histories::read(file.as_bytes(), &Reading::default())?;
-    assert_eq!(history.object_kind(), "register");
-    let judged = history.judge(Consistency::Linearizable, Budget::new(1_000_000));
-    let judged = judged.unwrap();
-    assert!(judged.len() > 1);
-    let violated = judged
-        .into_iter()
-        .filter(|judged| !matches!(judged.finding, Finding::Holds(_)));
-    Ok(violated.map(|judged| judged.object.unwrap()).collect())
+pub fn objects_violated(file: &str) -> Vec<String> {
+    let judgement = crate::recorded::judged(file);
+    assert!(judgement.keys > 1);
+    judgement.violated.into_keys().collect()
 }
 
 #[test]
@@ -692,7 +683,7 @@ fn what_a_benchmark_records_is_a_linearizable_history_of_registers() {
         let output = bench.arg("--history").arg(&path).output().unwrap();
         assert!(output.status.success(), "{output:?}");
         let file = fs::read_to_string(&path).unwrap();
-        let violated = objects_violated(&file).unwrap();
+        let violated = objects_violated(&file);
         assert!(violated.is_empty(), "of {objects}: {violated:?}");
         // A read of what nobody has written is found.
         let is_read = |line: &&str| line.contains(r#""ok","f":"read""#);
@@ -700,7 +691,7 @@ fn what_a_benchmark_records_is_a_linearizable_history_of_registers() {
         let mut wrong: Value = serde_json::from_str(read).unwrap();
         wrong["value"] = "nobody's".into();
         let wrong = file.replace(read, &wrong.to_string());
-        assert_eq!(objects_violated(&wrong).unwrap().len(), 1);
+        assert_eq!(objects_violated(&wrong).len(), 1);
     }
     let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let mut bench = quorate(["bench", "--protocol", "two-phase-commit", "--directory"]);

@@ -31,6 +31,7 @@ mod overload;
 mod ownership;
 mod peer_settings;
 mod promotion;
+mod recorded;
 mod recover;
 mod registers;
 mod sessions;

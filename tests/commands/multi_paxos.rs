@@ -221,12 +221,12 @@ async fn the_history_stays_linearizable_while_leaders_are_killed() {
     };
     tokio::join!(kill_leaders, join_all((0..4).map(work)));
     let mut lines = Vec::from_iter(events.take().iter().map(Value::to_string));
-    assert_eq!(objects_violated(&lines.join("\n")).unwrap(), [""; 0]);
+    assert_eq!(objects_violated(&lines.join("\n")), [""; 0]);
     // The check can fail: a last read that misses all writes violates it.
     for kind in ["invoke", "ok"] {
         lines.push(
             json!({"process": 9, "type": kind, "f": "read", "key": "x", "value": null}).to_string(),
         );
     }
-    assert_eq!(objects_violated(&lines.join("\n")).unwrap().len(), 1);
+    assert_eq!(objects_violated(&lines.join("\n")).len(), 1);
 }

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use quorate_models::register::{History, Operation, Register, Value};
+use quorate::consistency::{AsRegister, Budget, Consistency, History, Specification, satisfies};
 use quorate_node::registers::{Client, NAME_MAX};
 use quorate_test_support::{Cluster, PATIENCE, Running, Text, fails, quorate};
 use tokio::task::JoinSet;
@@ -82,6 +82,60 @@ fn what_is_too_long_or_asked_of_others_is_refused() {
     fails(many, "at most 16");
 }
 
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+enum Operation {
+    Write(u8),
+    Read,
+}
+
+/// A register that holds 0 until its first write. Each operation returns the resulting value.
+struct WriteOnce;
+
+impl Specification for WriteOnce {
+    type State = u8;
+    type Request = Operation;
+    type Response = u8;
+    type Value = std::convert::Infallible;
+
+    fn initial(&self) -> u8 {
+        0
+    }
+
+    fn step(&self, before: &u8, operation: &Operation, response: Option<&u8>) -> Option<u8> {
+        let after = match operation {
+            Operation::Write(value) if *before == 0 => *value,
+            Operation::Write(_) | Operation::Read => *before,
+        };
+        response.is_none_or(|it| *it == after).then_some(after)
+    }
+
+    fn is_read(&self, operation: &Operation, _: Option<&u8>) -> bool {
+        *operation == Operation::Read
+    }
+
+    fn as_register(&self) -> Option<&AsRegister<'_, Self>> {
+        None
+    }
+}
+
+fn is_linearizable(history: &History<Operation, u8>) -> bool {
+    let (operations, budget) = (history.operations(), Budget::new(1_000_000));
+    let holds = satisfies(Consistency::Linearizable, &WriteOnce, operations, budget);
+    holds.unwrap().expect("the history is short")
+}
+
+#[test]
+fn a_second_write_that_takes_effect_is_not_linearizable() {
+    for (response, expected) in [(1, true), (2, false)] {
+        let mut history = History::new();
+        history.invoke(0, 0, Operation::Write(1)).unwrap();
+        history.respond(0, 1).unwrap();
+        history.invoke(1, 0, Operation::Write(2)).unwrap();
+        history.respond(1, response).unwrap();
+        assert_eq!(is_linearizable(&history), expected);
+    }
+}
+
 /// Clients at random, each of which writes or reads one register once, while nodes are killed, one after the other.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "slow: .ci/nightly runs it"]
@@ -89,10 +143,6 @@ async fn each_register_is_linearizable_whichever_nodes_are_killed() {
     const CLIENTS: u16 = 6;
     const KILLS: usize = 6;
     let (cluster, mut nodes) = start();
-    let once = Register {
-        holds: 0,
-        once: true,
-    };
     let (in_flight, done) = (Arc::new(AtomicU64::new(0)), Arc::new(AtomicU64::new(0)));
     let is_over = Arc::new(AtomicU64::new(0));
     let mut workers = JoinSet::new();
@@ -100,12 +150,12 @@ async fn each_register_is_linearizable_whichever_nodes_are_killed() {
         let all: Vec<_> = (0..CLIENTS).map(|_| connect(&cluster)).collect();
         let all = Arc::new(all);
         let (in_flight, done) = (Arc::clone(&in_flight), Arc::clone(&done));
-        let (is_over, once) = (Arc::clone(&is_over), once.clone());
+        let is_over = Arc::clone(&is_over);
         workers.spawn(async move {
             let mut histories = Vec::new();
             while is_over.load(Ordering::Relaxed) == 0 {
                 let name = format!("{worker}.{}", histories.len());
-                let history = Arc::new(Mutex::new(History::new(once.clone())));
+                let history = Arc::new(Mutex::new(History::new()));
                 let mut clients = JoinSet::new();
                 for client in 0..CLIENTS {
                     let (all, history) = (Arc::clone(&all), Arc::clone(&history));
@@ -114,12 +164,16 @@ async fn each_register_is_linearizable_whichever_nodes_are_killed() {
                         let asked = &all[usize::from(client)];
                         in_flight.fetch_add(1, Ordering::Relaxed);
                         // Half of them write.
-                        let value = Value::try_from(client).unwrap() + 1;
+                        let value = u8::try_from(client).unwrap() + 1;
                         let operation = match client % 2 {
                             0 => Operation::Write(value),
                             _ => Operation::Read,
                         };
-                        history.lock().unwrap().invoke(client, operation);
+                        history
+                            .lock()
+                            .unwrap()
+                            .invoke(client.into(), 0, operation)
+                            .unwrap();
                         let holds = match operation {
                             Operation::Write(_) => {
                                 let written = asked.write(name, vec![value].into()).await;
@@ -131,7 +185,11 @@ async fn each_register_is_linearizable_whichever_nodes_are_killed() {
                             }
                         };
                         // All are patient: in the end there is an answer.
-                        history.lock().unwrap().answer(client, holds.unwrap());
+                        history
+                            .lock()
+                            .unwrap()
+                            .respond(client.into(), holds.unwrap())
+                            .unwrap();
                         in_flight.fetch_sub(1, Ordering::Relaxed);
                     });
                 }
@@ -160,12 +218,16 @@ async fn each_register_is_linearizable_whichever_nodes_are_killed() {
     println!("{} registers", histories.len());
     let reader = connect(&cluster);
     for (name, history) in &histories {
-        history.lock().unwrap().invoke(CLIENTS, Operation::Read);
+        history
+            .lock()
+            .unwrap()
+            .invoke(CLIENTS.into(), 0, Operation::Read)
+            .unwrap();
         let value = reader.read(name.clone()).await.unwrap();
         let value = value.expect("clients were told that it is written");
         let mut history = history.lock().unwrap();
-        history.answer(CLIENTS, value[0]);
-        assert!(history.is_linearizable(), "{name}: {history:?}");
+        history.respond(CLIENTS.into(), value[0]).unwrap();
+        assert!(is_linearizable(&history), "{name}: {history:?}");
     }
     // Whoever knows of a register comes to know what it holds.
     let deadline = tokio::time::Instant::now() + PATIENCE;

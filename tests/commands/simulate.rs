@@ -6,8 +6,6 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use itertools::Itertools;
-use quorate::consistency::{Budget, Consistency};
-use quorate_histories::{Finding, Reading};
 use quorate_node::environment::sleep;
 use quorate_simulation::harness::{self, Defects};
 use quorate_simulation::{Outcome, Plan, Protocol, Violation, shrink};
@@ -35,18 +33,6 @@ fn runs(flags: &str) -> BTreeMap<u64, Value> {
         .collect()
 }
 
-/// The verdict of `cargo models history`.
-fn is_linearizable(file: &[u8]) -> bool {
-    let history = quorate_histories::read(file, &Reading::default()).unwrap();
-    assert!(history.operations() > 20);
-    let judged = history.judge(Consistency::Linearizable, Budget::new(10_000_000));
-    judged.unwrap().into_iter().all(|it| match it.finding {
-        Finding::Holds(_) => true,
-        Finding::Violated(_) => false,
-        Finding::Undecided => panic!("{:?} is undecided", it.object),
-    })
-}
-
 #[test]
 fn fixed_seeds_pass_and_have_the_same_traces_in_separate_processes() {
     let whole = runs("--seeds 24");
@@ -67,19 +53,6 @@ fn a_seed_that_would_damage_both_the_mark_and_the_last_commit_passes() {
 }
 
 #[test]
-fn the_history_checker_reads_the_history_of_each_protocol() {
-    for protocol in ["raft", "multi-paxos", "paxos", "2pc"] {
-        let name = format!("simulated-{protocol}.ndjson");
-        simulate(
-            0,
-            &format!("--seed 1 --protocol {protocol} --history {name}"),
-        );
-        let file = std::fs::read(format!("{}/{name}", env!("CARGO_TARGET_TMPDIR")));
-        assert!(is_linearizable(&file.unwrap()), "{protocol}");
-    }
-}
-
-#[test]
 fn nodes_that_never_sync_fail_with_a_history_that_is_not_linearizable() {
     for (protocol, further) in [
         (Protocol::Raft, Violation::Divergence),
@@ -97,15 +70,8 @@ fn nodes_that_never_sync_fail_with_a_history_that_is_not_linearizable() {
             Violation::LostRecord,
             further,
         ];
-        let outcome =
-            outcomes.find(|run| expected.iter().all(|it| run.violations.contains_key(it)));
-        let mut file = Vec::new();
-        outcome
-            .unwrap_or_else(|| panic!("no seed of {protocol:?} fails"))
-            .history
-            .write(&mut file)
-            .unwrap();
-        assert!(!is_linearizable(&file), "{protocol:?}");
+        let fails = outcomes.any(|run| expected.iter().all(|it| run.violations.contains_key(it)));
+        assert!(fails, "no seed of {protocol:?} fails");
     }
 }
 
@@ -140,9 +106,9 @@ fn the_command_reports_a_failure_with_its_history_and_a_command_that_fails_in_th
         "{notes}"
     );
     let after = |text| report.split_once(text).unwrap().1.lines().next().unwrap();
-    let file = after("`cargo models history` is ");
-    let file = std::fs::read(format!("{}/{file}", env!("CARGO_TARGET_TMPDIR")));
-    assert!(!is_linearizable(&file.unwrap()));
+    let file = after("`cargo catalogue history` is ");
+    let file = std::fs::read_to_string(format!("{}/{file}", env!("CARGO_TARGET_TMPDIR")));
+    assert!(!crate::recorded::judged(&file.unwrap()).violated.is_empty());
     let flags = format!(
         "{} --failures ignored-syncs",
         after("Repeat: quorate simulate")

@@ -1,4 +1,4 @@
-//! Accounts over shards: where each is, and who takes whose word. Every run of small ledgers, and bugs, are in `cargo models`.
+//! Accounts over shards: where each is, and who takes whose word. Every run of small ledgers, and bugs, are in `cargo catalogue`.
 
 use quorate::atomic_commit::{COORDINATOR, Decision, TransactionId};
 use quorate::cluster::Cluster;

@@ -1,4 +1,4 @@
-//! Paxos: quorums, ballots, and what proposers and learners respond. Every run of small instances, and bugs, are in `cargo models`.
+//! Paxos: quorums, ballots, and what proposers and learners respond. Every run of small instances, and bugs, are in `cargo catalogue`.
 
 use quorate::cluster::{Cluster, Envelope};
 use quorate::paxos::{

@@ -1,4 +1,4 @@
-//! Registers above Paxos: who knows a value. Every run of small instances, and bugs, are in `cargo models`.
+//! Registers above Paxos: who knows a value. Every run of small instances, and bugs, are in `cargo catalogue`.
 
 use quorate::cluster::Cluster;
 use quorate::protocol::ProcessId;

@@ -35,6 +35,9 @@ where
 #[test]
 fn both_logs_have_the_same_timeouts_for_each_role() {
     has_the_default_timeouts(Raft::<Register>::new(3, Limits::default()).unwrap());
+    has_the_default_timeouts(quorate::mutant::Mutated::of(
+        Raft::<Register>::new(3, Limits::default()).unwrap(),
+    ));
     has_the_default_timeouts(MultiPaxos::<Register>::new(3, Limits::default()).unwrap());
 }
 

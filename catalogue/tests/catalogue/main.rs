@@ -1,8 +1,10 @@
 //! Quick tests of the models. They use only the catalogue, so they compile no model again.
 
+mod expectations;
 mod features;
 mod flags;
 mod main_protocols;
+mod recorded_histories;
 mod released;
 mod tiers;
 mod titles;

@@ -2,9 +2,9 @@
 
 use libtest_mimic::{Failed, Trial};
 use quorate::multi_paxos::{Durable, MultiPaxos, Published, Record, Rules};
+use quorate::mutant::{Mutated, unforced};
 use quorate::protocol::{DiskState, Effect, ProcessId};
 use quorate::replicated_log::{Chunk, Sessions, Snapshot};
-use quorate_models::mutant::{Mutated, unforced};
 use quorate_node::key_value::{Map, assemble_multi_paxos};
 use quorate_simulation::Violation::{self, *};
 use quorate_simulation::harness::{self, Defects};

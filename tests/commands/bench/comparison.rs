@@ -1,10 +1,6 @@
 //! Several protocols in one run, and their message delays.
 
-use quorate::three_phase_commit::ThreePhaseCommit;
-use quorate::two_phase_commit::TwoPhaseCommit;
-use quorate_models::replication::atlas::ROWS;
-use quorate_models::{atomic_commit, paxos};
-
+use super::delays::MESSAGE_DELAYS;
 use super::{Site, number};
 
 #[test]
@@ -47,45 +43,12 @@ fn all_protocols_share_one_table_that_explains_their_operations() {
     }
 }
 
-/// The message delays that the models count, adjusted to the view of a client.
-fn delays_of_models() -> [(&'static str, &'static str, usize); 8] {
-    // The models count until the participants decide. The client gets its response one delay
-    // earlier, and the ledger first needs a round trip to execute the transaction.
-    let transfer = |commit: usize| 2 + commit - 1;
-    let two = atomic_commit::cost::costs("2pc", || TwoPhaseCommit::new(2).unwrap());
-    let three = atomic_commit::cost::costs("3pc", || ThreePhaseCommit::new(2).unwrap());
-    // The atlas has a client at a follower, which needs a round trip to the leader.
-    let log = ROWS
-        .iter()
-        .find(|row| row.name == "a log by consensus (Raft)");
-    let at_follower = log.unwrap().delays();
-    [
-        ("raft", "put", at_follower.write - 2),
-        ("raft", "get", at_follower.read - 2),
-        (
-            "paxos",
-            "write",
-            paxos::cost::costs("paxos", 3)[0].cost.delays,
-        ),
-        ("paxos", "read", 0),
-        ("two-phase-commit", "transfer", transfer(two[0].cost.delays)),
-        ("two-phase-commit", "balance", 0),
-        (
-            "three-phase-commit",
-            "transfer",
-            transfer(three[0].cost.delays),
-        ),
-        ("three-phase-commit", "balance", 0),
-    ]
-}
-
 #[test]
 #[ignore = "slow: .ci/nightly runs it"]
 fn an_operation_takes_at_least_the_message_delays_that_the_models_count() {
     let rows = Site::new().rows("--protocol raft,paxos,2pc,3pc --delay-ms 20 --rounds 1");
-    let expected = delays_of_models();
-    assert_eq!(rows.len(), expected.len());
-    for (row, (protocol, work, delays)) in rows.iter().zip(expected) {
+    assert_eq!(rows.len(), MESSAGE_DELAYS.len());
+    for (row, (protocol, work, delays)) in rows.iter().zip(MESSAGE_DELAYS) {
         assert_eq!([&row["protocol"], &row["work"]], [protocol, work]);
         assert_eq!(row["message_delays"], delays, "{row}");
         assert!(

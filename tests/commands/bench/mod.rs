@@ -8,6 +8,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 mod comparison;
+mod delays;
 mod directory;
 mod existing;
 mod files;

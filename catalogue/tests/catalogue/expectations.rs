@@ -1,0 +1,97 @@
+//! The tests of real clusters expect what the models compute.
+
+use quorate::consistency::Consistency;
+use quorate::three_phase_commit::ThreePhaseCommit;
+use quorate::two_phase_commit::TwoPhaseCommit;
+use quorate_models::replication::atlas::ROWS;
+use quorate_models::replication::entry::ModelParameters;
+use quorate_models::replication::promise::Promise;
+use quorate_models::replication::{
+    operation_based, primary_backup, quorum, state_based, t_connected,
+};
+use quorate_models::{atomic_commit, paxos};
+
+#[path = "../../../tests/commands/bench/delays.rs"]
+mod delays;
+#[path = "../../../tests/cluster/promises.rs"]
+mod promises;
+
+/// The message delays that the models count, adjusted to the view of a client.
+fn delays_of_models() -> [(&'static str, &'static str, usize); 8] {
+    // The models count until the participants decide. The client gets its response one delay
+    // earlier, and the ledger first needs a round trip to execute the transaction.
+    let transfer = |commit: usize| 2 + commit - 1;
+    let two = atomic_commit::cost::costs("2pc", || TwoPhaseCommit::new(2).unwrap());
+    let three = atomic_commit::cost::costs("3pc", || ThreePhaseCommit::new(2).unwrap());
+    // The atlas has a client at a follower, which needs a round trip to the leader.
+    let log = ROWS
+        .iter()
+        .find(|row| row.name == "a log by consensus (Raft)");
+    let at_follower = log.unwrap().delays();
+    [
+        ("raft", "put", at_follower.write - 2),
+        ("raft", "get", at_follower.read - 2),
+        (
+            "paxos",
+            "write",
+            paxos::cost::costs("paxos", 3)[0].cost.delays,
+        ),
+        ("paxos", "read", 0),
+        ("two-phase-commit", "transfer", transfer(two[0].cost.delays)),
+        ("two-phase-commit", "balance", 0),
+        (
+            "three-phase-commit",
+            "transfer",
+            transfer(three[0].cost.delays),
+        ),
+        ("three-phase-commit", "balance", 0),
+    ]
+}
+
+#[test]
+fn the_benchmark_expects_the_message_delays_that_the_models_count() {
+    assert_eq!(delays::MESSAGE_DELAYS, delays_of_models());
+}
+
+fn kept<P: ModelParameters>(name: &str) -> Vec<Consistency> {
+    let mut instances = P::instances().into_iter();
+    let named = instances.find(|instance| instance.name == name);
+    let parameters = named.expect("an instance of this name").parameters;
+    let promises = parameters.scenario().keeps.iter();
+    let models = promises.filter_map(|promise| match promise {
+        Promise::Consistency(model) => Some(*model),
+        _ => None,
+    });
+    models.collect()
+}
+
+#[test]
+fn real_clusters_are_held_to_the_consistency_models_of_the_atlas() {
+    use operation_based::parameters::Parameters as OperationBased;
+    use primary_backup::parameters::Parameters as PrimaryBackup;
+    use quorum::parameters::Parameters as Quorum;
+    use state_based::parameters::Parameters as StateBased;
+    use t_connected::parameters::Parameters as TConnected;
+
+    assert_eq!(
+        kept::<PrimaryBackup>("default"),
+        promises::SYNCHRONOUS_BACKUPS
+    );
+    assert_eq!(
+        kept::<PrimaryBackup>("asynchronous"),
+        promises::ASYNCHRONOUS_BACKUPS
+    );
+    assert_eq!(
+        kept::<PrimaryBackup>("reads-anywhere"),
+        promises::READS_AT_BACKUPS
+    );
+    assert_eq!(kept::<TConnected>("default"), promises::T_CONNECTED);
+    assert_eq!(kept::<Quorum>("default"), promises::ABD);
+    assert_eq!(
+        kept::<Quorum>("last-writer-wins"),
+        promises::LAST_WRITER_WINS
+    );
+    assert_eq!(kept::<Quorum>("own-replica"), promises::ANY_REPLICA);
+    assert_eq!(kept::<OperationBased>("memory"), promises::CAUSAL_MEMORY);
+    assert_eq!(kept::<StateBased>("register"), promises::MERGED_REGISTERS);
+}
