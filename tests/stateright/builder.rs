@@ -4,10 +4,9 @@ use std::process::ExitCode;
 
 use quorate_checker::report::Outcome;
 use quorate_checker::{Condition, Fairness, ModelCheck, Property, Strength, assert_properties};
-use quorate_test_support::Text;
+use quorate_test_support::{Text, output_of_test, with_captured_output};
 use stateright::{Checker, Model};
 
-use crate::program::{output_of_test, with_captured_output};
 use crate::{panic_of, property};
 
 /// A walk from vertex 0 along directed edges. The vertices from 10 are outside the boundary.

@@ -2,10 +2,12 @@
 
 use quorate_actors::mutants::Code;
 use quorate_actors::paxos;
-use quorate_test_support::{Running, Text, command_of, http, words};
+use quorate_test_support::{
+    Running, Text, command_of, http, output_of_test, with_captured_output, words,
+};
 use serde_json::{Value, json};
 
-use crate::program::{output_of_test, run, with_captured_output};
+use crate::program::run;
 
 const ELECTION: &str = env!("CARGO_BIN_EXE_election");
 

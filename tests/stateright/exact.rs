@@ -7,14 +7,13 @@ use std::hash::Hash;
 use quorate_checker::quotient::Quotient;
 use quorate_checker::report::{CheckReport, Outcome};
 use quorate_checker::{CheckableActor, ModelCheck, Options, actors, explore};
-use quorate_test_support::Text;
+use quorate_test_support::{Text, with_captured_output};
 use stateright::Expectation::{Always, Eventually, Sometimes};
 use stateright::actor::{Actor, ActorModel, ActorModelState, Id, LossyNetwork, Out, model_timeout};
 use stateright::util::HashableHashSet;
 use stateright::{Checker, Model, Property};
 
 use crate::actors::*;
-use crate::program::with_captured_output;
 use crate::{panic_of, property};
 
 /// The report of the typed search, which must agree with the general one.

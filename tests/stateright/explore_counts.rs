@@ -12,8 +12,6 @@ use quorate_checker::{
 };
 use stateright::Model;
 
-use crate::setters::OptionsSetters;
-
 /// A model given as a table: the actions of a state are the places of its row, and an entry is where
 /// the action leads, if anywhere.
 #[derive(Clone, Debug)]
@@ -207,7 +205,10 @@ fn search(graph: &Graph, options: &Options<'_>) -> Exploration<Graph> {
 }
 
 fn with_threads(threads: usize) -> Options<'static> {
-    Options::default().with_threads(threads)
+    Options {
+        threads,
+        ..Options::default()
+    }
 }
 
 /// A run's initial state and its steps.
@@ -295,6 +296,7 @@ proptest! {
     })]
 
     #[test]
+    #[ignore = "slow: .ci/nightly runs it"]
     fn any_number_of_threads_reports_the_same(size in 4_000_u16..12_000, seed in any::<u64>()) {
         let graph = wide_graph(size, seed);
         let one = search(&graph, &with_threads(1));
@@ -318,7 +320,10 @@ proptest! {
 
 #[test]
 fn a_search_out_of_memory_is_not_exhausted() {
-    let options = with_threads(2).with_memory_max(1);
+    let options = Options {
+        memory_max: 1,
+        ..with_threads(2)
+    };
     let exploration = search(&wide_graph(1_000, 7), &options);
     assert_eq!(exploration.end, End::Memory);
     assert!(!exploration.exhausted());

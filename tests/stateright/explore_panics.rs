@@ -8,8 +8,6 @@ use quorate_checker::{
 };
 use stateright::Model;
 
-use crate::setters::OptionsSetters;
-
 /// What panics.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Trap {
@@ -130,7 +128,10 @@ fn fairness() -> [Fairness<Counters>; 1] {
 }
 
 fn explored(model: &Counters, threads: usize) -> Exploration<Counters> {
-    let options = Options::default().with_threads(threads);
+    let options = Options {
+        threads,
+        ..Options::default()
+    };
     explore(model, &properties(), &fairness(), &options)
 }
 
@@ -283,7 +284,10 @@ fn checked(model: fn() -> Counters, engine: Engine) -> CheckReport {
         properties: properties(),
         fairness: fairness().into(),
     };
-    let options = Options::default().with_threads(2);
+    let options = Options {
+        threads: 2,
+        ..Options::default()
+    };
     check_and(named, build, engine, &options, RunReport::of, |_, _| ()).0
 }
 
@@ -328,7 +332,10 @@ fn staterights_searches_say_that_a_model_panics_and_decide_nothing() {
     for search in [StaterightSearch::BreadthFirst, StaterightSearch::DepthFirst] {
         for threads in [1, 2] {
             let model = Counters::new(Trap::Step);
-            let options = Options::default().with_threads(threads);
+            let options = Options {
+                threads,
+                ..Options::default()
+            };
             let found = check_with_stateright(model, &properties(), search, &options);
             assert_eq!(found.end, End::Panicked);
             let panic = found.panic.as_ref().expect("it panicked");

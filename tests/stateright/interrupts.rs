@@ -2,53 +2,20 @@
 //! time limit takes the same path.
 
 use std::borrow::Cow;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
+use std::sync::atomic::Ordering::SeqCst;
 
-use quorate::protocol::{Effects, Input, ProcessId, Protocol, TimerKind};
-use quorate_checker::check::AnyModel;
 use quorate_checker::cli::interrupt;
-use quorate_checker::report::{CheckReport, Engine};
 use quorate_checker::{
-    Claimed, Condition, Liveness, ModelCheck, PartialSynchrony, Property, Search, Settings, Walks,
+    Condition, Liveness, ModelCheck, PartialSynchrony, Property, Search, Settings, Walks,
 };
-use quorate_system::entry::in_system;
-use quorate_system::{Application, Environment, System};
+use quorate_test_support::with_captured_output;
 use stateright::actor::{Actor, ActorModel, Id, Out};
 
 use crate::durations::milliseconds;
-use crate::program::with_captured_output;
+use crate::fuse::{Fuse, LATER_CALLS_MAX, Path, searching};
 use crate::{property, steps_to_violate};
 
-/// A search finishes the state that it is expanding, and a full search a batch of eight.
-const LATER_CALLS_MAX: usize = 16;
-
-/// The number of steps so far, and a hash of their choices.
-type Path = (u32, u64);
-
-/// Reaches a new state with each step, so that no cache hides a call. One call sets `flag`.
-#[derive(Clone, Copy)]
-struct Fuse {
-    calls: &'static AtomicUsize,
-    flag: &'static AtomicBool,
-    length: usize,
-}
-
 impl Fuse {
-    fn of_length(length: usize) -> Self {
-        Self {
-            calls: Box::leak(Box::default()),
-            flag: Box::leak(Box::default()),
-            length,
-        }
-    }
-
-    fn burn(&self, (steps, hash): Path, choice: bool) -> Path {
-        if self.calls.fetch_add(1, SeqCst) + 1 == self.length {
-            self.flag.store(true, SeqCst);
-        }
-        (steps + 1, hash.wrapping_mul(3).wrapping_add(choice.into()))
-    }
-
     fn model(self) -> ActorModel<Self> {
         ActorModel::new((), ()).actor(self)
     }
@@ -64,31 +31,6 @@ impl Fuse {
             .partial_synchrony()
             .postpone("all", |_| true)
             .liveness(goal)
-    }
-
-    fn check(self, model: &dyn AnyModel, mut settings: Settings<'static>) -> CheckReport {
-        settings.options.threads = 1;
-        settings.options.interrupt = Some(self.flag);
-        let named = ("fuse", "default".into(), serde_json::Value::Null);
-        model.check_with(named, Engine::Quorate, &settings)
-    }
-
-    #[track_caller]
-    fn assert_later_calls(self, most: usize) {
-        assert!(
-            self.flag.load(SeqCst),
-            "the search ended before the interrupt"
-        );
-        let later = self.calls.load(SeqCst) - self.length;
-        assert!(later <= most, "{later} calls followed the interrupt");
-    }
-
-    #[track_caller]
-    fn assert_stops(self, model: &dyn AnyModel, settings: Settings<'static>) -> CheckReport {
-        let report = self.check(model, settings);
-        self.assert_later_calls(LATER_CALLS_MAX);
-        assert_eq!(report.stopped.as_deref(), Some("when it was interrupted"));
-        report
     }
 }
 
@@ -110,69 +52,6 @@ impl Actor for Fuse {
         *path = Cow::Owned(self.burn(**path, *timer));
         out.set_timer(*timer, milliseconds(1)..milliseconds(2));
     }
-}
-
-impl Protocol for Fuse {
-    type State = Path;
-    type Message = ();
-    type Timer = ();
-    type Durable = ();
-    type Request = bool;
-    type Output = ();
-
-    fn processes(&self) -> usize {
-        1
-    }
-
-    fn name(&self, _: ProcessId) -> String {
-        "fuse".into()
-    }
-
-    fn initial(&self, _: ProcessId) -> Path {
-        (0, 0)
-    }
-
-    fn step(&self, _: ProcessId, path: &mut Path, input: Input<Self>, _: &mut dyn Effects<Self>) {
-        if let Input::Submit(choice) = input {
-            *path = self.burn(*path, choice);
-        }
-    }
-
-    fn timers(&self, _: &Path) -> Vec<()> {
-        Vec::new()
-    }
-
-    fn timer_kind(&self, _: &Path, (): &()) -> TimerKind {
-        TimerKind::Plain
-    }
-
-    fn durable(&self, _: &Path) {}
-}
-
-struct Chooser;
-
-impl Application<Fuse> for Chooser {
-    type View = ();
-
-    fn initial(&self) {}
-
-    fn requests(&self, (): &(), requests: &mut Vec<(ProcessId, bool)>) {
-        requests.extend([(ProcessId(0), false), (ProcessId(0), true)]);
-    }
-
-    fn submitted(&self, (): &(), _: ProcessId, _: &bool) -> Option<()> {
-        None
-    }
-
-    fn told(&self, (): &(), _: ProcessId, (): &()) -> Option<()> {
-        None
-    }
-}
-
-fn searching(search: Search) -> Settings<'static> {
-    let mut settings = Settings::default();
-    settings.search = search;
-    settings
 }
 
 fn walking(steps: usize) -> Settings<'static> {
@@ -228,24 +107,6 @@ fn a_timed_search_stops_after_stabilisation() {
         let fuse = Fuse::of_length(300);
         let report = fuse.assert_stops(&fuse.stabilising().with_durations(), searching(search));
         assert_eq!(property(&report, "goal").holds, None);
-    }
-}
-
-#[test]
-fn a_search_of_a_system_stops_within_a_batch() {
-    for search in [Search::Subsumption, Search::Merging, Search::Full] {
-        let fuse = Fuse::of_length(12_000);
-        let model = in_system(move || {
-            let mut claimed = Claimed {
-                model: System::new(fuse, Chooser, Environment::default()),
-                properties: Vec::new(),
-                fairness: Vec::new(),
-            };
-            quorate_system::promises::promise(&mut claimed, "true", |_| true);
-            claimed
-        });
-        let report = fuse.assert_stops(&*model, searching(search));
-        assert_eq!(report.tuples().is_some(), search != Search::Full);
     }
 }
 

@@ -1,11 +1,10 @@
 //! A search tells the engine's own panics from the model's.
 
 use quorate_checker::{Condition, Liveness, Options, Property, Walks, explore, simulate};
-use quorate_test_support::Text;
+use quorate_test_support::{Text, output_of_test, with_captured_output};
 
 use crate::durations::GOAL;
 use crate::panic_of;
-use crate::program::{output_of_test, with_captured_output};
 use crate::sampling::{from_start, timed};
 use crate::scripted::{Scripts, lossy, script};
 

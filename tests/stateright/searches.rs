@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use quorate_checker::report::Outcome;
 use quorate_checker::{Condition, ModelCheck, Property, actors};
-use quorate_test_support::Text;
+use quorate_test_support::{Text, with_captured_output};
 use stateright::actor::ActorModel;
 use stateright::{Expectation, Model, Representative};
 
 use crate::actors::{Player, UNORDERED, network};
-use crate::program::{run, with_captured_output};
+use crate::program::run;
 use crate::{panic_of, property, steps_to_violate};
 
 /// Four counters, each of which counts up to this number.

@@ -5,14 +5,13 @@ use std::hash::{Hash, Hasher};
 use std::time::Duration;
 
 use quorate_checker::{Condition, Fairness, ModelCheck, Property, Quorate, QuorateBuilder, actors};
-use quorate_test_support::Text;
+use quorate_test_support::{Text, output_of_test, with_captured_output};
 use stateright::Expectation::{self, Always, Eventually, Sometimes};
 use stateright::actor::ActorModel;
 use stateright::report::WriteReporter;
 use stateright::util::HashableHashSet;
 use stateright::{Checker, HasDiscoveries, Model};
 
-use crate::program::{output_of_test, with_captured_output};
 use crate::scripted::random;
 use crate::{panic_of, property};
 

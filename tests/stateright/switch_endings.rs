@@ -8,10 +8,9 @@ use std::sync::{Arc, Barrier};
 use std::time::Duration;
 
 use quorate_checker::Quorate;
+use quorate_test_support::with_captured_output;
 use stateright::report::{ReportData, ReportDiscovery, Reporter};
 use stateright::{Checker, HasDiscoveries, Model, Property};
-
-use crate::program::with_captured_output;
 
 /// Counts from 0 to `last`. The property "safe" always holds.
 #[derive(Clone, Debug, Default)]

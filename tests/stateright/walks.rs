@@ -4,12 +4,11 @@ use std::borrow::Cow;
 use std::process::{Command, ExitCode};
 
 use quorate_checker::{Condition, Liveness, Property};
-use quorate_test_support::{Running, Text, http, status_and_text};
+use quorate_test_support::{Running, Text, http, status_and_text, with_captured_output};
 use serde_json::{Value, json};
 use stateright::actor::{Actor, ActorModel, Id, Network, Out};
 
 use crate::durations::milliseconds;
-use crate::program::with_captured_output;
 use crate::scripted::{
     ANY,
     Do::{Increment, SetFor},

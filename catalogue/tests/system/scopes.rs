@@ -7,9 +7,8 @@ use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, Options, Property};
 use quorate_system::scoped::{self, All, on_classes, without_network};
 use quorate_system::{Searchable, explore};
-use quorate_test_support::Text;
+use quorate_test_support::{Text, output_of_test, with_captured_output};
 
-use super::program::{output_of_test, with_captured_output};
 use super::stuttering::{Model, claimed};
 
 /// An invariant of the only view, and the number of its evaluations.

@@ -6,8 +6,6 @@ use std::time::Duration;
 use quorate_checker::{Answer, Condition, End, Exploration, Fairness, Options, Property, explore};
 use stateright::Model;
 
-use crate::setters::OptionsSetters;
-
 /// Counts for ever, by fair steps. From 7 there may be a way to a cycle of 10,000 and 10,001.
 #[derive(Default)]
 struct Counter {
@@ -49,7 +47,10 @@ fn search(counter: &Counter, options: &Options<'_>) -> Exploration<Counter> {
 
 #[test]
 fn without_time_nothing_is_decided() {
-    let options = Options::default().with_time_max(Some(Duration::ZERO));
+    let options = Options {
+        time_max: Some(Duration::ZERO),
+        ..Options::default()
+    };
     let exploration = search(&Counter::default(), &options);
     assert_eq!(exploration.end, End::Time);
     assert!(!exploration.exhausted());
@@ -58,7 +59,10 @@ fn without_time_nothing_is_decided() {
 
 #[test]
 fn without_memory_nothing_is_decided() {
-    let options = Options::default().with_memory_max(1);
+    let options = Options {
+        memory_max: 1,
+        ..Options::default()
+    };
     let exploration = search(&Counter::default(), &options);
     assert_eq!(exploration.end, End::Memory);
     assert_eq!(exploration.verdicts[0].answer, Answer::Undecided);

@@ -8,7 +8,6 @@ use quorate_checker::{Answer, FingerprintBits, Options, Strength};
 
 use super::brute_force::answer;
 use super::graph::{Edge, Graph, Kind};
-use crate::setters::OptionsSetters;
 
 /// Few graphs need strong fairness, so very many are drawn: a strategy of proptest would take most of the time.
 fn graph(random: &mut Rng) -> Graph {
@@ -89,6 +88,7 @@ impl Tally {
 /// Each verdict is a quarter of them, and a quarter rests on strong fairness: with weak fairness in its
 /// place the answer is another.
 #[test]
+#[ignore = "slow: .ci/nightly runs it"]
 fn verdicts_are_those_of_an_enumeration_of_all_sets_of_states() {
     let mut random = Rng::with_seed(0);
     let mut tally = Tally::default();
@@ -102,7 +102,10 @@ fn verdicts_are_those_of_an_enumeration_of_all_sets_of_states() {
         if !tally.takes(&graph, expected, answer(&weakened) != expected) {
             continue;
         }
-        let one = Options::default().with_threads(1);
+        let one = Options {
+            threads: 1,
+            ..Options::default()
+        };
         let exploration = graph.explore(&one);
         let verdict = &exploration.verdicts[0];
         assert_eq!(verdict.answer, expected, "{graph:#?}");
@@ -112,9 +115,11 @@ fn verdicts_are_those_of_an_enumeration_of_all_sets_of_states() {
                 false => tally.end_in_a_cycle += 1,
             }
         }
-        let more = Options::default()
-            .with_threads(2)
-            .with_fingerprint_bits(FingerprintBits::Bits128);
+        let more = Options {
+            threads: 2,
+            fingerprint_bits: FingerprintBits::Bits128,
+            ..Options::default()
+        };
         let again = graph.explore(&more);
         assert_eq!(again.verdicts[0].answer, expected, "{graph:#?}");
     }

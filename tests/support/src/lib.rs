@@ -1,5 +1,6 @@
 //! The tools that the test suites share. A function panics if it fails, and so fails its test.
 
+mod captured;
 mod cluster;
 mod commands;
 pub mod documentation;
@@ -10,6 +11,7 @@ mod program;
 mod text;
 mod waiting;
 
+pub use captured::{output_of_test, with_captured_output};
 pub use cluster::{Cluster, cluster_file, mesh};
 pub use commands::{
     command_of, fails, in_shell, json_rows, output_with_input, status_and_text, succeeds, words,

@@ -735,6 +735,35 @@ mod tests {
     }
 
     #[test]
+    fn a_walk_judges_an_action_without_a_successor_only_if_it_counts_as_stuttering() {
+        struct Ignores;
+        impl Model for Ignores {
+            type State = u8;
+            type Action = ();
+            fn init_states(&self) -> Vec<u8> {
+                vec![0]
+            }
+            fn actions(&self, _: &u8, actions: &mut Vec<()>) {
+                actions.push(());
+            }
+            fn next_state(&self, number: &u8, (): ()) -> Option<u8> {
+                (*number < 2).then_some(number + 1)
+            }
+        }
+        let moves = Condition::every_step(|_: &Ignores, from, _, to| from != to);
+        let properties = [Property::holds("moves", moves)];
+        let counterexample = |settings: Settings<'_>| {
+            let walks = Walks { count: 1, steps: 9 };
+            let walked = simulate_with(&Ignores, &properties, walks, &settings);
+            let run = walked.verdicts[0].counterexample()?;
+            Some(Vec::from_iter(run.states().copied()))
+        };
+        assert_eq!(counterexample(Settings::default()), None);
+        let run = counterexample(Settings::default().with_stuttering());
+        assert_eq!(run, Some(vec![0, 1, 2, 2]));
+    }
+
+    #[test]
     fn a_walk_follows_a_job_between_two_sets_with_the_same_hash() {
         struct Job;
         impl Model for Job {

@@ -11,6 +11,8 @@
 mod antichains;
 mod parallel;
 mod queue;
+#[cfg(test)]
+mod tests;
 
 pub use antichains::{Antichains, Candidate, Key, MessageSets, NO_PARENT, Node, Number, Summary};
 pub use parallel::map_chunks;

@@ -16,6 +16,8 @@
 pub mod cascades;
 mod cycles;
 pub(crate) mod tarjan;
+#[cfg(test)]
+mod tests;
 
 use cycles::Part;
 pub use cycles::Trace;
