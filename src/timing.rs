@@ -38,6 +38,10 @@ pub const LATENCY_MAX: Duration = Duration::from_millis(500);
 /// never stretched.
 pub const STRETCH_MAX: u32 = 10;
 
+/// The duration of a timer for which the protocol has no
+/// [default](crate::protocol::Protocol::default_timeout), and the user has chosen none.
+pub const FALLBACK_TIMEOUT: Duration = Duration::from_millis(100);
+
 /// The shortest and the longest duration of a timer.
 pub type Durations = RangeInclusive<Duration>;
 

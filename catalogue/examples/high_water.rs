@@ -1,11 +1,16 @@
-//! Model-checks the high-water mark.
+//! Checks the tutorial's protocol as a `System`. `catalogue/README.md` has its commands.
 
-use high_water::HighWater;
 use quorate::protocol::ProcessId;
+use quorate_system::mutant::Like;
 use quorate_system::{ProtocolCheck, ProtocolState};
 
+#[path = "../../examples/tutorial/lib.rs"]
+pub mod high_water;
+
+use high_water::HighWater;
+
 /// The number of nodes that have every acknowledged number: in memory, or on disk if they are down.
-fn copies(state: &ProtocolState<HighWater>) -> usize {
+fn copies<P: Like<HighWater>>(state: &ProtocolState<P>) -> usize {
     let acknowledged = state.view.outputs.iter().map(|(_, number)| *number).max();
     let marks = state.processes().map(|(_, process)| match process.state() {
         Some(node) => node.mark,
@@ -14,9 +19,9 @@ fn copies(state: &ProtocolState<HighWater>) -> usize {
     marks.filter(|mark| Some(*mark) >= acknowledged).count()
 }
 
-/// One request, and the properties.
-pub fn model() -> ProtocolCheck<HighWater> {
-    ProtocolCheck::new(HighWater)
+/// One request, and the properties. The tests pass a protocol with a planted bug.
+pub fn model<P: Like<HighWater> + Clone + Send + Sync + 'static>(protocol: P) -> ProtocolCheck<P> {
+    ProtocolCheck::new(protocol)
         .request(ProcessId(0), 7)
         .always("Acknowledged numbers survive", |s| copies(s) >= 2)
         .leads_to("All catch up", |s| copies(s) < 3, |s| copies(s) == 3)
@@ -24,5 +29,5 @@ pub fn model() -> ProtocolCheck<HighWater> {
 }
 
 fn main() -> std::process::ExitCode {
-    model().main()
+    model(HighWater).main()
 }

@@ -6,12 +6,12 @@ use quorate_test_support::{Text, status_and_text, words};
 
 /// The exit status and everything that `check` prints with these flags.
 fn check(flags: &str) -> (i32, String) {
-    let mut model = Command::new(env!("CARGO_BIN_EXE_tutorial-model"));
+    let mut model = Command::new(env!("CARGO_BIN_EXE_high-water"));
     status_and_text(model.arg("check").args(words(flags)))
 }
 
 #[test]
-fn every_property_holds_in_the_environments_of_the_tutorial() {
+fn every_property_holds_with_lost_messages_crashes_and_buffered_disks() {
     for (flags, states) in [
         ("--drops 2", "125"),
         ("--crashes 1 --disk buffered", "242"),

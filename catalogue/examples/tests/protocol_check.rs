@@ -1,9 +1,10 @@
-//! The parts of `ProtocolCheck` that the tutorial's model does not use.
+//! The parts of `ProtocolCheck` that the example does not use.
 
-use high_water::HighWater;
 use quorate::protocol::ProcessId;
 use quorate_checker::{Condition, Property};
 use quorate_system::{Environment, ProtocolCheck, ProtocolState, Script, System};
+
+use crate::high_water::HighWater;
 
 fn one_request() -> ProtocolCheck<HighWater> {
     ProtocolCheck::new(HighWater).request(ProcessId(0), 7)

@@ -2,6 +2,4 @@
 
 mod cluster;
 mod deployment;
-mod model;
 mod page;
-mod protocol_check;

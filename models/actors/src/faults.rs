@@ -1,4 +1,4 @@
-//! Optional faults of Raft and Multi-Paxos, beyond crashes and an unreliable network.
+//! Optional faults, beyond crashes and an unreliable network.
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -44,13 +44,28 @@ impl Faults {
         H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
     {
         if let Some(lost) = self.lost_writes {
-            check = check.wrapped(move |node, own, state, action, out| {
-                disk::buffered((node, lost), own, state, action, out);
-            });
+            check = lost.add_to(check);
         }
         match self.deaf {
             Some(server) => check.deaf(usize::from(server) - 1),
             None => check,
         }
+    }
+}
+
+impl LostWrites {
+    /// Lets a crash in `check` lose these writes, if they are not synced yet. A property still sees
+    /// a process's earlier state until the process restarts.
+    pub fn add_to<P, H>(self, check: Check<P, H>) -> Check<P, H>
+    where
+        P: Protocol + Clone,
+        Node<P>:
+            CheckableActor<State = P::State, Msg = MessageOf<P>, Timer = P::Timer, Random = ()>,
+        disk::Disk<P>: Send + Sync + 'static,
+        H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+    {
+        check.wrapped(move |node, own, state, action, out| {
+            disk::buffered((node, self), own, state, action, out);
+        })
     }
 }

@@ -45,7 +45,8 @@
 //! server.
 //!
 //! [`raft`] and [`multi_paxos`] model only the log. [`service`] adds clients, reads, sessions,
-//! snapshots, transfers and membership changes. [`state_machine`] checks a machine of your own.
+//! snapshots, transfers and membership changes. [`state_machine`] checks a machine of your own, and
+//! [`ProtocolModel`] a protocol of your own.
 
 // Users may copy a model file, such as `raft.rs`, into their own package. The model files import
 // from `quorate_actors` instead of `crate`, so that they compile there too.
@@ -54,21 +55,27 @@ extern crate self as quorate_actors;
 use quorate_checker::{ModelCheck, PartialSynchrony};
 
 pub mod adapter;
-#[doc(hidden)]
-pub mod catalogue;
 pub mod faults;
 pub mod multi_paxos;
 pub mod mutants;
 pub mod paxos;
+mod protocol_model;
 pub mod raft;
 pub mod renumber;
 mod sampling;
+#[doc(hidden)]
+pub mod selection;
 pub mod service;
 pub mod settings;
 mod sizes;
 pub mod spawn;
 pub mod state_machine;
 pub mod two_phase_commit;
+
+pub use protocol_model::{Outputs, ProtocolModel};
+// Released programs use this name.
+#[doc(hidden)]
+pub use selection as catalogue;
 
 /// A model of the protocol `P` with its properties and bounds. `H` is Stateright's history type.
 pub type Check<P, H> = ModelCheck<PartialSynchrony<adapter::Node<P>, (), H>>;

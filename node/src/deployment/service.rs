@@ -6,6 +6,7 @@ use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 
 use quorate::protocol::Protocol;
+use quorate::timing::FALLBACK_TIMEOUT;
 use serde::{Deserialize, Serialize};
 
 use super::Deployment;
@@ -13,9 +14,6 @@ use crate::environment::{elapsed, now};
 use crate::runtime::{self, SlowSteps, draw};
 use crate::tls::ClientRole;
 use crate::transport::{Caller, Outbox, Request, Wire};
-
-/// The duration of a timer if neither the program nor the protocol has chosen one.
-const TIMEOUT: Duration = Duration::from_millis(100);
 
 /// A node's response to a client.
 #[derive(Debug, Serialize, Deserialize)]
@@ -138,14 +136,16 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
     }
 
     fn duration(&mut self, _: &P::Timer) -> Duration {
-        TIMEOUT
+        FALLBACK_TIMEOUT
     }
 
     fn duration_in(&mut self, state: &P::State, timer: &P::Timer) -> Duration {
         let protocol = &self.deployment.protocol;
         let duration = match &self.deployment.durations {
             Some(chosen) => chosen(state, timer),
-            None => protocol.default_timeout(state, timer).map_or(TIMEOUT, draw),
+            None => protocol
+                .default_timeout(state, timer)
+                .map_or(FALLBACK_TIMEOUT, draw),
         };
         if self.election.is_none_or(|shortest| duration < shortest)
             && protocol.timer_kind(state, timer).campaigns()

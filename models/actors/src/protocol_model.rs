@@ -1,0 +1,127 @@
+//! Builds the actor model of a user's own [`Protocol`].
+
+use std::collections::BTreeSet;
+use std::fmt::Debug;
+use std::panic::RefUnwindSafe;
+
+use quorate::protocol::{ProcessId, Protocol};
+use quorate::timing::{Durations, FALLBACK_TIMEOUT, Timeouts};
+use quorate_checker::ModelCheck;
+use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
+
+use crate::adapter::{Message, MessageOf, Node, envelopes, names};
+
+/// The history of a [`ProtocolModel`]: every output so far, with the process that emitted it. A
+/// crash does not erase it.
+pub type Outputs<P> = BTreeSet<(ProcessId, <P as Protocol>::Output)>;
+
+/// A Stateright actor model of any [`Protocol`], with one actor for each process.
+///
+/// The network loses, duplicates and reorders messages and requests. Processes crash and restart
+/// any number of times, and one is down at a time. Disks are atomic, unless you add
+/// [`LostWrites`](crate::faults::LostWrites). Timers have the durations that a `Deployment` uses by
+/// default. `docs/your-own/tutorial.md` checks a complete protocol.
+///
+/// ```
+/// use quorate::protocol::ProcessId;
+/// use quorate::two_phase_commit::{Output, Request, State, TwoPhaseCommit};
+/// use quorate_actors::ProtocolModel;
+///
+/// ProtocolModel::new(TwoPhaseCommit::new(1).unwrap())
+///     .request(ProcessId(0), Request::Begin)
+///     // Without these two limits, the coordinator would have infinitely many states.
+///     .admitting(|state, _| matches!(state, State::Coordinator(it) if it.begun == 0))
+///     .check()
+///     .sometimes("a transaction begins", |_, outputs| {
+///         outputs.iter().any(|(_, output)| matches!(output, Output::Begun(_)))
+///     })
+///     .partial_synchrony()
+///     .bound(|state| !matches!(state, State::Coordinator(it) if it.epoch > 2))
+///     .assert_properties();
+/// ```
+#[derive(Clone, Debug)]
+#[must_use = "call `check` to add properties"]
+pub struct ProtocolModel<P: Protocol> {
+    protocol: P,
+    requests: Vec<(ProcessId, P::Request)>,
+    admits: fn(&P::State, &P::Request) -> bool,
+}
+
+impl<P> ProtocolModel<P>
+where
+    P: Protocol<State: Send + Sync, Durable: Sync>,
+    P: Clone + Debug + RefUnwindSafe + Send + Sync + 'static,
+{
+    /// A model without requests.
+    pub fn new(protocol: P) -> Self {
+        Self {
+            protocol,
+            requests: Vec::new(),
+            admits: |_, _| true,
+        }
+    }
+
+    /// Lets the client send `request` to a process. It may arrive any number of times, or never.
+    ///
+    /// # Panics
+    ///
+    /// If the protocol has no such process.
+    #[track_caller]
+    pub fn request(mut self, to: ProcessId, request: P::Request) -> Self {
+        let count = self.protocol.processes();
+        assert!(
+            to.index() < count,
+            "there is no process {}: the protocol has {count} processes, numbered from 0",
+            to.0
+        );
+        self.requests.push((to, request));
+        self
+    }
+
+    /// Makes a process ignore a request unless `admits(state, request)` is true. Use this if each
+    /// repetition of a request leads to a new state, because the search would never end.
+    pub fn admitting(mut self, admits: fn(&P::State, &P::Request) -> bool) -> Self {
+        self.admits = admits;
+        self
+    }
+
+    /// Returns the checker's builder for this model, which adds the properties. Their history is
+    /// [`Outputs`].
+    pub fn check(self) -> ModelCheck<ActorModel<Node<P>, (), Outputs<P>>> {
+        let timeouts = DefaultTimeouts(self.protocol.clone());
+        let nodes = Node::all(&self.protocol, self.admits, timeouts);
+        let names = names(&nodes);
+        let requests = envelopes(&nodes, self.requests.into_iter());
+        let model = ActorModel::new((), Outputs::<P>::new())
+            .actors(nodes)
+            .init_network(Network::new_unordered_duplicating(requests))
+            .lossy_network(LossyNetwork::Yes)
+            .max_crashes(1)
+            .record_msg_out(record_output::<P>);
+        ModelCheck::erased(model).actor_names(names)
+    }
+}
+
+fn record_output<P: Protocol>(
+    _: &(),
+    outputs: &Outputs<P>,
+    envelope: Envelope<&MessageOf<P>>,
+) -> Option<Outputs<P>> {
+    let Message::Output(output) = envelope.msg else {
+        return None;
+    };
+    let process = ProcessId(usize::from(envelope.src) as u16);
+    let mut next = outputs.clone();
+    next.insert((process, output.clone()));
+    Some(next)
+}
+
+#[derive(Debug)]
+struct DefaultTimeouts<P>(P);
+
+impl<P: Protocol> Timeouts<P::State, P::Timer> for DefaultTimeouts<P> {
+    fn range(&self, state: &P::State, timer: &P::Timer) -> Durations {
+        let own = self.0.default_timeout(state, timer);
+        own.unwrap_or(FALLBACK_TIMEOUT..=FALLBACK_TIMEOUT)
+    }
+}
