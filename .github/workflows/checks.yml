@@ -30,7 +30,9 @@ jobs:
 
   check:
     needs: list
-    runs-on: ubuntu-latest
+    # The part `deep` needs at least 9 GB of memory. GitHub's standard runners have only 8 GB in a
+    # private repository, so set the variable DEEP_RUNNER there to the label of a larger runner.
+    runs-on: ${{ endsWith(matrix.command, ' deep') && vars.DEEP_RUNNER || 'ubuntu-latest' }}
     # tools/install needs Debian's packages.
     container:
       image: rust:1.95.0-bookworm

@@ -4,7 +4,7 @@
 //!   violation near the end.
 //! * 100,000 and 1,000,000 such operations in each format, to show that the cost is linear.
 //! * A set with 100,000 adds, half of which have an unknown outcome.
-//! * The public histories of etcd, if they are available (see `tests/histories`).
+//! * The public histories of etcd, if they are available (see `catalogue/tests/histories`).
 //! * A history that is short enough for Stateright's tester, for comparison.
 //!
 //! The allocator counts the peak memory while a history is read and checked.

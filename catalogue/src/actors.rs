@@ -1,6 +1,6 @@
-//! Makes the models of `cargo actors` available as named instances in `cargo models`.
+//! Makes the models of `cargo actors` available as named instances in `cargo catalogue`.
 
-use quorate_actors::catalogue::{INSTANCE, Model};
+use quorate_actors::selection::{INSTANCE, Model};
 use quorate_checker::entry::{FixedInstance, InstanceSummary};
 use quorate_checker::presentation::Headline;
 use serde_json::Value;
@@ -10,7 +10,7 @@ use crate::presentation::Bounds;
 /// The value of the `framework` parameter that identifies an actor model in a report.
 const FRAMEWORK: &str = "actors";
 
-/// Returns a protocol's actor model in the form that `cargo models` lists and checks. `family` is
+/// Returns a protocol's actor model in the form that `cargo catalogue` lists and checks. `family` is
 /// the protocol's name. Returns `None` if `cargo actors` has no model of that protocol.
 pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
     let (model, flags) = Model::instances()

@@ -1,7 +1,7 @@
 //! Stateright models of Quorate's protocols, with their properties, instances and mutants.
 //!
 //! Each model runs the protocol code of the [`quorate`] crate in an environment of networks, disks,
-//! timers and crashes. `cargo models` checks them all. A program can check one instance:
+//! timers and crashes. `cargo catalogue` checks them all. A program can check one instance:
 //!
 //! ```
 //! use quorate_checker::Options;

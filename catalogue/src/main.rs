@@ -1,4 +1,4 @@
-//! The model checker's command line: see `cargo models --help`.
+//! The model checker's command line: see `cargo catalogue --help`.
 
 use std::process::ExitCode;
 
@@ -15,7 +15,7 @@ use quorate_models::replication::cap::CapCommand;
 /// that variable shows whether the user started this program through Cargo.
 fn name() -> &'static str {
     match std::env::var_os("CARGO_PKG_NAME") {
-        Some(package) if package == env!("CARGO_PKG_NAME") => "cargo models",
+        Some(package) if package == env!("CARGO_PKG_NAME") => "cargo catalogue",
         _ => env!("CARGO_BIN_NAME"),
     }
 }

@@ -298,7 +298,7 @@ impl Found {
     }
 }
 
-/// `cargo models museum`.
+/// `cargo catalogue museum`.
 #[derive(Debug)]
 pub struct MuseumCommand;
 
@@ -361,9 +361,9 @@ code as a *mutant*, which the model checker detects. The descriptions are model-
 had other consequences. The last seven are mutants of `multi-paxos`.
 
 ```sh
-cargo models mutants raft --mutant figure-8    # print a shortest counterexample; slow
-cargo models explore raft --mutant figure-8    # step through it in the browser; runs until Ctrl-C
-cargo models museum --markdown docs/evidence/museum.md  # generate this page; slow
+cargo catalogue mutants raft --mutant figure-8    # print a shortest counterexample; slow
+cargo catalogue explore raft --mutant figure-8    # step through it in the browser; runs until Ctrl-C
+cargo catalogue museum --markdown docs/evidence/museum.md  # generate this page; slow
 ```
 
 *Found by* refers to the first linked report. *Steps* is the length of a shortest counterexample. For a liveness
@@ -383,8 +383,8 @@ for the first, and each of them can get only two of five votes. Ng, Haridi and C
 election* (*Omni-Paxos*, EuroSys 2023).
 
 ```sh
-cargo models check raft --instance constrained-election  # elections repeat forever
-cargo models check raft --instance hub                   # the first server is up to date, and is elected
-cargo models check multi-paxos --instance star           # Multi-Paxos commits in the same star
+cargo catalogue check raft --instance constrained-election  # elections repeat forever
+cargo catalogue check raft --instance hub                   # the first server is up to date, and is elected
+cargo catalogue check multi-paxos --instance star           # Multi-Paxos commits in the same star
 ```
 ";

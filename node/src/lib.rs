@@ -51,7 +51,7 @@
 //! * [`replication`] provides replicated registers, sets and counters with various consistency
 //!   models.
 //!
-//! A node runs the same protocol code that `quorate-models` checks, with the same
+//! A node runs the same protocol code that `quorate-actors` checks, with the same
 //! [`Driver`](quorate::protocol::Driver).
 
 mod alert;

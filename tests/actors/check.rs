@@ -335,7 +335,7 @@ fn a_crash_loses_a_write_only_if_the_flag_says_so() {
     let size = "raft --servers 3 --commands 0 --entries 1 --early-safety";
     let bug = "--mutant counts-unsynced-entries";
     exits_with(1, &format!("check {size} {bug}")).assert_contains("unsynced: [");
-    let atomic = quorate_actors::catalogue::Model::all()[2].at(&format!("--commands 0 {bug}"));
+    let atomic = quorate_actors::selection::Model::all()[2].at(&format!("--commands 0 {bug}"));
     assert!(!crate::summary::detects(&atomic.with_early_safety(true)));
 }
 

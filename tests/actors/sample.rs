@@ -1,6 +1,6 @@
 //! The command `sample`.
 
-use quorate_actors::catalogue::Model;
+use quorate_actors::selection::Model;
 use serde_json::Value;
 
 use crate::run;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use quorate::raft::{Batch, Entry, Log, Position};
-use quorate_actors::catalogue::Model;
 use quorate_actors::raft::log_matching;
+use quorate_actors::selection::Model;
 use quorate_test_support::{Text, http};
 
 use crate::summary::detects;

@@ -1,6 +1,6 @@
 //! Random walks.
 
-use quorate_actors::catalogue::{Goal, Model, Simulation, Tally};
+use quorate_actors::selection::{Goal, Model, Simulation, Tally};
 use quorate_checker::report::Outcome;
 use quorate_test_support::{Running, Text, http};
 use serde_json::Value;

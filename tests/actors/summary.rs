@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use quorate_actors::catalogue::{INSTANCE, Model};
+use quorate_actors::selection::{INSTANCE, Model};
 use quorate_checker::Settings;
 use quorate_checker::report::Engine;
 use serde_json::Value;

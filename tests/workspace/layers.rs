@@ -1,6 +1,7 @@
 //! Each layer of the checker and of the nodes imports only from the layers below it, and the files
 //! of a package do not import each other in a cycle.
 
+mod catalogue;
 mod imports;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -94,7 +95,7 @@ fn upward_imports(package: &str, layers: &[&str]) -> Vec<String> {
 fn each_layer_imports_only_from_the_layers_below_it() {
     assert_eq!(upward_imports("models/checker", &CHECKER), [""; 0]);
     assert_eq!(upward_imports("models/engine", &ENGINE), [""; 0]);
-    assert_eq!(upward_imports("models/system", &SYSTEM), [""; 0]);
+    assert_eq!(upward_imports("catalogue/system", &SYSTEM), [""; 0]);
     assert_eq!(upward_imports("node", &NODE), [""; 0]);
 }
 
@@ -115,7 +116,8 @@ fn sources(directory: &Path, prefix: &str) -> BTreeMap<String, String> {
     let mut files = BTreeMap::new();
     for entry in fs::read_dir(directory).unwrap().map(Result::unwrap) {
         let name = format!("{prefix}{}", entry.file_name().display());
-        if entry.path().is_dir() {
+        // `benches/peers` may have a build directory.
+        if entry.path().is_dir() && entry.file_name() != "target" {
             files.extend(sources(&entry.path(), &format!("{name}/")));
         } else if name.ends_with(".rs") && entry.file_name() != "tests.rs" {
             files.insert(name, fs::read_to_string(entry.path()).unwrap());
@@ -219,7 +221,7 @@ fn a_cycle_that_is_planted_in_a_package_is_reported() {
 
 #[test]
 fn the_shared_presentation_imports_no_model() {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../models/src");
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../catalogue/src");
     let imports = |path| forbidden_paths(&source.join(path), &["presentation"]);
     assert_eq!(imports("presentation"), [""; 0]);
     assert!(

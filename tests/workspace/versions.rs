@@ -1,18 +1,6 @@
 //! Our packages use each other's hidden modules, so Cargo must not combine two releases of them.
 
-use std::process::Command;
-
-use serde_json::Value;
-
-fn packages() -> Vec<Value> {
-    let output = Command::new(env!("CARGO"))
-        .args(["metadata", "--no-deps", "--offline", "--format-version=1"])
-        .output()
-        .unwrap();
-    assert!(output.status.success(), "{output:?}");
-    let metadata: Value = serde_json::from_slice(&output.stdout).unwrap();
-    metadata["packages"].as_array().unwrap().clone()
-}
+use crate::metadata::packages;
 
 #[test]
 fn each_published_package_requires_the_exact_version_of_our_other_packages() {

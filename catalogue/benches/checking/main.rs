@@ -32,7 +32,7 @@ use criterion::{
     criterion_main,
 };
 use quorate::two_phase_commit::{Published, TwoPhaseCommit};
-use quorate_actors::catalogue::{Model as ActorModel, Simulation};
+use quorate_actors::selection::{Model as ActorModel, Simulation};
 use quorate_actors::{mutants::Code, raft};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{no_flags, parsed_flags};

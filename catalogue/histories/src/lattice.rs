@@ -1,4 +1,4 @@
-//! `cargo models lattice`: compares the strength of consistency models on all small histories.
+//! `cargo catalogue lattice`: compares the strength of consistency models on all small histories.
 //!
 //! Model A is stronger than model B if B admits every history that A admits. The command enumerates
 //! three kinds of histories on two registers:

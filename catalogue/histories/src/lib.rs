@@ -1,11 +1,12 @@
 //! Checks recorded histories of operations against consistency models.
 //!
-//! This crate implements `cargo models history` ([`HistoryCommand`]) and `cargo models lattice`
-//! ([`LatticeCommand`]). The consistency models are defined in [`quorate::consistency`].
+//! This crate implements `cargo catalogue history` ([`HistoryCommand`]) and
+//! `cargo catalogue lattice` ([`LatticeCommand`]). The consistency models are defined in
+//! [`quorate::consistency`].
 //!
 //! ```sh
-//! cargo models history history.edn                    # checks linearizability of each object
-//! cargo models history history.edn --consistency all  # finds the strongest models that hold
+//! cargo catalogue history history.edn                    # checks linearizability of each object
+//! cargo catalogue history history.edn --consistency all  # finds the strongest models that hold
 //! ```
 //!
 //! * [`files`] parses events from JSON, EDN, or Jepsen's `history.txt` and log.

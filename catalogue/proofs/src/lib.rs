@@ -27,7 +27,7 @@
 //!
 //! # The language
 //!
-//! In this section, `prove` is the command `cargo models prove`.
+//! In this section, `prove` is the command `cargo catalogue prove`.
 //!
 //! * `sort NAME: X, Y`: A non-empty set of any size, and the variables that range over it.
 //! * `sort NAME ordered: X`: A totally ordered sort. It has `<`, `<=`, `>`, `>=` and the least

@@ -1,4 +1,4 @@
-//! Tests the language, the evaluator and the prover. `cargo models prove` runs the real proofs.
+//! Tests the language, the evaluator and the prover. `cargo catalogue prove` runs the real proofs.
 
 use std::collections::BTreeSet;
 use std::process::ExitCode;

@@ -261,10 +261,10 @@ The atlas shows which guarantees each replicated object gives its clients in fou
 an exhaustive search. [Consistency](consistency.md) discusses the results.
 
 ```sh
-cargo models atlas --markdown docs/comparing/atlas.md --svg docs/comparing/atlas.svg  # slow; generates this page
-cargo models --format json atlas                # slow; includes each counterexample's Explorer address
-cargo models --format json list primary-backup  # prints a model's instances with their workloads
-cargo models lattice                            # shows which consistency model implies which
+cargo catalogue atlas --markdown docs/comparing/atlas.md --svg docs/comparing/atlas.svg  # slow; generates this page
+cargo catalogue --format json atlas                # slow; includes each counterexample's Explorer address
+cargo catalogue --format json list primary-backup  # prints a model's instances with their workloads
+cargo catalogue lattice                            # shows which consistency model implies which
 ```
 
 ![Verdicts in an asynchronous network](atlas.svg)
@@ -290,7 +290,7 @@ or in brackets in a table, is the length of a shortest counterexample.
 * Counters, sets and write-once registers are checked against six consistency models. The others are defined only for
   read/write registers.
 * For Raft and Paxos, availability and convergence are checked only with accurate timeouts. Otherwise elections may fail
-  forever (`cargo models check raft --instance split-votes`, `cargo models check paxos --instance duel`).
+  forever (`cargo catalogue check raft --instance split-votes`, `cargo catalogue check paxos --instance duel`).
 * Convergence implies eventual agreement. It also implies eventual delivery: the process that accepts a write stores it,
   so the replicas become equal only if the others receive that write or a later one.
 * Writes-follow-reads and monotonic-writes are each very weak for registers, because a read reveals only one of the
@@ -306,7 +306,7 @@ or in brackets in a table, is the length of a shortest counterexample.
   messages within each side, and the processes of both sides take turns to campaign.
 * Raft and Paxos have large state spaces, so they have smaller workloads and FIFO links without duplicates. In the
   asynchronous environment, elections start at any time, but heartbeats and resends wait until all messages arrive.
-* Raft has one term, or two with a partition and two more after it heals. (`cargo models cap` does not bound terms.)
+* Raft has one term, or two with a partition and two more after it heals. (`cargo catalogue cap` does not bound terms.)
   With a healed partition, one client writes a register and another reads it. A link then holds one message, which a
   newer message replaces. Local reads add a workload in which two clients each write one register and read the other.
 * Paxos has two rounds of ballots. With a healed partition it has four, and a link holds two messages. Either two

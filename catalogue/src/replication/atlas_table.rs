@@ -463,7 +463,7 @@ struct Line<'a> {
     not_defined: Vec<&'static str>,
     /// The reason for each entry of `not_defined`.
     reasons: BTreeMap<&'static str, &'static str>,
-    /// The arguments to pass to `cargo models explore` to view the counterexamples.
+    /// The arguments to pass to `cargo catalogue explore` to view the counterexamples.
     explore: Vec<String>,
     /// For each violated guarantee, a link that opens a shortest counterexample in the Explorer.
     runs: BTreeMap<&'static str, &'a str>,

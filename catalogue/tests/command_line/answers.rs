@@ -173,7 +173,9 @@ fn an_undecided_search_keeps_its_witnesses_and_offers_commands_that_run() {
         assert!(text.contains("was still finding "), "{text}");
         let has_witness = |line: &str| line.starts_with("holds") && line.contains("reachability");
         assert!(text.lines().any(has_witness), "{text}");
-        let commands = text.lines().filter_map(|line| line.split_once("models "));
+        let commands = text
+            .lines()
+            .filter_map(|line| line.split_once("cargo catalogue "));
         let commands: Vec<&str> = commands.map(|(_, command)| command).collect();
         for offer in offers.iter().chain(&["--stop-at-states ", "simulate "]) {
             let command = commands.iter().find(|it| it.contains(offer)).expect(&text);

@@ -112,7 +112,7 @@ fn a_mutants_report_is_a_run_that_a_person_can_read_and_says_where_to_see_it() {
         "loses Aborted(t1.1), which was not yet durable",
         "Final state:",
         "coordinator    epoch 1",
-        "cargo models explore two-phase-commit --mutant own-abort-not-forced",
+        "cargo catalogue explore two-phase-commit --mutant own-abort-not-forced",
         "http://127.0.0.1:3000/?model=two-phase-commit&mutant=own-abort-not-forced#/steps/0/",
     ]);
 }

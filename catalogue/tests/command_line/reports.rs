@@ -87,7 +87,7 @@ fn reports_fit_the_terminal_and_keep_numbers_whole() {
             "check ledger -v --memory 1",
         ] {
             let text = printed_in(columns, command);
-            let is_copied = |line: &&str| line.contains("cargo models") || line.contains("http");
+            let is_copied = |line: &&str| line.contains("cargo catalogue") || line.contains("http");
             for line in text.lines().filter(|line| !is_copied(line)) {
                 // An indented line without spaces cannot be wrapped, so it may exceed `columns`.
                 let is_word = !line.trim().contains(' ') && line.starts_with(' ');
@@ -236,9 +236,9 @@ fn the_help_of_a_command_lists_the_search_flags_only_if_it_accepts_them() {
 }
 
 #[test]
-fn help_and_hints_say_cargo_models_only_if_cargo_runs_this_package() {
+fn help_and_hints_say_cargo_catalogue_only_if_cargo_runs_this_package() {
     for (package, name) in [
-        (Some("quorate-models"), "cargo models"),
+        (Some("quorate-models"), "cargo catalogue"),
         (Some("another-package"), "quorate-models"),
         (None, "quorate-models"),
     ] {

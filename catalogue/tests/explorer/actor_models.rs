@@ -1,7 +1,7 @@
 //! The three protocols as actor models, in Stateright's page.
 
-use quorate_actors::catalogue::Model;
 use quorate_actors::mutants::{self, Code};
+use quorate_actors::selection::Model;
 use quorate_actors::{paxos, raft, two_phase_commit};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::MutantSummary;

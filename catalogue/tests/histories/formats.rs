@@ -33,7 +33,7 @@ fn form(line: &'static str) -> Trial {
         panic!("{line:?} does not have four columns");
     };
     Trial::test(format!("forms/{file} exits with {status}"), move || {
-        let forms = Path::new(env!("CARGO_MANIFEST_DIR")).join("../histories/forms");
+        let forms = Path::new(env!("CARGO_MANIFEST_DIR")).join("histories/forms");
         let arguments = [file, "--initial", initial];
         let count = if initial.is_empty() { 1 } else { 3 };
         run_in(&forms, arguments.into_iter().take(count), b"").expect(status.parse()?, part);

@@ -43,7 +43,7 @@ fn the_default_run_covers_every_pair_of_features_and_every_feature_with_every_fa
         assert_eq!(
             uncovered(model),
             [""; 0],
-            "run `cargo models coverage {name} --generate`"
+            "run `cargo catalogue coverage {name} --generate`"
         );
     }
 }

@@ -1,4 +1,4 @@
-//! Three searches, one state space: Quorate's, as tests/models/counts.md has it, and Stateright's two.
+//! Three searches, one state space: Quorate's, as catalogue/tests/models/counts.md has it, and Stateright's two.
 
 use quorate_checker::Options;
 use quorate_checker::report::{CheckReport, Engine, Outcome};
@@ -14,7 +14,7 @@ fn check(model: &str, instance: &str, engine: Engine) -> CheckReport {
     check.expect("a listed instance")
 }
 
-/// A row of the table of tests/models/counts.md: the counts of Quorate's own search. `tools/checks` compares the table with a run.
+/// A row of the table of catalogue/tests/models/counts.md: the counts of Quorate's own search. `tools/checks` compares the table with a run.
 #[derive(Debug)]
 pub struct Row {
     pub states: usize,
@@ -24,15 +24,16 @@ pub struct Row {
 
 pub fn row(model: &str, instance: &str) -> Row {
     // Read when the test runs: a new count is no reason to compile anew.
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/models/counts.md");
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/models/counts.md");
     let results = std::fs::read_to_string(file).expect("the results");
     let mut rows = results.lines().map(|line| {
         let cells = line.split('|').map(str::trim);
         cells.skip(1).collect::<Vec<_>>()
     });
     let row = rows.find(|row| row.starts_with(&[model, instance]));
-    let row =
-        row.unwrap_or_else(|| panic!("tests/models/counts.md has no row of {model} {instance}"));
+    let row = row.unwrap_or_else(|| {
+        panic!("catalogue/tests/models/counts.md has no row of {model} {instance}")
+    });
     let number = |cell: &str| -> usize {
         let number = cell.replace(',', "");
         number.parse().expect("a number")

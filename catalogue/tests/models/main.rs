@@ -8,17 +8,14 @@ mod comparison;
 mod diagram;
 mod engines;
 mod environment;
-mod explorer_counts;
 mod forgetting;
 mod headlines;
 mod id_engine;
 mod interned;
-mod liveness;
 mod liveness_bounds;
 mod membership;
 mod mutants;
 mod nothing_is_lost;
-mod panics;
 mod parameters;
 mod paxos;
 mod paxos_bounded_liveness;
@@ -48,7 +45,7 @@ mod three_phase_commit_partition;
 mod time;
 mod tours;
 // `quorate-system` has no unit tests of its own, which saves building it twice.
-#[path = "../../models/system/src/ids/subsumption/liveness/turns.rs"]
+#[path = "../../system/src/ids/subsumption/liveness/turns.rs"]
 mod turns;
 mod two_phase_commit_liveness;
 mod two_phase_commit_properties;

@@ -73,7 +73,7 @@ fn every_mutant_is_found_in_the_instance_that_it_names_and_in_the_museum_if_othe
     assert_eq!(
         museum(),
         exhibited,
-        "`cargo models museum --markdown docs/evidence/museum.md` writes it"
+        "`cargo catalogue museum --markdown docs/evidence/museum.md` writes it"
     );
 }
 
@@ -162,48 +162,48 @@ fn assert_every_rule_is_overridden<R: Copy, P: Protocol>(source: &str, mutants: 
 
 #[test]
 fn every_rule_of_two_phase_commit_has_a_mutant() {
-    let source = include_str!("../../src/two_phase_commit/rules.rs");
+    let source = include_str!("../../../src/two_phase_commit/rules.rs");
     assert_every_rule_is_overridden(source, two_phase_commit::mutants::MUTANTS);
 }
 
 #[test]
 fn every_rule_of_three_phase_commit_has_a_mutant() {
-    let source = include_str!("../../src/three_phase_commit/rules.rs");
+    let source = include_str!("../../../src/three_phase_commit/rules.rs");
     assert_every_rule_is_overridden(source, three_phase_commit::mutants::MUTANTS);
 }
 
 #[test]
 fn every_rule_of_paxos_has_a_mutant() {
-    let source = include_str!("../../src/paxos/rules.rs");
+    let source = include_str!("../../../src/paxos/rules.rs");
     assert_every_rule_is_overridden(source, paxos::mutants::MUTANTS);
 }
 
 #[test]
 fn every_rule_of_replicated_objects_has_a_mutant() {
-    let source = include_str!("../../src/replication/quorum/rules.rs");
+    let source = include_str!("../../../src/replication/quorum/rules.rs");
     assert_every_rule_is_overridden(source, replication::quorum::mutants::MUTANTS);
-    let source = include_str!("../../src/replication/primary_backup/rules.rs");
+    let source = include_str!("../../../src/replication/primary_backup/rules.rs");
     assert_every_rule_is_overridden(source, replication::primary_backup::mutants::MUTANTS);
-    let source = include_str!("../../src/replication/log_based/rules.rs");
+    let source = include_str!("../../../src/replication/log_based/rules.rs");
     assert_every_rule_is_overridden(source, replication::log_based::mutants::MUTANTS);
-    let source = include_str!("../../src/replication/operation_based/rules.rs");
+    let source = include_str!("../../../src/replication/operation_based/rules.rs");
     assert_every_rule_is_overridden(source, replication::operation_based::mutants::MUTANTS);
-    let source = include_str!("../../src/replication/state_based/rules.rs");
+    let source = include_str!("../../../src/replication/state_based/rules.rs");
     assert_every_rule_is_overridden(source, replication::state_based::mutants::MUTANTS);
-    let source = include_str!("../../src/replication/t_connected/rules.rs");
+    let source = include_str!("../../../src/replication/t_connected/rules.rs");
     assert_every_rule_is_overridden(source, replication::t_connected::mutants::MUTANTS);
 }
 
 #[test]
 fn every_rule_about_members_has_a_mutant() {
-    let source = include_str!("../../src/roster/rules.rs");
+    let source = include_str!("../../../src/roster/rules.rs");
     let names: BTreeSet<_> = roster::mutants::overridden_rules().collect();
     assert_eq!(methods_of_trait(source, "pub trait Rules"), names);
 }
 
 #[test]
 fn every_rule_of_raft_has_a_mutant() {
-    let source = include_str!("../../src/raft/rules.rs");
+    let source = include_str!("../../../src/raft/rules.rs");
     let mut names = overridden(raft::mutants::MUTANTS);
     names.extend(overridden(membership::mutants::MUTANTS));
     names.extend(roster::mutants::overridden_raft_rules());
@@ -212,8 +212,8 @@ fn every_rule_of_raft_has_a_mutant() {
 
 #[test]
 fn every_rule_of_multi_paxos_has_a_mutant() {
-    let mutants = include_str!("../../models/src/multi_paxos/mutants.rs").split("rule!(");
+    let mutants = include_str!("../../src/multi_paxos/mutants.rs").split("rule!(");
     let names = mutants.filter_map(|it| it.trim_start().strip_prefix("fn ")?.split('(').next());
-    let source = include_str!("../../src/multi_paxos/rules.rs");
+    let source = include_str!("../../../src/multi_paxos/rules.rs");
     assert_eq!(methods_of_trait(source, "pub trait Rules"), names.collect());
 }

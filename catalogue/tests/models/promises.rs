@@ -74,7 +74,7 @@ macro_rules! assert_broken_if {
 #[test]
 fn each_promise_of_raft_is_broken_by_some_bug() {
     use consensus::{Message, Output};
-    let open = &mut promises(include_str!("../../models/src/raft/promises.rs"));
+    let open = &mut promises(include_str!("../../src/raft/promises.rs"));
     for (promise, mutant) in [
         ("a vote is the only one", "length-before-term"),
         ("a server leads only", "half-is-a-quorum"),
@@ -105,7 +105,7 @@ fn each_promise_of_raft_is_broken_by_some_bug() {
 #[test]
 fn each_promise_of_paxos_is_broken_by_some_bug() {
     use synod::Message;
-    let open = &mut promises(include_str!("../../models/src/paxos/promises.rs"));
+    let open = &mut promises(include_str!("../../src/paxos/promises.rs"));
     for (promise, mutant) in [
         ("an Accept", "adopts-lowest"),
         ("an acceptor's", "promise-omits-accepted"),
@@ -122,9 +122,7 @@ fn each_promise_of_paxos_is_broken_by_some_bug() {
 #[test]
 fn each_promise_of_two_phase_commit_is_broken_by_some_bug() {
     use commit::Message;
-    let open = &mut promises(include_str!(
-        "../../models/src/two_phase_commit/promises.rs"
-    ));
+    let open = &mut promises(include_str!("../../src/two_phase_commit/promises.rs"));
     for (promise, mutant) in [
         ("a coordinator commits", "majority-commits"),
         ("a coordinator forgets", "forgets-before-all-acknowledge"),
@@ -141,7 +139,7 @@ fn each_promise_of_two_phase_commit_is_broken_by_some_bug() {
 
 #[test]
 fn each_promise_of_multi_paxos_is_broken_by_some_bug() {
-    let open = &mut promises(include_str!("../../models/src/multi_paxos/promises/mod.rs"));
+    let open = &mut promises(include_str!("../../src/multi_paxos/promises/mod.rs"));
     for (promise, mutant) in [
         ("a message has", "shared-ballots"),
         ("a promise reports", "merges-at-wrong-offset"),

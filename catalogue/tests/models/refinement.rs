@@ -29,7 +29,7 @@ fn detect(name: &str, mutant: &str, instance: &'static str, flags: &str) -> Muta
     detection.expect("valid flags").report
 }
 
-/// `.ci/nightly` checks these too, with `cargo models refinement`.
+/// `.ci/nightly` checks these too, with `cargo catalogue refinement`.
 const SLOW: &[&str] = &[
     "checks-no-term",
     "commits-what-is-there",

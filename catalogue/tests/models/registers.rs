@@ -1,5 +1,5 @@
 //! Write-once registers: what their model leaves out, and what each does on its own. Every run of a few clients on one of
-//! them, and bugs, are in `cargo models`.
+//! them, and bugs, are in `cargo catalogue`.
 
 use quorate::paxos;
 use quorate::protocol::{Effect, EffectList, Input, ProcessId, Protocol};

@@ -176,7 +176,7 @@ fn each_sketch_violates_what_its_protocol_does_not_in_so_many_steps() {
     assert_eq!(told.collect::<BTreeSet<_>>(), instances);
 }
 
-const PAGE: &str = include_str!("../../docs/comparing/consistency.md");
+const PAGE: &str = include_str!("../../../docs/comparing/consistency.md");
 
 /// The page says of all instances of a sketch that they violate these.
 const OF_ALL: [&str; 3] = [
@@ -211,7 +211,7 @@ fn the_page_on_consistency_names_models_instances_and_mutants_that_there_are() {
     for (at, word) in words.iter().enumerate() {
         let next = words.get(at + 1).copied().unwrap_or_default();
         match *word {
-            "check" | "mutants" if words[at - 1] == "models" => {
+            "check" | "mutants" if words[at - 1] == "catalogue" => {
                 models += 1;
                 assert!(model(next).is_ok(), "{next}");
             }

@@ -16,7 +16,7 @@ type TheModel = Model<MutatedThreePhaseCommit>;
 /// The shortest run in which the processes on the two sides of a cut decide differently, told line by line.
 const TOLD: &str = include_str!("golden/three_phase_commit_partition.txt");
 /// Its picture, which docs/checking/results.md shows.
-const PICTURE: &str = include_str!("../../docs/checking/partition.svg");
+const PICTURE: &str = include_str!("../../../docs/checking/partition.svg");
 
 #[test]
 fn the_shortest_run_to_two_outcomes_reads_as_it_always_did_and_its_picture_has_the_cut() {

@@ -320,7 +320,7 @@ fn compare<S: Spec>(
 
 /// The state count of an instance in `counts.md`, or `None` if the instance is not listed.
 fn listed_states<S: Spec>(instance: &Instance) -> Result<Option<usize>, Failed> {
-    let counts = fs::read_to_string(specs().join("../tests/specs/counts.md"))?;
+    let counts = fs::read_to_string(specs().join("../catalogue/tests/specs/counts.md"))?;
     let (table, row) = (
         format!("`{}.….cfg`", S::NAME),
         format!("`{}`", instance.name),
@@ -352,7 +352,7 @@ fn spec_and_model_agree<S: Spec>(instance: &Instance) -> Result<(), Failed> {
     }
     match listed_states::<S>(instance)? {
         Some(listed) if listed != states => {
-            Err(format!("{states} states, and tests/specs/counts.md has {listed}").into())
+            Err(format!("{states} states, and catalogue/tests/specs/counts.md has {listed}").into())
         }
         _ => Ok(()),
     }

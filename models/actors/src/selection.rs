@@ -30,7 +30,7 @@ use scenarios::{NoScenarios, ScenarioFlags};
 pub use tally::{Goal, Tally};
 pub use walks::{Instance, Simulation};
 
-/// `cargo models` lists each actor model as an instance of its protocol, under this name.
+/// `cargo catalogue` lists each actor model as an instance of its protocol, under this name.
 pub const INSTANCE: &str = "actors";
 
 /// A model with its size.
@@ -73,7 +73,7 @@ impl<S: Args + Default, C: Args + Default> Flags<S, C> {
 /// The names of a model.
 #[derive(Clone, Copy, Debug)]
 pub struct Names {
-    /// The name in JSON and in `cargo models`.
+    /// The name in JSON and in `cargo catalogue`.
     pub report: &'static str,
     /// The name on the command line.
     pub command: &'static str,
@@ -147,9 +147,9 @@ impl Model {
         ]
     }
 
-    /// The actor models that `cargo models` checks, each with its command-line flags. The flags for
-    /// Multi-Paxos and Raft select cheaper checks than the default, because `cargo models` also
-    /// checks both protocols with the models in `models/src`.
+    /// The actor models that `cargo catalogue` checks, each with its command-line flags. The flags for
+    /// Multi-Paxos and Raft select cheaper checks than the default, because `cargo catalogue` also
+    /// checks both protocols with the models in `catalogue/src`.
     pub fn instances() -> [(Self, &'static str); 4] {
         Self::all().map(|mut model| match &mut model {
             Self::MultiPaxos(flags) => {

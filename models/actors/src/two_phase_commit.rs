@@ -175,7 +175,7 @@ fn admits(state: &State, request: &Request) -> bool {
 
 // Safety: the atomic commitment (AC) conditions of Bernstein, Hadzilacos and Goodman (1987, §7.3).
 // AC4 (all commit if nothing fails) is omitted, because timers in this model may fire prematurely.
-// The model in `models/src/two_phase_commit/` checks AC4.
+// The model in `catalogue/src/two_phase_commit/` checks AC4.
 
 /// AC1: all processes that reach a decision reach the same one.
 fn agreement(history: &History) -> bool {

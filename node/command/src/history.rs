@@ -1,4 +1,4 @@
-//! What clients do with keys, as lines of JSON: a history that `cargo models history` judges.
+//! What clients do with keys, as lines of JSON: a history that `cargo catalogue history` judges.
 
 use std::borrow::Cow;
 use std::fs::File;

@@ -10,7 +10,7 @@
 //! injection tests:
 //!
 //! * [`load`] runs clients in a closed or an open loop, and reports their throughput and latency.
-//! * [`history`] records client operations for `cargo models history` to check.
+//! * [`history`] records client operations for `cargo catalogue history` to check.
 //! * [`links`] and [`namespaces`] partition a local cluster, with TCP proxies and with Linux
 //!   network namespaces respectively.
 

@@ -142,7 +142,7 @@ impl History {
         objections.collect()
     }
 
-    /// Writes the lines of JSON that `cargo models history` reads. Each operation has the lowest
+    /// Writes the lines of JSON that `cargo catalogue history` reads. Each operation has the lowest
     /// process number that is free when it is invoked.
     ///
     /// # Errors

@@ -1,4 +1,4 @@
-//! Defines and interprets the flags of `cargo models history`.
+//! Defines and interprets the flags of `cargo catalogue history`.
 
 mod inputs;
 mod judging;

@@ -36,7 +36,7 @@ struct Added {
     settles: bool,
 }
 
-/// A protocol with requests and properties to check. `docs/your-own/tutorial.md` has an example.
+/// A protocol with requests and properties to check. `catalogue/examples/` has an example.
 ///
 /// One invariant is built in. [`Protocol::durable`] says what a process in a given state should
 /// have on disk. Replaying the records that the process has written must yield exactly that.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::Args;
 use console::style;
 use itertools::Itertools;
-use quorate_actors::catalogue::{INSTANCE, Model};
+use quorate_actors::selection::{INSTANCE, Model};
 use quorate_checker::cli::{
     Format, Watch, interrupt, json, named_by, paragraph, print, search_line,
 };

@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
-use quorate_actors::catalogue::{INSTANCE, Instance, Model, Simulation};
+use quorate_actors::selection::{INSTANCE, Instance, Model, Simulation};
 use quorate_checker::Options;
 use quorate_checker::cli::sample::SampleFlags;
 use quorate_checker::cli::{Format, Table, json, paragraph, print};
@@ -313,7 +313,7 @@ fn note_unused_flags(matches: &ArgMatches) {
     }
 }
 
-/// Gives a useful tip to a user who passes `--stateright`, a flag that only `cargo models explore`
+/// Gives a useful tip to a user who passes `--stateright`, a flag that only `cargo catalogue explore`
 /// has. By default, clap would suggest the unrelated flag `--search`.
 fn with_better_tip(mut error: clap::Error) -> clap::Error {
     if error.get(ContextKind::InvalidArg) == Some(&ContextValue::String("--stateright".into())) {

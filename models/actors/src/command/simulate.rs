@@ -6,7 +6,7 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, Subcommand};
 use console::style;
 use itertools::Itertools;
-use quorate_actors::catalogue::{Flags, Model, Simulation, Tally};
+use quorate_actors::selection::{Flags, Model, Simulation, Tally};
 use quorate_actors::{paxos, two_phase_commit};
 use quorate_checker::cli::{Format, Watch, count, interrupt, json, paragraph, print};
 use quorate_checker::report::Outcome;

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use clap::Args;
 use itertools::Itertools;
-use quorate_actors::catalogue::Model;
+use quorate_actors::selection::Model;
 use quorate_checker::cli::print;
 
 /// The client's pause before sending or resending. Raft usually elects a leader within this time.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use console::{StyledObject, style};
 use itertools::Itertools;
-use quorate_actors::catalogue::{INSTANCE, Model, SampledLine, Simulation};
+use quorate_actors::selection::{INSTANCE, Model, SampledLine, Simulation};
 use quorate_checker::Sampling;
 use quorate_checker::cli::sample::{print_sample, rounded};
 use quorate_checker::cli::{Format, count, interrupt, paragraph};

@@ -1,4 +1,4 @@
-//! The wrong rules that both `cargo actors` and `cargo models` plant.
+//! The wrong rules that both `cargo actors` and `cargo catalogue` plant.
 //!
 //! This module is public for `quorate-models`, and may change in any release.
 

@@ -112,7 +112,7 @@ mod tests {
     use crate::cli::line::{AddedCommand, Format};
 
     const LINE: CommandLine = CommandLine {
-        name: "cargo models",
+        name: "cargo catalogue",
         about: "A test",
         version: "0",
         models: &[],

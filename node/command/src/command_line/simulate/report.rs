@@ -48,7 +48,7 @@ pub(super) fn describe(plan: &Plan, outcome: &Outcome, directory: &Path) -> (Str
     match created.and_then(|()| write_history(outcome, &file)) {
         Ok(()) => {
             text += &format!(
-                "\nThe file for `cargo models history` is {}",
+                "\nThe file for `cargo catalogue history` is {}",
                 file.display()
             );
             json["history"] = file.to_string_lossy().into();

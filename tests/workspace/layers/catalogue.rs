@@ -1,0 +1,127 @@
+//! Nothing outside `catalogue/` depends on it, and plain Cargo commands leave it out.
+
+use std::collections::BTreeSet;
+use std::path::{Component, Path, PathBuf};
+
+use serde_json::{Value, json};
+
+use super::sources;
+use crate::metadata::{default_packages, list, packages, root, text};
+
+fn is_in_catalogue(path: &Path) -> bool {
+    let mut resolved = PathBuf::new();
+    for component in path.components() {
+        if component == Component::ParentDir {
+            resolved.pop();
+        } else {
+            resolved.push(component);
+        }
+    }
+    resolved.starts_with(root().join("catalogue"))
+}
+
+fn core_packages() -> Vec<Value> {
+    let mut packages = packages();
+    packages.retain(|it| !is_in_catalogue(text(&it["manifest_path"]).as_ref()));
+    packages
+}
+
+/// The dependencies of any kind, and the targets, that a package takes from the catalogue.
+fn uses_of_the_catalogue(package: &Value) -> Vec<&str> {
+    let dependencies = list(&package["dependencies"]).iter();
+    let directories = dependencies.filter_map(|it| it["path"].as_str());
+    let roots = list(&package["targets"])
+        .iter()
+        .map(|it| text(&it["src_path"]));
+    let paths = directories.chain(roots);
+    paths.filter(|it| is_in_catalogue(it.as_ref())).collect()
+}
+
+/// Whether the text of `file` has a relative path into the catalogue, as `#[path]` and
+/// `include_str!` need.
+fn includes_the_catalogue(file: &Path, source: &str) -> bool {
+    let mut paths = source.split('"').filter(|it| it.starts_with("../"));
+    paths.any(|path| is_in_catalogue(&file.with_file_name(path)))
+}
+
+#[test]
+fn no_package_outside_the_catalogue_depends_on_it_even_for_tests_or_benchmarks() {
+    for package in core_packages() {
+        assert_eq!(
+            uses_of_the_catalogue(&package),
+            [""; 0],
+            "{}",
+            package["name"]
+        );
+    }
+}
+
+#[test]
+fn a_planted_dependency_and_a_planted_suite_are_reported() {
+    let system = root().join("catalogue/system");
+    let suite = root().join("node/../catalogue/tests/system/main.rs");
+    let package = json!({
+        "dependencies": [{"kind": "dev", "path": system}, {"path": root().join("node")}, {}],
+        "targets": [{"src_path": suite}, {"src_path": root().join("src/lib.rs")}],
+    });
+    assert_eq!(
+        uses_of_the_catalogue(&package),
+        [system, suite].map(|it| it.display().to_string())
+    );
+}
+
+#[test]
+fn no_source_file_outside_the_catalogue_includes_one_of_its_files() {
+    let mut including = Vec::new();
+    for directory in [
+        "benches", "derive", "examples", "models", "node", "src", "tests",
+    ] {
+        for (file, source) in sources(&root().join(directory), &format!("{directory}/")) {
+            if includes_the_catalogue(&root().join(&file), &source) {
+                including.push(file);
+            }
+        }
+    }
+    assert_eq!(including, [""; 0]);
+    let planted = r#"#[path = "../../catalogue/src/register.rs"] mod register;"#;
+    assert!(includes_the_catalogue(
+        &root().join("tests/nodes/main.rs"),
+        planted
+    ));
+}
+
+#[test]
+fn plain_cargo_commands_select_exactly_the_packages_outside_the_catalogue() {
+    let names = |packages: Vec<Value>| {
+        BTreeSet::from_iter(packages.iter().map(|it| it["name"].to_string()))
+    };
+    assert_eq!(names(default_packages()), names(core_packages()));
+}
+
+/// Our packages that Cargo compiles for the tests or benchmarks of `package`.
+fn compiled_for<'a>(package: &'a Value, all: &'a [Value]) -> BTreeSet<&'a str> {
+    let mut compiled = BTreeSet::from([text(&package["name"])]);
+    let mut pending = Vec::from_iter(list(&package["dependencies"]));
+    while let Some(dependency) = pending.pop() {
+        if let Some(ours) = all.iter().find(|it| it["name"] == dependency["name"])
+            && compiled.insert(text(&ours["name"]))
+        {
+            let dependencies = list(&ours["dependencies"]).iter();
+            pending.extend(dependencies.filter(|it| it["kind"] != "dev"));
+        }
+    }
+    compiled
+}
+
+#[test]
+fn only_the_benchmarks_of_the_catalogue_compile_the_engine() {
+    let (all, mut with_engine) = (packages(), Vec::new());
+    for package in &all {
+        let mut targets = list(&package["targets"]).iter();
+        let has_benchmark = targets.any(|it| it["kind"][0] == "bench");
+        if has_benchmark && compiled_for(package, &all).contains("quorate-engine") {
+            with_engine.push(text(&package["name"]));
+        }
+    }
+    assert_eq!(with_engine, ["quorate-models"]);
+}
