@@ -1,4 +1,4 @@
-//! Tests the commands `prove` and `refinement`. A plain `cargo test` ignores the tests that need
+//! Tests the commands `prove` and `refinement`. `cargo test-catalogue` ignores the tests that need
 //! z3. The CI script `.ci/run` runs them.
 
 use std::path::Path;

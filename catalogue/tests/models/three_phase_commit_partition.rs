@@ -44,7 +44,7 @@ fn the_shortest_run_to_two_outcomes_reads_as_it_always_did_and_its_picture_has_t
     let picture = picture.expect("a system draws its runs") + "\n";
     for (file, new, old) in [
         (
-            "tests/models/golden/three_phase_commit_partition.txt",
+            "catalogue/tests/models/golden/three_phase_commit_partition.txt",
             &told,
             TOLD,
         ),

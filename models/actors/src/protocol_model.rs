@@ -29,7 +29,7 @@ pub type Outputs<P> = BTreeSet<(ProcessId, <P as Protocol>::Output)>;
 ///
 /// ProtocolModel::new(TwoPhaseCommit::new(1).unwrap())
 ///     .request(ProcessId(0), Request::Begin)
-///     // Without these two limits, the coordinator would have infinitely many states.
+///     // Without `admitting` and `bound`, the coordinator would have infinitely many states.
 ///     .admitting(|state, _| matches!(state, State::Coordinator(it) if it.begun == 0))
 ///     .check()
 ///     .sometimes("a transaction begins", |_, outputs| {
