@@ -16,7 +16,7 @@ fn a_check_prints_its_bounds_its_times_and_the_expected_blocking() {
         "5 participants, 1 restart of the coordinator",
         "✓ safety    agreement, stability, validity",
         "before and after stabilisation",
-        "assumption  the bound removes restarts",
+        "assumption  an actor does not restart if that would exceed the model's size",
         "symmetry    120 permutations",
         "within 4,000 ms of stabilisation; deadline 4,200 ms",
         "✗ liveness  nobody blocks if the coordinator stays down (expected)",
@@ -269,7 +269,7 @@ fn a_history_names_its_servers() {
 #[test]
 fn a_flag_overrides_the_size_of_a_mutant_and_figure_8_needs_four_terms() {
     let text = exits_with(0, "check raft --mutant figure-8 --terms 3");
-    text.assert_contains("3 terms, logs of 2, 0 commands");
+    text.assert_contains("3 terms, logs of length 2, 0 commands");
     assert!(text.contains("finished up to round 3"), "{text}");
 }
 
@@ -312,7 +312,7 @@ fn a_bound_on_the_logs_leaves_liveness_unchecked_and_says_so() {
         text.assert_contains_all(&[
             "all servers apply a full log",
             "not checked all running",
-            "deliveries of",
+            "is not delivered",
         ]);
     }
 }

@@ -6,6 +6,7 @@ use quorate_test_support::{Running, Text, documentation, status_and_text};
 use serde_json::Value;
 
 mod check;
+mod confirmation;
 mod explore;
 mod sample;
 mod scenarios;
@@ -102,7 +103,9 @@ fn bad_arguments_are_refused_with_their_cause() {
             "check 2pc --safety --property blocks",
             "no property 'blocks'",
         ),
-        ("check paxos --stateright", "--engine stateright-bfs"),
+        ("check paxos --stateright", "--engine stateright"),
+        ("check raft --list", "--list describes the default run"),
+        ("--verbose --format json", "omit --format"),
         ("check raft --deaf 4", "--deaf exceeds --servers"),
         ("check raft --deaf 1 --servers 2", "needs three servers"),
         ("check raft --any-terms", "--entries"),

@@ -116,12 +116,13 @@ fn a_verdict_states_the_prefix_the_owners_and_the_quotas() {
     let text = exits_with(0, "check raft --scenario retries --absent 3 --terms 3");
     let text = Vec::from_iter(text.split_whitespace()).join(" ");
     text.assert_contains_all(&[
-        "retries: w, leaders 1 2 1, 2 copies, 3 absent",
+        "client 1 writes; only server 1, then server 2, then server 1 may lead",
+        "a log may have a command 2 times; server 3 is down",
         "has elected server 1",
         "only server 2, then server 1 may time out",
         "at most 2 of each command",
         "not checked every operation gets its response",
-        "merged states",
+        "merged if only their messages differ",
     ]);
 }
 

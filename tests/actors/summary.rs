@@ -2,21 +2,21 @@
 
 use std::collections::BTreeSet;
 
-use quorate_actors::selection::{INSTANCE, Model};
+use quorate_actors::selection::{INSTANCE, Method, Model, Row};
 use quorate_checker::Settings;
 use quorate_checker::report::Engine;
+use quorate_test_support::Text;
 use serde_json::Value;
 
 /// Lines, each with mutants that it detects besides those that have its size as their default.
 const ALSO_DETECTED: &str = "
 raft --commands=1: votes-twice overwrites-its-log compares-no-terms votes-for-stale-logs commits-alone ignores-commit-index needs-all-servers no-timer-reset refusal-resets-timer slow-heartbeat leaks-window
-raft --any-terms --servers=5 --commands=0 --entries=1: counts-a-vote-twice commits-two-copies
-raft --any-terms --entries=2 --single-entries: counts-old-votes elects-the-longest-log figure-8
-multi-paxos --any-ballots --slots=1: keeps-the-old-ballot
+raft --deployed --terms=1: sticks-to-a-dead-leader
+raft --rounds --deployed --commands=0 --lost-writes=lazy: counts-pre-votes
 multi-paxos --deployed --commands=0: no-timer-reset refusal-resets-timer slow-heartbeat
 multi-paxos --servers=5 --ballots=1 --commands=1: needs-prepare leaks-window
 multi-paxos --rounds --deployed: adopts-no-ops adopts-the-lowest-vote adopts-another-command
-multi-paxos --rounds --ballots=4 --commands=3 --slots=1 --lost-writes=lazy: counts-unsynced-votes skips-phase-1
+multi-paxos --rounds --deployed --commands=3 --slots=1 --lost-writes=lazy: skips-phase-1
 ";
 
 /// Whether a check finds a run in which the model's mutant violates the property that it should.
@@ -105,13 +105,100 @@ fn each_mutant_is_detected_at_its_default_size_and_each_deep_line_can_fail() {
 fn the_manual_has_the_output_of_the_default_run() {
     let printed = String::from_utf8(crate::command("").output().unwrap().stdout).unwrap();
     assert!(
-        printed.contains("Passed") && printed.lines().count() <= 52,
+        printed.contains("Passed") && printed.lines().count() <= 35,
         "{printed}"
     );
     assert!(
         MANUAL.contains(&format!("```text\n{printed}```")),
         "{printed}"
     );
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn the_checks_for_any_number_of_terms_and_the_other_sizes_of_ci_pass() {
+    for row in Row::of_ci() {
+        crate::exits_with(0, &row.command());
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn the_checks_for_any_number_of_terms_detect_the_bugs_that_need_many() {
+    let [_, _, raft, multi_paxos] = Model::all();
+    for (model, flags, mutants) in [
+        (
+            &raft,
+            "--any-terms --servers=5 --commands=0 --entries=1",
+            "counts-a-vote-twice commits-two-copies",
+        ),
+        (
+            &raft,
+            "--any-terms --entries=2 --single-entries",
+            "counts-old-votes elects-the-longest-log figure-8",
+        ),
+        (
+            &multi_paxos,
+            "--any-ballots --slots=1",
+            "keeps-the-old-ballot",
+        ),
+    ] {
+        assert!(Row::of_ci().iter().any(|it| it.flags == flags), "{flags}");
+        for mutant in mutants.split(' ') {
+            assert!(
+                detects(&model.at(&format!("{flags} --mutant={mutant}"))),
+                "{mutant}"
+            );
+        }
+    }
+}
+
+#[test]
+fn the_summary_has_no_private_words() {
+    let (_, rest) = MANUAL.split_once("```text\n").unwrap();
+    let (summary, _) = rest.split_once("```").unwrap();
+    summary.assert_contains("Passed");
+    for word in [
+        "plain", "deaf", "tuple", "owner", "deployed", "stabilis", "|",
+    ] {
+        summary.assert_lacks(word);
+    }
+}
+
+#[test]
+fn the_list_has_a_command_for_each_check_and_begins_with_the_three_main_protocols() {
+    let listed = crate::exits_with(0, "--list");
+    let commands = Vec::from_iter(listed.lines().map(|it| it.split_once("actors ").unwrap().1));
+    assert_eq!(commands.len(), Row::default_run().len());
+    for (command, model) in commands.iter().zip(Model::all()).take(3) {
+        assert!(command.starts_with(&format!("check {}", model.names().command)));
+    }
+    let needs_no_quotes = |it: char| it.is_ascii_alphanumeric() || " -=.,".contains(it);
+    assert!(
+        commands.iter().all(|it| it.chars().all(needs_no_quotes)),
+        "{listed}"
+    );
+    let deep = crate::exits_with(0, "--list --deep");
+    assert!(deep.starts_with(&listed));
+    deep.assert_contains("--any-terms");
+    listed.assert_lacks("--any-terms");
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn each_command_of_the_verbose_run_repeats_its_check() {
+    let printed = crate::exits_with(0, "--verbose");
+    let checks = Vec::from_iter(printed.lines().filter_map(|it| it.strip_prefix("passed ")));
+    assert_eq!(checks.len(), Row::default_run().len(), "{printed}");
+    for check in checks {
+        let (figures, command) = check.split_once("actors ").unwrap();
+        let repeated = crate::exits_with(0, &format!("{command} --threads 1"));
+        // Stateright's count depends on the threads, and a sample prints one for each beginning.
+        if !command.contains("stateright") && !command.starts_with("sample") {
+            let size = Vec::from_iter(figures.split_whitespace().take(2));
+            repeated.assert_contains(&size.join(" "));
+        }
+    }
 }
 
 #[test]
@@ -139,6 +226,12 @@ fn json_has_the_lines_of_the_table_and_begins_with_one_of_each_model() {
         let names = logs.iter().map(|it| it.names().report.to_owned());
         expected.extend(names.map(|name| (name, format!("actors {flags}"))));
     }
+    for row in [Row::default_run(), Row::deep()].concat() {
+        if row.method == Method::Stateright {
+            let model = row.sized_model().names().report;
+            expected.insert((model.to_owned(), format!("actors {}", row.flags)));
+        }
+    }
     assert_eq!(BTreeSet::from_iter(lines), expected);
 }
 
@@ -162,23 +255,12 @@ fn the_table_of_the_readme_has_rows_of_the_default_run_and_of_the_benchmark() {
         let row = readme
             .find(|it| it.starts_with(&format!("| [{name}]")))
             .unwrap();
-        let [_, _, properties, safe, live, writes, _] =
-            Vec::from_iter(row.split('|').map(str::trim))[..]
-        else {
+        let [_, _, _, size, writes, _] = Vec::from_iter(row.split('|').map(str::trim))[..] else {
             panic!("{row}");
         };
-        let (_, section) = MANUAL
-            .split_once(&format!("\n{name}: {properties}\n"))
-            .expect(row);
-        let has_row = |verdict: &str, bounds: &str| {
-            let mut rows = section.lines().take_while(|it| it.starts_with(' '));
-            rows.any(|it| it.starts_with(verdict) && it.ends_with(&format!("  {bounds}")))
-        };
-        assert!(has_row("  ✓", safe), "{row}");
-        assert!(
-            has_row("  ✓ live", if live == "the same" { safe } else { live }),
-            "{row}"
-        );
+        let mut summary = MANUAL.lines().skip_while(|it| *it != "```text");
+        let heading = summary.find(|it| it.starts_with(name)).unwrap();
+        assert!(heading.ends_with(size), "{row}");
 
         let start = format!("| {} |", name.replace("Two-phase commit", "2PC"));
         let mut measured = include_str!("../../docs/comparing/benchmarks.md").lines();

@@ -8,6 +8,7 @@ mod actors;
 mod any_rounds;
 mod builder;
 mod command_line;
+mod confirmation;
 mod deaf;
 mod declarations;
 mod durations;

@@ -129,7 +129,10 @@ fn a_pass_is_vacuous_if_the_boundary_removes_every_step() {
         .always("below 3", |all, _| *all[0] < 3);
     let report = checked(&check.partial_synchrony());
     assert!(property(&report, "below 3").vacuous);
-    assert_eq!(report.restrictions[0], "the boundary removes timeouts of 0");
+    assert_eq!(
+        report.restrictions[0],
+        "the timer 0 does not fire if that would leave the model's boundary"
+    );
 }
 
 #[test]
@@ -147,7 +150,7 @@ fn a_pass_is_not_vacuous_if_only_the_history_changes() {
 fn a_pass_is_vacuous_if_the_restrictions_remove_every_step() {
     let bounded = checked(&below_3().bound(|count| *count == 0));
     let postponed = checked(&below_3().postpone("ticks", |_| true));
-    bounded.restrictions[0].assert_contains("bound removes timeouts of 0");
+    bounded.restrictions[0].assert_contains("the timer 0 does not fire if that would exceed");
     postponed.restrictions[0].assert_contains("ticks start at stabilisation");
     for report in [bounded, postponed] {
         assert!(property(&report, "below 3").vacuous);
@@ -163,9 +166,9 @@ fn a_restriction_without_effect_is_reported() {
         .postpone("heartbeats", |timer| *timer == 7)
         .due(|_, _, _| true);
     let expected = [
-        "the bound removes no step",
-        "postponing heartbeats removes no step",
-        "`due` removes no step",
+        "no step would exceed the model's size",
+        "postponing heartbeats delays no timer",
+        "`due` holds back no timer",
     ];
     assert_eq!(checked(&check.liveness(reaches_5())).restrictions, expected);
 }
@@ -177,7 +180,7 @@ fn a_timer_that_is_never_due_is_named() {
     let hidden = checked(&check().due(|_, _, timer| *timer != 1));
     assert_eq!(property(&hidden, GOAL).holds, Some(true));
     let expected = [
-        "`due` removes timeouts of 1",
+        "`due` holds back the timer 1",
         "never fired after stabilisation: 1",
     ];
     assert_eq!(hidden.restrictions, expected);

@@ -64,7 +64,7 @@ fn in_flight(state: &State) -> Vec<Envelope<u8>> {
 }
 
 /// Stateright's hash sets have neither an order nor a faithful hash.
-fn key(state: &State) -> String {
+pub fn key(state: &State) -> String {
     let mut messages = in_flight(state);
     messages.sort();
     let timers: Vec<BTreeSet<_>> = state
@@ -95,7 +95,7 @@ fn key(state: &State) -> String {
 }
 
 /// All states before stabilisation. The losses are left to the moment of stabilisation.
-fn prefix(seed: u64) -> Option<Vec<State>> {
+pub fn prefix(seed: u64) -> Option<Vec<State>> {
     let model = random(seed).lossy_network(LossyNetwork::No);
     Some(graph(model.init_states(), key, |state| model.next_states(state))?.0)
 }

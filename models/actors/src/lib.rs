@@ -9,12 +9,11 @@
 //!
 //! ```
 //! use quorate_actors::{mutants::Code, paxos};
-//! use stateright::{Checker, Model};
 //!
 //! let mut size = paxos::Size::default();
-//! size.acceptors = 1;
+//! size.acceptors = 2;
 //! let check = paxos::check(size, Code::default());
-//! check.for_stateright().checker().spawn_bfs().join().assert_properties(); // safety and witnesses
+//! check.clone().assert_with_stateright(); // safety and witnesses
 //! check.assert_properties(); // also liveness
 //! ```
 //!
@@ -36,13 +35,12 @@
 //! minority of the servers or acceptors stays down.
 //!
 //! `check MODEL` checks safety after stabilisation too, unless it has `--early-safety`, `--rounds`, a
-//! bound on the logs, or five or more servers. The summary does so only for the default sizes of
+//! bound on the logs, or five or more servers. The default run does so only for the default sizes of
 //! two-phase commit and Paxos, and for one scenario. With five or more servers, each link also
 //! delivers in order after stabilisation, because there would be too many delivery orders.
 //!
-//! By default, Raft and Multi-Paxos are the papers' plain protocols. `--deployed` adds the options
-//! of real nodes, and most lines of the summary have it. [`faults`] adds lost writes and a deaf
-//! server.
+//! By default, Raft and Multi-Paxos are the papers' protocols. `--deployed` adds the options of real
+//! nodes, such as Pre-Vote. [`faults`] adds lost writes, and a server that cannot receive.
 //!
 //! [`raft`] and [`multi_paxos`] model only the log. [`service`] adds clients, reads, sessions,
 //! snapshots, transfers and membership changes. [`state_machine`] checks a machine of your own, and

@@ -21,11 +21,14 @@ use crate::spawn::Cluster;
 use crate::{multi_paxos, paxos, raft, two_phase_commit};
 
 mod lines;
+mod rows;
 mod scenarios;
+pub mod summary;
 mod tally;
 mod walks;
 
 pub use lines::SampledLine;
+pub use rows::{Method, Row};
 use scenarios::{NoScenarios, ScenarioFlags};
 pub use tally::{Goal, Tally};
 pub use walks::{Instance, Simulation};
@@ -108,15 +111,15 @@ impl Flags<multi_paxos::Size, ScenarioFlags> {
 
 fn options(settings: LogSettings, early_timers: bool, single_entries: bool) -> String {
     let all = [
-        (early_timers, ", heartbeats"),
+        (early_timers, ", heartbeats during faults"),
         (single_entries, ", 1 entry per message"),
-        (settings.deployed, ", as deployed"),
+        (settings.deployed, ", with the nodes' options"),
     ];
     all.iter().filter(|it| it.0).map(|it| it.1).collect()
 }
 
 fn faults(faults: Faults) -> String {
-    let deaf = (faults.deaf).map(|it| format!(", server {it} deaf"));
+    let deaf = (faults.deaf).map(|it| format!(", server {it} only sends"));
     let lost = faults.lost_writes.map(|it| match it {
         LostWrites::All => ", crashes lose unsynced writes",
         LostWrites::Lazy => ", lazy writes are lost",
@@ -126,7 +129,7 @@ fn faults(faults: Faults) -> String {
 
 fn rounds(is_any: bool, number: u8, noun: &str) -> String {
     if is_any {
-        format!("all {noun}s")
+        format!("any number of {noun}s")
     } else {
         counted(number, noun)
     }
@@ -241,7 +244,10 @@ impl Model {
     pub fn bounds(&self) -> String {
         if let Some((name, scenario)) = self.scenario() {
             let servers = counted(scenario.servers, "server");
-            return format!("{servers}, {}", scenarios::bounds(*name, scenario));
+            return format!(
+                "{servers} in the scenario {}",
+                scenarios::bounds(*name, scenario)
+            );
         }
         match self {
             Self::TwoPhaseCommit(Flags { size, .. }) => {
@@ -262,7 +268,7 @@ impl Model {
                 counted(size.servers, "server"),
                 rounds(size.any_terms, size.terms, "term"),
                 size.entries
-                    .map_or(String::new(), |it| format!(", logs of {it}")),
+                    .map_or(String::new(), |it| format!(", logs of length {it}")),
                 counted(size.commands, "command"),
                 options(size.settings, size.early_timers, size.single_entries),
                 faults(size.faults),
@@ -343,10 +349,12 @@ impl Model {
         }
     }
 
-    /// `", plain"` if the model lacks options that the nodes use, and otherwise nothing.
+    /// `", as in its paper"` if the model lacks options that the nodes use, and otherwise nothing.
     pub fn plain(&self) -> &'static str {
         match self.log() {
-            Some((_, settings, _)) if !settings.deployed && self.scenario().is_none() => ", plain",
+            Some((_, settings, _)) if !settings.deployed && self.scenario().is_none() => {
+                ", as in its paper"
+            }
             _ => "",
         }
     }

@@ -1,29 +1,43 @@
 //! The sizes that `cargo actors` checks, as flags of `check MODEL`. They are chosen by the bugs that
-//! they find per second. `tests/actors/` plants bugs in each.
+//! they find per second. `tests/actors/` plants bugs in each. `selection/summary.rs` has the default
+//! run.
 
-/// The sizes of the default run, and those that `--deep` adds. An empty size is the model's default,
-/// whose safety is also checked after stabilisation.
-pub type Sizes = [&'static [&'static str]; 2];
-
-pub const TWO_PHASE_COMMIT: Sizes = [&[""], &[]];
-
-pub const PAXOS: Sizes = [&["", THREE_PROPOSERS], &[]];
 pub const THREE_PROPOSERS: &str = "--proposers=3";
 
-pub const RAFT: Sizes = [
-    &[
+// Raft
+
+pub const DEPLOYED: &str = "--deployed --commands=0";
+pub const ONE_DEPLOYED_TERM: &str = "--deployed --terms=1";
+pub const DEAF: &str = "--deployed --terms=1 --commands=0 --deaf=1";
+pub const LOST_WRITES: &str = "--rounds --deployed --commands=0 --lost-writes=lazy";
+pub const HEARTBEATS: &str = "--rounds --entries=2 --early-timers";
+pub const FIVE_SERVERS: &str = "--rounds --servers=5 --commands=0 --entries=1";
+pub const FOUR_TERMS: &str = "--rounds --terms=4 --commands=0 --entries=2 --single-entries";
+
+// Multi-Paxos
+
+pub const DEAF_BALLOT: &str = "--deployed --ballots=1 --commands=0 --deaf=1";
+pub const TWO_SLOTS: &str = "--rounds --deployed";
+pub const LOST_VOTES: &str = "--rounds --deployed --commands=3 --slots=1 --lost-writes=lazy";
+pub const FIVE_ACCEPTORS: &str = "--servers=5 --ballots=1 --commands=1";
+pub const FIVE_BALLOTS: &str = "--rounds --ballots=5 --slots=1";
+
+/// The sizes of one model that `--deep` adds.
+pub struct Deep {
+    /// `.ci/run` checks these on every change.
+    pub in_ci: &'static [&'static str],
+    /// An empty size is the model's default, whose safety is also checked after stabilisation.
+    pub nightly: &'static [&'static str],
+}
+
+pub const DEEP_RAFT: Deep = Deep {
+    in_ci: &[
         DEPLOYED,
-        DEAF,
-        LOST_WRITES,
-        "--commands=1",
-        HEARTBEATS,
         "--any-terms --servers=5 --commands=0 --entries=1",
         "--any-terms --entries=2 --single-entries",
     ],
-    &[
+    nightly: &[
         "",
-        FIVE_SERVERS,
-        FOUR_TERMS,
         "--rounds --deployed --terms=1 --commands=0 --early-timers",
         "--rounds --deployed",
         "--deployed --terms=1 --commands=0 --entries=1 --lost-writes=all",
@@ -36,86 +50,52 @@ pub const RAFT: Sizes = [
         "--any-terms --entries=2 --deployed",
         "--any-terms --entries=3",
     ],
-];
-pub const DEPLOYED: &str = "--deployed --commands=0";
-pub const DEAF: &str = "--deployed --terms=1 --commands=0 --deaf=1";
-pub const LOST_WRITES: &str = "--rounds --deployed --commands=0 --lost-writes=lazy";
-pub const HEARTBEATS: &str = "--rounds --entries=2 --early-timers";
-pub const FIVE_SERVERS: &str = "--rounds --servers=5 --commands=0 --entries=1";
-pub const FOUR_TERMS: &str = "--rounds --terms=4 --commands=0 --entries=2 --single-entries";
+};
 
-pub const MULTI_PAXOS: Sizes = [
-    &[
-        DEPLOYED,
-        DEAF_BALLOT,
-        TWO_SLOTS,
+pub const DEEP_MULTI_PAXOS: Deep = Deep {
+    in_ci: &[
         "--rounds --ballots=4 --commands=3 --slots=1 --lost-writes=lazy",
-        FIVE_ACCEPTORS,
         "--any-ballots --slots=1",
     ],
-    &[
+    nightly: &[
         "",
-        FIVE_BALLOTS,
-        LOST_VOTES,
         "--deployed --ballots=2 --commands=1",
         "--rounds --deployed --ballots=4 --commands=3 --slots=1 --lost-writes=lazy",
         "--rounds --deployed --ballots=2 --slots=1 --early-timers",
         "--ballots=2 --slots=1 --lost-writes=all",
         "--rounds --ballots=5",
     ],
-];
-pub const DEAF_BALLOT: &str = "--deployed --ballots=1 --commands=0 --deaf=1";
-pub const TWO_SLOTS: &str = "--rounds --deployed";
-pub const LOST_VOTES: &str = "--rounds --deployed --commands=3 --slots=1 --lost-writes=lazy";
-pub const FIVE_ACCEPTORS: &str = "--servers=5 --ballots=1 --commands=1";
-pub const FIVE_BALLOTS: &str = "--rounds --ballots=5 --slots=1";
+};
+
+/// The size of Raft at which `--deep` runs Stateright's checker.
+pub const TWO_TERMS: &str = "--terms=2 --commands=0";
 
 /// The sizes of the scenarios with clients. Both logs run each, except that only Raft has
 /// `membership`.
 pub mod scenarios {
-    pub const ALL: super::Sizes = [
-        &[
-            READS,
-            TWO_READS,
-            LIVE_READS,
-            RETRIES,
-            LATE_RETRIES,
-            EVICTION,
-            EVICTED_RETRY,
-            NEW_SESSION,
-            SNAPSHOTS,
-            TWO_SNAPSHOTS,
-            LIVE_SNAPSHOTS,
-            TRANSFER,
-            ABORTED_TRANSFER,
-            LIVE_TRANSFER,
-            MEMBERSHIP,
-            REMOVAL,
-            LIVE_MEMBERSHIP,
-        ],
-        &[
-            "--scenario=reads --clients=w,r",
-            "--scenario=reads --clients=wr --owners=1,2,1",
-            "--scenario=reads --clients=wr --owners=1,2,3",
-            "--scenario=reads --clients=wr --early-timers --heartbeat-milliseconds=600",
-            "--scenario=reads --clients=wr --live",
-            "--scenario=retries --owners=1,2,1",
-            "--scenario=retries --live",
-            "--scenario=eviction --clients=w,oo --owners=1,2",
-            "--scenario=eviction --clients=w,o --live",
-            "--scenario=snapshots --clients=wwr",
-            "--scenario=snapshots --clients=w --owners=1,2,2 --compacting=1,2",
-            "--scenario=snapshots --clients=w --live",
-            "--scenario=snapshots --owners=1 --live",
-            "--scenario=transfer --servers=4 --absent=4",
-            "--scenario=transfer --owners=1,2,1",
-            "--scenario=transfer --live",
-            "--scenario=membership --compacting=0 --absent=0",
-            "--scenario=membership --compacting=0 --clients=wr",
-            "--scenario=membership --compacting=0 --owners=1,2,4",
-            "--scenario=membership --compacting=0 --live",
-            "--scenario=membership --compacting=0 --absent=0 --next-voters=1,2,4 --owners=1 --live",
-        ],
+    /// The sizes that `--deep` adds.
+    pub const DEEP: &[&str] = &[
+        "--scenario=reads --clients=w,r",
+        "--scenario=reads --clients=wr --owners=1,2,1",
+        "--scenario=reads --clients=wr --owners=1,2,3",
+        "--scenario=reads --clients=wr --early-timers --heartbeat-milliseconds=600",
+        "--scenario=reads --clients=wr --live",
+        "--scenario=retries --owners=1,2,1",
+        "--scenario=retries --live",
+        "--scenario=eviction --clients=w,oo --owners=1,2",
+        "--scenario=eviction --clients=w,o --live",
+        "--scenario=snapshots --clients=wwr",
+        "--scenario=snapshots --clients=w --owners=1,2,2 --compacting=1,2",
+        "--scenario=snapshots --clients=w --live",
+        "--scenario=snapshots --owners=1 --live",
+        "--scenario=transfer --servers=4 --absent=4",
+        "--scenario=transfer --owners=1,2,1",
+        "--scenario=transfer --live",
+        "--scenario=membership --compacting=0 --absent=0",
+        "--scenario=membership --compacting=0 --clients=wr",
+        "--scenario=membership --compacting=0 --owners=1,2,4",
+        "--scenario=membership --compacting=0 --live",
+        "--scenario=membership --compacting=0 --absent=0 --next-voters=1,2,4 --owners=1 --live",
     ];
 
     pub const READS: &str = "--scenario=reads";

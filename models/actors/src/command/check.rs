@@ -6,17 +6,21 @@ use std::time::Duration;
 use clap::Args;
 use console::style;
 use itertools::Itertools;
-use quorate_actors::selection::{INSTANCE, Model};
+use quorate_actors::selection::{INSTANCE, Method, Model, Row};
+use quorate_checker::cli::engine::EngineFlag;
 use quorate_checker::cli::{
-    Format, Watch, interrupt, json, named_by, paragraph, print, search_line,
+    Format, Watch, interrupt, json, named_by, paragraph, print, search_line, wrap,
 };
-use quorate_checker::report::{CheckReport, Engine, Outcome, PropertyReport, WorstCase};
+use quorate_checker::report::{CheckReport, Outcome, PropertyReport, SAME_STATES, WorstCase};
 use quorate_checker::request::Report;
 use quorate_checker::{Options, Progress, Settings};
 use serde::Serialize;
 
 /// The column at which the names of properties begin.
 const INDENT: usize = 14;
+
+/// The default of `--memory`, in MiB.
+const MEMORY: NonZeroU64 = NonZeroU64::new(8192).expect("it is not 0");
 
 const ASSUMPTIONS: &str = "Until the system stabilises, messages are lost, duplicated and reordered, \
     processes restart, and timers fire at any moment, apart from those named above. Then faults and \
@@ -31,6 +35,8 @@ struct Line<'a> {
     symmetry: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     rounds: Option<&'a str>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    reductions: &'a [&'a str],
 }
 
 pub fn print_json(report: &Report) {
@@ -40,16 +46,17 @@ pub fn print_json(report: &Report) {
         restrictions: &report.restrictions,
         symmetry: report.symmetry.as_deref(),
         rounds: report.rounds.as_deref(),
+        reductions: &report.reductions,
     });
 }
 
 /// The flags of the search.
-#[derive(Args)]
+#[derive(Args, Clone)]
 #[command(next_help_heading = "Search")]
 pub struct Search {
-    /// Stateright's engines check only state properties, and suit only small models
+    /// The checker that searches the model
     #[arg(long, global = true, value_enum, default_value = "quorate")]
-    engine: Engine,
+    engine: EngineFlag,
     /// `full` skips no state, and suits only small models
     #[arg(long, global = true, default_value = "subsumption", value_parser = ["subsumption", "full"])]
     search: String,
@@ -69,7 +76,7 @@ pub struct Search {
     #[arg(long, global = true, value_name = "SECONDS")]
     pub time: Option<NonZeroU64>,
     /// Stop each search at this much memory
-    #[arg(long, global = true, value_name = "MIB", default_value = "8192")]
+    #[arg(long, global = true, value_name = "MIB", default_value_t = MEMORY)]
     memory: NonZeroU64,
     /// The form of the output
     #[arg(long, global = true, value_enum, default_value = "table")]
@@ -80,6 +87,12 @@ pub struct Search {
     /// Add the sizes that take minutes to the default run
     #[arg(long, global = true)]
     pub deep: bool,
+    /// Print each check of the default run as a command, with its verdict, states and seconds
+    #[arg(long, global = true)]
+    pub verbose: bool,
+    /// Print the commands of the default run, one on each line, and run none
+    #[arg(long, global = true)]
+    pub list: bool,
 }
 
 /// A model, and the names of the properties to check. `None` means all.
@@ -100,6 +113,42 @@ impl Search {
         }
     }
 
+    /// Whether the user has limited the time or the memory.
+    pub fn has_limits(&self) -> bool {
+        self.time.is_some() || self.memory != MEMORY
+    }
+
+    /// The same flags, with the threads of one of `lanes` searches that run at a time.
+    pub fn sharing_threads(&self, lanes: usize) -> Self {
+        let threads = u16::try_from(self.options().threads.div_ceil(lanes));
+        Self {
+            threads: NonZeroU16::new(threads.unwrap_or(u16::MAX)),
+            ..self.clone()
+        }
+    }
+
+    /// Takes the threads, the time and the memory from `other`.
+    pub fn with_limits_of(self, other: &Self) -> Self {
+        Self {
+            threads: other.threads,
+            time: other.time,
+            memory: other.memory,
+            ..self
+        }
+    }
+
+    /// The arguments that perform a check of the default run, with the user's `--early-safety`.
+    pub fn arguments_of(&self, row: &Row) -> String {
+        let mut arguments = row.command();
+        if self.early_safety
+            && row.method == Method::Search
+            && !arguments.contains("--early-safety")
+        {
+            arguments += " --early-safety";
+        }
+        arguments
+    }
+
     /// Applies `--early-safety` to the model.
     pub fn scoped(&self, model: &Model) -> Model {
         if self.early_safety {
@@ -112,7 +161,10 @@ impl Search {
     /// The default command prints one summary line per check. Returns true if the flags need the
     /// full report instead, because they change the search or ask for more detail.
     pub fn is_special(&self) -> bool {
-        self.selects() || self.worst_run || self.engine != Engine::Quorate || self.search == "full"
+        self.selects()
+            || self.worst_run
+            || self.engine != EngineFlag::Quorate
+            || self.search == "full"
     }
 
     fn selects(&self) -> bool {
@@ -123,7 +175,7 @@ impl Search {
         let check = model.check().map_err(|error| error.0)?;
         let all = check.exhibit(None).claims().into_iter();
         let allowed = all.filter(|it| match self.engine {
-            Engine::Quorate => !self.safety || kind(it.kind) != "liveness",
+            EngineFlag::Quorate => !self.safety || kind(it.kind) != "liveness",
             _ => ["always", "sometimes"].contains(&it.kind),
         });
         Ok(allowed.map(|it| it.name).collect())
@@ -154,11 +206,18 @@ impl Search {
 }
 
 pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
-    if search.worst_run && (search.format == Format::Json || search.engine != Engine::Quorate) {
+    if search.worst_run && (search.format == Format::Json || search.engine != EngineFlag::Quorate) {
         return Err("--worst-run needs the default --format and --engine".to_owned());
     }
-    if search.deep {
-        return Err("--deep extends the default run: omit the model, and the flags that select properties or a search".to_owned());
+    let flags = [
+        (search.deep, "--deep extends"),
+        (search.verbose, "--verbose describes"),
+        (search.list, "--list describes"),
+    ];
+    if let Some((_, flag)) = flags.iter().find(|it| it.0) {
+        return Err(format!(
+            "{flag} the default run: omit the model, and the flags that select properties or a search"
+        ));
     }
     let models = models.iter().map(|it| search.scoped(it)).collect_vec();
     let models = search.select(&models)?;
@@ -168,12 +227,7 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
     for (model, properties) in models.iter().take_while(|_| !interrupt::is_set()) {
         let mutant = model.mutant().map_err(|error| error.0)?;
         if search.format == Format::Table {
-            paragraph(&format!(
-                "{}: {}{}",
-                style(model.names().heading).bold(),
-                model.bounds(),
-                model.plain()
-            ));
+            print_heading(model);
             mutant
                 .iter()
                 .for_each(|it| paragraph(&format!("  planted bug: {}", it.summary)));
@@ -195,6 +249,11 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
         }
     }
     Ok(conclude(search, ASSUMPTIONS, outcome, has_stopped))
+}
+
+pub fn print_heading(model: &Model) {
+    let name = style(model.names().heading).bold();
+    paragraph(&format!("{name}: {}{}", model.bounds(), model.plain()));
 }
 
 pub fn conclude(
@@ -239,7 +298,14 @@ fn print_conclusion(search: &Search, outcome: Outcome, has_stopped: bool) {
     paragraph(&conclusion.to_string());
 }
 
-pub fn check(
+/// Checks the properties of `model` that the flags select.
+pub fn check_selected(model: &Model, search: &Search) -> Result<Report, String> {
+    let selected = search.select(std::slice::from_ref(model))?.pop();
+    let properties = selected.and_then(|(_, properties)| properties);
+    check(model, properties.as_deref(), search)
+}
+
+fn check(
     model: &Model,
     properties: Option<&[&'static str]>,
     search: &Search,
@@ -247,7 +313,9 @@ pub fn check(
     let mutant = model.mutant().map_err(|error| error.0)?;
     let mutant = mutant.filter(|_| properties.is_none());
     let check = model.check().map_err(|error| error.0)?;
-    if let Some(mutant) = mutant.as_ref().filter(|_| search.engine != Engine::Quorate)
+    if let Some(mutant) = mutant
+        .as_ref()
+        .filter(|_| search.engine != EngineFlag::Quorate)
         && (check.exhibit(None).claims().iter())
             .any(|it| it.name == mutant.breaks && it.kind != "always")
     {
@@ -280,6 +348,7 @@ pub fn check(
     settings.options.progress = Some(&progress);
     settings.options.interrupt = Some(&interrupt::FLAG);
     settings.fails_fast = true;
+    settings.confirms = search.engine.confirms();
     // By default, check only the property that the mutant should violate. Otherwise the search
     // could stop at another violation first.
     let target = mutant.map(|it| [it.breaks]);
@@ -292,13 +361,13 @@ pub fn check(
         INSTANCE.to_owned(),
         model.parameters(),
     );
-    let mut report = check.report(named, search.engine, &settings);
+    let mut report = check.report(named, search.engine.engine(), &settings);
     report.restrictions.extend(model.assumptions());
     watch.finish();
     Ok(report)
 }
 
-pub fn kind(operator: &str) -> &'static str {
+fn kind(operator: &str) -> &'static str {
     match operator {
         "always" | "every step" => "safety",
         "sometimes" | "some step" => "witness",
@@ -314,10 +383,11 @@ fn lines(text: &str) -> impl Iterator<Item = String> {
         true => Err((part, word)),
         false => Ok(format!("{part} {word}")),
     });
-    parts.coalesce(|line, next| match INDENT + line.len() + next.len() {
+    let lines = parts.coalesce(|line, next| match INDENT + line.len() + next.len() {
         ..80 => Ok(format!("{line} {next}")),
         _ => Err((line, next)),
-    })
+    });
+    lines.flat_map(|line| wrap(&line, 80 - INDENT))
 }
 
 pub fn item(label: &str, text: &str) {
@@ -364,6 +434,9 @@ pub fn print_findings(model: &Model, report: &Report, is_alone: bool) {
             print_verdict(model, report, alike[0], &names, is_alone);
         }
     }
+    if let Some(comparison) = report.properties.iter().find(|it| it.name == SAME_STATES) {
+        print_comparison(comparison);
+    }
     if let Some(panic) = &report.panic {
         paragraph(&format!("  The model panicked: {}", panic.message));
         panic
@@ -371,6 +444,15 @@ pub fn print_findings(model: &Model, report: &Report, is_alone: bool) {
             .iter()
             .for_each(|line| paragraph(&format!("  {line}")));
     }
+}
+
+fn print_comparison(comparison: &PropertyReport) {
+    let (mark, remark) = match comparison.holds {
+        Some(true) => (style("✓").green(), ""),
+        _ => (style("✗").red(), " (violated)"),
+    };
+    paragraph(&format!("  {mark} compared  {}{remark}", comparison.name));
+    comparison.reason.iter().for_each(|line| detail(line));
 }
 
 pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
@@ -382,7 +464,7 @@ pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
         }
     }
     for line in &report.restrictions {
-        paragraph(&format!("  assumption  {line}"));
+        item("assumption", line);
     }
     // `restrictions` normally says which timers start only at stabilisation. The search adds none
     // if it stopped early, so take the timers from the parameters in that case.
@@ -390,6 +472,10 @@ pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
     if let Some(timers) = postponed.filter(|_| report.restrictions == model.assumptions()) {
         paragraph(&format!("  assumption  {timers} start at stabilisation"));
     }
+    report
+        .reductions
+        .iter()
+        .for_each(|it| item("reduction", it));
     report.symmetry.iter().for_each(|it| item("symmetry", it));
     report.rounds.iter().for_each(|it| item("rounds", it));
     paragraph(&format!("  search      {}", search_line(report)));

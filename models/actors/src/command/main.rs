@@ -318,7 +318,7 @@ fn note_unused_flags(matches: &ArgMatches) {
 fn with_better_tip(mut error: clap::Error) -> clap::Error {
     if error.get(ContextKind::InvalidArg) == Some(&ContextValue::String("--stateright".into())) {
         let tip =
-            "Stateright's Explorer is 'explore', and its search is 'check --engine stateright-bfs'";
+            "Stateright's Explorer is 'explore', and its search is 'check --engine stateright'";
         error.remove(ContextKind::SuggestedArg);
         error.remove(ContextKind::Usage);
         error.insert(

@@ -24,9 +24,9 @@ pub enum Subject {
     TwoPhaseCommit(Flags<two_phase_commit::Size>),
     /// Single-decree Paxos
     Paxos(Flags<paxos::Size>),
-    /// Raft as deployed, with clients and every feature
+    /// Raft with the nodes' options, clients and every feature
     Raft(Service),
-    /// Multi-Paxos as deployed, with clients and every feature
+    /// Multi-Paxos with the nodes' options, clients and every feature
     MultiPaxos(Service),
 }
 
@@ -173,7 +173,7 @@ impl Job {
         let mutant = model.mutant().map_err(|error| error.0)?;
         let size = if model.is_log() {
             let servers = servers.map_or("3 or 5".to_owned(), |it| it.to_string());
-            format!("{servers} servers as deployed, 3 clients")
+            format!("{servers} servers with the nodes' options, 3 clients")
         } else {
             model.bounds()
         };

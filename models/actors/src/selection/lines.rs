@@ -1,4 +1,4 @@
-//! The lines of the summary that `cargo actors` prints.
+//! The sampled checks of `cargo actors`, and its searches by model.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -7,9 +7,8 @@ use quorate::protocol::Protocol;
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::{Beginning, Sampling};
 
-use super::Model;
+use super::{Method, Model, Row};
 use crate::mutants::{Mutant, delays};
-use crate::sizes;
 
 /// A latency check that `cargo actors` performs on random runs of a model.
 #[derive(Debug)]
@@ -37,6 +36,31 @@ impl SampledLine {
     /// The percentage of runs that must reach the goal in time.
     pub const PERCENT: f64 = 95.0;
 
+    /// The number of random runs for each beginning, without and with slow disks.
+    const RUNS: [u32; 2] = [200, 80];
+    /// A run outlasts its deadline by this time, so that a relapse shows.
+    const AFTERMATH: Duration = Duration::from_secs(1);
+
+    /// The flags of `sample` that perform this check, apart from the size.
+    pub(super) fn flags(&self) -> String {
+        let last_word = self.mutant.breaks.rsplit(' ').next().unwrap_or_default();
+        let mut flags = format!(
+            "--property={last_word} --delay-ms={}..{} --sync-ms={} --runs={} --percent={} \
+             --within-ms={} --horizon-ms={}",
+            self.delays.start().as_millis(),
+            self.delays.end().as_millis(),
+            self.sync.as_millis(),
+            Self::RUNS[usize::from(!self.sync.is_zero())],
+            Self::PERCENT,
+            self.within.as_millis(),
+            (self.within + Self::AFTERMATH).as_millis(),
+        );
+        if self.from == [Beginning::Start] {
+            flags += " --from=start";
+        }
+        flags
+    }
+
     /// Makes `settings` demand this line's time of its property.
     pub fn apply_to(&self, settings: &mut Sampling) {
         (settings.percent, settings.within) = (Self::PERCENT, Some(self.within));
@@ -47,40 +71,39 @@ impl SampledLine {
     }
 }
 
+/// The rows that Quorate's own engine searches. Those of the default run come first.
+fn searches(is_deep: bool) -> Vec<Row> {
+    let mut rows = Row::default_run();
+    if is_deep {
+        rows.extend(Row::deep());
+    }
+    rows.retain(|it| matches!(it.method, Method::Search | Method::SafetySearch));
+    rows
+}
+
 impl Model {
     /// The sizes that `cargo actors` checks. Each item holds the resized model, the flags that
     /// select its size, and whether to check liveness too.
     pub fn lines(&self, is_deep: bool) -> Vec<(Self, &'static str, bool)> {
-        let [usual, deep] = match self {
-            Self::TwoPhaseCommit(_) => sizes::TWO_PHASE_COMMIT,
-            Self::Paxos(_) => sizes::PAXOS,
-            Self::Raft(_) => sizes::RAFT,
-            Self::MultiPaxos(_) => sizes::MULTI_PAXOS,
-        };
-        let all = usual.iter().chain(deep.iter().filter(|_| is_deep));
-        all.map(|&it| {
-            let model = self.at(it).with_early_safety(!it.is_empty());
-            (model, it, it != sizes::THREE_PROPOSERS)
-        })
-        .collect()
+        let mut lines = Vec::new();
+        for row in searches(is_deep) {
+            if row.model == self.names().command && !row.flags.contains("--scenario") {
+                lines.push((row.sized_model(), row.flags, row.method == Method::Search));
+            }
+        }
+        lines
     }
 
     /// The sizes of the scenarios that `cargo actors` checks. Each item holds the flags, and the
     /// model of each log that has the scenario.
     pub fn scenario_lines(is_deep: bool) -> Vec<(&'static str, Vec<Self>)> {
-        let [usual, deep] = sizes::scenarios::ALL;
-        let [_, _, raft, multi_paxos] = Self::all();
-        let mut lines = Vec::new();
-        for &flags in usual.iter().chain(if is_deep { deep } else { &[] }) {
-            let is_early = flags != sizes::scenarios::LIVE_READS;
-            let mut logs = vec![raft.at(flags).with_early_safety(is_early)];
-            if logs[0]
-                .scenario()
-                .is_some_and(|(_, it)| !it.changes_members())
-            {
-                logs.push(multi_paxos.at(flags).with_early_safety(is_early));
+        let mut lines: Vec<(&str, Vec<Self>)> = Vec::new();
+        for row in searches(is_deep) {
+            if let Some((_, logs)) = lines.iter_mut().find(|it| it.0 == row.flags) {
+                logs.push(row.sized_model());
+            } else if row.flags.contains("--scenario") {
+                lines.push((row.flags, vec![row.sized_model()]));
             }
-            lines.push((flags, logs));
         }
         lines
     }

@@ -233,58 +233,66 @@ impl Model {
     }
 }
 
-/// The bounds apart from the number of servers, such as "reads: wr, leaders 1 2".
+/// A client's script in words, such as "writes, then reads".
+fn script_in_words(script: &str) -> String {
+    let operation = |letter| match letter {
+        'w' => "writes",
+        'r' => "reads",
+        _ => "opens a session",
+    };
+    script.chars().map(operation).join(", then ")
+}
+
+/// The scenario's name and its bounds, apart from the number of servers.
 pub fn bounds(name: Name, scenario: &Scenario) -> String {
-    let plural = |count: usize| if count == 1 { "" } else { "s" };
-    let Scenario {
-        scripts, owners, ..
-    } = scenario;
     let mut parts = Vec::new();
-    if !scripts.is_empty() {
-        parts.push(scripts.join("|"));
+    for (number, script) in (1..).zip(&scenario.scripts) {
+        parts.push(format!("client {number} {}", script_in_words(script)));
     }
-    parts.push(format!(
-        "leader{} {}",
-        plural(owners.len()),
-        owners.iter().join(" ")
-    ));
-    if usize::from(scenario.reads) != scripts.concat().matches('r').count().max(1) {
-        parts.push(counted(scenario.reads, "read") + " each");
-    }
-    if scenario.copies > 1 {
-        parts.push(format!("{} copies", scenario.copies));
-    }
-    match scenario.compacting.as_slice() {
-        [] => {}
-        [server] => parts.push(format!("{server} compacts")),
-        servers => parts.push(format!("{} compact", servers.iter().join(" "))),
-    }
-    if scenario.tail > 0 {
-        parts.push(format!("tail of {}", scenario.tail));
-    }
-    if let Some(target) = scenario.transfer_to {
-        parts.push(format!("target {target}"));
-    }
-    if scenario.changes_members() {
-        parts.push(format!("to {}", scenario.next_voters.iter().join(" ")));
-    }
-    if let Some(absent) = scenario.absent {
-        parts.push(format!("{absent} absent"));
-    }
-    if scenario.single_entries {
-        parts.push("unbatched".to_owned());
-    }
-    if scenario.early_heartbeats {
+    let leaders = scenario.owners.iter().join(", then server ");
+    parts.push(format!("only server {leaders} may lead"));
+    if usize::from(scenario.reads) != scenario.scripts.concat().matches('r').count().max(1) {
         parts.push(format!(
-            "heartbeats of {} ms",
-            scenario.settings.heartbeat_milliseconds
+            "a leader accepts {}",
+            counted(scenario.reads, "read")
         ));
     }
-    format!(
-        "{}: {}",
-        format!("{name:?}").to_lowercase(),
-        parts.join(", ")
-    )
+    if scenario.copies > 1 {
+        parts.push(format!(
+            "a log may have a command {} times",
+            scenario.copies
+        ));
+    }
+    for server in &scenario.compacting {
+        parts.push(format!("server {server} takes snapshots"));
+    }
+    if scenario.tail > 0 {
+        parts.push(format!(
+            "a leader keeps {} of the compacted entries",
+            scenario.tail
+        ));
+    }
+    if let Some(target) = scenario.transfer_to {
+        parts.push(format!(
+            "server 1 transfers its leadership to server {target}"
+        ));
+    }
+    if scenario.changes_members() {
+        let voters = scenario.next_voters.iter().join(", ");
+        parts.push(format!("the voters change to {{{voters}}}"));
+    }
+    if let Some(absent) = scenario.absent {
+        parts.push(format!("server {absent} is down"));
+    }
+    if scenario.single_entries {
+        parts.push("a message has 1 entry".to_owned());
+    }
+    if scenario.early_heartbeats {
+        let interval = scenario.settings.heartbeat_milliseconds;
+        parts.push(format!("leaders send heartbeats every {interval} ms"));
+    }
+    let name = format!("{name:?}").to_lowercase();
+    format!("“{name}”: {}", parts.join("; "))
 }
 
 /// The restrictions that the checker cannot see, because the actors enforce them. `term` is the

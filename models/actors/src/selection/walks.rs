@@ -65,6 +65,8 @@ impl Model {
 impl Simulation {
     /// The default for the most steps with faults in one walk.
     pub const STEPS: u32 = 1500;
+    /// The number of walks that the default run takes through each log.
+    pub const SEEDS: u64 = 80;
     /// The summary demands each witness of this many walks, so that none depends on a lucky seed.
     pub const WITNESSES: u64 = 3;
 
@@ -75,7 +77,7 @@ impl Simulation {
             servers: None,
             first_seed: 0,
             walks: Walks {
-                count: 80,
+                count: Self::SEEDS,
                 steps: Self::STEPS as usize,
             },
         }

@@ -46,7 +46,7 @@ where
     /// progress.
     pub fn erased(model: ActorModel<A, C, H>) -> Self {
         let mut typed = Self::of(Declaration::erasing(model));
-        typed.progresses = Some(super::deadlock::of_actors);
+        typed.progresses = Some(super::deadlock::of_actors());
         typed
     }
 

@@ -51,7 +51,7 @@ where
     H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
     let mut typed = ModelCheck::of(Declaration::interning(model));
-    typed.progresses = Some(deadlock::of_actors);
+    typed.progresses = Some(deadlock::of_actors());
     typed.choices.interns = true;
     typed.stop_early(true)
 }
@@ -130,7 +130,7 @@ pub struct ModelCheck<M: Model> {
     check: Declaration<M>,
     choices: Choices,
     /// Replaces the deadlock check's test of whether a state can make progress.
-    progresses: Option<deadlock::Progresses<M>>,
+    progresses: Option<deadlock::Progress<M>>,
     is_phased: bool,
 }
 
@@ -229,9 +229,9 @@ impl<M: Checkable> ModelCheck<M> {
         self,
         is_final: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
     ) -> Self {
-        let progresses = self.progresses.unwrap_or(deadlock::of_model);
+        let progress = self.progresses.unwrap_or_else(deadlock::Progress::of_model);
         let condition = Condition::always(move |model, state| {
-            is_final(model, state) || progresses(model, state)
+            is_final(model, state) || progress.is_possible(model, state)
         });
         // A deadlock depends on the messages in flight, so `ignore_network` must not apply to it.
         let mut check = self.property(Property::holds("no deadlock", condition));
@@ -390,6 +390,25 @@ impl<M: Checkable> ModelCheck<M> {
     pub fn assert_properties(mut self) -> CheckReport {
         self.choices.fails_fast = *self.choices.flags.stop_early.get_or_insert(true);
         self.erase().assert_properties()
+    }
+
+    /// Checks the invariants and the witnesses of an actor model with Stateright's own checker, as
+    /// `--engine stateright` does. Quorate's search must then reach the same states. The report
+    /// lists the other properties as not checked, so call
+    /// [`assert_properties`](Self::assert_properties) too.
+    ///
+    /// The model needs a duplicating network, and [`bound`](Self::bound) instead of
+    /// `within_boundary`. Its properties must come from [`always`](Self::always),
+    /// [`sometimes`](Self::sometimes), [`invariant`](Self::invariant) or [`witness`](Self::witness).
+    ///
+    /// # Panics
+    ///
+    /// If a property is violated, if the two searches differ, or if the model does not meet those
+    /// conditions. The message has the counterexample or the reason.
+    #[track_caller]
+    pub fn assert_with_stateright(mut self) -> CheckReport {
+        self.choices.fails_fast = *self.choices.flags.stop_early.get_or_insert(true);
+        self.erase().assert_with_stateright()
     }
 
     fn erase(&self) -> Erased {

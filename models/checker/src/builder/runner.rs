@@ -53,6 +53,11 @@ impl Erased {
         self.program().assert_properties()
     }
 
+    #[track_caller]
+    pub fn assert_with_stateright(self) -> CheckReport {
+        self.program().assert_with_stateright()
+    }
+
     fn program(self) -> Program<Flags> {
         Program {
             name: self.choices.name,

@@ -8,6 +8,7 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 use itertools::Itertools;
 
+use super::engine::EngineFlag;
 use super::line::{CommandLine, Format};
 use super::shard::Shard;
 use super::syntax::{
@@ -18,7 +19,6 @@ use crate::families::assumptions::{FlagList, for_liveness};
 use crate::families::entry::{Entry, Subject, find};
 use crate::families::instances::DEFAULT;
 use crate::reports::listed::UsageError;
-use crate::reports::report::Engine;
 use crate::search::limits::Limits;
 use crate::search::{FingerprintBits, Search, Walks};
 
@@ -100,6 +100,11 @@ pub fn search(matches: &ArgMatches) -> Search {
     given(matches, SEARCH).copied().unwrap_or(Search::Automatic)
 }
 
+/// The value of `--engine`, before or after the model's name.
+pub fn engine(command: &ArgMatches) -> EngineFlag {
+    last_given(command, "engine").copied().unwrap_or_default()
+}
+
 /// Whether a switch is given, before or after the model's name.
 fn is_set(check: &ArgMatches, id: &str) -> bool {
     let after = check.subcommand().map(|(_, flags)| flags);
@@ -129,9 +134,7 @@ pub fn searches_alone(matches: &ArgMatches) -> bool {
 pub fn refuse_misplaced(matches: &ArgMatches) -> Result<(), UsageError> {
     let has_own_search = match matches.subcommand() {
         Some(("simulate", _)) => true,
-        Some(("check", check)) => {
-            last_given(check, "engine").is_some_and(|it: &Engine| *it != Engine::Quorate)
-        }
+        Some(("check", check)) => engine(check) != EngineFlag::Quorate,
         _ => false,
     };
     if has_own_search && matches!(search(matches), Search::Subsumption | Search::Merging) {
@@ -145,9 +148,7 @@ pub fn refuse_misplaced(matches: &ArgMatches) -> Result<(), UsageError> {
     };
     let why = match matches.subcommand() {
         None => return Ok(()),
-        Some(("check", check))
-            if last_given(check, "engine").is_some_and(|it: &Engine| *it != Engine::Quorate) =>
-        {
+        Some(("check", check)) if engine(check) != EngineFlag::Quorate => {
             "needs the default engine: omit --engine".to_owned()
         }
         Some(("check", check)) if is_deep(matches) && !properties(check).is_empty() => {

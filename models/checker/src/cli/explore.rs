@@ -96,7 +96,7 @@ fn note_flags_of_check(
     if !wanted.is_empty() {
         eprintln!("note: the Explorer lists every property, and can search for each one");
     }
-    if arguments::last_given(matches, "engine").is_some_and(|it: &Engine| *it != Engine::Quorate) {
+    if arguments::engine(matches).engine() != Engine::Quorate {
         eprintln!("note: the Explorer searches with the default engine");
     }
     for flag in ["stop_early", "worst_run"] {

@@ -74,6 +74,8 @@ struct Check<'a> {
     symmetry: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     rounds: Option<&'a str>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    reductions: &'a [&'a str],
     #[serde(skip_serializing_if = "Option::is_none")]
     timing: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -125,6 +127,7 @@ fn titled<'a>(presentation: &Presentation, report: &'a Report, seeds: Option<See
         settled: &report.settled,
         worst_cases: &report.worst_cases,
         restrictions: &report.restrictions,
+        reductions: &report.reductions,
         timing: report.timing,
         rounds: report.rounds.as_deref(),
         symmetry: report.symmetry.as_deref(),

@@ -8,16 +8,16 @@ use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::channel;
 
-/// Runs `work` for each index below `count`, on `lanes` threads. `report` gets the results in the
-/// order of their indexes, until it returns `ControlFlow::Break`.
-pub fn in_order<T: Send>(
+/// Runs `work` for each index below `count`, on `lanes` threads. `report` gets each index with its
+/// result as soon as that is known, until it returns `ControlFlow::Break`.
+pub fn as_finished<T: Send>(
     count: usize,
     lanes: usize,
     work: impl Fn(usize) -> T + Sync,
-    mut report: impl FnMut(T) -> ControlFlow<()>,
+    mut report: impl FnMut(usize, T) -> ControlFlow<()>,
 ) {
     if lanes <= 1 {
-        let _ = (0..count).map(work).try_for_each(report);
+        let _ = (0..count).try_for_each(|index| report(index, work(index)));
         return;
     }
     let (next, work) = (&AtomicUsize::new(0), &work);
@@ -30,16 +30,29 @@ pub fn in_order<T: Send>(
                 let _ = indexes.try_for_each(|index| sender.send((index, work(index))).ok());
             });
         }
-        let (mut waiting, mut due) = (BTreeMap::new(), 0);
         for (index, result) in results {
-            waiting.insert(index, result);
-            while let Some(result) = waiting.remove(&due) {
-                due += 1;
-                if report(result).is_break() {
-                    return next.store(count, Ordering::Relaxed);
-                }
+            if report(index, result).is_break() {
+                return next.store(count, Ordering::Relaxed);
             }
         }
+    });
+}
+
+/// Like [`as_finished`], but `report` gets the results in the order of their indexes.
+pub fn in_order<T: Send>(
+    count: usize,
+    lanes: usize,
+    work: impl Fn(usize) -> T + Sync,
+    mut report: impl FnMut(T) -> ControlFlow<()>,
+) {
+    let (mut waiting, mut due) = (BTreeMap::new(), 0);
+    as_finished(count, lanes, work, |index, result| {
+        waiting.insert(index, result);
+        while let Some(result) = waiting.remove(&due) {
+            due += 1;
+            report(result)?;
+        }
+        ControlFlow::Continue(())
     });
 }
 

@@ -21,6 +21,8 @@ mod cells;
 mod child;
 mod completions;
 mod coverage;
+#[doc(hidden)]
+pub mod engine;
 mod explore;
 mod export;
 #[doc(hidden)]
@@ -61,7 +63,13 @@ pub use output::tables;
 use plan::Plan;
 use session::Session;
 #[doc(hidden)]
-pub use {layout::count, output::search_line, plan::named_by, progress::Watch};
+pub use {
+    lanes::as_finished,
+    layout::{count, wrap},
+    output::search_line,
+    plan::named_by,
+    progress::{Watch, print_between},
+};
 
 const WRONG_USAGE: u8 = 2;
 
@@ -102,9 +110,7 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
             session.check(&plan.in_tier(matches)?, Engine::default())
         }
         Some(("check", check)) => {
-            let engine: Engine = arguments::last_given(check, "engine")
-                .copied()
-                .unwrap_or_default();
+            let engine = arguments::engine(check).engine();
             if arguments::wants_liveness(check) && engine != Engine::Quorate {
                 let why = "--liveness needs the default engine: omit --engine";
                 return Err(UsageError(why.to_owned()));

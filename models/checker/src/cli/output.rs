@@ -26,13 +26,12 @@ pub fn search_line(report: &Report) -> String {
         true => ", within the model's boundary".to_owned(),
         false => format!(", stopped {why}"),
     });
-    let size = match report.tuples().map(|tuples| counted(tuples, "tuple")) {
-        None => counted(states.unique, "state"),
-        Some(tuples) if report.is_merged() => {
-            format!("{} of {tuples}", counted(states.unique, "merged state"))
-        }
-        Some(tuples) => format!("{} of {tuples}", counted(states.unique, "maximal state")),
-    };
+    let mut size = counted(states.unique, "state");
+    if report.is_merged() {
+        size += " (merged if only their messages differ)";
+    } else if let Some(tuples) = report.tuples() {
+        size += &format!(" ({} if messages are ignored)", count(tuples));
+    }
     format!(
         "{size}{}, {:.1} s{}",
         represented.unwrap_or_default(),
@@ -108,6 +107,9 @@ impl<'a> Printer<'a> {
         report.timing.into_iter().for_each(paragraph);
         (report.rounds.iter()).for_each(|it| paragraph(&format!("Rounds: {it}.")));
         (report.symmetry.iter()).for_each(|it| paragraph(&format!("Symmetry: {it}.")));
+        if !report.reductions.is_empty() {
+            paragraph(&format!("Reductions: {}.", report.reductions.join("; ")));
+        }
         self.fairness(std::slice::from_ref(report));
         self.findings(report, |_| true);
     }

@@ -11,6 +11,7 @@ use std::process::ExitCode;
 use clap::{ArgMatches, Args, Command};
 use serde::Serialize;
 
+use super::engine::EngineFlag;
 use super::failure;
 use super::line::{AddedCommand, CommandLine};
 use crate::families::check::AnyModel;
@@ -84,11 +85,11 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     /// If the parameters are invalid.
     #[track_caller]
     pub fn check(&self) -> CheckReport {
-        self.checked().check
+        self.checked(EngineFlag::Quorate).check
     }
 
     #[track_caller]
-    fn checked(&self) -> Report {
+    fn checked(&self, engine: EngineFlag) -> Report {
         let model = match (self.build)(&self.parameters) {
             Ok(model) => model,
             Err(why) => panic!("{why}"),
@@ -96,7 +97,8 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
         let named = named(self.name(), &self.instance(), &self.parameters);
         let mut settings = Settings::default();
         settings.search = Search::Automatic;
-        model.report(named, Engine::Quorate, &settings)
+        settings.confirms = engine.confirms();
+        model.report(named, engine.engine(), &settings)
     }
 
     /// Like [`check`](Self::check), for a test.
@@ -106,11 +108,16 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     /// If the check does not pass. The message has the counterexamples.
     #[track_caller]
     pub fn assert_properties(&self) -> CheckReport {
-        let report = self.checked();
-        if let Some(failure) = failure(&report) {
-            panic!("{failure}");
-        }
-        report.check
+        passed(self.checked(EngineFlag::Quorate))
+    }
+
+    /// Like [`assert_properties`](Self::assert_properties), with `--engine stateright`. The caller
+    /// has asked only for invariants and witnesses, so other properties may stay unchecked.
+    #[track_caller]
+    pub(crate) fn assert_with_stateright(&self) -> CheckReport {
+        let mut report = self.checked(EngineFlag::Stateright);
+        report.excused.clone_from(&report.check.unchecked);
+        passed(report)
     }
 
     fn instance(&self) -> Instance<P> {
@@ -134,6 +141,14 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
             self.name()
         ))
     }
+}
+
+#[track_caller]
+fn passed(report: Report) -> CheckReport {
+    if let Some(failure) = failure(&report) {
+        panic!("{failure}");
+    }
+    report.check
 }
 
 /// Lets the user omit the model's name. If the subcommand expects that name and it is missing, this

@@ -7,13 +7,13 @@ use clap::builder::{EnumValueParser, PossibleValue, PossibleValuesParser};
 use clap::{Arg, ArgAction, Command, value_parser};
 use clap_complete::Shell;
 
+use super::engine::EngineFlag;
 use super::line::{CommandLine, Format};
 use super::model_help::with_parameters;
 use super::shard::Shard;
 use crate::explorer::hosts::host_name;
 use crate::families::entry::Entry;
 use crate::reports::address::{DEFAULT_ADDRESS, RunNumbers};
-use crate::reports::report::Engine;
 use crate::search::Search;
 
 pub const COMPLETIONS: &str = "completions";
@@ -409,7 +409,7 @@ fn property_argument() -> Arg {
 fn engine_argument() -> Arg {
     option("engine", "ENGINE")
         .help("Search engine [default: quorate]")
-        .value_parser(EnumValueParser::<Engine>::new())
+        .value_parser(EnumValueParser::<EngineFlag>::new())
 }
 
 fn completions() -> Command {

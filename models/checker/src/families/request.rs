@@ -28,6 +28,7 @@ use crate::search::model_stepper::explore_model;
 use crate::search::simulate::{take_walks, variant};
 use crate::search::stateright_engine::StaterightSearch;
 
+use quorate_engine::check::NO_ACTORS;
 pub use quorate_engine::check::NO_PROTOCOL;
 
 const NEEDS_SEARCH: &str = "Random walks cannot decide this kind of property: use `mutants`.";
@@ -100,6 +101,8 @@ pub struct Report {
     pub symmetry: Option<String>,
     /// A note on how far the round-by-round search (`by_rounds`) got, or why it was not used.
     pub rounds: Option<String>,
+    /// The reductions with which `--engine stateright` has searched.
+    pub reductions: Vec<&'static str>,
     /// The lines of a warning that the state space looks infinite. The warning names the parts of
     /// the state that keep growing. Empty unless the search stopped for this reason.
     pub growth: Vec<String>,
@@ -265,6 +268,7 @@ impl From<CheckReport> for Report {
             symmetry: None,
             rounds: None,
             timing: None,
+            reductions: Vec::new(),
             growth: Vec::new(),
             excused: Vec::new(),
             steps: None,
@@ -310,6 +314,10 @@ pub fn run<'a, M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>>(
         report.growth = diagnosis(exploration.progress.depth, run.as_ref());
         report.note_stop(Stop::Growth);
     }
+    if settings.confirms && exploration.is_refused() {
+        report.note_stop(Stop::Refused);
+        reason = Some(NO_ACTORS);
+    }
     for verdict in &mut report.check.properties {
         verdict.reason.extend(reason.map(str::to_owned));
     }
@@ -353,6 +361,10 @@ pub fn search_by_stateright<M: Checkable>(
     properties: &[Property<M>],
     settings: &Settings<'_>,
 ) -> Searched<M> {
+    // Only a `ModelCheck` knows the actors, which the reductions need.
+    if settings.confirms {
+        return (Exploration::refused(properties), None);
+    }
     let search = foreign(engine).unwrap_or(StaterightSearch::BreadthFirst);
     let erased = Vec::from_iter(properties.iter().map(erased_property));
     let found = check_erased(

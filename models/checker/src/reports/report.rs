@@ -17,6 +17,9 @@ use crate::properties::{Answer, Claimed, Exploration, Panic, Parts, Run, Strengt
 
 const TO_BOUND: &str = "This run uses up a bound of the model before it reaches the goal:";
 
+/// The name of the verdict that `--engine stateright` adds to a report, of the kind "reduction".
+pub const SAME_STATES: &str = "Stateright and Quorate reach the same states";
+
 /// Whether a [`PropertyReport::kind`] denotes a liveness property.
 pub(crate) fn is_liveness(kind: &str) -> bool {
     [

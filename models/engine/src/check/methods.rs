@@ -10,7 +10,7 @@ use crate::properties::validate::steps;
 use crate::properties::{Exploration, Parts, Property, Run};
 use crate::search::actors::erased::{Action, State, Synchrony};
 use crate::search::actors::{
-    DELIVERIES_END, Declined, Facts, NOT_REPLAYED, PhasedAction, Reduced, explore_timed,
+    DELIVERIES_END, Declined, Facts, NOT_REPLAYED, PhasedAction, Reduced, confirm, explore_timed,
     explore_tuples, walk_actors, without_search,
 };
 use crate::search::erased::{
@@ -21,6 +21,10 @@ use crate::search::{Search, Settings, Walks};
 
 /// The reason shown to the user when subsumption does not support this kind of model.
 pub const NO_PROTOCOL: &str = "it needs a protocol in Quorate's own environment, or an `ActorModel` whose properties ignore the network";
+
+/// The reason why `--engine stateright` refuses any model that is not made of actors.
+pub const NO_ACTORS: &str = "--engine stateright needs an `ActorModel` whose properties were added \
+    with `ModelCheck::always` or `ModelCheck::sometimes`. --engine stateright-bfs accepts any model.";
 
 /// A kind of search.
 #[derive(Clone, Copy)]
@@ -148,6 +152,7 @@ impl Method {
                 });
             }
             Self::Full => (check.full)(task),
+            Self::Stateright(search) if settings.confirms => return Ok(task.confirm(search)),
             Self::Stateright(search) => check_erased(model, &properties, search, settings),
             Self::Walks(walks) if check.actors.is_some() => return task.walk_actors(walks),
             Self::Walks(walks) => {
@@ -209,6 +214,35 @@ impl Task<'_> {
         let Reduced { exploration, facts } = search((model, &properties, fairness))?;
         let exploration = self.erased(exploration);
         Ok(Reduced { exploration, facts })
+    }
+
+    /// Runs Stateright's search with reductions. A model that they do not suit is left undecided.
+    #[inline]
+    fn confirm(&self, search: StaterightSearch) -> Reduced<ErasedModel> {
+        let result = self.on_actors(&|(model, properties, _)| {
+            confirm(
+                model,
+                properties,
+                &self.check.scopes,
+                self.settings,
+                &|model, properties, settings| check_erased(model, properties, search, settings),
+            )
+        });
+        result.unwrap_or_else(|Declined(why)| self.refusal(&why))
+    }
+
+    fn refusal(&self, why: &str) -> Reduced<ErasedModel> {
+        let (properties, _) = selected(self.check.claimed.parts(), &self.names);
+        let mut facts = Facts::default();
+        let reason = match why {
+            NO_PROTOCOL => NO_ACTORS.to_owned(),
+            _ => format!("--engine stateright cannot check this model, because {why}."),
+        };
+        for property in &properties {
+            facts.refuse(property.name, reason.clone(), false);
+        }
+        let exploration = Exploration::refused(&properties);
+        Reduced { exploration, facts }
     }
 
     fn walk_actors(&self, walks: Walks) -> Result<Reduced<ErasedModel>, Declined> {

@@ -29,7 +29,7 @@ mod verdicts;
 
 pub use declaration::Declaration;
 pub use fairness::Actors;
-pub use methods::{Coverage, Method, NO_PROTOCOL};
+pub use methods::{Coverage, Method, NO_ACTORS, NO_PROTOCOL};
 pub use stop::Stop;
 pub use switch::{Quorate, QuorateBuilder, QuorateChecker};
 pub use verdicts::Checked;

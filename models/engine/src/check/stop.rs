@@ -18,6 +18,8 @@ pub enum Stop {
     Growth,
     /// The search for any number of rounds could decide no further property.
     AllRounds,
+    /// The engine does not apply to the model.
+    Refused,
 }
 
 impl Stop {
@@ -45,6 +47,7 @@ impl Stop {
             Self::Depth(number),
             Self::Growth,
             Self::AllRounds,
+            Self::Refused,
         ];
         let mut all = ends.map(Self::Search).into_iter().chain(others);
         all.find(|stop| stop.to_string() == text)
@@ -60,6 +63,7 @@ impl Display for Stop {
             Self::Decided => f.write_str("when every property was decided"),
             Self::Growth => f.write_str("because a part of the state may grow without bound"),
             Self::AllRounds => f.write_str("because it cannot decide all rounds"),
+            Self::Refused => f.write_str("because this engine cannot check the model"),
             Self::Depth(1) => f.write_str("at the depth bound of 1 step"),
             Self::Depth(steps) => write!(f, "at the depth bound of {steps} steps"),
         }

@@ -46,6 +46,8 @@ pub(super) fn conclude(task: &Task<'_>, method: Method, result: Reduced<ErasedMo
     checked.excuse_vacuity(task);
     if method.is_own_search() {
         checked.apply_stop(task);
+    }
+    if method.is_own_search() || checked.facts.comparison.is_some() {
         checked.apply_restrictions(task);
     }
     checked

@@ -247,6 +247,11 @@ impl<M: Model> Condition<M> {
         }
     }
 
+    /// True for `Always` and `Sometimes`, which are the conditions that Stateright can decide.
+    pub(crate) fn is_of_states(&self) -> bool {
+        matches!(self, Condition::Always(_) | Condition::Sometimes(_))
+    }
+
     /// True if the step violates an `EveryStep` condition or satisfies a `SomeStep` condition.
     pub(crate) fn is_shown_by_step(
         &self,

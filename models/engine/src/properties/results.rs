@@ -265,6 +265,28 @@ impl<M: Model> Debug for Exploration<M> {
 }
 
 impl<M: Model> Exploration<M> {
+    /// The result of a search that has refused the model. It decides no property.
+    #[doc(hidden)]
+    pub fn refused(properties: &[Property<M>]) -> Self {
+        let undecided = |it: &Property<M>| Verdict::new(it.clone(), None, false);
+        Self {
+            progress: Progress::default(),
+            end: End::Found,
+            verdicts: properties.iter().map(undecided).collect(),
+            steps: 0,
+            classes: 0,
+            memory: Memory::default(),
+            fingerprint_bits: 64,
+            panic: None,
+        }
+    }
+
+    /// Whether this is a result of [`Self::refused`].
+    #[doc(hidden)]
+    pub fn is_refused(&self) -> bool {
+        self.end == End::Found && self.progress.unique == 0
+    }
+
     /// The same result for another model. The arguments convert its parts.
     pub(crate) fn map<N: Model>(
         &self,

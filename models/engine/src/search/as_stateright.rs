@@ -62,13 +62,8 @@ impl<M: Model> AsStateright<M> {
     }
 
     fn new(model: M, properties: &[Property<M>], purpose: Purpose) -> Self {
-        let is_of_states = |property: &&Property<M>| {
-            matches!(
-                property.condition,
-                Condition::Always(_) | Condition::Sometimes(_)
-            )
-        };
-        let state_properties: Vec<_> = properties.iter().filter(is_of_states).cloned().collect();
+        let mut state_properties = properties.to_vec();
+        state_properties.retain(|property| property.condition.is_of_states());
         assert!(
             state_properties.len() <= PROPERTIES_MAX,
             "the model has {} state properties, but Stateright's search takes at most {PROPERTIES_MAX}",

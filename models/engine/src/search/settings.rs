@@ -80,6 +80,10 @@ pub struct Settings<'a> {
     pub decides_within_boundary: bool,
     /// The kind of search.
     pub search: Search,
+    /// If true, Stateright's breadth-first search uses reductions, and is compared with our own
+    /// search. This is `--engine stateright`.
+    #[doc(hidden)]
+    pub confirms: bool,
     /// If true, a fallback from subsumption to the full search is explained on standard error.
     #[doc(hidden)]
     pub explains_search: bool,
@@ -226,6 +230,7 @@ impl<'a> From<Options<'a>> for Settings<'a> {
             mutant_states: None,
             decides_within_boundary: false,
             search: Search::default(),
+            confirms: false,
             explains_search: false,
             states_max: usize::MAX,
             exceeds_states_max: None,

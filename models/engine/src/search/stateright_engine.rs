@@ -132,12 +132,7 @@ where
     if let Some(panic) = &panic {
         panics::raise_if_own(&panic.message);
     }
-    let over_states = properties.iter().filter(|property| {
-        matches!(
-            property.condition,
-            Condition::Always(_) | Condition::Sometimes(_)
-        )
-    });
+    let over_states = properties.iter().filter(|it| it.condition.is_of_states());
     let is_exhausted = end == End::Exhausted;
     let verdicts = over_states.map(|property| {
         let witness = discoveries.remove(property.name);

@@ -95,6 +95,8 @@ impl<'a> Session<'a> {
         let search = arguments::search(self.matches);
         let mut settings = Settings::from(options);
         settings.search = search;
+        let check = self.matches.subcommand_matches("check");
+        settings.confirms = check.is_some_and(|it| arguments::engine(it).confirms());
         settings.explains_search = search != Search::Automatic;
         settings.caches_properties = self.caches_properties;
         settings.fails_fast = self.fails_fast;

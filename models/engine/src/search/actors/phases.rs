@@ -93,7 +93,10 @@ pub fn search(
         End::Exhausted | End::Boundary(_) => Mask::MAX,
         _ => 0,
     };
-    let searched = phases.result(end);
+    let mut searched = phases.result(end);
+    if settings.confirms && end == End::Exhausted {
+        searched.facts.reached = phases.prefix.all_tuples();
+    }
     phases.prefix.steps.cache.group.check()?;
     if let Some(report) = settings.options.progress {
         report(&searched.progress);
@@ -221,7 +224,7 @@ impl Phases<'_, '_> {
                 ..
             } = &self.prefix;
             let phase = format!(
-                "after stabilisation, {}% of the tuples so far",
+                "after stabilisation, {}% of the states so far",
                 100 * self.visited / total
             );
             self.monitor.enter(search.progress, phase);

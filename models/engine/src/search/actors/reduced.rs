@@ -130,7 +130,7 @@ fn search(
         Ok(()) => {
             let how = match group.is_sampled.load(Relaxed) {
                 true => {
-                    "checked in every step, but only on a sample of the tuples for goals and for properties without a scope"
+                    "checked in every step, but only on a sample of the states for goals and for properties without a scope"
                 }
                 false => "checked in every step and property",
             };
@@ -175,7 +175,7 @@ pub fn explore_tuples(
     Ok(reduced)
 }
 
-fn reduce(
+pub fn reduce(
     parts @ (model, properties, _): Parts<'_, Synchrony>,
     scopes: &Scopes,
     (settings, early): (&Settings<'_>, Early<'_, Synchrony>),

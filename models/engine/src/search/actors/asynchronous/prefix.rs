@@ -11,6 +11,7 @@ use super::obligations::Obligations;
 use super::steps::Steps;
 use super::subsumption::{Parent, Subsumption, TupleId};
 use crate::search::actors::Declined;
+use crate::search::actors::erased::ActorsState;
 use crate::search::actors::ids::network::HISTORY;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, at, locals};
@@ -81,6 +82,22 @@ impl<'a> Prefix<'a> {
 
     pub fn is_complete(&self) -> bool {
         self.search.progress.frontier == 0
+    }
+
+    /// Decodes every tuple that the search has reached, and its images under the symmetry.
+    pub fn all_tuples(&mut self) -> Vec<ActorsState> {
+        let (cache, mut all) = (&mut self.steps.cache, Vec::new());
+        for id in 0..self.first_states.len() {
+            let (tuple, mut images) = (self.search.tuples.get(id as TupleId), Vec::new());
+            for by in cache.group.all() {
+                let image = cache.tuple_image(tuple, by);
+                if !images.contains(&image) {
+                    all.push(cache.model.decoded(&image));
+                    images.push(image);
+                }
+            }
+        }
+        all
     }
 
     /// Expands at most `count` states, and none once the search is cancelled.

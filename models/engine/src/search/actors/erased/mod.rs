@@ -116,6 +116,11 @@ impl<A: CheckableActor, C: Send + Sync, H: History + 'static> Handlers for Actor
 pub struct ErasedActor(Arc<dyn Handlers>, usize, Option<Wrapper<Self>>);
 
 impl ErasedActor {
+    /// Whether a wrapper, such as a disk that loses writes, takes the actor's steps.
+    pub fn is_wrapped(&self) -> bool {
+        self.2.is_some()
+    }
+
     fn handle(&self, id: Id, state: &mut Cow<ErasedState>, input: Input<'_>, out: &mut Out<Self>) {
         let Some(wrapper) = &self.2 else {
             return self.0.handle(id, state, input, out);

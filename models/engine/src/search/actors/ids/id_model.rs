@@ -21,7 +21,7 @@ use super::typed::Typed;
 use crate::properties::Property;
 use crate::search::FingerprintBits::Bits128;
 use crate::search::actors::Declined;
-use crate::search::actors::erased::{Action, ErasedActor, State, Synchrony};
+use crate::search::actors::erased::{Action, ActorsState, ErasedActor, State, Synchrony};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::per_round::{Fact, facts};
 use crate::search::actors::model::renaming::Renaming;
@@ -124,6 +124,12 @@ impl IdModel {
         ];
         tuple.extend(actors.map(|actor| self.parts.locals.intern(local_of(state, actor))));
         (tuple, self.parts.copies(&state.actors.network))
+    }
+
+    /// The state that `tuple` stands for, with an empty network.
+    pub fn decoded(&self, tuple: &[Id]) -> ActorsState {
+        let mut typed = Typed::new(&self.parts, tuple, Kind::Duplicating);
+        typed.of(&self.parts, tuple).clone()
     }
 
     pub fn envelope(&mut self, envelope: Envelope<Key>) -> Id {

@@ -48,7 +48,7 @@ pub struct Tally<T> {
     /// What happened to each timer during the search, such as firing or being postponed. The `u8`
     /// has one bit for each variant of `Mark`.
     timers: RwLock<BTreeMap<T, u8>>,
-    /// Descriptions of the removed steps, such as "deliveries of Vote". The first set is for steps
+    /// Descriptions of the removed steps, such as "Vote is not delivered". The first set is for steps
     /// that exceed a bound on an actor's state. The second is for steps that fail
     /// `within_boundary`.
     removed: Mutex<[BTreeSet<String>; 2]>,
@@ -63,7 +63,7 @@ pub struct Tally<T> {
 /// Describes which steps a search left out because of the model's restrictions, such as
 /// `within_boundary`, and which properties may be vacuous.
 pub struct Restrictions {
-    /// The lines to print in the report, such as "the bound removes no step".
+    /// The lines to print in the report, such as "never fired: Heartbeat".
     pub lines: Vec<String>,
     /// True if the restrictions removed all progress before stabilisation: they removed some steps,
     /// and no remaining step changed an actor's state or the history.
@@ -112,11 +112,15 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
         if matches!(mark, Mark::Disabled | Mark::Outside) {
             let steps = match action {
-                ActorModelAction::Deliver { msg, .. } => format!("deliveries of {}", kind(msg)),
-                ActorModelAction::Drop(_) => "drops".to_owned(),
-                ActorModelAction::Timeout(_, timer) => format!("timeouts of {}", kind(timer)),
-                ActorModelAction::Crash(_) | ActorModelAction::Recover(_) => "restarts".to_owned(),
-                ActorModelAction::SelectRandom { .. } => "random choices".to_owned(),
+                ActorModelAction::Deliver { msg, .. } => format!("{} is not delivered", kind(msg)),
+                ActorModelAction::Drop(_) => "no message is lost".to_owned(),
+                ActorModelAction::Timeout(_, timer) => {
+                    format!("the timer {} does not fire", kind(timer))
+                }
+                ActorModelAction::Crash(_) | ActorModelAction::Recover(_) => {
+                    "an actor does not restart".to_owned()
+                }
+                ActorModelAction::SelectRandom { .. } => "a random choice is not made".to_owned(),
             };
             lock(&self.tally.removed)[usize::from(mark == Mark::Outside)].insert(steps);
         }
@@ -150,21 +154,22 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             Some(own.map(|it| it.0).sorted_short().join(", ")).filter(|it| !it.is_empty())
         };
         let ([disabled, outside], mut lines) = (&*lock(&self.tally.removed), Vec::new());
-        match disabled.iter().join(", ") {
-            _ if self.bounds.is_empty() => {}
-            steps if steps.is_empty() => lines.push("the bound removes no step".to_owned()),
-            steps => lines.push(format!("the bound removes {steps}")),
+        if !disabled.is_empty() {
+            let steps = disabled.iter().join(" and ");
+            lines.push(format!("{steps} if that would exceed the model's size"));
+        } else if !self.bounds.is_empty() {
+            lines.push("no step would exceed the model's size".to_owned());
         }
-        lines.extend(
-            (!outside.is_empty())
-                .then(|| format!("the boundary removes {}", outside.iter().join(", "))),
-        );
+        if !outside.is_empty() {
+            let steps = outside.iter().join(" and ");
+            lines.push(format!("{steps} if that would leave the model's boundary"));
+        }
         for (name, is_it) in &self.postponed {
             let own = timers
                 .iter()
                 .filter(|it| it.1 & Mark::Postponed.bit() != 0 && is_it(it.0));
             lines.push(match own.map(|it| kind(it.0)).unique().join(", ") {
-                own if own.is_empty() => format!("postponing {name} removes no step"),
+                own if own.is_empty() => format!("postponing {name} delays no timer"),
                 own => format!("{name} start at stabilisation: {own}"),
             });
         }
@@ -179,9 +184,11 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         );
         if self.stabilises && !self.due.is_empty() {
             let held = |without| named(Mark::HeldBack.bit(), without);
-            lines.push(held(0).map_or("`due` removes no step".to_owned(), |it| {
-                format!("`due` removes timeouts of {it}")
-            }));
+            lines.push(
+                held(0).map_or("`due` holds back no timer".to_owned(), |it| {
+                    format!("`due` holds back the timer {it}")
+                }),
+            );
             lines.extend(held(later).map(|it| format!("never fired after stabilisation: {it}")));
         }
         lines.extend(named(u8::MAX, earlier | later).map(|it| format!("never fired: {it}")));

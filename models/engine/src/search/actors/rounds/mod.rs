@@ -36,9 +36,9 @@ use super::ids::Cache;
 use super::model::scopes::Clause;
 use super::phases::{Publish, Searched};
 use super::plan::Plan;
-use super::verdicts::conclusions::{Facts, Reduced, empty_exploration};
+use super::verdicts::conclusions::{Facts, Reduced};
 use super::verdicts::findings::Finding;
-use crate::properties::{End, Property, Verdict};
+use crate::properties::{End, Exploration, Property};
 use crate::search::Settings;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
@@ -117,18 +117,14 @@ fn bounded(
 
 /// The result of a check for all rounds whose search does not apply, for the reason `why`.
 pub fn without_search<M: Model>(properties: Vec<Property<M>>, why: &str) -> Reduced<M> {
-    let mut exploration = empty_exploration();
-    exploration.end = End::Found;
     let mut facts = Facts {
         rounds: Some(format!("not searched, because {why}")),
         has_given_up: true,
         ..Facts::default()
     };
-    for property in properties {
+    for property in &properties {
         facts.refuse(property.name, any::undecided_for_all_rounds(why), false);
-        exploration
-            .verdicts
-            .push(Verdict::new(property, None, false));
     }
+    let exploration = Exploration::refused(&properties);
     Reduced { exploration, facts }
 }

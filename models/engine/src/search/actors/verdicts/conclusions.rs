@@ -9,9 +9,9 @@ use crate::properties::validate::{Treated, steps, treated, validate};
 use crate::properties::{
     Answer, Condition, End, Exploration, Memory, Parts, Progress, Property, Run, Verdict,
 };
-use crate::search::actors::Declined;
-use crate::search::actors::erased::Synchrony;
+use crate::search::actors::erased::{ActorsState, Synchrony};
 use crate::search::actors::model::DELIVERIES_END;
+use crate::search::actors::{Comparison, Declined};
 
 const NEEDS_LOSS: &str = "a run from an empty network violates it, but this network loses nothing";
 
@@ -44,6 +44,13 @@ pub struct Facts {
     pub tuples: Option<usize>,
     /// Whether the states of each tuple were merged, so that the counts include unreachable ones.
     pub is_merged: bool,
+    /// Every reachable state without its messages, if [`Settings::confirms`](crate::Settings) asks
+    /// for them.
+    pub reached: Vec<ActorsState>,
+    /// The reductions that Stateright's search has used.
+    pub reductions: Vec<&'static str>,
+    /// Set if both Stateright and our engine have exhausted the model.
+    pub comparison: Option<Comparison>,
     /// Describes the symmetry reduction, or says why it was not used.
     pub symmetry: Option<String>,
     /// Says how far the round-by-round search (`--rounds`) got, or why it was not used.

@@ -1,0 +1,144 @@
+//! Performs one check of the default run. It parses the command that `--list` prints, so that this
+//! command repeats the check exactly.
+
+use std::time::{Duration, Instant};
+
+use clap::FromArgMatches;
+use quorate_actors::selection::{INSTANCE, Model, Row, Tally};
+use quorate_checker::SampleReport;
+use quorate_checker::cli::count;
+use quorate_checker::cli::sample::print_sample;
+use quorate_checker::report::Outcome;
+use quorate_checker::request::Report;
+
+use crate::check::{self, Search};
+use crate::simulate::{Job, given_flags};
+use crate::{Arguments, Command, parser};
+
+/// A check with its result.
+pub struct Finished {
+    pub row: Row,
+    pub outcome: Outcome,
+    /// Whether a limit or a violation has ended the check early.
+    pub has_stopped: bool,
+    pub elapsed: Duration,
+    pub result: Found,
+}
+
+pub enum Found {
+    Search(Model, Box<Report>),
+    Sample(Box<SampleReport>),
+    Walks(Job, Box<Tally>),
+}
+
+impl Finished {
+    /// `limits` has the user's flags, of which the threads, the time and the memory apply.
+    pub fn run(row: &Row, limits: &Search) -> Result<Self, String> {
+        let begun = Instant::now();
+        let command = limits.arguments_of(row);
+        let words = std::iter::once("").chain(command.split(' '));
+        let matches = parser().try_get_matches_from(words);
+        let matches = matches.map_err(|error| error.to_string())?;
+        let arguments = Arguments::from_arg_matches(&matches).map_err(|error| error.to_string())?;
+        let result = match arguments.command {
+            Some(Command::Check {
+                model: Some(model),
+                search,
+            }) => {
+                let search = search.with_limits_of(limits);
+                let model = search.scoped(&model);
+                let mut report = check::check_selected(&model, &search)?;
+                report.check.instance = format!("{INSTANCE} {}", row.flags).trim_end().to_owned();
+                Found::Search(model, Box::new(report))
+            }
+            Some(Command::Sample {
+                model,
+                mut flags,
+                sync_ms,
+            }) => {
+                (flags.sampling.threads, flags.sampling.time) = (limits.threads, limits.time);
+                let report = model.sample(&flags.sampling, Duration::from_millis(sync_ms.into()));
+                Found::Sample(Box::new(report.map_err(|error| error.0)?))
+            }
+            Some(Command::Simulate { subject, flags }) => {
+                let mut job = Job::new(subject, &flags, given_flags(&matches))?;
+                let tally = job.walk(limits)?;
+                // Fewer walks cannot be expected to show each witness often enough.
+                if is_cut_short(&job, &tally) {
+                    job.demand = None;
+                }
+                Found::Walks(job, Box::new(tally))
+            }
+            _ => unreachable!("`{command}` is no check"),
+        };
+        Ok(Self::of(*row, result, begun.elapsed()))
+    }
+
+    fn of(row: Row, result: Found, elapsed: Duration) -> Self {
+        let (outcome, has_stopped) = match &result {
+            Found::Search(_, report) => (report.outcome(), report.stopped.is_some()),
+            Found::Sample(report) => (report.outcome(), report.stopped.is_some()),
+            Found::Walks(job, tally) if is_cut_short(job, tally) => (Outcome::NotExhausted, true),
+            Found::Walks(job, tally) => (tally.outcome(job.demand), false),
+        };
+        Self {
+            row,
+            outcome,
+            has_stopped,
+            elapsed,
+            result,
+        }
+    }
+
+    /// The size of the check, such as "3,646 states".
+    pub fn extent(&self) -> String {
+        match &self.result {
+            Found::Search(_, report) => format!("{} states", count(report.states.unique)),
+            Found::Sample(report) => {
+                let runs = report.distributions.iter().map(|it| it.runs).sum();
+                format!("{} runs  ", count(runs))
+            }
+            Found::Walks(_, tally) => format!("{} steps ", count(tally.steps)),
+        }
+    }
+
+    /// The longest time that a search has found from the end of faults to a liveness goal.
+    pub fn worst_case(&self) -> Option<Duration> {
+        match &self.result {
+            Found::Search(_, report) => report.worst_cases.iter().filter_map(|it| it.time).max(),
+            Found::Sample(_) | Found::Walks(..) => None,
+        }
+    }
+
+    /// The first property that has an unexpected counterexample.
+    pub fn violated(&self) -> Option<&'static str> {
+        let report = match &self.result {
+            Found::Search(_, report) => report,
+            Found::Walks(_, tally) => tally.violation.as_ref()?,
+            Found::Sample(_) => return None,
+        };
+        let mut properties = report.properties.iter();
+        let property = properties.find(|it| it.expected && it.counterexample.is_some())?;
+        Some(property.name)
+    }
+
+    /// Prints what the check's own command would.
+    pub fn print_in_full(&self) {
+        match &self.result {
+            Found::Search(model, report) => {
+                check::print_heading(model);
+                check::print_report(model, report, false);
+            }
+            Found::Sample(report) => print_sample(report, false),
+            Found::Walks(job, tally) => job.print(tally),
+        }
+    }
+}
+
+/// Whether a limit has ended the walks before they found a violation.
+fn is_cut_short(job: &Job, tally: &Tally) -> bool {
+    let seeds = job.simulation.walks.count;
+    let mut goals = tally.goals.values();
+    tally.violation.is_none()
+        && (tally.walks < seeds || goals.any(|it| it.reached + it.unreached < seeds))
+}

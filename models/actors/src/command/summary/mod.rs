@@ -1,0 +1,95 @@
+//! The default command. It runs many checks at a time, and sums them up in sentences.
+
+use std::ops::ControlFlow;
+
+use console::style;
+use quorate_actors::selection::summary::ASSUMPTIONS;
+use quorate_actors::selection::{Model, Row};
+use quorate_checker::cli::{Format, as_finished, interrupt, paragraph, print, print_between};
+use quorate_checker::report::Outcome;
+
+use super::check::{self, Search};
+
+mod finished;
+mod printer;
+
+use finished::Finished;
+use printer::Printer;
+
+/// The most checks that run at a time. Each needs its own memory.
+const LANES_MAX: usize = 4;
+
+pub fn run(search: &Search) -> Result<Outcome, String> {
+    if search.is_special() {
+        return check::run(&Model::all(), search);
+    }
+    if search.format == Format::Json && (search.verbose || search.list) {
+        return Err("--verbose and --list print text: omit --format".to_owned());
+    }
+    let usual = Row::default_run();
+    let deep = if search.deep { Row::deep() } else { Vec::new() };
+    if search.list {
+        for row in usual.iter().chain(&deep) {
+            print(&command_of(row, search));
+        }
+        return Ok(Outcome::AsExpected);
+    }
+
+    interrupt::listen();
+    interrupt::begin("check", usual.len() + deep.len());
+    let mut printer = Printer::new(search, [usual.as_slice(), &deep].concat());
+    // A limit on time or memory assumes that a search has the whole machine, as the large ones do.
+    let lanes = if search.has_limits() {
+        1
+    } else {
+        search.options().threads.min(LANES_MAX)
+    };
+    run_rows(&usual, lanes, search, &mut printer)?;
+    printer.begin_deep_checks();
+    run_rows(&deep, 1, search, &mut printer)?;
+    let (outcome, has_stopped) = printer.finish();
+    if outcome == Outcome::AsExpected && search.format == Format::Table && !interrupt::is_set() {
+        paragraph(ASSUMPTIONS);
+        let hint = if search.verbose {
+            "Each command above prints its own bounds and assumptions."
+        } else {
+            "--verbose shows how to repeat each check and see all its assumptions."
+        };
+        paragraph(&format!("{} {hint}", style("Passed.").green()));
+        return Ok(outcome);
+    }
+    Ok(check::conclude(search, ASSUMPTIONS, outcome, has_stopped))
+}
+
+/// The command that repeats a check.
+fn command_of(row: &Row, search: &Search) -> String {
+    format!("{} {}", super::name(), search.arguments_of(row))
+}
+
+fn run_rows(
+    rows: &[Row],
+    lanes: usize,
+    search: &Search,
+    printer: &mut Printer<'_>,
+) -> Result<(), String> {
+    let shared = search.sharing_threads(lanes);
+    let run = |index: usize| {
+        if interrupt::is_set() {
+            return Ok(None);
+        }
+        Finished::run(&rows[index], &shared).map(Some)
+    };
+    let mut result = Ok(());
+    as_finished(rows.len(), lanes, run, |_, finished| match finished {
+        Ok(Some(finished)) => {
+            print_between(|| printer.add(finished));
+            ControlFlow::Continue(())
+        }
+        Ok(None) => ControlFlow::Continue(()),
+        Err(error) => {
+            result = Err(error);
+            ControlFlow::Break(())
+        }
+    });
+    result
+}

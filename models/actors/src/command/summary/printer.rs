@@ -1,0 +1,170 @@
+//! Prints the default run as its checks finish. A failure is printed at once. A line of the summary
+//! waits for its own checks, and for the lines above it.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use console::style;
+use quorate_actors::selection::summary::{Line, SECTIONS};
+use quorate_actors::selection::{Model, Row};
+use quorate_checker::cli::{Format, interrupt, paragraph, print};
+use quorate_checker::report::Outcome;
+
+use super::command_of;
+use super::finished::{Finished, Found};
+use crate::check::{self, Search};
+
+pub struct Printer<'a> {
+    search: &'a Search,
+    /// Every check of the run, in the order of the JSON lines.
+    rows: Vec<Row>,
+    finished: Vec<Finished>,
+    /// How many lines of the summary, or of JSON, are printed.
+    printed: usize,
+    /// Whether each check is printed as a command, with its verdict.
+    lists_checks: bool,
+    /// The models and properties whose counterexample is printed.
+    shown: BTreeSet<(&'static str, &'static str)>,
+}
+
+impl<'a> Printer<'a> {
+    pub fn new(search: &'a Search, mut rows: Vec<Row>) -> Self {
+        // Programs expect the JSON to begin with one line for each model.
+        for (place, model) in Model::all().iter().enumerate() {
+            let is_own =
+                |it: &Row| it.model == model.names().command && !it.flags.contains("--scenario");
+            if let Some(first) = rows.iter().position(is_own) {
+                let row = rows.remove(first);
+                rows.insert(place, row);
+            }
+        }
+        Self {
+            search,
+            rows,
+            finished: Vec::new(),
+            printed: 0,
+            lists_checks: search.verbose,
+            shown: BTreeSet::new(),
+        }
+    }
+
+    pub fn add(&mut self, finished: Finished) {
+        if interrupt::is_set() && finished.outcome == Outcome::NotExhausted {
+            return;
+        }
+        interrupt::note(finished.outcome);
+        if self.search.format == Format::Json {
+            self.finished.push(finished);
+            return self.print_json_so_far();
+        }
+        if finished.outcome != Outcome::AsExpected {
+            self.print_failure(&finished);
+        } else if self.lists_checks {
+            self.print_check(&finished);
+        }
+        self.finished.push(finished);
+        if !self.search.verbose {
+            self.print_summary_so_far();
+        }
+    }
+
+    /// The checks of `--deep` have no sentences, so they are listed as commands.
+    pub fn begin_deep_checks(&mut self) {
+        if self.search.deep && self.search.format == Format::Table && !interrupt::is_set() {
+            paragraph(&style("The checks that --deep adds").bold().to_string());
+            self.lists_checks = true;
+        }
+    }
+
+    /// Returns the outcome of the run, and whether a check has ended early.
+    pub fn finish(mut self) -> (Outcome, bool) {
+        if self.search.format == Format::Table {
+            self.print_summary_so_far();
+        }
+        let outcome = self.finished.iter().map(|it| it.outcome).max();
+        let has_stopped = self.finished.iter().any(|it| it.has_stopped);
+        (outcome.unwrap_or(Outcome::NotExhausted), has_stopped)
+    }
+
+    fn result_of(&self, row: &Row) -> Option<&Finished> {
+        self.finished.iter().find(|it| it.row == *row)
+    }
+
+    /// The command is not wrapped, so that it can be copied.
+    fn print_check(&self, finished: &Finished) {
+        let verdict = match finished.outcome {
+            Outcome::AsExpected => style("passed   ").green(),
+            Outcome::NotAsExpected => style("FAILED   ").red(),
+            Outcome::NotExhausted => style("UNDECIDED").yellow(),
+        };
+        print(&format!(
+            "{verdict} {:>16} {:>5.1} s  {}",
+            finished.extent(),
+            finished.elapsed.as_secs_f64(),
+            command_of(&finished.row, self.search),
+        ));
+    }
+
+    /// One bug fails many checks, so only the first counterexample to a property is printed.
+    fn print_failure(&mut self, finished: &Finished) {
+        self.print_check(finished);
+        match finished.violated() {
+            Some(property) if !self.shown.insert((finished.row.model, property)) => {
+                paragraph(&format!("  This check also violates “{property}”."));
+            }
+            _ => finished.print_in_full(),
+        }
+    }
+
+    fn print_summary_so_far(&mut self) {
+        let mut lines = Vec::new();
+        for section in SECTIONS {
+            lines.extend(section.lines.iter().enumerate().map(|it| (section, it)));
+        }
+        for (section, (position, line)) in lines.into_iter().skip(self.printed) {
+            let results = line.rows.iter().map(|row| self.result_of(row));
+            let Some(results) = results.collect::<Option<Vec<_>>>() else {
+                return;
+            };
+            if position == 0 {
+                paragraph(&format!("{}{}", style(section.name).bold(), section.size));
+            }
+            print_line(line, &results);
+            self.printed += 1;
+        }
+    }
+
+    /// Programs get the lines in a fixed order. Each line must describe a search, so samples and
+    /// walks are mentioned only if they fail.
+    fn print_json_so_far(&mut self) {
+        while let Some(row) = self.rows.get(self.printed)
+            && let Some(finished) = self.result_of(row)
+        {
+            if let Found::Search(_, report) = &finished.result {
+                check::print_json(report);
+            } else if finished.outcome != Outcome::AsExpected {
+                eprintln!("`{}` did not pass.", command_of(row, self.search));
+            }
+            self.printed += 1;
+        }
+    }
+}
+
+fn print_line(line: &Line, results: &[&Finished]) {
+    if results.iter().any(|it| it.outcome != Outcome::AsExpected) {
+        let text = line.text.replace("{time}", "a deadline");
+        return paragraph(&format!("  {} Not shown. {text}", style('?').yellow()));
+    }
+    let time = results.iter().filter_map(|it| it.worst_case()).max();
+    let text = line
+        .text
+        .replace("{time}", &seconds(time.unwrap_or_default()));
+    match line.mark {
+        '✓' => paragraph(&format!("  {} {text}", style('✓').green())),
+        mark => paragraph(&format!("  {mark} {text}")),
+    }
+}
+
+fn seconds(time: Duration) -> String {
+    format!("{} s", time.as_millis() as f64 / 1000.0)
+}

@@ -1,0 +1,134 @@
+//! One check of `cargo actors`, as a command that a user can repeat.
+
+use itertools::Itertools;
+
+use super::summary::{FIRST, SECTIONS};
+use super::{Model, Simulation};
+use crate::sizes;
+
+/// One check of the default run or of `--deep`.
+#[derive(Clone, Copy, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Row {
+    /// The model's name on the command line.
+    pub model: &'static str,
+    /// The flags that select the model's size.
+    pub flags: &'static str,
+    /// How the model is checked.
+    pub method: Method,
+    /// The approximate processor time, by which the default run orders its checks.
+    pub(super) seconds: f32,
+}
+
+/// How a [`Row`] checks its model.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum Method {
+    /// Quorate's search checks every property.
+    Search,
+    /// Quorate's search checks only safety.
+    SafetySearch,
+    /// Stateright's search checks the invariants, and is compared with Quorate's.
+    Stateright,
+    /// Random runs with delays must meet the deadline of the model's sampled line with this index.
+    Sample(usize),
+    /// Long random walks check every property.
+    Walks,
+}
+
+impl Row {
+    pub(super) const fn new(
+        model: &'static str,
+        flags: &'static str,
+        method: Method,
+        seconds: f32,
+    ) -> Self {
+        Self {
+            model,
+            flags,
+            method,
+            seconds,
+        }
+    }
+
+    /// The checks of the default run, in the order in which they start. After the first few, they
+    /// follow from the cheapest, so that a bug shows early.
+    pub fn default_run() -> Vec<Self> {
+        let mut others = Vec::new();
+        for line in SECTIONS.iter().flat_map(|it| it.lines) {
+            for row in line.rows.iter().filter(|it| !FIRST.contains(it)) {
+                let place = others.partition_point(|it: &Self| it.seconds <= row.seconds);
+                others.insert(place, *row);
+            }
+        }
+        [&FIRST[..], &others].concat()
+    }
+
+    /// The checks of `--deep` that `.ci/run` runs on every change.
+    pub fn of_ci() -> Vec<Self> {
+        let mut rows = Self::searches("raft", sizes::DEEP_RAFT.in_ci);
+        rows.extend(Self::searches("multi-paxos", sizes::DEEP_MULTI_PAXOS.in_ci));
+        rows
+    }
+
+    /// All checks that `--deep` adds.
+    pub fn deep() -> Vec<Self> {
+        let mut rows = Self::of_ci();
+        rows.push(Self::new("raft", sizes::TWO_TERMS, Method::Stateright, 0.0));
+        rows.extend(Self::searches("raft", sizes::DEEP_RAFT.nightly));
+        rows.extend(Self::searches(
+            "multi-paxos",
+            sizes::DEEP_MULTI_PAXOS.nightly,
+        ));
+        for flags in sizes::scenarios::DEEP {
+            rows.push(Self::new("raft", flags, Method::Search, 0.0));
+            if !flags.contains("--scenario=membership") {
+                rows.push(Self::new("multi-paxos", flags, Method::Search, 0.0));
+            }
+        }
+        rows
+    }
+
+    fn searches(model: &'static str, sizes: &[&'static str]) -> Vec<Self> {
+        let search = |flags: &&'static str| Self::new(model, flags, Method::Search, 0.0);
+        sizes.iter().map(search).collect()
+    }
+
+    /// Whether safety is checked only before stabilisation, which is several times as fast.
+    fn has_early_safety(&self) -> bool {
+        !["", sizes::scenarios::LIVE_READS].contains(&self.flags)
+    }
+
+    /// The model at this row's size.
+    pub fn sized_model(&self) -> Model {
+        let mut all = Model::all().into_iter();
+        let model = all.find(|it| it.names().command == self.model);
+        let model = model.expect("the row names a model").at(self.flags);
+        model.with_early_safety(self.has_early_safety())
+    }
+
+    /// The arguments of `cargo actors` that perform this check. They need no quotes in a shell.
+    pub fn command(&self) -> String {
+        let (model, flags) = (self.model, self.flags);
+        let early = if self.has_early_safety() {
+            "--early-safety"
+        } else {
+            ""
+        };
+        let command = match self.method {
+            Method::Search => format!("check {model} {flags} {early}"),
+            Method::SafetySearch => format!("check {model} {flags} --safety {early}"),
+            Method::Stateright => format!("check {model} {flags} --engine=stateright"),
+            Method::Sample(index) => {
+                let line = self.sized_model().sampled_lines().remove(index);
+                format!("sample {model} {} {}", line.size, line.flags())
+            }
+            Method::Walks => format!(
+                "simulate {model} --seeds={} --witnesses={}",
+                Simulation::SEEDS,
+                Simulation::WITNESSES
+            ),
+        };
+        command.split_whitespace().join(" ")
+    }
+}

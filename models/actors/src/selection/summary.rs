@@ -1,0 +1,267 @@
+//! The default run of `cargo actors`: each sentence of its summary, with the checks that show it.
+//!
+//! A sentence may sum up several checks, but it claims only what one of them shows as a whole. It
+//! names only the properties that a planted bug violates at that size.
+
+use super::rows::{Method, Row};
+use crate::sizes::{self, scenarios};
+
+/// A heading with its lines.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Section {
+    /// The subject, which is printed in bold.
+    pub name: &'static str,
+    /// The rest of the heading, with the size that the lines share.
+    pub size: &'static str,
+    /// The sentences.
+    pub lines: &'static [Line],
+}
+
+/// A sentence of the summary.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Line {
+    /// `✓` for exhaustive searches, `!` for an expected violation, and `≈` for random runs.
+    pub mark: char,
+    /// `{time}` stands for the longest time to a liveness goal among the rows.
+    pub text: &'static str,
+    /// The sentence is true if all of these pass.
+    pub rows: &'static [Row],
+}
+
+/// What every line assumes.
+pub const ASSUMPTIONS: &str = "Each ✓ is an exhaustive search, by our own checker unless it names \
+    Stateright's. Safety holds under lost, repeated and reordered messages \
+    and restarts. Liveness assumes that these faults and the bounds end, and \
+    that messages then take no time. Its times are worst cases from that \
+    point, with the default timeouts.";
+
+const fn search(model: &'static str, flags: &'static str, seconds: f32) -> Row {
+    Row::new(model, flags, Method::Search, seconds)
+}
+
+const fn raft(flags: &'static str, seconds: f32) -> Row {
+    search("raft", flags, seconds)
+}
+
+const fn multi_paxos(flags: &'static str, seconds: f32) -> Row {
+    search("multi-paxos", flags, seconds)
+}
+
+const fn stateright(model: &'static str, flags: &'static str, seconds: f32) -> Row {
+    Row::new(model, flags, Method::Stateright, seconds)
+}
+
+const fn sample(model: &'static str, line: usize, seconds: f32) -> Row {
+    Row::new(model, "", Method::Sample(line), seconds)
+}
+
+const TWO_PHASE_COMMIT: Row = search("2pc", "", 2.0);
+const PAXOS: Row = search("paxos", "", 2.0);
+const RAFT: Row = raft("--commands=1", 9.0);
+const CONFIRMED_COMMIT: Row = stateright("2pc", "--participants=4", 1.3);
+const CONFIRMED_PAXOS: Row = stateright("paxos", "--proposers=2", 7.0);
+
+/// The checks that start first, because the summary's first lines wait for them.
+pub(super) const FIRST: [Row; 5] = [
+    TWO_PHASE_COMMIT,
+    PAXOS,
+    RAFT,
+    CONFIRMED_COMMIT,
+    CONFIRMED_PAXOS,
+];
+
+/// The summary.
+pub const SECTIONS: &[Section] = &[
+    Section {
+        name: "Two-phase commit",
+        size: ", with 5 participants and 1 restart of the coordinator",
+        lines: &[
+            Line {
+                mark: '✓',
+                text: "Safety: all decide alike and only once, and commit only if all voted Yes.",
+                rows: &[TWO_PHASE_COMMIT],
+            },
+            Line {
+                mark: '✓',
+                text: "Liveness: every prepared participant decides within {time}.",
+                rows: &[TWO_PHASE_COMMIT],
+            },
+            Line {
+                mark: '!',
+                text: "Known limit: a prepared participant blocks if the coordinator stays down.",
+                rows: &[TWO_PHASE_COMMIT],
+            },
+            Line {
+                mark: '✓',
+                text: "Stateright's checker confirms agreement and validity with 4 participants.",
+                rows: &[CONFIRMED_COMMIT],
+            },
+        ],
+    },
+    Section {
+        name: "Paxos",
+        size: ", with 3 acceptors and 2 proposers that each try 1 ballot",
+        lines: &[
+            Line {
+                mark: '✓',
+                text: "Safety: at most one value is chosen, and somebody proposed it.",
+                rows: &[PAXOS],
+            },
+            Line {
+                mark: '✓',
+                text: "Liveness: a proposal is decided within {time}, even with an acceptor down.",
+                rows: &[PAXOS],
+            },
+            Line {
+                mark: '✓',
+                text: "Stateright's checker confirms safety at the same size.",
+                rows: &[CONFIRMED_PAXOS],
+            },
+        ],
+    },
+    Section {
+        name: "Raft",
+        size: " without options such as Pre-Vote, with 3 servers, 2 terms and 1 command",
+        lines: &[
+            Line {
+                mark: '✓',
+                text: "Safety: the paper's five properties hold, such as Leader Completeness.",
+                rows: &[RAFT],
+            },
+            Line {
+                mark: '✓',
+                text: "Liveness: a new command is applied within {time}, even with a server down.",
+                rows: &[RAFT],
+            },
+            Line {
+                mark: '✓',
+                text: "Stateright's checker confirms Election Safety, Log Matching and State \
+                       Machine Safety with 1 term.",
+                rows: &[stateright("raft", "--terms=1", 4.3)],
+            },
+        ],
+    },
+    Section {
+        name: "Multi-Paxos",
+        size: " with those options, 3 servers and 3 ballots",
+        lines: &[
+            Line {
+                mark: '✓',
+                text: "Safety: with 2 commands, a slot gets one value, and somebody proposed it.",
+                rows: &[multi_paxos(sizes::TWO_SLOTS, 3.7)],
+            },
+            Line {
+                mark: '✓',
+                text: "Liveness: with empty logs and a server down, a command commits in {time}.",
+                rows: &[multi_paxos(sizes::DEPLOYED, 1.6)],
+            },
+            Line {
+                mark: '✓',
+                text: "Stateright's checker confirms safety without the options, with 2 \
+                       ballots, 2 commands and 1 slot.",
+                rows: &[stateright(
+                    "multi-paxos",
+                    "--ballots=2 --commands=2 --slots=1",
+                    2.6,
+                )],
+            },
+        ],
+    },
+    Section {
+        name: "Raft and Multi-Paxos",
+        size: " with those options, 3 servers and 1 or 2 clients",
+        lines: &[
+            Line {
+                mark: '✓',
+                text: "Safety: with at most 1 election, replies are linearizable in separate \
+                       scenarios of reads, retries, sessions, snapshots and leader transfers.",
+                rows: &[
+                    raft(scenarios::READS, 2.7),
+                    multi_paxos(scenarios::READS, 11.0),
+                    raft(scenarios::TWO_READS, 6.4),
+                    multi_paxos(scenarios::TWO_READS, 5.1),
+                    raft(scenarios::RETRIES, 0.7),
+                    multi_paxos(scenarios::RETRIES, 1.7),
+                    raft(scenarios::LATE_RETRIES, 0.3),
+                    multi_paxos(scenarios::LATE_RETRIES, 0.8),
+                    raft(scenarios::EVICTION, 0.6),
+                    multi_paxos(scenarios::EVICTION, 0.3),
+                    raft(scenarios::EVICTED_RETRY, 0.2),
+                    multi_paxos(scenarios::EVICTED_RETRY, 0.1),
+                    raft(scenarios::NEW_SESSION, 0.4),
+                    multi_paxos(scenarios::NEW_SESSION, 1.2),
+                    raft(scenarios::SNAPSHOTS, 3.6),
+                    multi_paxos(scenarios::SNAPSHOTS, 3.9),
+                    raft(scenarios::TWO_SNAPSHOTS, 0.6),
+                    multi_paxos(scenarios::TWO_SNAPSHOTS, 0.1),
+                    raft(scenarios::TRANSFER, 0.2),
+                    multi_paxos(scenarios::TRANSFER, 0.6),
+                    raft(scenarios::ABORTED_TRANSFER, 4.4),
+                    multi_paxos(scenarios::ABORTED_TRANSFER, 3.7),
+                ],
+            },
+            Line {
+                mark: '✓',
+                text: "Liveness: after faults without an election, a client is served in {time}.",
+                rows: &[
+                    raft(scenarios::LIVE_READS, 1.0),
+                    multi_paxos(scenarios::LIVE_READS, 1.8),
+                    raft(scenarios::LIVE_SNAPSHOTS, 0.6),
+                    multi_paxos(scenarios::LIVE_SNAPSHOTS, 0.8),
+                    raft(scenarios::LIVE_TRANSFER, 0.4),
+                    multi_paxos(scenarios::LIVE_TRANSFER, 0.6),
+                ],
+            },
+        ],
+    },
+    Section {
+        name: "Further checks",
+        size: ", each at a size of its own",
+        lines: &[
+            Line {
+                mark: '✓',
+                text: "Safety without the options: Paxos with 3 proposers; Raft with 4 terms or 5 \
+                       servers, but no command; Multi-Paxos with 5 ballots, but 1 slot.",
+                rows: &[
+                    Row::new("paxos", sizes::THREE_PROPOSERS, Method::SafetySearch, 6.3),
+                    raft(sizes::FOUR_TERMS, 4.4),
+                    raft(sizes::FIVE_SERVERS, 1.7),
+                    raft(sizes::HEARTBEATS, 2.2),
+                    multi_paxos(sizes::FIVE_BALLOTS, 4.8),
+                    multi_paxos(sizes::FIVE_ACCEPTORS, 0.7),
+                ],
+            },
+            Line {
+                mark: '✓',
+                text: "With the options, both logs are safe if crashes lose unsynced writes, and \
+                       live if a server cannot receive. Raft is both when its members change.",
+                rows: &[
+                    raft(sizes::ONE_DEPLOYED_TERM, 1.4),
+                    raft(sizes::LOST_WRITES, 1.7),
+                    multi_paxos(sizes::LOST_VOTES, 1.9),
+                    raft(sizes::DEAF, 0.5),
+                    multi_paxos(sizes::DEAF_BALLOT, 0.1),
+                    raft(scenarios::MEMBERSHIP, 0.6),
+                    raft(scenarios::REMOVAL, 0.1),
+                    raft(scenarios::LIVE_MEMBERSHIP, 2.3),
+                ],
+            },
+            Line {
+                mark: '≈',
+                text: "Random runs, which are no proof, pass with more servers and slow links.",
+                rows: &[
+                    Row::new("raft", "", Method::Walks, 1.0),
+                    Row::new("multi-paxos", "", Method::Walks, 1.0),
+                    sample("2pc", 0, 0.3),
+                    sample("paxos", 0, 0.5),
+                    sample("raft", 0, 2.0),
+                    sample("raft", 1, 2.0),
+                    sample("multi-paxos", 0, 2.0),
+                    sample("multi-paxos", 1, 2.0),
+                ],
+            },
+        ],
+    },
+];

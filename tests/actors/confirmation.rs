@@ -1,0 +1,81 @@
+//! `--engine stateright` on the four protocols.
+
+use quorate_actors::mutants::Code;
+use quorate_actors::selection::{Method, Row};
+use quorate_actors::two_phase_commit;
+use quorate_test_support::Text;
+
+use crate::{exits_with, report};
+
+/// For each property that the summary names, a bug that violates it at Stateright's size.
+const PLANTED: [(&str, &str, &str); 9] = [
+    ("2pc", "aborts-in-doubt", "agreement"),
+    ("2pc", "majority-commits", "validity"),
+    ("paxos", "keeps-own-value", "agreement"),
+    ("paxos", "adopts-a-default", "validity"),
+    ("raft", "votes-twice", "Election Safety"),
+    ("raft", "overwrites-its-log", "Log Matching"),
+    ("raft", "overwrites-its-log", "State Machine Safety"),
+    ("multi-paxos", "skips-phase-1", "one value in each slot"),
+    ("multi-paxos", "adopts-no-ops", "only proposed values"),
+];
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn stateright_finds_a_bug_for_each_property_that_the_default_run_lets_it_confirm() {
+    let mut rows = Row::default_run();
+    rows.retain(|it| it.method == Method::Stateright);
+    assert_eq!(rows.len(), 4);
+    for (model, mutant, property) in PLANTED {
+        let row = rows.iter().find(|it| it.model == model).unwrap();
+        let planted = format!("--mutant {mutant} --property '{property}' --threads 1");
+        let text = exits_with(1, &format!("{} {planted}", row.command()));
+        text.assert_contains_all(&[&format!("{property} (violated)"), "    1. ", "Final state"]);
+    }
+}
+
+#[test]
+fn a_check_by_stateright_prints_its_reductions_and_the_comparison() {
+    let size = "raft --servers 2 --terms 1";
+    exits_with(0, &format!("check {size} --engine stateright")).assert_contains_all(&[
+        "Stateright and Quorate reach the same states",
+        "reduction   a crash and its recovery are one step",
+        "not checked Leader Append-Only",
+    ]);
+    let (_, report) = report(&format!("{size} --engine stateright"));
+    assert_eq!(report["engine"], "stateright-bfs");
+    assert_eq!(report["reductions"].as_array().unwrap().len(), 5);
+}
+
+#[test]
+fn stateright_prints_the_whole_run_that_elects_two_leaders() {
+    let text = exits_with(
+        1,
+        "check raft --terms 1 --engine stateright --mutant votes-twice --threads 1",
+    );
+    text.assert_contains_all(&["Election Safety (violated)", "    6. ", "Final state"]);
+    text.assert_lacks("    7. ");
+}
+
+#[test]
+fn stateright_refuses_lost_writes_and_unbounded_terms() {
+    for (flags, cause) in [
+        ("--lost-writes", "disks"),
+        ("--any-terms --entries 1", "a bound on the terms"),
+    ] {
+        let text = exits_with(3, &format!("check raft {flags} --engine stateright"));
+        Vec::from_iter(text.split_whitespace())
+            .join(" ")
+            .assert_contains(cause);
+    }
+}
+
+#[test]
+fn a_test_confirms_a_model_with_one_call() {
+    let mut size = two_phase_commit::Size::default();
+    size.participants = 3;
+    let report = two_phase_commit::check(size, Code::default()).assert_with_stateright();
+    let comparison = report.properties.last().unwrap();
+    assert_eq!(comparison.reason, ["569 states, if messages are ignored"]);
+    assert!(report.unchecked.contains(&"nobody stays in doubt"));
+}
