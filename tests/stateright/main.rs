@@ -22,6 +22,7 @@ mod fuse;
 mod integer_clocks;
 mod interrupts;
 mod keyed;
+mod limits;
 mod liveness;
 mod merging;
 mod noraft;

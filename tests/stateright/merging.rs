@@ -1,16 +1,19 @@
 //! The search that merges states, compared with the search that does not.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use itertools::iproduct;
-use quorate_checker::{Liveness, ModelCheck, Search};
+use quorate_checker::check::AnyModel;
+use quorate_checker::report::Engine;
+use quorate_checker::{Liveness, ModelCheck, Search, Settings};
 
 use crate::durations::report_of;
 use crate::property;
 use crate::rounds::{Seen, noting, random_model};
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
-use crate::scripted::{Scripts, lossy, script};
+use crate::scripted::{ANY, Scripts, lossy, script};
 
 const NAMES: [&str; 4] = ["safe", "pair", "step", "joint"];
 
@@ -101,4 +104,35 @@ fn merging_leaves_liveness_to_the_exact_search() {
     let report = report_of(&check, Search::Automatic);
     assert_eq!(property(&report, "it").holds, Some(false));
     assert!(!report.is_merged());
+}
+
+#[test]
+fn a_confirmed_violation_survives_a_restart_whose_search_meets_a_limit() {
+    static INTERRUPT: AtomicBool = AtomicBool::new(false);
+    // Only merging lets the second actor count, so the state 200 is a false suspect. It comes long
+    // after the real violation, and its discovery stands for the moment when a limit is reached.
+    let mut model = either_message();
+    model.actors[1] = script(&[
+        (0, Message(0), &[Become(4)]),
+        (4, Message(1), &[Become(5), Set(0)]),
+        (ANY, Timer(0), &[Increment, Set(0)]),
+    ]);
+    let check = ModelCheck::new(model)
+        .invariant("real", |it| it.each_actor(|own| *own, |own, _| *own != 4))
+        .invariant("suspect", |it| {
+            let holds = |own: &u32, _: &_| {
+                INTERRUPT.fetch_or(*own == 200, Ordering::Relaxed);
+                *own != 200
+            };
+            it.each_actor(|own| *own, holds)
+        })
+        .partial_synchrony()
+        .merging();
+    let mut settings = Settings::default();
+    settings.options.interrupt = Some(&INTERRUPT);
+    let named = ("model", String::new(), serde_json::json!({}));
+    let report = check.report(named, Engine::Quorate, &settings);
+    assert!(!report.is_merged() && !report.exhausted);
+    assert_eq!(property(&report, "suspect").holds, None);
+    assert!(property(&report, "real").counterexample.is_some());
 }

@@ -127,6 +127,56 @@ fn a_limit_on_states_or_time_fails_the_assertion_and_a_panic_fails_the_join() {
     failure(on(&[(0, 66)], Always)).assert_contains("Failed to join");
 }
 
+/// Counts to 5,000, which is the goal "p". The example "q" comes after one step. From the given
+/// count, a step also leads to a state whose only successor is outside the boundary.
+#[derive(Clone, Debug)]
+struct Long(Option<i32>);
+
+impl Model for Long {
+    type State = i32;
+    type Action = i32;
+
+    fn init_states(&self) -> Vec<i32> {
+        vec![0]
+    }
+
+    fn actions(&self, count: &i32, actions: &mut Vec<i32>) {
+        match *count {
+            -1 => actions.push(-2),
+            5000 => {}
+            _ => actions.push(count + 1),
+        }
+        actions.extend((self.0 == Some(*count)).then_some(-1));
+    }
+
+    fn next_state(&self, _: &i32, next: i32) -> Option<i32> {
+        Some(next)
+    }
+
+    fn within_boundary(&self, count: &i32) -> bool {
+        *count != -2
+    }
+
+    fn properties(&self) -> Vec<stateright::Property<Self>> {
+        vec![
+            stateright::Property::eventually("p", |_, count| *count == 5000),
+            stateright::Property::sometimes("q", |_, count| *count == 1),
+        ]
+    }
+}
+
+#[test]
+fn finish_when_reports_a_run_that_ends_at_the_boundary_as_stateright_does() {
+    for branch in [0, 20, 1400] {
+        let model = Long(Some(branch));
+        let theirs = model.clone().checker().finish_when(HasDiscoveries::Any);
+        let ours = model.quorate().finish_when(HasDiscoveries::Any);
+        let expected = theirs.spawn_bfs().join().discovery("p").unwrap();
+        let found = ours.spawn_bfs().join().discovery("p").unwrap();
+        assert_eq!(found.into_actions(), expected.into_actions());
+    }
+}
+
 #[test]
 fn requested_stops_and_goals_that_hold_initially_pass() {
     with_captured_output(|| {
@@ -134,7 +184,8 @@ fn requested_stops_and_goals_that_hold_initially_pass() {
         let with = |it| on(&CHAIN, Eventually).property(Property::holds("q", it));
         passes(on(&CHAIN, Always).target_max_depth(3));
         passes(on(&[(0, 9), (0, 100)], Eventually));
-        passes(with(Condition::sometimes(|_, it| *it == 1)).finish_when(HasDiscoveries::Any));
+        let stopped = Long(None).quorate().finish_when(HasDiscoveries::Any);
+        stopped.spawn_bfs().join().assert_properties();
         passes(with(Condition::eventually(|_, it| *it == 0)));
         let initial = Property::holds("r", Condition::eventually(|_, it| *it == 0));
         let check = ModelCheck::new(Graph(CHAIN.to_vec(), Eventually));

@@ -76,6 +76,9 @@ fn before(check: Plain, call: &str) -> Option<Plain> {
         "trust_hash" => check.trust_hash(),
         "name" => check.name("christened"),
         "actor_names" => check.actor_names(["Alice", "Bob"]),
+        "describe_violation" => {
+            check.describe_violation("demand", |_| vec!["explained".to_owned()])
+        }
         "describe_history" => check.describe_history(|_| vec!["described".to_owned()]),
         "nothing" => check,
         "panic" => panic!("this is no refusal"),

@@ -143,6 +143,33 @@ where
         self
     }
 
+    /// Adds the lines that `describe` returns to a counterexample of the property `name`, for
+    /// example to say which part of a goal is false.
+    ///
+    /// `describe` receives the actors that the property sees at the end of the run. If the run ends
+    /// in a cycle, it receives the cycle's states, the last one first, until it returns a line.
+    pub fn describe_violation(
+        mut self,
+        name: &'static str,
+        describe: impl Fn(&Running<'_, A>) -> Vec<String> + Send + Sync + 'static,
+    ) -> Self {
+        self.reveal_parts();
+        let erased = move |states: &[(usize, &dyn Any)]| {
+            let mut running = Vec::new();
+            for (actor, state) in states {
+                // A wrapper around the actors has states of its own.
+                let Some(state) = state.downcast_ref::<A::State>() else {
+                    return Vec::new();
+                };
+                running.push((Id::from(*actor), state));
+            }
+            describe(&running)
+        };
+        let descriptions = &mut self.check.scopes.descriptions;
+        descriptions.push((name, Arc::new(erased)));
+        self
+    }
+
     /// Makes random walks sum up a number in the history, which each reads when its faults end.
     ///
     /// This method is public for `quorate-actors`, and may change in any release.

@@ -169,7 +169,9 @@ impl Collector<'_> {
                     .expect("the run has a state");
                 let it = &mut self.report.observations[index];
                 it.counterexample = Some(run);
-                it.reason = self.check.blame(name, &last, &self.report.recording.names);
+                it.reason = self.check.describe_violation(name, &last);
+                it.reason
+                    .extend(self.check.blame(name, &last, &self.report.recording.names));
             }
         }
     }
@@ -216,10 +218,16 @@ impl Collector<'_> {
             };
             let results = map_chunks(&mut threads, (batch, 1), |(), seed| {
                 let (wait, it) = with_seed(seed[0]).run(self.sampler, &self.targets, &self.monitor);
-                (wait, it.witnessed, it.panic, it.timers)
+                (wait, it.witnessed, it.panic, it.timers, it.unchecked)
             });
             let (mut found, mut panic) = (Vec::new(), None);
-            for (&seed, (wait, witnessed, message, timers)) in batch.iter().zip(results) {
+            for (&seed, (wait, witnessed, message, timers, unchecked)) in batch.iter().zip(results)
+            {
+                for text in unchecked {
+                    if !self.report.unchecked.iter().any(|known| known == text) {
+                        self.report.unchecked.push(text.to_owned());
+                    }
+                }
                 waits.extend(wait.map(|it| (seed, it)));
                 found.extend(witnessed.iter().map(|it| (it.1, seed, it.0)));
                 panic = panic.or(message.map(|it| (it, seed)));

@@ -77,6 +77,11 @@ impl Explanation<'_> {
             if let Some(run) = run
                 && let Some(view) = (self.view)()
             {
+                let last_states = run.states().skip(run.cycle.unwrap_or(run.steps.len()));
+                let mut described = (last_states.collect_vec().into_iter().rev())
+                    .map(|state| self.check.describe_violation(it.name, state));
+                let lines = described.find(|lines| !lines.is_empty());
+                it.reason.extend(lines.unwrap_or_default());
                 it.reason
                     .extend(self.check.blame(it.name, run.last(), view.names()));
             }

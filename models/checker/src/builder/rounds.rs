@@ -94,8 +94,9 @@ where
     ///
     /// The verdict assumes that the code only compares rounds, and that it creates a round only to
     /// enter it, above every round that the step has seen. The search tests this by repeating each
-    /// step with other numbers, and by searching the first three rounds with their true numbers. No
-    /// test can exclude a rule for one particular number.
+    /// step with other numbers, and by searching the first three rounds with their true numbers. The
+    /// other numbers include every gap and every modulus up to 12. A rule about a larger gap, a
+    /// larger modulus or one particular number may go unnoticed.
     ///
     /// No other search replaces this one. The properties are undecided if a test fails, if
     /// `renumber` omits a round that matters, if the network does not duplicate, if a property may

@@ -284,7 +284,9 @@ impl<'a> Printer<'a> {
         let has_failed = report.outcome() == Outcome::NotAsExpected;
         print_seeds(seeds, has_failed);
         if !has_failed {
-            paragraph("No walk found an unexpected violation, which proves nothing: use `check`.");
+            let passed =
+                "No walk found an unexpected violation, which proves nothing: use `check`.";
+            paragraph(walked::given_up(report).as_deref().unwrap_or(passed));
         }
         for name in &report.unchecked {
             paragraph(&format!("Not checked: {}", self.presentation.title(name)));

@@ -11,16 +11,13 @@ use crate::families::request::Report;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{PropertyReport, is_liveness};
 use crate::reports::times::{in_milliseconds, milliseconds};
-use crate::search::actors::{Walked, WalkedGoal};
+use crate::search::actors::{Held, Walked, WalkedGoal};
 
 const NO_LIVENESS: &str = "Liveness was not checked, because random walks cannot decide it";
-const GAVE_UP: &str = "A walk that gives up on a goal shows no violation. Give the goal a deadline \
-                       with `Liveness::within`, or use `check`.";
 
 /// The lines on the events and goals that the walks did or did not reach.
 pub fn findings(presentation: &Presentation, report: &Report, walks: u64) -> Vec<String> {
     let mut lines = Vec::new();
-    let mut has_given_up = false;
     for property in &report.properties {
         let title = presentation.title(property.name);
         if let Some(words) = of_property(report, property, walks) {
@@ -28,13 +25,30 @@ pub fn findings(presentation: &Presentation, report: &Report, walks: u64) -> Vec
         }
         if let Some(goal) = goal_of(report, property) {
             lines.push(format!("{}: {title}", of_goal(goal)));
-            has_given_up |= goal.unreached > 0 && property.expected && property.holds.is_none();
         }
     }
-    if has_given_up {
-        lines.push(GAVE_UP.to_owned());
+    if let Some(walked) = report.walked.as_ref().filter(|it| it.cut_short > 0) {
+        lines.push(format!(
+            "In {}, the steps ran out before the deliveries had ended or the longest timer had \
+             fired twice. A higher --steps goes further.",
+            share(walked.cut_short, walks, "walk")
+        ));
     }
     lines
+}
+
+/// If a walk has given up on a goal, says so and what to do.
+pub fn given_up(report: &Report) -> Option<String> {
+    let walked = report.walked.as_ref()?;
+    let seed = walked.first_given_up?;
+    Some(format!(
+        "UNDECIDED: {} gave up after {} steps, first with seed {seed}. By then, the deliveries had \
+         not ended, or a goal had not held for twice as long as the longest timer. A walk waits \
+         longer with a higher --steps, and always until a goal's deadline. `check` follows every \
+         run.",
+        counted(walked.given_up as usize, "walk"),
+        count(walked.patience),
+    ))
 }
 
 /// The lines on the liveness properties that walks ignore.
@@ -87,14 +101,21 @@ fn of_goal(goal: &WalkedGoal) -> String {
     if walks == 0 {
         return "Not checked, because no walk waited for this goal".to_owned();
     }
-    let reached = format!(
+    let mut words = format!(
         "Goal reached in {}",
         share(goal.reached, walks, "stabilised walk")
     );
-    match goal.longest_wait {
-        Some(wait) => format!("{reached}, within {}", milliseconds(wait)),
-        None => reached,
+    if goal.reached > 0 && !goal.was_false {
+        words += ", but never awaited";
+    } else if let Some(wait) = goal.longest_wait {
+        words += &format!(", within {}", milliseconds(wait));
     }
+    let watched = match goal.shortest_hold {
+        Some(Held::Time(time)) => milliseconds(time),
+        Some(Held::Timeouts(timeouts)) => counted(timeouts as usize, "timeout"),
+        _ => return words,
+    };
+    format!("{words}, and then watched for at least {watched}")
 }
 
 fn share(part: u64, all: u64, noun: &str) -> String {
@@ -110,6 +131,7 @@ fn share(part: u64, all: u64, noun: &str) -> String {
 pub struct Counts<'a> {
     shown: &'a BTreeMap<&'static str, u64>,
     goals: BTreeMap<&'static str, Goal>,
+    given_up: u64,
 }
 
 #[derive(Serialize)]
@@ -132,6 +154,7 @@ impl<'a> Counts<'a> {
         };
         Self {
             shown: &walked.shown,
+            given_up: walked.given_up,
             goals: walked
                 .goals
                 .iter()

@@ -7,6 +7,7 @@ pub(crate) mod claims;
 pub(crate) mod ending;
 pub(crate) mod exhibit;
 pub mod facts;
+mod folding;
 pub(crate) mod growth;
 pub(crate) mod listed;
 pub(crate) mod opened;

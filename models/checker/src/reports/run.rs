@@ -6,6 +6,7 @@ use serde::Serialize;
 use stateright::Model;
 
 use super::changes::changed_fields;
+use super::folding::repeated_steps;
 use super::words::words;
 use crate::properties::Run;
 use crate::properties::validate::steps;
@@ -83,17 +84,24 @@ impl RunReport {
 
     fn lines(&self, with_events: bool) -> Vec<String> {
         let mut lines = Vec::new();
+        let is_folded = repeated_steps(&self.steps, self.cycle);
+        let is_long = is_folded.iter().filter(|it| !**it).count() > STEPS_MAX;
         for (at, step) in self.steps.iter().enumerate() {
             if self.cycle == Some(at) {
                 lines.push("     The following steps repeat forever:".to_owned());
             }
-            if self.steps.len() > STEPS_MAX
-                && (SHOWN_OF_LONG..self.steps.len() - SHOWN_OF_LONG).contains(&at)
-            {
+            if is_long && (SHOWN_OF_LONG..self.steps.len() - SHOWN_OF_LONG).contains(&at) {
                 lines.extend(
                     (at == SHOWN_OF_LONG)
                         .then(|| "     … (--format json has all steps)".to_owned()),
                 );
+                continue;
+            }
+            if is_folded[at] {
+                if !is_folded[at - 1] {
+                    let count = is_folded[at..].iter().take_while(|it| **it).count();
+                    lines.push(format!("     … {count} steps that repeat earlier ones"));
+                }
                 continue;
             }
             lines.push(format!("{:>3}. {}", at + 1, step.action));

@@ -13,13 +13,14 @@ use derive_where::derive_where;
 use stateright::Model;
 use stateright::actor::{ActorModelAction, ActorModelState};
 
+use super::verdicts::note;
 use crate::properties::{Checkable, Fairness, Strength};
 use crate::search::FingerprintBits::Bits64;
 use crate::search::distinct::Distinct;
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 
 /// To learn whether the network can drop messages, `is_lossy` needs a state with a message in
-/// flight. It gives up after visiting this many states.
+/// flight. It gives up after visiting this many states. A note then says which fairness is assumed.
 const PROBED_MAX: usize = 10_000;
 
 type Projection<S> = dyn (Fn(&S) -> &dyn Debug) + Send + Sync;
@@ -116,6 +117,12 @@ impl<M: Checkable> Actors<M> {
             states.extend(model.next_states(&state).into_iter().filter(|next| {
                 model.within_boundary(next) && seen.identify(next, fingerprint(next, Bits64)).is_new
             }));
+        }
+        if !states.is_empty() {
+            note(
+                "no message is in flight in the first 10,000 states, so deliveries are only weakly \
+                 fair. If the network loses messages, call `ModelCheck::with_strong_fairness`.",
+            );
         }
         false
     }

@@ -135,10 +135,7 @@ impl Method {
                     }
                     let mut scopes = check.scopes.clone();
                     scopes.rounds.take_if(|_| matches!(self, Self::Subsumption));
-                    let early = |it: Reduced<_>| {
-                        task.early.expect("it is wanted")(task.erased(it.exploration))
-                    };
-                    explore_tuples(parts, &scopes, (settings, task.early.and(Some(&early))))
+                    explore_tuples(parts, &scopes, (settings, Some(&|it| task.publish(it))))
                 });
             }
             Self::Timed => {
@@ -214,6 +211,15 @@ impl Task<'_> {
         let Reduced { exploration, facts } = search((model, &properties, fairness))?;
         let exploration = self.erased(exploration);
         Ok(Reduced { exploration, facts })
+    }
+
+    /// Receives the verdicts of a search that is still running.
+    fn publish(&self, interim: Reduced<Synchrony>) {
+        let found = self.erased(interim.exploration);
+        self.earlier.borrow_mut().keep(&found, &interim.facts);
+        if let Some(early) = self.early {
+            early(found);
+        }
     }
 
     /// Runs Stateright's search with reductions. A model that they do not suit is left undecided.

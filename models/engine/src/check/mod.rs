@@ -1,25 +1,28 @@
-//! Checks a user's model, in three stages:
+//! Checks a user's model, in these stages:
 //!
 //! | module | job |
 //! | --- | --- |
 //! | `declaration` | collects the typed model and its properties, and erases them into a [`Check`] |
 //! | `methods` | chooses a search, says what it covers, and runs it |
+//! | `earlier` | keeps the runs that an abandoned search has found |
 //! | `verdicts` | turns the search's result into the final verdicts |
 //!
 //! `switch` runs a declaration's full search behind Stateright's `Checker`.
 
+use std::cell::RefCell;
 use std::sync::Arc;
 
 use stateright::Model;
 
 use crate::properties::{Checkable, Claimed, Exploration, Fairness, Parts, Property, Strength};
 use crate::search::Settings;
-use crate::search::actors::erased::{State, Synchrony, split};
+use crate::search::actors::erased::{Split, State, Synchrony, split};
 use crate::search::actors::{DELIVERIES_END, Scopes};
 use crate::search::erased::{ErasedModel, ErasedState, revealed_exploration};
 use crate::search::stateright_engine::StaterightSearch;
 
 mod declaration;
+mod earlier;
 mod fairness;
 mod methods;
 mod stop;
@@ -28,6 +31,7 @@ mod symmetry;
 mod verdicts;
 
 pub use declaration::Declaration;
+use earlier::Earlier;
 pub use fairness::Actors;
 pub use methods::{Coverage, Method, NO_ACTORS, NO_PROTOCOL};
 pub use stop::Stop;
@@ -93,6 +97,7 @@ struct Task<'a> {
     is_symmetric: bool,
     settings: &'a Settings<'a>,
     early: Early<'a>,
+    earlier: RefCell<Earlier>,
 }
 
 /// The named properties, with the fairness assumptions that they need.
@@ -154,10 +159,33 @@ impl Check {
         if phased.is_some_and(|it| !it.has_history) {
             return Vec::new();
         }
-        let phased = phased.map(|it| &it.actors);
-        let erased = phased.or(state.as_any().downcast_ref()).map(split);
-        let parts = erased.or_else(|| Some(self.scopes.split?(state)));
+        let parts = self.split(state);
         parts.map_or_else(Vec::new, |it| self.scopes.blame(name, it, actors))
+    }
+
+    /// The user's own description of how `state` violates the property `name`.
+    pub fn describe_violation(&self, name: &str, state: &ErasedState) -> Vec<String> {
+        let phased: Option<&State> = state.as_any().downcast_ref();
+        let is_goal =
+            (self.phases()).is_some_and(|it| it.liveness.iter().any(|it| it.name == name));
+        // A goal does not see the actors that stay down.
+        let is_hidden = |actor: usize| {
+            is_goal && phased.is_some_and(|it| it.is_stable() && it.actors.crashed[actor])
+        };
+        let Some((states, _)) = self.split(state) else {
+            return Vec::new();
+        };
+        let all = states.into_iter().enumerate();
+        let seen = Vec::from_iter(all.filter(|(actor, _)| !is_hidden(*actor)));
+        let own = self.scopes.descriptions.iter().filter(|it| it.0 == name);
+        own.flat_map(|(_, describe)| describe(&seen)).collect()
+    }
+
+    fn split<'a>(&self, state: &'a ErasedState) -> Option<Split<'a>> {
+        let phased: Option<&State> = state.as_any().downcast_ref();
+        let actors = phased.map(|it| &it.actors);
+        let erased = actors.or(state.as_any().downcast_ref()).map(split);
+        erased.or_else(|| Some(self.scopes.split?(state)))
     }
 
     /// The properties with a quantile, which only a sample can check.
@@ -213,7 +241,8 @@ impl Check {
         settings.started.get_or_insert_with(std::time::Instant::now);
         let methods = Method::candidates(self, foreign, &settings);
         let task = self.task(methods[0], &settings, early);
-        let (method, result) = methods::first_applicable(&methods, &task);
+        let (method, mut result) = methods::first_applicable(&methods, &task);
+        task.earlier.take().restore(&mut result);
         verdicts::conclude(&task, method, result)
     }
 
@@ -253,6 +282,7 @@ impl Check {
             is_symmetric,
             settings,
             early,
+            earlier: RefCell::default(),
         }
     }
 }

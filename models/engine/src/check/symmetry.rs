@@ -8,7 +8,8 @@ use crate::search::short::Short;
 
 /// Symmetry reduction replaces a state by a representative, which should behave the same way.
 /// `Symmetry::agrees` compares the two states, then their successors, and so on. If this many
-/// comparisons show no difference, it assumes that the two states behave alike.
+/// comparisons show no difference, it assumes that the two states behave alike. This only tests the
+/// declared symmetry, which the verdict names.
 const FOLLOWED_MAX: usize = 64;
 
 struct Symmetry<M: Checkable> {

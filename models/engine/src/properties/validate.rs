@@ -81,7 +81,8 @@ pub(crate) fn validate_up_to<M: Model<State: PartialEq, Action: Clone>>(
     }
 }
 
-/// How many states [`outlook`] examines. Its time is quadratic, because it uses no hashes.
+/// How many states [`outlook`] examines. Its time is quadratic, because it uses no hashes. Beyond
+/// them the answer is unknown, which the Explorer says.
 pub const OUTLOOK_MAX: usize = 256;
 
 /// Whether a goal can be reached from a state.

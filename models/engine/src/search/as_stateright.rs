@@ -9,7 +9,8 @@ use stateright::{Model, Path, Property as TheirProperty};
 use crate::properties::{Condition, Property};
 
 /// The maximum number of state properties. Stateright takes function pointers instead of closures,
-/// so a fixed number of functions is generated at compile time, one for each property.
+/// so a fixed number of functions is generated at compile time, one for each property. A model with
+/// more is refused.
 pub const PROPERTIES_MAX: usize = 32;
 
 /// The name of an invariant that is always true. Without it, Stateright would stop searching once

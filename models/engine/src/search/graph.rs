@@ -17,7 +17,7 @@ pub const OUTSIDE: Number = Number::MAX;
 const IS_LAST: u32 = 1 << 31;
 const UNEXPANDED: u32 = u32::MAX;
 const WITHOUT_STEPS: u32 = u32::MAX - 1;
-/// How many steps a graph can hold.
+/// How many steps a graph can hold. A search that reaches it says that it has run out of memory.
 pub const STEPS_MAX: usize = WITHOUT_STEPS as usize;
 
 /// A step to another state.

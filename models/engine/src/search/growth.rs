@@ -12,13 +12,16 @@ use crate::properties::{Condition, Progress, Property, Run, Verdict};
 /// report shows the run, but does not list the property.
 pub const BOUNDED: &str = "no part of a state grows without bound";
 
-/// A search that has generated fewer states than this is not worth interrupting.
+/// A search that has generated fewer states than this is not worth interrupting. This affects only
+/// speed.
 const GENERATED_MIN: usize = 100_000;
-/// The frontier is first measured at this depth, and then whenever the depth has doubled.
+/// The frontier is first measured at this depth, and then whenever the depth has doubled. This
+/// affects only speed.
 const FIRST_DEPTH: usize = 128;
 /// The frontier counts as growing slowly if doubling the depth multiplies its size by at most this
 /// factor. A factor of 8 = 2³ allows the frontier to grow with the cube of the depth, which is
-/// enough for a model with three independent unbounded counters.
+/// enough for a model with three independent unbounded counters. A suspicion only interrupts the
+/// search to look for a growing run, which the verdict then shows.
 const FACTOR_MAX: usize = 8;
 
 /// Detects a probably infinite state space, by comparing frontier sizes each time the depth
@@ -30,7 +33,8 @@ pub struct Growth {
 }
 
 impl Growth {
-    /// The maximum length of the run that is reported as evidence of an infinite state space.
+    /// The maximum length of the run that is reported as evidence of an infinite state space. This
+    /// affects only how a run is shown.
     pub const STEPS_MAX: usize = 2 * FIRST_DEPTH;
 
     /// The name of the invariant that limits queue lengths. A queue that exceeds its limit probably

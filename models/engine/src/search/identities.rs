@@ -11,15 +11,18 @@ use super::fingerprint::{Fingerprint, fingerprint};
 use super::memory_limit::MemoryLimit;
 use super::{FingerprintBits, Settings};
 
-/// How many states [`Comparison::FirstStates`] compares with `==`.
+/// How many states [`Comparison::FirstStates`] compares with `==`. Like Stateright, the search then
+/// trusts `Hash`. Only `explore` does so, because `ModelCheck` compares while its memory lasts.
 const FIRST_STATES: usize = 1 << 14;
 /// [`Comparison::Sampled`] compares this many first states.
 const SAMPLED_FIRST: usize = 1 << 12;
-/// It then compares the states that have one hash in this many.
+/// It then compares the states that have one hash in this many. Like Stateright, the switch
+/// otherwise trusts `Hash`, as its documentation says.
 const SAMPLED_ONE_IN: u64 = 32;
-/// [`Comparison::WhileMemoryLasts`] may use `1 / MEMORY_DIVISOR` of the memory limit.
+/// [`Comparison::WhileMemoryLasts`] may use `1 / MEMORY_DIVISOR` of the memory limit. A note says
+/// when the search then begins to trust hashes.
 const MEMORY_DIVISOR: usize = 4;
-/// If more states than this share one hash, `Hash` probably omits a field.
+/// If more states than this share one hash, `Hash` probably omits a field. This only prints a note.
 const SHARING_MAX: usize = 256;
 
 /// Selects how long the search compares states with `==` before it trusts their hashes alone.

@@ -21,7 +21,7 @@ use super::segmented::{BitSet, Segmented};
 use super::visited::Number;
 use crate::properties::Strength;
 
-/// How many states `Space::region` prefetches and visits in one batch.
+/// How many states `Space::region` prefetches and visits in one batch. This affects only speed.
 const BATCH: usize = 32;
 
 /// The graph of reachable states. The states are numbered in breadth-first order.
@@ -118,8 +118,10 @@ impl Space<'_> {
             let finding = match (meets_bound || meets_boundary, is_vacuous) {
                 (true, _) if self.ends_at_boundary && !meets_bound => {
                     let mut ends = BitSet::new(self.graph.states());
-                    let is_end =
-                        |it: &Number| self.graph.steps_of(*it).all(|it| it.target == OUTSIDE);
+                    // A state that was not expanded has no steps.
+                    let is_end = |it: &Number| {
+                        leaves(*it) && self.graph.steps_of(*it).all(|it| it.target == OUTSIDE)
+                    };
                     region
                         .iter()
                         .filter(is_end)

@@ -15,9 +15,9 @@ use crate::properties::{Condition, Exploration, Fairness, Parts, Property};
 
 /// The index of a candidate that has been dropped.
 const DROPPED: usize = u32::MAX as usize;
-/// A stepper compares this many successors with their parents.
+/// A stepper compares this many successors with their parents. This affects only speed.
 const FIRST_COMPARISONS: usize = 1024;
-/// Each stuttering step allows this many more comparisons.
+/// Each stuttering step allows this many more comparisons. This affects only speed.
 const COMPARISONS_PER_STUTTER: usize = 8;
 
 /// Maps a state to a representative of its symmetry class. A class may have several

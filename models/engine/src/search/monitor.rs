@@ -14,6 +14,7 @@ use crate::properties::{End, Progress};
 pub(crate) const REPORT_EVERY: Duration = Duration::from_millis(200);
 
 /// An exhaustive search shortens its runs when it ends, so it gets this much time beyond its limit.
+/// This affects only how a run is shown.
 const SHORTENING_GRACE: Duration = Duration::from_millis(500);
 
 impl Settings<'_> {

@@ -109,5 +109,6 @@ pub struct Walks {
     ///
     /// A walk of `quorate_checker::actors` does not backtrack, and keeps only its actions. Drops and
     /// the steps after stabilisation do not count there, unless the model is timed from its start.
+    /// A walk then waits for its goals for ten times as many steps, and for at least 10,000.
     pub steps: usize,
 }

@@ -29,7 +29,7 @@ use crate::properties::{Condition, Fairness, OnCase, OnState, OnStep, Property, 
 
 /// `Quotient::has_same_steps` checks that equivalent states have matching transitions. That check
 /// takes several times as long as the search itself, so it samples only one in this many
-/// equivalence classes.
+/// equivalence classes. That check only tests the declared symmetry, which the verdict names.
 const ASKED: u64 = 8;
 
 /// True if [`Quotient::has_same_steps`] compares transitions for the class of `canonical`.

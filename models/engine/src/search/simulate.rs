@@ -38,11 +38,12 @@ use crate::properties::{
     Answer, End, Exploration, Memory, Panic, Progress, Property, Run, Verdict,
 };
 
-/// Each kind of action gets a random weight between 1 and `2^PREFERENCE`.
+/// Each kind of action gets a random weight between 1 and `2^PREFERENCE`. No weight is zero, so
+/// this affects only how soon a walk finds a bug.
 const PREFERENCE: u64 = 6;
-/// The number of steps between two checks of the memory limit.
+/// The number of steps between two checks of the memory limit. This affects only speed.
 const LIMITS_EVERY: usize = 1 << 12;
-/// The time limit for shrinking a run.
+/// The time limit for shrinking a run. This affects only the length of a counterexample.
 pub(crate) const SMALLER_WITHIN: Duration = Duration::from_secs(20);
 
 /// Takes random walks, and checks each state and step. If `options.stop_at` names a property, stops

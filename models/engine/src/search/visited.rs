@@ -63,19 +63,22 @@ impl StoredFingerprint for u128 {
 /// number once the breadth-first search has found all states at the same depth.
 pub type Number = u32;
 
-/// The maximum number of states in a search.
+/// The maximum number of states in a search. A search that reaches it says that it has run out of
+/// memory.
 pub const NUMBERS_MAX: usize = (1 << 31) - 1;
 const PROVISIONAL: Number = 1 << 31;
 const VACANT: Number = Number::MAX;
 const SHARD_BITS: u32 = 7;
 const SHARDS: usize = 1 << SHARD_BITS;
 
-/// The load factor at which a shard grows.
+/// The load factor at which a shard grows. This affects only speed.
 const LOAD_MAX: f64 = 0.85;
-/// The growth factor. It is small, because empty slots count against the memory limit.
+/// The growth factor. It is small, because empty slots count against the memory limit. This affects
+/// only speed.
 const GROWTH: f64 = 1.2;
 /// A shard is nearly full if at most `1 / FREE_PART` of its capacity is free. When one shard fills
-/// up, all nearly full shards grow with it, because each pause for growth blocks all threads.
+/// up, all nearly full shards grow with it, because each pause for growth blocks all threads. This
+/// affects only speed.
 const FREE_PART: usize = 32;
 const CAPACITY_MIN: usize = 8;
 

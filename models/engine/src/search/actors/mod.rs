@@ -70,7 +70,7 @@ pub use sampling::course::{Beginning, Moment, Trial};
 pub use sampling::trial::{Target, Wait};
 pub use sampling::world::Sampled;
 pub use verdicts::conclusions::{Facts, Measured, Reduced, Settled};
-pub use verdicts::walked::{Walked, WalkedGoal};
+pub use verdicts::walked::{Held, Walked, WalkedGoal};
 pub(crate) use walks::{NOT_REPLAYED, simulation::walk_actors};
 
 /// An error that says why a state-space reduction cannot be used on this model. The model must then

@@ -23,16 +23,17 @@ use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
 /// One search explores the states before the network stabilises. It passes them in batches to a
-/// second search, which continues from them with a stable network.
-///
-/// The first search passes a batch each time its count of expanded states doubles. Once the count
-/// reaches `DOUBLING_MAX`, it must grow `LATER_FACTOR` times between batches, because large batches
-/// get more cache hits.
+/// second search, which continues from them with a stable network.  The first search passes a batch
+/// each time its count of expanded states doubles. Once the count reaches `DOUBLING_MAX`, it must
+/// grow `LATER_FACTOR` times between batches, because large batches get more cache hits. This
+/// affects only speed.
 const DOUBLING_MAX: usize = 1 << 14;
 const LATER_FACTOR: usize = 256;
-/// The number of states to process before checking again whether the search is over.
+/// The number of states to process before checking again whether the search is over. This affects
+/// only speed.
 const CHUNK: usize = 1024;
-/// How many more states to expand in the hope of a counterexample without stabilisation.
+/// How many more states to expand in the hope of a counterexample without stabilisation. This
+/// affects only which counterexample is shown.
 const EARLY_MAX: usize = 1 << 14;
 
 const DROPS_OBLIGATION: &str = "A step makes the trigger false before the goal is true. The state must \

@@ -16,6 +16,7 @@ use crate::search::stepper::Plane;
 use crate::search::visited::Number;
 
 /// After Ctrl-C, liveness is skipped if there are more states than this, so that the exit is quick.
+/// The verdict is then undecided, and names the interrupt.
 const INTERRUPTED_STATES_MAX: usize = 50_000;
 
 /// The raw results of a search. They refer to states by index, and contain no model types.
@@ -125,7 +126,7 @@ impl Search<'_> {
             levels: &explored.levels,
             parents: &explored.parents,
             classes: &classes,
-            has_boundary: matches!(end, End::Boundary(_)),
+            has_boundary: matches!(end, End::Boundary(_)) || self.cut.load(Ordering::Relaxed) > 0,
             ends_at_boundary: self.settings.ends_at_boundary,
         };
         let properties = self.properties.iter().enumerate();

@@ -16,7 +16,7 @@ use crate::search::visited::{Level, Number, Visitor};
 
 /// The number of states to expand before looking up their successors in the visited table. The
 /// delay gives prefetching time to work. Keep the number small, because a thread that needs to grow
-/// the table must wait for the other threads to finish their batches.
+/// the table must wait for the other threads to finish their batches. This affects only speed.
 const BATCH: usize = 8;
 
 pub(super) struct Expander<'a, M: Model, S: Stepper<M>> {

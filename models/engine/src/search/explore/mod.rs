@@ -32,8 +32,11 @@ use decisions::Searched;
 use expander::Expander;
 use verdicts::Replay;
 
-/// How many states a worker takes from the frontier at a time.
+/// How many states a worker takes from the frontier at a time. This affects only speed.
 const CHUNK: usize = 512;
+/// Stateright expands this many states before it first tests `finish_when`. A search that ended
+/// earlier would miss discoveries that Stateright reports.
+const STATERIGHT_BLOCK: usize = 1500;
 
 /// Like [`explore`](crate::explore()), but with a custom successor generator. The `Stepper` must
 /// agree with `model` on steps and properties, because each reported run is replayed on `model`.
@@ -424,6 +427,12 @@ impl<'a> Search<'a> {
     }
 
     fn finishes(&self) -> bool {
+        let Progress {
+            unique, frontier, ..
+        } = self.progress();
+        if unique - frontier < STATERIGHT_BLOCK {
+            return false;
+        }
         let all = self.properties.iter().zip(&self.found);
         let found = all.filter_map(|(it, found)| found.load(Ordering::Relaxed).then_some(it.name));
         (self.settings.finishes).is_some_and(|Listener(it)| it(&found.collect()))

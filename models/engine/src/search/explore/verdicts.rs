@@ -21,7 +21,8 @@ use crate::search::visited::Number;
 
 const NOT_DETERMINISTIC: &str = "a visited state cannot be reached again: the model is not deterministic, or equal states have different transitions";
 
-/// How many times a step is repeated to detect nondeterminism.
+/// How many times a step is repeated to detect nondeterminism. This affects only whether the error
+/// names the step.
 const TRIES: usize = 32;
 
 /// The error when the model fails to reproduce a run that the search found.
@@ -82,7 +83,9 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
                 let mut verdict =
                     Verdict::new(property, witness, is_exhausted && !decision.is_open);
                 verdict.is_vacuous = decision.is_vacuous && is_exhausted;
-                if verdict.witness.is_none() && is_exhausted {
+                // Stateright reports a run that ends at the boundary, however the search ends.
+                let shows_bound = is_exhausted || self.search.settings.ends_at_boundary;
+                if verdict.witness.is_none() && shows_bound {
                     let way = decision.to_bound.as_ref();
                     verdict.witness = way.map(|way| self.follow_way(way)).transpose()?;
                 }

@@ -7,16 +7,18 @@ use super::antichains::{Antichains, Number};
 
 /// The search expands states in batches. The batch size is the number of states expanded so far,
 /// divided by this constant. A larger batch would waste work on states that are about to be
-/// subsumed.
+/// subsumed. This affects only speed.
 const BATCH_DIVISOR: usize = 256;
 const BATCH_MAX: usize = 4096;
 
 /// The queue normally pops the state in which the protocol has advanced least. A buggy protocol can
 /// have infinitely many states in which it barely advances, so that order alone might never reach a
-/// violation. Once in this many pops, the queue therefore takes the shallowest state instead.
+/// violation. Once in this many pops, the queue therefore takes the shallowest state instead. The
+/// number affects only speed.
 const BY_DEPTH_EVERY: usize = 32;
 /// A state deeper than this suggests that the search is following an infinite run. The queue then
-/// switches to breadth-first order, so that this run cannot starve the other states.
+/// switches to breadth-first order, so that this run cannot starve the other states. This affects
+/// only speed.
 const DEPTH_MAX: u32 = 256;
 
 /// A priority queue of unexpanded states.

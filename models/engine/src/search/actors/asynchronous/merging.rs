@@ -21,11 +21,13 @@ use crate::search::actors::verdicts::findings::{Finding, Script};
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::{Mask, each};
 
-/// The number of states to expand between two looks at the suspects and the limits.
+/// The number of states to expand between two looks at the suspects and the limits. This affects
+/// only speed.
 const CHUNK: usize = 64;
-/// The number of states that the confirmation of one suspect may expand.
+/// The number of states that the confirmation of one suspect may expand. An exact search then
+/// decides it, so this affects only speed.
 const GUIDED_MAX: usize = 1 << 16;
-/// The distance of a local state that is not on the suspect's path.
+/// The distance of a local state that is not on the suspect's path. This affects only speed.
 const OFF_PATH: u16 = 64;
 
 /// # Errors

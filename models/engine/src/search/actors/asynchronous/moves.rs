@@ -14,7 +14,8 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Event, Input, Outcome, Part, at, locals};
 
 /// Some steps send messages and change nothing else. The search gives up if such steps add more
-/// than this many messages to the network of one state.
+/// than this many messages to the network of one state. A note then says why the full search runs
+/// instead.
 const ANSWERS_MAX: u32 = 4096;
 
 /// The index of a [`Step`] in its [`Space`].

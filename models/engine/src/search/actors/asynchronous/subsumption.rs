@@ -29,10 +29,12 @@ use crate::search::actors::ids::{Cache, Part, Permutations, Tuple, locals};
 use crate::search::subsumption::{NO_PARENT, Number};
 
 /// One in every `OLDEST_EVERY` expansions takes the oldest unexpanded state. Without this rule,
-/// infinitely many high-priority states could starve the rest, and hide a violation.
+/// infinitely many high-priority states could starve the rest, and hide a violation. The number
+/// affects only speed.
 const OLDEST_EVERY: usize = 32;
 /// Once the search is deeper than this, the state space is probably infinite. The search then
-/// ignores priorities, and expands states in the order in which it found them.
+/// ignores priorities, and expands states in the order in which it found them. This affects only
+/// speed.
 const DEPTH_MAX: usize = 256;
 
 /// Identifies a combination of the actors' local states and the history variable. Symmetric

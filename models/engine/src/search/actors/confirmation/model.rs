@@ -33,7 +33,8 @@ pub const RULES: [&str; 5] = [
     "a state is skipped if an earlier one differs only by having more messages",
 ];
 
-/// Rule 4 may never end. The check is refused if that rule takes more steps in one state.
+/// Rule 4 may never end. The check is refused if that rule takes more steps in one state. The
+/// verdict then says why.
 const SENDING_STEPS_MAX: usize = 4096;
 
 /// The model that Stateright searches.

@@ -21,7 +21,7 @@ mod values;
 
 pub use declarations::{erased_fairness, erased_representative, phased_representative};
 pub use renaming::Renumbering;
-pub use scopes::{RoundHints, Scopes};
+pub use scopes::{RoundHints, Scopes, Split};
 use values::{erased_commands, map_network, stepped, with_revealed};
 
 pub type ErasedActors = ActorModel<ErasedActor, ErasedActor, ErasedState>;

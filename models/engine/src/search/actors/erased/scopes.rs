@@ -1,6 +1,7 @@
 //! Records what each property of an actor model reads, and the hints for a search by rounds.
 
 use std::any::Any;
+use std::sync::Arc;
 
 use itertools::Itertools;
 use stateright::Model;
@@ -43,11 +44,16 @@ pub struct Scopes {
     pub merges: bool,
     /// Describes the history at the end of a counterexample.
     pub describe_history: Option<Reader<Vec<String>>>,
+    /// Each describes how the actors' states violate the property of that name.
+    pub descriptions: Vec<(&'static str, Description)>,
     /// Named numbers in the history, which walks sum up.
     pub counters: Vec<(&'static str, Reader<u64>)>,
     /// Splits a state of the typed `ActorModel`. It is set if there are clauses.
     pub split: Option<fn(&ErasedState) -> Split<'_>>,
 }
+
+/// Receives actors' states, each with the number of its actor.
+pub type Description = Arc<dyn Fn(&[(usize, &dyn Any)]) -> Vec<String> + Send + Sync>;
 
 /// The actors' states and the history.
 pub type Split<'a> = (Vec<&'a dyn Any>, &'a dyn Any);

@@ -19,6 +19,7 @@ use crate::search::stepper::{
 
 /// The size limit of each thread's `outcomes` cache. The cache key includes the model's history
 /// variable. In some models that variable rarely repeats, so nearly every step adds a cache entry.
+/// This affects only speed.
 const OUTCOMES_MAX: usize = 1 << 20;
 
 /// An `ActorModelAction` whose payload is interned.

@@ -12,7 +12,7 @@ use crate::search::actors::Declined;
 use crate::search::actors::model::renaming::IdPermutation;
 
 /// The maximum number of permutations in a group. To stay within this limit, `Group::new` leaves
-/// some actors unpermuted.
+/// some actors unpermuted. This affects only speed.
 const ORDER_MAX: usize = 720;
 
 /// The index of a permutation in its [`Group`].

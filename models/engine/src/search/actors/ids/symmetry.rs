@@ -26,7 +26,8 @@ use crate::search::short::{Short, sort_short};
 
 /// To check that a model is symmetric, the search compares states with their permuted copies. After
 /// this many comparisons, it checks only one state in [`SAMPLE_EVERY`]. If there are at most
-/// [`ALWAYS_COMPARED_MAX`] permutations, it keeps checking every state.
+/// [`ALWAYS_COMPARED_MAX`] permutations, it keeps checking every state. The verdict says when only
+/// a sample was checked.
 const COMPARISONS_MAX: usize = 1 << 22;
 const ALWAYS_COMPARED_MAX: usize = 6;
 const SAMPLE_EVERY: usize = 256;

@@ -227,7 +227,7 @@ pub(super) fn running<A: Actor, H>(state: &State<A, H>) -> Vec<(Id, &A::State)> 
     up.map(|(index, own)| (index.into(), &**own)).collect()
 }
 
-fn is_quiescent<A: Actor, H>(actors: &ActorModelState<A, H>) -> bool {
+pub(super) fn is_quiescent<A: Actor, H>(actors: &ActorModelState<A, H>) -> bool {
     actors.network.len() == 0 && actors.random_choices.iter().all(|it| it.map.is_empty())
 }
 

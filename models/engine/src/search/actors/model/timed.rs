@@ -300,6 +300,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     /// time sets its timers to zero, so this function searches the first few states for a timer
     /// whose minimum duration is positive.
     pub(crate) fn sets_durations(&self) -> bool {
+        // The guess only adds a tip to a verdict.
         const STATES_MAX: usize = 200;
         let probe = Self {
             durations: Some(Durations::new(Duration::from_nanos(1), false)),

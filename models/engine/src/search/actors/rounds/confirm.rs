@@ -27,7 +27,8 @@ use crate::search::actors::verdicts::findings::Script;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
-/// `Guide::follow` gives up after expanding `CHUNKS_MAX * CHUNK` states.
+/// `Guide::follow` gives up after expanding `CHUNKS_MAX * CHUNK` states. An exact search then
+/// decides the suspect, so this affects only speed.
 const CHUNKS_MAX: usize = 1 << 10;
 const CHUNK: usize = 16;
 

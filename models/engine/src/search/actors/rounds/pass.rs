@@ -28,7 +28,7 @@ use crate::search::synchronous::{Mask, each};
 
 /// A step in one round (a term or ballot) may send a new message that belongs to an earlier round.
 /// The earlier round must then be searched again. That could go on forever, so the search gives up
-/// after this many repeats of one round.
+/// after this many repeats of one round. The verdict then says why rounds were not used.
 const RETURNS_MAX: usize = 64;
 
 /// Where the search of a model without a bound on its rounds stops.

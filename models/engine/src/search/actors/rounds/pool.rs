@@ -15,6 +15,7 @@ use crate::search::actors::model::scopes::Round;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 
+/// The number of items that a thread takes at a time. This affects only speed.
 const CHUNK: usize = 16;
 
 /// The rounds in which a message has been sent. A message in the initial network counts as `Many`,

@@ -36,7 +36,8 @@ use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 
 /// The number of (effect, history) pairs that can be checked in a few seconds. If the search ended
-/// early and there are more pairs than this, the check is skipped.
+/// early and there are more pairs than this, the check is skipped. Such a search proves nothing
+/// anyway, so this affects only speed.
 const QUICK_PAIRS_MAX: usize = 1 << 24;
 
 /// The updates that one step makes to Stateright's `history`, in order: one for each message that

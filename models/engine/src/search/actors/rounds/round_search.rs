@@ -13,10 +13,12 @@ use crate::search::actors::ids::{Cache, at, locals};
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
-/// A search checks its limits on memory and states each time it has expanded this many states.
+/// A search checks its limits on memory and states each time it has expanded this many states. This
+/// affects only speed.
 const CHECK_EVERY: usize = 1024;
 
 /// A round is searched once per start state. At most this many searches form one parallel batch.
+/// This affects only speed.
 pub const BATCH: usize = 256;
 
 /// The result of searching a round from one start state.

@@ -1,6 +1,6 @@
 //! Describes one sampled run: its parameters, and what has happened in it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::time::Duration;
 
@@ -71,6 +71,8 @@ pub struct Course {
     pub woken: Option<Id>,
     /// True if too many steps ran without time passing, or if too many events were queued.
     pub is_flooded: bool,
+    /// What a limit of the sampler has left out of this run.
+    pub unchecked: BTreeSet<&'static str>,
     /// The timers that have been set, each with whether it has fired.
     pub timers: BTreeMap<Timer, bool>,
     /// The message of the panic that ended the run.

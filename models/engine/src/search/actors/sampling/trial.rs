@@ -16,8 +16,10 @@ use crate::search::monitor::Monitor;
 use crate::search::panics::{self, panic_message};
 use crate::search::simulate::pick;
 
-/// The most steps before each crash of [`Beginning::Crashes`].
+/// Most crashes of [`Beginning::Crashes`] come within this many steps, but one in [`LATE_EVERY`]
+/// comes at any time up to the horizon. Both numbers affect only how soon a run finds a bug.
 const CRASH_STEPS_MAX: u32 = 1024;
+const LATE_EVERY: u32 = 8;
 
 /// A liveness property to measure.
 pub struct Target {
@@ -144,8 +146,13 @@ impl Trial {
         monitor: &Monitor<'_>,
     ) {
         while let Some(at) = pick(&mut random, 0..down.len()) {
-            let steps_max = 1 << random.u32(..=CRASH_STEPS_MAX.ilog2());
-            (0..random.u32(..=steps_max)).all(|_| advance(world, self.horizon, monitor));
+            if random.u32(..LATE_EVERY) == 0 {
+                let moment = self.horizon.mul_f64(random.f64());
+                while advance(world, moment, monitor) {}
+            } else {
+                let steps_max = 1 << random.u32(..=CRASH_STEPS_MAX.ilog2());
+                (0..random.u32(..=steps_max)).all(|_| advance(world, self.horizon, monitor));
+            }
             world.crash(&[down.swap_remove(at)]);
         }
     }
@@ -221,7 +228,7 @@ impl Trial {
 
     /// Runs until all `goals` hold and appear to be stable. A later timeout could make a goal false
     /// again, so the goals must keep holding for as long as the longest timer seen so far (clamped
-    /// to `horizon / 10..=horizon`). A measured run `is_whole`: it also lasts until the horizon.
+    /// to `horizon / 10..=horizon`), and for twice as long as they have held before. A measured run `is_whole`: it also lasts until the horizon.
     ///
     /// For a property "P leads to Q" (`has_trigger`), returns the longest wait from P to Q.
     /// Otherwise returns the time from this call until the goals last became true.
@@ -235,6 +242,7 @@ impl Trial {
         let earliest_end = if is_whole { begin + horizon } else { begin };
         let (mut since, mut entered, mut was_waiting, mut longest) =
             (begin, begin, false, None::<Wait>);
+        let mut longest_hold = Duration::ZERO;
         loop {
             let is_waiting = goals.iter().any(|it| world.is_waiting[*it]);
             let Course {
@@ -243,7 +251,12 @@ impl Trial {
                 longest_timer,
                 ..
             } = *world.course;
-            let calm = longest_timer.clamp(horizon / 10, horizon);
+            if is_waiting && !was_waiting && !has_trigger {
+                longest_hold = longest_hold.max(now - entered);
+            }
+            let calm = longest_timer
+                .max(2 * longest_hold)
+                .clamp(horizon / 10, horizon);
             if has_trigger && !was_waiting {
                 since = now;
             }

@@ -28,14 +28,19 @@ use crate::search::monitor::Monitor;
 use crate::search::short::Short;
 use crate::search::simulate::pick;
 
-/// The maximum length of the random walk that injects faults before the simulated clock starts.
+/// The maximum length of the random walk that injects faults before the simulated clock starts. The
+/// report names it if one of the longest walks was still finding new states at its end.
 const WALK_MAX: usize = 4000;
+const LONGER_FAULTS: &str = "more than 4,000 steps with faults";
 /// A run counts as stuck if it takes more than this many steps without time passing, or if more
-/// than this many events are queued.
+/// than this many events are queued. The report then names this limit, and is undecided.
 const FLOOD: usize = 10_000;
-/// The number of reactions that a run remembers. A settled system repeats a few of them.
+const FLOODS: &str = "the rest of a run after 10,000 steps at one instant, or 10,000 messages in \
+                      flight, which counts as stuck";
+/// The number of reactions that a run remembers. A settled system repeats a few of them. This
+/// affects only speed.
 const REACTIONS_MAX: usize = 256;
-/// The number of steps between two checks of the memory limit.
+/// The number of steps between two checks of the memory limit. This affects only speed.
 const CHECK_EVERY: usize = 1024;
 const ENABLED: &str = "the scheduler takes only enabled steps";
 
@@ -166,6 +171,9 @@ impl<'a> World<'a> {
             self.record(Some(&|| Box::new(action.clone())));
             self.judge(Some(action));
             std::mem::swap(&mut self.state, &mut position.state);
+        }
+        if faults.steps > WALK_MAX / 2 && faults.steps >= length {
+            self.course.unchecked.insert(LONGER_FAULTS);
         }
         self.state = position.state;
     }
@@ -389,6 +397,7 @@ impl<'a> World<'a> {
     pub fn step(&mut self, until: Duration) -> bool {
         self.course.is_flooded |= self.instant.max(self.messages.len()) > FLOOD;
         if self.course.is_flooded {
+            self.course.unchecked.insert(FLOODS);
             return false;
         }
         let slots = (self.events.iter().map(|it| &it.0)).chain(self.messages.keys().next());

@@ -21,12 +21,12 @@ use crate::search::actors::plan::Down;
 use crate::search::synchronous::Mask;
 
 /// If more than this many messages are in flight, the search assumes that the number of messages
-/// grows without bound.
+/// grows without bound. The verdict is then undecided, and names this limit.
 pub const IN_FLIGHT_MAX: usize = 256;
 /// A run that keeps reaching new states has no end and no cycle, so a report must cut it short. The
-/// report shows this many steps of the endless part.
+/// report shows this many steps of the endless part. This affects only how a run is shown.
 pub const SHOWN_STEPS: usize = 40;
-/// The search checks its memory once per this many states.
+/// The search checks its memory once per this many states. This affects only speed.
 pub const CHECK_EVERY: u32 = 1 << 12;
 
 /// In an encoded state, `encoded[DOWN]` says which actors have crashed. The value is an index into

@@ -39,6 +39,7 @@ use timed::{Start, Timed};
 use turns::Turns;
 
 /// A check starts extra threads only after this time, because they do not speed up short checks.
+/// This affects only speed.
 const THREADS_AFTER: Duration = Duration::from_millis(50);
 
 /// The shared inputs of a post-stabilisation search.

@@ -5,7 +5,8 @@ use crate::search::actors::model::span::Ticks;
 use crate::search::subsumption::Number;
 
 pub const GROWS: &str = "After stabilisation, this run keeps reaching new states. If it ends, a \
-                         higher --memory follows it further:";
+                         higher --memory follows it further, unless it has more than 256 messages \
+                         in flight:";
 
 /// A step in the synchronous part of a run, as `(delay before the step, step)`. The delay is `Some`
 /// only if the step is a client request, or the expiry of a timer that has a duration.

@@ -143,7 +143,7 @@ pub fn continued(
     // model to exactly the same state. For example, the search ignores which variant of
     // Stateright's `Network` enum holds the messages. It also ignores the status of the leads-to
     // properties that it is not checking, and the history. Replay laps until one ends in a state
-    // where a lap began.
+    // where a lap began. If none does, the run fails its validation, and the verdict says so.
     const LAPS_MAX: usize = 32;
     let mut beginnings = Vec::new();
     for _ in 0..LAPS_MAX * usize::from(cycle.is_some()) {

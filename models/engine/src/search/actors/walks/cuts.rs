@@ -34,7 +34,7 @@ pub struct Cut {
 impl Cut {
     /// `roles` has the enum variant of each actor's initial state. Most cuts separate only actors of
     /// the victim's role, such as servers.
-    pub fn draw(random: &mut Rng, roles: &[isize], victim: usize, now: usize) -> Self {
+    pub fn draw(random: &mut Rng, roles: &[isize], victim: usize) -> Self {
         use Shape::{Deaf, Isolated, Mute, Paused, SomeLinks, TwoSides, Undecided};
         let shape = one_of(
             random,
@@ -61,13 +61,18 @@ impl Cut {
                 SomeLinks => random.bool(),
             };
         }
-        let longest = one_of(random, [50, 200, 400, 800]);
         Self {
             blocked,
             without_timeouts: matches!(shape, Paused).then_some(victim.into()),
             without_choices: matches!(shape, Paused | Undecided).then_some(victim.into()),
-            until: now + random.u32(longest / 4..longest) as usize,
+            until: 0,
         }
+    }
+
+    /// The number of turns of a cut. Most cuts are short, but one may last as long as the walk.
+    pub fn duration(random: &mut Rng, steps_max: usize) -> usize {
+        let longest = one_of(random, [50, 200, 400, steps_max.max(800)]) as u64;
+        random.u64(longest / 4..longest) as usize
     }
 
     pub fn blocks(&self, src: Id, dst: Id) -> bool {

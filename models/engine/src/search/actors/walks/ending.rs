@@ -4,38 +4,44 @@
 use std::time::Duration;
 
 use fastrand::Rng;
-use itertools::Itertools;
 use stateright::Model;
 use stateright::actor::{ActorModelAction, Id};
 
+use super::cycles::Cycles;
+use super::goals::{Time, Watch, period};
 use crate::search::actors::erased::{Action, State, Synchrony};
-use crate::search::actors::model::PhasedAction;
+use crate::search::actors::model::{PhasedAction, is_quiescent};
+use crate::search::actors::verdicts::walked::Held;
 use crate::search::simulate::pick;
 
 pub type Step = PhasedAction<Action>;
 
-/// A walk gives up on its goals after this many steps.
-const STEPS_MAX: usize = 20_000;
-/// It also gives up after this many timeouts per actor, unless it waits for a deadline.
-const TIMEOUTS_MAX: usize = 50;
-/// It also gives up if deliveries do not end within this many steps per actor, for each actor and
-/// each message that was in flight at the last timeout.
-const CASCADE_MAX: usize = 16;
-/// A timeout could undo a goal, so the goals must hold for this many timeouts per actor.
-const CALM_TIMEOUTS: usize = 2;
-/// If the model is timed from its start, at most one in this many steps is a crash.
+/// A walk waits for its goals for this many times `Walks::steps`. The verdict names a walk that
+/// gives up, and is then undecided.
+const PATIENCE: usize = 10;
+/// It waits for at least this many steps, however few steps with faults the user has asked for.
+const PATIENCE_MIN: usize = 10_000;
+/// If the model is timed from its start, at most one in this many steps is a crash. A crash can
+/// still come at any step, so this affects only how soon a walk finds a bug.
 const CRASH_EVERY: u64 = 32;
 
 /// What has become of a liveness property in one walk.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub enum Fate {
-    /// The goal holds, after this wait if timers have durations.
-    Reached(Option<Duration>),
-    /// The walk has given up, which shows nothing.
+    Reached {
+        /// Set if timers have durations, and the walk had to wait.
+        wait: Option<Duration>,
+        /// Set if the goal must stay true, and the walk could have gone on.
+        held: Option<Held>,
+        was_false: bool,
+    },
+    /// The walk has ended for another reason, such as the violation of another goal.
     Unreached,
+    /// The walk has used up its patience, which shows nothing.
+    GivenUp,
     Overdue,
-    /// The goal is false, and no step is left.
-    Stuck,
+    /// The goal is false, and either no step is left or the walk has closed a cycle.
+    Never,
 }
 
 /// The actors that stay down, which one of the `goals` tolerates.
@@ -48,56 +54,94 @@ pub fn draw_down(model: &Synchrony, goals: &[usize], random: &mut Rng) -> Vec<Id
     }
 }
 
-fn cascade_max(state: &State) -> usize {
-    let actors = state.actors.crashed.len();
-    CASCADE_MAX * actors * (actors + state.actors.network.len())
+/// The number of steps after which a walk gives up on its goals.
+pub fn patience(steps_max: usize) -> usize {
+    steps_max.saturating_mul(PATIENCE).max(PATIENCE_MIN)
+}
+
+pub fn is_timeout(step: &Step) -> bool {
+    matches!(
+        step,
+        Step::Timed { .. } | Step::Actors(ActorModelAction::Timeout(..))
+    )
+}
+
+/// A selected liveness property.
+struct Goal {
+    /// An index of `model.liveness`.
+    index: usize,
+    /// Whether the property tolerates the crashes and the client of this walk.
+    applies: bool,
+    holds: bool,
+    was_false: bool,
+    watch: Watch,
+    /// Set once the goal has settled, and has also held at a moment when the walk could have ended.
+    is_reached: bool,
+    cycles: Cycles,
+    /// The length of the walk when it first closed a cycle without this goal.
+    cycle_end: Option<usize>,
 }
 
 pub struct Ending<'a> {
     model: &'a Synchrony,
-    /// The selected properties, as indexes of `model.liveness`.
-    goals: &'a [usize],
+    goals: Vec<Goal>,
+    /// Keeps a walk going for two periods of its timers, even if it has no goal.
+    timers: Watch,
     random: Rng,
     /// The walk goes on for this many steps even if its goals hold.
     steps_min: usize,
+    /// The length of a walk without goals.
+    steps_max: usize,
     pub state: State,
     pub steps: Vec<Step>,
     /// The step that is being taken, to which a panic is attributed.
     pub trying: Option<Step>,
-    /// The timeouts since a goal was last seen to be false.
-    calm: usize,
     timeouts: usize,
-    /// The number of steps at which the current deliveries count as endless.
-    cascade_end: usize,
+    /// The steps that count against the walk's patience. A timeout on the way to a deadline resets
+    /// them, because the deadline limits that wait.
+    waited: usize,
     is_dead_end: bool,
 }
 
 impl<'a> Ending<'a> {
+    /// `goals` are indexes of `model.liveness`. Unless it has goals to wait for, the walk's length
+    /// is within `steps`.
     pub fn new(
         model: &'a Synchrony,
-        goals: &'a [usize],
+        goals: &[usize],
         state: State,
         random: Rng,
-        steps_min: usize,
+        steps: std::ops::RangeInclusive<usize>,
     ) -> Self {
+        let goal = |&index: &usize| Goal {
+            index,
+            applies: false,
+            holds: false,
+            was_false: false,
+            is_reached: false,
+            watch: Watch::new(model.liveness[index].trigger.is_some()),
+            cycles: Cycles::default(),
+            cycle_end: None,
+        };
         Self {
             model,
-            goals,
+            goals: goals.iter().map(goal).collect(),
+            timers: Watch::default(),
             random,
-            steps_min,
-            timeouts: 0,
-            cascade_end: cascade_max(&state),
+            steps_min: *steps.start(),
+            steps_max: *steps.end(),
             state,
             steps: Vec::new(),
             trying: None,
-            calm: 0,
+            timeouts: 0,
+            waited: 0,
             is_dead_end: false,
         }
     }
 
     /// Takes a step, of which the first stabilises. Returns `false` if the walk is over.
     pub fn step(&mut self) -> bool {
-        if self.is_over() {
+        if self.state.is_stable() && self.is_over() {
             return false;
         }
         let mut options = self.options();
@@ -107,15 +151,13 @@ impl<'a> Ending<'a> {
             let next = self.model.next_state(&self.state, step.clone());
             self.trying = None;
             if let Some(next) = next {
-                if let Step::Timed { .. } | Step::Actors(ActorModelAction::Timeout(..)) = step {
-                    if self.steps.len() >= self.steps_min {
-                        self.timeouts += 1;
-                    }
-                    self.cascade_end = self.steps.len() + cascade_max(&next);
-                    self.calm = if self.is_waiting() { 0 } else { self.calm + 1 };
-                }
                 self.state = next;
+                self.waited += 1;
+                if is_timeout(&step) {
+                    self.count_timeout();
+                }
                 self.steps.push(step);
+                self.watch_goals();
                 return true;
             }
         }
@@ -140,63 +182,133 @@ impl<'a> Ending<'a> {
         options
     }
 
+    fn count_timeout(&mut self) {
+        self.timeouts += 1;
+        let has_deadline = |goal: &Goal| self.model.liveness[goal.index].deadline.is_some();
+        if self.awaited().any(|goal| !goal.holds && has_deadline(goal)) {
+            self.waited = 0;
+        }
+    }
+
+    fn now(&self) -> Time {
+        match &self.state.clocks {
+            Some(clocks) => clocks.stopwatch.now.as_nanos(),
+            None => self.timeouts as Time,
+        }
+    }
+
+    fn watch_goals(&mut self) {
+        let (model, state) = (self.model, &self.state);
+        let (now, period, may_end) = (self.now(), period(state), self.may_end());
+        self.timers.observe(true, now, period);
+        // The user's own assumptions may make a cycle unfair.
+        let trusts_cycles = model.own_fairness.is_empty();
+        for goal in &mut self.goals {
+            goal.applies = model.applies(state, goal.index);
+            if !goal.applies {
+                continue;
+            }
+            goal.holds = !model.is_waiting(state, goal.index);
+            goal.was_false |= !goal.holds;
+            goal.watch.observe(goal.holds, now, period);
+            goal.is_reached = goal.watch.is_settled && (goal.is_reached || goal.holds && may_end);
+            if goal.holds {
+                if goal.watch.may_recur {
+                    goal.cycles.forget();
+                }
+            } else if trusts_cycles
+                && goal.cycle_end.is_none()
+                && goal.cycles.closes(state, self.timeouts)
+            {
+                goal.cycle_end = Some(self.steps.len());
+            }
+        }
+    }
+
+    /// A walk does not end in the middle of its deliveries, which might go on forever.
+    fn may_end(&self) -> bool {
+        self.steps.len() >= self.steps_min && is_quiescent(&self.state.actors)
+    }
+
     fn is_over(&self) -> bool {
-        let is_calm = self.steps.len() >= self.steps_min
-            && self.calm > CALM_TIMEOUTS * self.state.actors.crashed.len()
-            && !self.is_waiting();
-        is_calm || self.gives_up() || self.awaited().any(|goal| self.is_overdue(goal))
+        let is_violated = |goal: &Goal| goal.cycle_end.is_some() || self.is_overdue(goal);
+        let is_settled = self.timers.is_settled && self.awaited().all(|goal| goal.is_reached);
+        is_settled && self.may_end() || self.awaited().any(is_violated) || self.gives_up()
+    }
+
+    /// Whether a walk without goals has run out of steps before two periods of its timers.
+    pub fn is_cut_short(&self) -> bool {
+        self.awaited().next().is_none() && self.gives_up() && !self.timers.is_settled
     }
 
     fn gives_up(&self) -> bool {
-        let awaits_deadline = |goal: usize| {
-            self.model.liveness[goal].deadline.is_some() && self.model.is_waiting(&self.state, goal)
-        };
-        let has_waited_long = self.timeouts > TIMEOUTS_MAX * self.state.actors.crashed.len();
-        self.steps.len()
-            >= STEPS_MAX
-                .saturating_add(self.steps_min)
-                .min(self.cascade_end)
-            || has_waited_long && !self.awaited().any(awaits_deadline)
+        if self.awaited().next().is_none() {
+            return self.steps.len() > self.steps_max;
+        }
+        self.waited >= patience(self.steps_max).saturating_add(self.steps_min)
     }
 
     /// The goals that keep the walk going. One that is expected to fail could do so forever.
-    fn awaited(&self) -> impl Iterator<Item = usize> {
-        self.applicable()
-            .filter(|goal| self.model.liveness[*goal].expected)
+    fn awaited(&self) -> impl Iterator<Item = &Goal> {
+        let applicable = self.goals.iter().filter(|goal| goal.applies);
+        applicable.filter(|goal| self.model.liveness[goal.index].expected)
     }
 
-    fn applicable(&self) -> impl Iterator<Item = usize> {
+    fn is_overdue(&self, goal: &Goal) -> bool {
+        let name = self.model.liveness[goal.index].name;
+        self.model.is_overdue(&self.state, name)
+    }
+
+    /// The name and the fate of each goal that applies to this walk, and the number of steps that
+    /// show that fate.
+    pub fn fates(&self) -> Vec<(&'static str, Fate, usize)> {
+        let fate = |goal: &Goal| {
+            let name = self.model.liveness[goal.index].name;
+            match goal.cycle_end {
+                Some(length) => (name, Fate::Never, length),
+                None => (name, self.fate_at_end(goal), self.steps.len()),
+            }
+        };
         self.goals
             .iter()
-            .copied()
-            .filter(|goal| self.model.applies(&self.state, *goal))
+            .filter(|it| it.applies)
+            .map(fate)
+            .collect()
     }
 
-    fn is_waiting(&self) -> bool {
-        self.awaited()
-            .any(|goal| self.model.is_waiting(&self.state, goal))
+    fn fate_at_end(&self, goal: &Goal) -> Fate {
+        let liveness = &self.model.liveness[goal.index];
+        let wait = self.model.waited(&self.state, liveness.name);
+        let was_false = goal.was_false;
+        if self.is_overdue(goal) {
+            Fate::Overdue
+        } else if self.is_dead_end && !goal.holds {
+            Fate::Never
+        } else if self.is_dead_end {
+            Fate::Reached {
+                wait,
+                held: None,
+                was_false,
+            }
+        } else if goal.is_reached && self.may_end() {
+            let held = goal.watch.held(self.now()).map(|time| self.as_held(time));
+            Fate::Reached {
+                wait,
+                held,
+                was_false,
+            }
+        } else if liveness.expected && self.gives_up() {
+            Fate::GivenUp
+        } else {
+            Fate::Unreached
+        }
     }
 
-    fn is_overdue(&self, goal: usize) -> bool {
-        self.model
-            .is_overdue(&self.state, self.model.liveness[goal].name)
-    }
-
-    /// The fate of each goal that applies to this walk, by its name.
-    pub fn fates(&self) -> Vec<(&'static str, Fate)> {
-        let fate = |goal: usize| {
-            let name = self.model.liveness[goal].name;
-            let fate = if self.is_overdue(goal) {
-                Fate::Overdue
-            } else if !self.model.is_waiting(&self.state, goal) {
-                Fate::Reached(self.model.waited(&self.state, name))
-            } else if self.is_dead_end {
-                Fate::Stuck
-            } else {
-                Fate::Unreached
-            };
-            (name, fate)
-        };
-        self.applicable().map(fate).collect_vec()
+    fn as_held(&self, time: Time) -> Held {
+        let count = u64::try_from(time).unwrap_or(u64::MAX);
+        match self.state.clocks {
+            Some(_) => Held::Time(Duration::from_nanos(count)),
+            None => Held::Timeouts(count),
+        }
     }
 }

@@ -22,13 +22,15 @@ use crate::search::actors::model::step::actor_of;
 use crate::search::short::Short;
 use crate::search::simulate::pick;
 
-/// The longest delay of a single message, in turns.
-const DELAY_MAX: usize = 1024;
-/// A message that is refused this often is not tried again.
-const REFUSALS_MAX: u32 = 10;
+/// A single message may be delayed for as many turns as the walk has steps, and for at least this
+/// many. This affects only how soon a walk finds a bug.
+const DELAY_MIN: usize = 1024;
+/// The delay of a refused message doubles at most this often. This affects only speed.
+const DOUBLINGS_MAX: u32 = 10;
 /// After this many turns without a new state, cuts and delays end, and the walk draws new habits.
 const STALE: usize = 100;
-/// The walk ends if that happens this often in a row.
+/// The walk ends if that happens this often in a row. It has then only repeated itself, so this
+/// affects only how soon a walk finds a bug.
 const RENEWALS_MAX: usize = 3;
 
 /// The result of [`Faults::turn`].
@@ -63,6 +65,8 @@ pub struct Faults {
     /// The hashes of all actors' states together.
     pub seen: HashSet<u64>,
     last_discovery: usize,
+    /// The fewest messages in flight since the last new state.
+    least_backlog: usize,
 }
 
 impl Faults {
@@ -92,6 +96,7 @@ impl Faults {
                 .collect(),
             seen: HashSet::default(),
             last_discovery: 0,
+            least_backlog: usize::MAX,
         };
         faults.note_state();
         for message in in_flight(&position.state.actors.network) {
@@ -138,13 +143,15 @@ impl Faults {
             self.cut = Cut::default();
             if self.habits.cut.occurs(&mut self.random) {
                 let victim = self.victim();
-                self.cut = Cut::draw(&mut self.random, &self.roles, victim, self.turn);
+                self.cut = Cut::draw(&mut self.random, &self.roles, victim);
+                self.cut.until = self.turn + Cut::duration(&mut self.random, self.steps_max);
             }
         }
-        // Only a loss lets an ordered link go on without its first message.
-        let is_ordered = is_ordered(position);
-        if (!is_ordered || position.model.is_lossy())
-            && let Some(excess) = self.queue.take_excess(&mut self.random, is_ordered)
+        if position.model.is_lossy()
+            && self.habits.limits_links
+            && let Some(excess) = self
+                .queue
+                .take_excess(&mut self.random, is_ordered(position))
         {
             self.forced
                 .push_back(ActorModelAction::Drop(excess.message));
@@ -272,8 +279,8 @@ impl Faults {
             return self.queue.push_front(queued);
         }
         // The receiver may accept the message later. Without losses, it may rely on that.
-        if !is_taken && !position.model.is_lossy() && queued.refusals < REFUSALS_MAX {
-            queued.refusals += 1;
+        if !is_taken && !position.model.is_lossy() {
+            queued.refusals = DOUBLINGS_MAX.min(queued.refusals + 1);
             let until = self.turn + (1 << queued.refusals);
             return self.queue.delay(queued, until);
         }
@@ -285,7 +292,7 @@ impl Faults {
     }
 
     fn delay(&mut self, queued: Queued) {
-        let until = self.turn + any_magnitude(&mut self.random, DELAY_MAX);
+        let until = self.turn + any_magnitude(&mut self.random, self.steps_max.max(DELAY_MIN));
         self.queue.delay(queued, until);
     }
 
@@ -331,8 +338,15 @@ impl Faults {
             self.note_state();
         } else if self.turn - self.last_discovery > STALE {
             // The progress of stateless actors shows only in their messages or in the history.
-            let history = &position.state.actors.history;
-            self.note_hash(FixedState::default().hash_one((&self.hashes, action, history)));
+            let actors = &position.state.actors;
+            let progress = (&self.hashes, action, &actors.history);
+            self.note_hash(FixedState::default().hash_one(progress));
+            // So does a backlog of equal messages that gets shorter.
+            let backlog = actors.network.len();
+            if backlog < self.least_backlog {
+                self.last_discovery = self.turn;
+            }
+            self.least_backlog = self.least_backlog.min(backlog);
         }
         true
     }
@@ -344,6 +358,7 @@ impl Faults {
     fn note_hash(&mut self, hash: u64) {
         if self.seen.insert(hash) {
             self.last_discovery = self.turn;
+            self.least_backlog = usize::MAX;
         }
     }
 }

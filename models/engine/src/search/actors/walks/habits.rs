@@ -38,6 +38,8 @@ pub struct Habits {
     pub prefers_short_timers: bool,
     /// Whether delivered messages stay in a duplicating network, for a property that reads it.
     pub leaves_messages: bool,
+    /// Whether a lossy link drops messages once it holds many.
+    pub limits_links: bool,
     timers_seed: u64,
 }
 
@@ -82,6 +84,7 @@ impl Habits {
             keeps_order: random.bool(),
             prefers_short_timers: random.u32(..4) > 0,
             leaves_messages: random.bool() && reads_network,
+            limits_links: random.u32(..4) > 0,
             timers_seed: random.u64(..),
         }
     }

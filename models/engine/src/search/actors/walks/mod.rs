@@ -7,14 +7,17 @@
 //! | `habits`, `cuts`, `queue` | hold a walk's weights, its lasting faults and its messages |
 //! | `faults` | chooses the steps before stabilisation, also for the sampler |
 //! | `ending` | stabilises a walk, and waits for the liveness goals |
+//! | `goals`, `cycles` | tell when a goal has held for long enough, or never will |
 //! | `judge` | evaluates the properties whose inputs have changed |
 //! | `walk` | joins those parts into one walk |
 //! | `shrink`, `replay` | shorten a counterexample, and repeat it with `Model::next_state` |
 //! | `simulation` | takes many walks on all threads, and sums them up |
 
 mod cuts;
+mod cycles;
 mod ending;
 pub mod faults;
+mod goals;
 mod habits;
 pub mod judge;
 pub mod position;

@@ -9,7 +9,8 @@ use stateright::actor::Id;
 use super::position::Message;
 use crate::search::simulate::pick;
 
-/// A link with more messages gives one up, so that a long cut does not slow the walk down.
+/// In most walks, a lossy link with more messages gives one up, so that a long cut does not slow
+/// the walk down. The other walks keep every message, so this affects only speed.
 const LINK_MAX: usize = 24;
 
 pub struct Queued {

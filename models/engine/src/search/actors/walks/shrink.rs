@@ -16,20 +16,23 @@ use foldhash::HashMap;
 use itertools::Itertools;
 use stateright::actor::{ActorModelAction, Id};
 
-use super::ending::Step;
+use super::ending::{Ending, Step};
 use super::position::{Message, delivered, delivery};
-use super::walk::{Ground, Walk};
+use super::walk::{Caught, Ground, Walk};
 use crate::search::actors::erased::Action;
 use crate::search::actors::model::kind;
 use crate::search::actors::model::network::in_flight;
 use crate::search::actors::model::step::actor_of;
 use crate::search::erased::Key;
+use crate::search::panics::{self, panic_message};
 use crate::search::simulate::SMALLER_WITHIN;
 
-/// How many of a link's latest messages may take the place of a missing one.
+/// How many of a link's latest messages may take the place of a missing one. This affects only the
+/// length of a counterexample.
 const SUBSTITUTES_MAX: usize = 8;
 /// A longer run drops the messages that it does not need. Reports and Explorers try each message in
-/// each state, so their time would otherwise grow with the cube of its length.
+/// each state, so their time would otherwise grow with the cube of its length. This affects only
+/// speed.
 const WITHOUT_DROPS_MAX: usize = 300;
 
 /// A walk that follows given actions as far as it can.
@@ -101,6 +104,22 @@ struct Shrinker<'a> {
     /// The shortest counterexample so far, and its actions before stabilisation.
     steps: Vec<Step>,
     faults: Vec<Action>,
+    /// Set if the counterexample must end in this panic, instead of violating a property.
+    panic: Option<Failure>,
+}
+
+/// A panic's message, and the step that raises it. That step is the last of `Shrinker::steps`.
+struct Failure {
+    message: String,
+    is_in_step: bool,
+}
+
+/// Whether two messages differ only in their numbers, which a shorter run may change.
+fn is_same_panic(one: &str, other: &str) -> bool {
+    let is_kept = |it: &char| !it.is_ascii_digit();
+    one.chars()
+        .filter(is_kept)
+        .eq(other.chars().filter(is_kept))
 }
 
 fn faults_of(steps: &[Step]) -> Vec<Action> {
@@ -117,35 +136,8 @@ pub fn shrink(ground: &Ground<'_>, property: usize, steps: &[Step], ending_seed:
     let mut walk = Walk::new(ground, &decisive).expect("the counterexample has an initial state");
     walk.judge_only(property);
     walk.observe();
-    let faults = faults_of(steps);
-    let mut shrinker = Shrinker {
-        ground,
-        start: Follower {
-            walk,
-            undelivered: HashMap::default(),
-        },
-        ending_seed: (faults.len() < steps.len()).then_some(ending_seed),
-        kinds: Kinds::default(),
-        begun: Instant::now(),
-        steps: steps.to_vec(),
-        faults,
-    };
-    shrinker.remove_all(|action| matches!(action, ActorModelAction::Drop(_)));
-    loop {
-        let length = shrinker.faults.len();
-        shrinker.remove_beginning();
-        for id in (0..ground.model.model.actors.len()).rev().map(Id::from) {
-            shrinker.remove_all(|action| actor_of(action) == Some(id));
-        }
-        let mut size = shrinker.faults.len();
-        while size > 0 {
-            shrinker.remove_parts(size);
-            size = shrinker.faults.len().min(size / 2);
-        }
-        if shrinker.faults.len() == length {
-            break;
-        }
-    }
+    let mut shrinker = Shrinker::new(ground, walk, steps.to_vec(), ending_seed);
+    shrinker.run();
     if shrinker.faults.len() > WITHOUT_DROPS_MAX
         && ground.model.is_lossy()
         && ground.scopes.hide_network(ground.properties, false)
@@ -155,7 +147,71 @@ pub fn shrink(ground: &Ground<'_>, property: usize, steps: &[Step], ending_seed:
     shrinker.steps
 }
 
+/// Shortens the run to a panic. Returns early at a limit.
+pub fn shrink_panic(ground: &Ground<'_>, caught: Caught) -> Caught {
+    let Some(mut steps) = caught.steps.clone().filter(|steps| !steps.is_empty()) else {
+        return caught;
+    };
+    panics::watch();
+    let mut walk = Walk::new(ground, &[]).expect("the run has an initial state");
+    walk.observe();
+    steps.extend(caught.trying.clone());
+    let mut shrinker = Shrinker::new(ground, walk, steps, caught.ending_seed);
+    shrinker.panic = Some(Failure {
+        message: caught.message,
+        is_in_step: caught.trying.is_some(),
+    });
+    shrinker.run();
+    let mut steps = shrinker.steps;
+    let failure = shrinker.panic.expect("it was set above");
+    Caught {
+        message: failure.message,
+        trying: steps.pop_if(|_| failure.is_in_step),
+        steps: Some(steps),
+        ending_seed: caught.ending_seed,
+    }
+}
+
 impl<'a> Shrinker<'a> {
+    fn new(ground: &'a Ground<'a>, walk: Walk<'a>, steps: Vec<Step>, ending_seed: u64) -> Self {
+        let faults = faults_of(&steps);
+        Self {
+            ground,
+            start: Follower {
+                walk,
+                undelivered: HashMap::default(),
+            },
+            ending_seed: (faults.len() < steps.len()).then_some(ending_seed),
+            kinds: Kinds::default(),
+            begun: Instant::now(),
+            steps,
+            faults,
+            panic: None,
+        }
+    }
+
+    fn run(&mut self) {
+        self.remove_all(|action| matches!(action, ActorModelAction::Drop(_)));
+        loop {
+            let length = self.faults.len();
+            self.remove_beginning();
+            for id in (0..self.ground.model.model.actors.len())
+                .rev()
+                .map(Id::from)
+            {
+                self.remove_all(|action| actor_of(action) == Some(id));
+            }
+            let mut size = self.faults.len();
+            while size > 0 {
+                self.remove_parts(size);
+                size = self.faults.len().min(size / 2);
+            }
+            if self.faults.len() == length {
+                break;
+            }
+        }
+    }
+
     fn is_stopped(&self) -> bool {
         self.begun.elapsed() > SMALLER_WITHIN || self.ground.is_stopped()
     }
@@ -194,6 +250,10 @@ impl<'a> Shrinker<'a> {
             if self.improves(prefix.clone(), &rest) {
                 continue;
             }
+            // The last action may be the one that panics.
+            if end == self.faults.len() {
+                return;
+            }
             for action in self.faults[first..end]
                 .iter()
                 .take_while(|_| !self.is_stopped())
@@ -205,46 +265,58 @@ impl<'a> Shrinker<'a> {
     }
 
     /// Continues `prefix` with `rest`, and keeps the result if it is a shorter counterexample.
-    fn improves(&mut self, prefix: Follower<'a>, rest: &[Action]) -> bool {
-        // The model may panic in a state that the walk did not reach.
-        let Ok(Some(steps)) = catch_unwind(AssertUnwindSafe(|| self.counterexample(prefix, rest)))
-        else {
-            return false;
+    fn improves(&mut self, mut follower: Follower<'a>, rest: &[Action]) -> bool {
+        let mut ending = None;
+        // The model may also panic in a state that the walk did not reach.
+        let followed = catch_unwind(AssertUnwindSafe(|| {
+            ending = self.follow(&mut follower, rest);
+            if let Some(ending) = &mut ending {
+                follower.walk.finish(ending);
+            }
+        }));
+        let walk = follower.walk;
+        let (steps, panic) = match (followed, &self.panic) {
+            (Ok(()), None) => {
+                let Some(shown) = walk.shown.iter().find(|it| walk.is_decisive(it)).copied() else {
+                    return false;
+                };
+                let mut steps = walk.into_steps(ending);
+                steps.truncate(shown.length);
+                (steps, None)
+            }
+            (Err(panic), Some(wanted)) => {
+                let trying = walk.trying(ending.as_ref());
+                let failure = Failure {
+                    message: panic_message(&*panic),
+                    is_in_step: trying.is_some(),
+                };
+                if !is_same_panic(&failure.message, &wanted.message) {
+                    return false;
+                }
+                let mut steps = walk.into_steps(ending);
+                steps.extend(trying);
+                (steps, Some(failure))
+            }
+            _ => return false,
         };
         let faults = faults_of(&steps);
         if faults.len() >= self.faults.len() {
             return false;
         }
-        self.steps = steps;
-        self.faults = faults;
+        (self.steps, self.faults, self.panic) = (steps, faults, panic);
         true
     }
 
-    fn counterexample(&mut self, mut follower: Follower<'a>, rest: &[Action]) -> Option<Vec<Step>> {
+    /// Takes `rest` as far as it can. Returns the walk's ending, if the counterexample has one.
+    fn follow(&mut self, follower: &mut Follower<'a>, rest: &[Action]) -> Option<Ending<'a>> {
         for action in rest {
-            if self.is_stopped() {
+            if self.is_stopped() || follower.walk.is_decided() {
                 return None;
-            }
-            if follower.walk.is_decided() {
-                break;
             }
             follower.follow(action, &mut self.kinds);
         }
-        let mut walk = follower.walk;
-        let mut ending = self
-            .ending_seed
-            .and_then(|seed| walk.prepare_ending(Rng::with_seed(seed)));
-        if let Some(ending) = &mut ending {
-            walk.finish(ending);
-        }
-        let length = walk
-            .shown
-            .iter()
-            .find(|shown| walk.is_decisive(shown))?
-            .length;
-        let mut steps = walk.into_steps(ending);
-        steps.truncate(length);
-        Some(steps)
+        let random = Rng::with_seed(self.ending_seed?);
+        follower.walk.prepare_ending(random)
     }
 
     /// Drops each message after its last use, unless the counterexample would then change.

@@ -9,11 +9,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use fastrand::Rng;
 use itertools::Itertools;
 
-use super::ending::{Ending, Fate, Step};
+use super::ending::{Ending, Fate, Step, is_timeout, patience};
 use super::faults::Faults;
 use super::replay::{NOT_REPLAYED, replay};
-use super::shrink::shrink;
-use super::walk::{Ground, Shown, Walk};
+use super::shrink::{shrink, shrink_panic};
+use super::walk::{Caught, Ground, Shown, Walk};
 use crate::properties::{
     Answer, End, Exploration, Memory, Panic, Parts, Progress, Property, Run, Verdict,
 };
@@ -27,29 +27,26 @@ use crate::search::panics::{self, panic_message};
 use crate::search::simulate::{on_all_threads, reached_without_run};
 use crate::search::{Settings, Walks};
 
-/// A walk of at most this many steps is cheap enough to take again.
+/// A walk of at most this many steps is cheap enough to take again. This affects only speed.
 const REPEATED_MAX: usize = 256;
+/// A walk that gives up is slow, so the simulation ends after this many. The verdict names them.
+const GIVEN_UP_MAX: u64 = 8;
 
 /// What one walk has done.
 #[derive(Default)]
 struct Trace {
+    seed: u64,
     steps: Vec<Step>,
     /// The number of steps other than drops.
     work: usize,
     ending_seed: u64,
     shown: Vec<Shown>,
     fates: Vec<(&'static str, Fate)>,
+    is_cut_short: bool,
     /// The values of `Scopes::counters` when the faults ended.
     counts: Vec<u64>,
     hashes: Vec<u64>,
     panic: Option<Caught>,
-}
-
-struct Caught {
-    message: String,
-    /// `None` if the initial state could not be built.
-    steps: Option<Vec<Step>>,
-    trying: Option<Step>,
 }
 
 /// The shortest example or counterexample of a property.
@@ -109,7 +106,10 @@ pub fn walk_actors(
         Some(name) => name == property.name,
         None => property.expected && !property.condition.witness_is_example(),
     };
-    let mut walked = Walked::default();
+    let mut walked = Walked {
+        patience: patience(walks.steps),
+        ..Walked::default()
+    };
     for goal in &ground.goals {
         walked.goals.entry(model.liveness[*goal].name).or_default();
     }
@@ -163,6 +163,7 @@ impl Simulation<'_> {
     fn walk(&self, seed: u64) -> Trace {
         let mut random = Rng::with_seed(seed);
         let mut trace = Trace {
+            seed,
             ending_seed: random.u64(..),
             ..Trace::default()
         };
@@ -177,13 +178,14 @@ impl Simulation<'_> {
             if let Some(ending) = &mut ending {
                 trace.fates = walk.finish(ending);
                 trace.work += ending.steps.len();
+                trace.is_cut_short = ending.is_cut_short();
             }
         }));
 
         let has_begun = begun.is_some();
-        let mut trying = ending.as_mut().and_then(|ending| ending.trying.take());
+        let mut trying = None;
         if let Some(mut walk) = begun {
-            trying = trying.or(walk.position.trying.take().map(Step::Actors));
+            trying = walk.trying(ending.as_ref());
             trace.shown = std::mem::take(&mut walk.shown);
             trace.steps = walk.into_steps(ending);
         }
@@ -191,6 +193,7 @@ impl Simulation<'_> {
             message: panic_message(&*panic),
             steps: has_begun.then(|| trace.steps.clone()),
             trying,
+            ending_seed: trace.ending_seed,
         });
         trace
     }
@@ -236,6 +239,9 @@ impl Simulation<'_> {
             && let Some(trace) = total.early.remove(&total.count)
         {
             total.add(self.ground, trace);
+            if total.walked.given_up == GIVEN_UP_MAX {
+                self.end.fetch_min(total.count, Ordering::Relaxed);
+            }
         }
         // An estimate costs as much as a short walk.
         if total.count.is_power_of_two() || total.count.is_multiple_of(64) {
@@ -284,6 +290,8 @@ impl Simulation<'_> {
         let facts = self.apply_refusal(facts, &mut verdicts);
         let panic = total.panic.take().map(|caught| {
             panics::raise_if_own(&caught.message);
+            monitor.announce_phase(total.progress, "shrinking the run to a panic".to_owned());
+            let caught = shrink_panic(self.ground, caught);
             Panic {
                 message: caught.message,
                 run: caught.steps.map(|steps| replay(model, &steps)),
@@ -364,10 +372,19 @@ impl Simulation<'_> {
             ));
         } else {
             assert!(model.is_waiting(run.last(), index), "{NOT_REPLAYED}");
-            run.cycle = Some(run.steps.len());
+            run.cycle = Some(cycle_start(&run));
         }
         run
     }
+}
+
+/// The number of steps before the cycle that `run` has just closed. A dead end is an empty cycle.
+fn cycle_start(run: &Run<Synchrony>) -> usize {
+    let steps = &run.steps;
+    let last_timeout = steps.iter().rposition(|(step, _)| is_timeout(step));
+    let before = &steps[..last_timeout.unwrap_or(0)];
+    let equal = before.iter().rposition(|(_, state)| state == run.last());
+    equal.map_or(steps.len(), |index| index + 1)
 }
 
 impl Total {
@@ -399,10 +416,22 @@ impl Total {
         for ((name, _), count) in ground.scopes.counters.iter().zip(trace.counts) {
             *self.walked.counts.entry(name).or_default() += count;
         }
+        self.walked.cut_short += u64::from(trace.is_cut_short);
+        if trace.fates.iter().any(|(_, fate)| *fate == Fate::GivenUp) {
+            self.walked.given_up += 1;
+            self.walked.first_given_up.get_or_insert(trace.seed);
+        }
         for (name, fate) in trace.fates {
             let goal = self.walked.goals.entry(name).or_default();
-            if let Fate::Reached(wait) = fate {
+            if let Fate::Reached {
+                wait,
+                held,
+                was_false,
+            } = fate
+            {
+                goal.was_false |= was_false;
                 goal.reached += 1;
+                goal.shortest_hold = goal.shortest_hold.into_iter().chain(held).min();
                 goal.longest_wait = goal.longest_wait.max(wait);
             } else {
                 goal.unreached += 1;

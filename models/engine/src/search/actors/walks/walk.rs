@@ -11,6 +11,10 @@ use crate::properties::Property;
 use crate::search::actors::erased::{Action, Scopes, Synchrony};
 use crate::search::monitor::Monitor;
 
+/// One in this many walks goes on after its goals have settled, for up to `Walks::steps` steps,
+/// because a counter may undo a goal later than any timer. This affects only how soon a walk does.
+const LONG_EVERY: u32 = 8;
+
 /// What all walks of a simulation share.
 pub struct Ground<'a> {
     pub model: &'a Synchrony,
@@ -43,6 +47,16 @@ impl Ground<'_> {
 pub struct Shown {
     pub property: usize,
     pub length: usize,
+}
+
+/// A panic of the model's code.
+pub struct Caught {
+    pub message: String,
+    /// `None` if the initial state could not be built.
+    pub steps: Option<Vec<Step>>,
+    /// `None` if a property has panicked.
+    pub trying: Option<Step>,
+    pub ending_seed: u64,
 }
 
 /// A walk before stabilisation.
@@ -134,8 +148,9 @@ impl<'a> Walk<'a> {
             self.take(&ActorModelAction::Crash(id));
         }
         // A model that is timed from its start has had no step yet.
-        let steps_min = if model.is_timed_from_start {
-            Faults::any_length(&mut random, self.ground.steps_max)
+        let steps_max = self.ground.steps_max;
+        let steps_min = if model.is_timed_from_start || random.u32(..LONG_EVERY) == 0 {
+            Faults::any_length(&mut random, steps_max)
         } else {
             0
         };
@@ -144,7 +159,7 @@ impl<'a> Walk<'a> {
             goals,
             self.position.state.clone(),
             random,
-            steps_min,
+            steps_min..=steps_max,
         ))
     }
 
@@ -164,14 +179,22 @@ impl<'a> Walk<'a> {
         if !self.may_go_on() {
             return Vec::new();
         }
-        let fates = ending.fates();
-        for (name, fate) in &fates {
-            if let Fate::Overdue | Fate::Stuck = fate {
+        let mut fates = Vec::new();
+        for (name, fate, steps) in ending.fates() {
+            if let Fate::Overdue | Fate::Never = fate {
                 let property = self.ground.index_of(name).expect("the goal is selected");
+                let length = self.position.actions.len() + steps;
                 self.shown.push(Shown { property, length });
             }
+            fates.push((name, fate));
         }
         fates
+    }
+
+    /// The step during which the model has panicked.
+    pub fn trying(&self, ending: Option<&Ending<'_>>) -> Option<Step> {
+        let late = ending.and_then(|ending| ending.trying.clone());
+        late.or(self.position.trying.clone().map(Step::Actors))
     }
 
     /// All steps of the walk.

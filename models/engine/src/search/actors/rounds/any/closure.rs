@@ -30,6 +30,7 @@ use crate::search::distinct::lock;
 use crate::search::subsumption::map_chunks;
 
 /// The search gives up if the starts, the members or the pool still grow after this many sweeps.
+/// The verdict is then undecided, and says why.
 const SWEEPS_MAX: usize = 100;
 
 struct Entry {

@@ -56,16 +56,21 @@ pub fn search(
     hint: &Renumbering,
 ) -> Result<Searched, Declined> {
     let mut closure = Closure::new(context, workers, hint);
-    let mut true_numbers = TrueNumbers { context, workers };
+    let mut true_numbers = TrueNumbers {
+        context,
+        workers,
+        last_states: 0,
+    };
     // The search adds unreachable states, in which even a true assertion of the model may fail.
     let mut ended = guarded(|| closure.cover(&mut results, &mut true_numbers));
     true_numbers.workers.own.cache.group.check()?;
-    if matches!(ended, Ok(End::Exhausted) | Err(_)) {
-        // After a failed condition, this may still replace "undecided" with a counterexample.
-        let agreed = guarded(|| true_numbers.first_rounds_agree(&mut results));
-        true_numbers.workers.own.cache.group.check()?;
-        ended = ended.and(agreed);
+    match ended {
+        Ok(End::Exhausted) => ended = guarded(|| true_numbers.first_rounds_agree(&mut results)),
+        // A real run would still replace "undecided". An error here adds nothing to the first one.
+        Err(_) => _ = guarded(|| true_numbers.find_early_runs(&mut results)),
+        Ok(_) => {}
     }
+    true_numbers.workers.own.cache.group.check()?;
 
     let (end, text) = match ended {
         Ok(End::Exhausted) => {
@@ -94,8 +99,9 @@ fn coverage(closure: &Closure<'_>, settings: AnyRounds) -> String {
         most => format!(", and no message is over {most} rounds ahead"),
     };
     format!(
-        "any number, from {} ranked starts, if the code only compares rounds{jumps}; \
-         tested by repeating {} steps with other numbers",
+        "any number, from {} ranked starts; assumes that the code only compares rounds{jumps}; \
+         tested by repeating {} steps with other numbers, which include every gap and modulus up \
+         to 12; a rule about a larger gap, a larger modulus or one number may go unnoticed",
         closure.start_count(),
         closure.tested_step_count(),
     )

@@ -16,7 +16,8 @@ use crate::search::actors::model::scopes::Round;
 use crate::search::actors::rounds::recording::Effect;
 use crate::search::actors::rounds::worker::Worker;
 
-/// The orders of two values' rounds multiply, so one value may mention only this many.
+/// The orders of two values' rounds multiply, so one value may mention only this many. With more,
+/// the verdict is undecided, and says why.
 const ROUNDS_MAX: usize = 8;
 
 /// An interned value of any kind.

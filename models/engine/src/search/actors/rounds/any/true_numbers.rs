@@ -11,12 +11,18 @@ use crate::search::actors::rounds::worker::Workers;
 use crate::search::actors::verdicts::findings::Finding;
 use crate::search::synchronous::{Mask, each};
 
-/// The number of rounds after round 0 that are always searched with true numbers.
+/// The number of rounds after round 0 that are searched with true numbers before a pass. This only
+/// tests an assumption, which the verdict names.
 const FIRST_ROUNDS: usize = 3;
+/// After a failed condition, one more round is searched only while the last search had at most this
+/// many states. A property without a run is undecided either way, and its verdict says why.
+const QUICK_STATES_MAX: usize = 2000;
 
 pub struct TrueNumbers<'a> {
     pub context: Context<'a>,
     pub workers: &'a mut Workers,
+    /// The number of states of the last search.
+    pub last_states: usize,
 }
 
 impl TrueNumbers<'_> {
@@ -31,6 +37,7 @@ impl TrueNumbers<'_> {
         let mut bounded = Results::new(results.findings.len());
         bounded.open = wanted;
         let ended = self.search(&mut bounded, horizon);
+        self.last_states = bounded.progress.unique;
         for property in each(bounded.witnessed) {
             results.decide(1 << property, &bounded.findings[property]);
         }
@@ -91,6 +98,20 @@ impl TrueNumbers<'_> {
             )));
         }
         Ok(limit.unwrap_or(End::Exhausted))
+    }
+
+    /// Looks for runs in as many of the first rounds as are quick to search.
+    pub fn find_early_runs(&mut self, results: &mut Results) -> Result<(), Declined> {
+        for count in 1..=FIRST_ROUNDS {
+            if results.open == 0 || self.context.is_ended_by(results.witnessed) {
+                break;
+            }
+            let limit = self.find_runs(results, results.open, Horizon::Count(count))?;
+            if limit.is_some() || self.last_states > QUICK_STATES_MAX {
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// One tuple for each start of the rounds up to `last`.

@@ -7,19 +7,21 @@ use crate::search::actors::stable::configurations::SHOWN_STEPS;
 use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::synchronous::{Mask, Node};
 
-/// If a run keeps reaching new states, the report shows only this many of the run's timeouts.
+/// If a run keeps reaching new states, the report shows only this many of the run's timeouts. This
+/// affects only how a run is shown.
 const SHOWN_SEGMENTS: usize = 12;
 
 /// The function `grown` detects an infinite state space by adding up the sizes of the states on a
-/// path. It starts to measure sizes only once the path has more than this many states.
-///
-/// The first value is for liveness searches, and the second is for safety searches. The second is
-/// lower, because a safety search stores the model's history variable, which may keep growing.
+/// path. It starts to measure sizes only once the path has more than this many states.  The first
+/// value is for liveness searches, and the second is for safety searches. The second is lower,
+/// because a safety search stores the model's history variable, which may keep growing. This only
+/// delays the effect of [`NOVELTY_MAX`].
 const COUNTED_MAX: [usize; 2] = [2_000, 200];
 /// The estimated fixed cost of storing a state, in bytes.
 const OVERHEAD: usize = 256;
 /// The search assumes that the state space is infinite once the states that it has discovered along
-/// a single path occupy more than this many bytes. A higher memory limit raises the threshold.
+/// a single path occupy more than this many bytes. A higher memory limit raises the threshold. The
+/// verdict is then undecided, and says why.
 const NOVELTY_MAX: usize = 8 << 20;
 
 /// The steps of a run after stabilisation. If the run ends in a cycle, the second field is the

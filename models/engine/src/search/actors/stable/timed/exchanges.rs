@@ -54,7 +54,8 @@ const WATCH: usize = 0;
 const SET: usize = 1;
 const NETWORK: usize = 2;
 
-/// The search looks for a cycle at this depth, and at each higher power of two.
+/// The search looks for a cycle at this depth, and at each higher power of two. This affects only
+/// speed.
 const CYCLE_DEPTH_MIN: usize = 128;
 
 /// The timer id of the client's retry timer.

@@ -26,7 +26,8 @@ use crate::search::synchronous::Node;
 use crate::search::synchronous::tarjan::{Component, Digraph, Tarjan};
 
 /// The maximum number of timeouts in a counterexample that shows a missed deadline. If the memory
-/// limit is above its default, the search raises this maximum in proportion.
+/// limit is above its default, the search raises this maximum in proportion. If the run would be
+/// longer, the verdict is undecided, and says why.
 const LATE_RUN_MAX: usize = 250_000;
 
 /// Stands in for the worst-case waiting time if no run ever has to wait for the liveness goal.

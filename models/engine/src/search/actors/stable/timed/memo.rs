@@ -8,7 +8,7 @@
 use crate::search::fingerprint::Fingerprint;
 
 /// A bucket takes 64 bytes, so this limits the cache to 64 MiB. The cache grows further only if the
-/// search from a single state needs more room.
+/// search from a single state needs more room. This affects only speed.
 const BUCKETS_MAX: usize = 1 << 20;
 const WAYS: usize = 4;
 

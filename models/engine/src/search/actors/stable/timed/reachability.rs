@@ -22,9 +22,11 @@ use crate::search::synchronous::Node;
 
 /// Once a discrete state has this many clock zones, the search tries to finish early by
 /// over-approximating zones with their convex hulls. If that attempt is inconclusive, the exact
-/// search continues, and tries again when it has expanded twice as many nodes.
+/// search continues, and tries again when it has expanded twice as many nodes. This affects only
+/// speed.
 const HULLS_FROM: usize = 64;
 /// `settles_by_hulls` gives up after this many convex hulls per node expanded by the exact search.
+/// This affects only speed.
 const HULLS_PER_NODE: usize = 16;
 
 /// An element of the list of expanded nodes: `(discrete state id, clock zone id, parent)`. `parent`

@@ -7,7 +7,8 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::model::span::Ticks;
 use crate::search::actors::verdicts::findings::TimedEvent;
 
-/// The maximum number of times that `lasso` unrolls a cycle.
+/// The maximum number of times that `lasso` unrolls a cycle. Beyond that, the verdict is undecided,
+/// and says that no run with times was found.
 const LAPS_MAX: usize = 1 << 12;
 
 /// A part of a run that takes no time. It begins when a timer fires or when the network becomes
