@@ -158,7 +158,7 @@ fn a_bad_scenario_is_refused_with_its_cause() {
         ("--copies 0", "at least 1"),
         ("--rounds", "would hide stale reads"),
         ("--commands 2", "use --clients"),
-        ("--lost-writes", "disks are atomic"),
+        ("--batches", "at least two clients"),
         ("--mutant figure-8", "omit --scenario"),
     ] {
         exits_with(2, &format!("check raft --scenario reads {flags}")).assert_contains(cause);
@@ -207,4 +207,27 @@ fn log_matching_compares_equal_indexes_of_compacted_logs() {
     assert!(log_matching(&whole, &log(1, 1, &[3, 3])));
     assert!(!log_matching(&whole, &log(1, 1, &[2, 3])));
     assert!(!log_matching(&whole, &log(2, 1, &[3, 3])));
+}
+
+#[test]
+fn a_counterexample_says_which_quorum_is_missing_what_differs_and_which_part_of_a_goal_is_false() {
+    for (mutant, words) in [
+        (
+            "skips-joint",
+            "of the voters {1, 2, 3}, only {1} have stored the joint membership",
+        ),
+        (
+            "keeps-old-membership",
+            "server 4 has the membership Some(voters{1, 2, 3})",
+        ),
+        (
+            "never-aborts-transfers",
+            "its transfer of leadership has not ended",
+        ),
+    ] {
+        let text = exits_with(1, &format!("check raft --mutant {mutant}"));
+        Vec::from_iter(text.split_whitespace())
+            .join(" ")
+            .assert_contains(words);
+    }
 }

@@ -4,6 +4,8 @@
 //!
 //! * **Disks are atomic.** A step completes its disk writes and then sends its messages, with no
 //!   crash in between. Only the disk survives a crash. `--lost-writes` lifts this assumption.
+//! * **A restart reads a checkpoint.** The adapter rebuilds the disk from `DiskState::records`, and
+//!   panics unless the result equals the disk. A restart without a checkpoint is thus covered too.
 //! * **Process `i` is actor `i`.** The client is not an actor. With `n` processes, its id is `n`.
 //! * **Requests are messages** in the initial network, so they can be lost, delayed and repeated.
 //! * **Timeouts are those of real nodes**, from [`quorate::timing`], but do not grow under load.
@@ -180,6 +182,18 @@ impl<P: Protocol + Clone> Node<P> {
         Self::apply(stepped, state, out);
     }
 
+    /// What a node reads at a restart, once its store has replaced its log by a checkpoint.
+    fn read_checkpoint(&self, disk: &P::Durable) -> P::Durable {
+        let mut records = disk.records();
+        (self.bug.checkpoint)(&mut records);
+        let mut recovered = P::Durable::default();
+        for record in &records {
+            recovered.apply(record);
+        }
+        assert_eq!(recovered, *disk, "a checkpoint does not rebuild the disk");
+        recovered
+    }
+
     /// Converts a message to an input. Returns `None` if the process ignores the message.
     fn input(&self, state: &P::State, src: Id, msg: MessageOf<P>) -> Option<Input<P>> {
         let from = ProcessId(usize::from(src) as u16);
@@ -235,11 +249,8 @@ impl<P: Protocol + Clone> Actor for Node<P> {
 
     fn on_start(&self, _: Id, disk: &Option<P::Durable>, out: &mut Out<Self>) -> P::State {
         let mut state = Cow::Owned(self.protocol.initial(self.me));
-        self.handle(
-            &mut state,
-            Input::Start(disk.clone().unwrap_or_default()),
-            out,
-        );
+        let recovered = disk.as_ref().map(|disk| self.read_checkpoint(disk));
+        self.handle(&mut state, Input::Start(recovered.unwrap_or_default()), out);
         state.into_owned()
     }
 

@@ -252,10 +252,15 @@ impl Model {
         match self {
             Self::TwoPhaseCommit(Flags { size, .. }) => {
                 let restarts = counted(size.restarts, "restart");
-                format!(
-                    "{}, {restarts} of the coordinator",
-                    counted(size.participants, "participant")
-                )
+                let participants = counted(size.participants, "participant");
+                let mut words = format!("{participants}, {restarts} of the coordinator");
+                if size.transactions > 1 {
+                    words += &format!(", {} transactions", size.transactions);
+                }
+                if size.cooperative {
+                    words += ", cooperative termination";
+                }
+                words
             }
             Self::Paxos(Flags { size, .. }) => format!(
                 "{} with {} each, {}",

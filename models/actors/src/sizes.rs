@@ -2,6 +2,9 @@
 //! they find per second. `tests/actors/` plants bugs in each. `selection/summary.rs` has the default
 //! run.
 
+pub const TWO_TRANSACTIONS: &str = "--participants=2 --transactions=2";
+pub const THREE_TRANSACTIONS: &str = "--participants=1 --transactions=3 --restarts=0";
+pub const COOPERATIVE: &str = "--participants=2 --transactions=2 --cooperative";
 pub const THREE_PROPOSERS: &str = "--proposers=3";
 
 // Raft
@@ -116,6 +119,11 @@ pub mod scenarios {
     pub const ABORTED_TRANSFER: &str =
         "--scenario=transfer --owners=1 --early-timers --heartbeat-milliseconds=600";
     pub const LIVE_TRANSFER: &str = "--scenario=transfer --owners=1 --absent=2 --live";
+    pub const TWO_WRITERS: &str = "--scenario=reads --clients=w,wr --owners=1";
+    pub const BATCHES: &str = "--scenario=reads --clients=wr,wr --batches --absent=3";
+    pub const UNSYNCED_SNAPSHOTS: &str = "--scenario=snapshots --absent=3 --lost-writes=all";
+    pub const MEMBERSHIP_WITH_CLIENT: &str =
+        "--scenario=membership --clients=wr --next-voters=2,3 --compacting=0 --absent=0";
     pub const MEMBERSHIP: &str = "--scenario=membership";
     pub const REMOVAL: &str = "--scenario=membership --next-voters=1,2 --compacting=0 --absent=0";
     pub const LIVE_MEMBERSHIP: &str = "--scenario=membership --compacting=0 --owners=1 --live";

@@ -20,9 +20,10 @@
 //! The handlers are in `src/two_phase_commit/`: [`coordinator.rs`] and [`participant.rs`]. The
 //! conditions that they test are methods of [`Rules`].
 //!
-//! In this model, the client begins one transaction, gives each participant work, and requests the
-//! commit. A participant votes No if its work never arrived, or was lost in a crash. All models in
-//! this crate share the same [assumptions](crate#assumptions).
+//! In this model, the client begins each transaction, gives each participant work, and requests the
+//! commit. A participant votes No if its work never arrived, or was lost in a crash. By default,
+//! there is one transaction. With more, participants also forget old outcomes, and the client
+//! may ask any process to abort. All models in this crate share the same [assumptions](crate#assumptions).
 //!
 //! [`coordinator.rs`]: quorate::two_phase_commit::coordinator
 //! [`participant.rs`]: quorate::two_phase_commit::participant
@@ -47,11 +48,8 @@ use hints::with_hints;
 /// The protocol that the nodes run.
 pub type TwoPhaseCommit = quorate::two_phase_commit::TwoPhaseCommit<&'static dyn Rules>;
 
-/// The first transaction id that the coordinator assigns.
-const TRANSACTION: TransactionId = TransactionId {
-    epoch: 1,
-    number: 1,
-};
+/// The coordinator's epoch until its first restart.
+const FIRST_EPOCH: u64 = 1;
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(
@@ -59,17 +57,30 @@ pub fn model(
     code: Code<TwoPhaseCommit, dyn Rules>,
 ) -> ActorModel<Node<TwoPhaseCommit>, (), History> {
     let protocol = TwoPhaseCommit::with_rules(size.participants.into(), code.rules)
-        .expect("there is a participant");
-    let commit = Request::Commit {
-        transaction: TRANSACTION,
-        participants: protocol.participants().collect(),
+        .expect("there is a participant")
+        .cooperative(size.cooperative);
+    let mut requests = vec![(COORDINATOR, Request::Begin)];
+    for transaction in transactions(size) {
+        for participant in protocol.participants() {
+            requests.push((participant, Request::Work(transaction)));
+        }
+        let commit = Request::Commit {
+            transaction,
+            participants: protocol.participants().collect(),
+        };
+        requests.push((COORDINATOR, commit));
+        if size.transactions > 1 {
+            let processes = protocol.participants().chain([COORDINATOR]);
+            requests.extend(processes.map(|id| (id, Request::Abort(transaction))));
+        }
+    }
+    let admits = match size.transactions {
+        1 => admits::<1>,
+        2 => admits::<2>,
+        _ => admits::<3>,
     };
-    let work = protocol
-        .participants()
-        .map(|id| (id, Request::Work(TRANSACTION)));
-    let requests = work.chain([(COORDINATOR, Request::Begin), (COORDINATOR, commit)]);
     let nodes = code.planted(Node::all(&protocol, admits, size.settings.timeouts()));
-    let network = Network::new_unordered_duplicating(envelopes(&nodes, requests));
+    let network = Network::new_unordered_duplicating(envelopes(&nodes, requests.into_iter()));
     ActorModel::new((), History::default())
         .actors(nodes)
         .init_network(network)
@@ -86,7 +97,11 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
     // `timeouts.deadline` for the commit request and another for the votes. If its decision is
     // lost, resending takes another `timeouts.resend`.
     let deadline = 2 * timeouts.deadline + timeouts.resend;
-    let mut check = ModelCheck::erased(model)
+    let mut check = ModelCheck::erased(model);
+    if size.transactions > 1 {
+        check = check.every_change("a participant in doubt remembers", remembers_its_votes);
+    }
+    let mut check = check
         .stop_early(true)
         .actor_names(names)
         .invariant("agreement", |it| it.history(agreement))
@@ -98,17 +113,21 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
         .witness("all commit", |it| {
             it.history(move |history| {
                 let processes = 1 + usize::from(size.participants);
-                history.decided.len() == processes && !history.has(Decision::Abort)
+                let commits = history.decided.iter().filter(|it| it.2 == Decision::Commit);
+                commits.count() == processes * usize::from(size.transactions)
             })
         })
         .witness("it aborts although all voted Yes", |it| {
-            it.history(move |history| all_voted_yes(size, history) && history.has(Decision::Abort))
+            it.history(move |history| {
+                let mut aborted = history.transactions_with(Decision::Abort);
+                aborted.any(|transaction| all_voted_yes(size, history, transaction))
+            })
         })
         .partial_synchrony()
         .with_durations()
         // Limit the coordinator's restarts by bounding its epoch, which each restart increments.
         .bound(move |state| match state {
-            State::Coordinator(it) => it.epoch <= TRANSACTION.epoch + u64::from(size.restarts),
+            State::Coordinator(it) => it.epoch <= FIRST_EPOCH + u64::from(size.restarts),
             State::Participant(_) => true,
         })
         .liveness(
@@ -139,14 +158,26 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
 /// What the processes have reported to the client. A crash does not erase it.
 #[derive(Clone, Debug, Default, Hash, PartialEq)]
 pub struct History {
-    voted_yes: BTreeSet<Id>,
-    decided: BTreeSet<(Id, Decision)>,
+    voted_yes: BTreeSet<(TransactionId, Id)>,
+    decided: BTreeSet<(TransactionId, Id, Decision)>,
 }
 
 impl History {
-    fn has(&self, decision: Decision) -> bool {
-        self.decided.iter().any(|(_, other)| *other == decision)
+    /// The transactions that some process has decided in this way.
+    fn transactions_with(&self, wanted: Decision) -> impl Iterator<Item = TransactionId> {
+        let decided = self.decided.iter();
+        decided.filter_map(move |&(transaction, _, decision)| {
+            (decision == wanted).then_some(transaction)
+        })
     }
+}
+
+/// The ids that the coordinator assigns until its first restart.
+fn transactions(size: Size) -> impl Iterator<Item = TransactionId> {
+    (1..=size.transactions.into()).map(|number| TransactionId {
+        epoch: FIRST_EPOCH,
+        number,
+    })
 }
 
 fn record(
@@ -156,19 +187,21 @@ fn record(
 ) -> Option<History> {
     let mut next = history.clone();
     match envelope.msg {
-        Message::Output(Output::Prepared(_)) => next.voted_yes.insert(envelope.src),
-        Message::Output(Output::Decided(_, decision)) => {
-            next.decided.insert((envelope.src, *decision))
+        Message::Output(Output::Prepared(transaction)) => {
+            next.voted_yes.insert((*transaction, envelope.src))
+        }
+        Message::Output(Output::Decided(transaction, decision)) => {
+            next.decided.insert((*transaction, envelope.src, *decision))
         }
         _ => return None,
     };
     Some(next)
 }
 
-/// The coordinator begins only one transaction, however often the request arrives.
-fn admits(state: &State, request: &Request) -> bool {
+/// The coordinator begins at most `COUNT` transactions, however often the request arrives.
+fn admits<const COUNT: u64>(state: &State, request: &Request) -> bool {
     match (state, request) {
-        (State::Coordinator(it), Request::Begin) => (it.epoch, it.begun) == (TRANSACTION.epoch, 0),
+        (State::Coordinator(it), Request::Begin) => it.epoch == FIRST_EPOCH && it.begun < COUNT,
         _ => true,
     }
 }
@@ -180,21 +213,41 @@ fn admits(state: &State, request: &Request) -> bool {
 /// AC1: all processes that reach a decision reach the same one.
 fn agreement(history: &History) -> bool {
     let mut pairs = history.decided.iter().array_combinations();
-    pairs.all(|[(one, its), (other, theirs)]| one == other || its == theirs)
+    pairs.all(
+        |[(transaction, one, its), (other_transaction, other, theirs)]| {
+            transaction != other_transaction || one == other || its == theirs
+        },
+    )
 }
 
 /// AC2: a process never reverses its decision, even after a crash.
 fn stability(history: &History) -> bool {
-    history.decided.iter().map(|(id, _)| id).all_unique()
+    let decided = history.decided.iter();
+    decided
+        .map(|(transaction, id, _)| (transaction, id))
+        .all_unique()
 }
 
 /// AC3: the decision is commit only if all participants voted Yes.
 fn validity(size: Size, history: &History) -> bool {
-    !history.has(Decision::Commit) || all_voted_yes(size, history)
+    let mut committed = history.transactions_with(Decision::Commit);
+    committed.all(|transaction| all_voted_yes(size, history, transaction))
 }
 
-fn all_voted_yes(size: Size, history: &History) -> bool {
-    history.voted_yes.len() == usize::from(size.participants)
+/// A later transaction makes a participant forget finished ones, but never one that is in doubt.
+fn remembers_its_votes(before: &State, after: &State) -> bool {
+    let (State::Participant(before), State::Participant(after)) = (before, after) else {
+        return true;
+    };
+    let mut statuses = before.statuses.iter();
+    statuses.all(|(transaction, status)| {
+        !matches!(status, Status::Prepared { .. }) || after.statuses.contains_key(transaction)
+    })
+}
+
+fn all_voted_yes(size: Size, history: &History, transaction: TransactionId) -> bool {
+    let votes = history.voted_yes.iter().filter(|it| it.0 == transaction);
+    votes.count() == usize::from(size.participants)
 }
 
 // Liveness
@@ -203,7 +256,8 @@ fn all_voted_yes(size: Size, history: &History) -> bool {
 fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Participant(it) => {
-            !matches!(it.statuses.get(&TRANSACTION), Some(Status::Prepared { .. }))
+            let mut statuses = it.statuses.values();
+            !statuses.any(|status| matches!(status, Status::Prepared { .. }))
         }
         State::Coordinator(_) => true,
     })

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Debug};
 
-use quorate::protocol::{Input, Protocol};
+use quorate::protocol::{Input, Protocol, RecordOf};
 use quorate::timing::{Durations, Timeouts};
 
 /// The changes that a step makes to timers, in order. `Some(durations)` sets a timer, and `None`
@@ -20,11 +20,14 @@ pub type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
 /// * a function that returns a timer's correct range of durations in the state after the step.
 pub type Retime<P> = fn(&<P as Protocol>::State, &Input<P>, &mut Timers<P>, &Ranges<'_, P>);
 pub type Ranges<'a, P> = dyn Fn(&<P as Protocol>::Timer) -> Durations + 'a;
+/// A hook that lets a mutant change the records of a checkpoint.
+pub type Checkpoint<P> = fn(&mut Vec<RecordOf<P>>);
 
 #[derive(Clone, Debug)]
 pub struct Bug<P: Protocol> {
     pub tamper: Tamper<P>,
     pub retime: Retime<P>,
+    pub checkpoint: Checkpoint<P>,
 }
 
 impl<P: Protocol> Bug<P> {
@@ -32,6 +35,7 @@ impl<P: Protocol> Bug<P> {
         Self {
             tamper: |_, _| (),
             retime: |_, _, _, _| (),
+            checkpoint: |_| (),
         }
     }
 

@@ -6,7 +6,7 @@ use quorate::two_phase_commit::{self as tpc, Decision, Phase};
 use quorate::{multi_paxos, paxos, raft};
 
 pub use crate::adapter::Code;
-use crate::adapter::code::{Retime, Tamper};
+use crate::adapter::code::{Checkpoint, Retime, Tamper};
 
 use crate::paxos::Paxos;
 use crate::service::{Replicated, Tagged, Versioned};
@@ -83,6 +83,15 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
     {
         let mut code = Self::default();
         code.bug.tamper = tamper;
+        code
+    }
+
+    fn checkpointing(checkpoint: Checkpoint<P>) -> Self
+    where
+        Self: Default,
+    {
+        let mut code = Self::default();
+        code.bug.checkpoint = checkpoint;
         code
     }
 
@@ -220,6 +229,34 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
             "the coordinator forgets",
             "the coordinator sends its commit only once",
         ),
+        with_constant!(tpc::Rules, fn retired(tpc::TransactionId, tpc::TransactionId) -> bool = false)
+            .named(
+                "forgets-what-it-retired",
+                "stability",
+                "a participant treats a transaction that it has forgotten as a new one",
+            )
+            .at(crate::sizes::TWO_TRANSACTIONS),
+        with_constant!(tpc::Rules, fn keeps_for_peers(bool) -> bool = false)
+            .named(
+                "retires-before-its-peers",
+                "agreement",
+                "a participant forgets a commit that a peer may still ask about",
+            )
+            .at(crate::sizes::COOPERATIVE),
+        Code::<TwoPhaseCommit, _>::tampering(|state, input| {
+            if let (tpc::State::Participant(own), Input::Receive { message, .. }) = (state, input)
+                && let tpc::Message::Prepare { retired_below, .. } = message
+                && own.statuses.range(..*retired_below).any(|(_, it)| it.is_finished())
+            {
+                own.statuses.retain(|id, it| id >= retired_below || it.is_finished());
+            }
+        })
+        .named(
+            "retires-in-doubt",
+            "a participant in doubt remembers",
+            "a participant that forgets finished transactions also forgets older ones in doubt",
+        )
+        .at(crate::sizes::THREE_TRANSACTIONS),
     ];
     all.extend(timers::two_phase_commit());
     all

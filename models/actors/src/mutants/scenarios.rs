@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use quorate::protocol::{Input, ProcessId, Protocol};
-use quorate::raft::OrMembership;
+use quorate::protocol::{Input, ProcessId, ProcessSet, Protocol};
+use quorate::raft::{OrMembership, Purpose};
 use quorate::replicated_log::{
-    Applied, Batch, Chunk, Entry, Proposal, Request, SESSIONS_MAX, Sessions, Snapshot,
+    Applied, Batch, Chunk, Entry, Membership, Proposal, Request, SESSIONS_MAX, Sessions, Snapshot,
+    Stage,
 };
 use quorate::{multi_paxos, raft};
 
@@ -37,6 +38,8 @@ trait Parts: Log<Machine = Versioned> {
     fn pending_round(state: &mut Self::State) -> Option<&mut u64>;
     fn snapshot(disk: &mut Self::Durable) -> &mut Saved;
     fn term(disk: &mut Self::Durable) -> &mut u64;
+    /// Makes a leader believe that its whole log is on its disk.
+    fn count_log_as_synced(state: &mut Self::State);
 }
 
 macro_rules! parts {
@@ -63,6 +66,13 @@ macro_rules! parts {
 
             fn term(disk: &mut Self::Durable) -> &mut u64 {
                 &mut disk.$term
+            }
+
+            fn count_log_as_synced(state: &mut Self::State) {
+                let last = Self::view(ProcessId(0), state).last;
+                if let $protocol::Role::Leader(leader) = &mut state.role {
+                    leader.durable = last;
+                }
             }
         }
     };
@@ -140,6 +150,44 @@ fn omits_first_chunk<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
     }
 }
 
+fn swaps_batched_commands<L: Parts>(_: &mut L::State, input: &mut Input<L>) {
+    if let Input::Submit(Request::Propose(proposals)) = input
+        && let [
+            Proposal::Command { command: first, .. },
+            Proposal::Command {
+                command: second, ..
+            },
+        ] = &mut proposals[..]
+    {
+        std::mem::swap(first, second);
+    }
+}
+
+/// The leader compares a command's sequence number with that of the oldest session.
+fn confuses_sessions<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
+    if let Input::Submit(Request::Propose(proposals)) = input
+        && let [
+            Proposal::Command {
+                origin: Some(origin),
+                command,
+            },
+        ] = &mut proposals[..]
+        && let Some((id, oldest)) = L::applied(state).sessions.iter().next()
+        && id != origin.session
+        && oldest.sequence == origin.sequence
+        && let OrMembership::Machine(tagged) = command
+        && let Some(OrMembership::Machine(cached)) = &oldest.reply
+    {
+        tagged.command = cached.value();
+    }
+}
+
+fn compaction_counts_as_a_sync<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
+    if let Input::Submit(Request::Compact) = input {
+        L::count_log_as_synced(state);
+    }
+}
+
 /// The mutants that tamper with either log in the same way.
 fn shared<L: Parts>() -> Vec<Mutant<L, L::Rules>>
 where
@@ -202,6 +250,34 @@ where
                 "a server saves its snapshot without the first chunk",
             )
             .at(sizes::TWO_SNAPSHOTS),
+        Code::checkpointing(|records| _ = records.pop())
+            .named(
+                "checkpoint-omits-a-record",
+                PANICS,
+                "a checkpoint lacks its last record",
+            )
+            .at(sizes::RETRIES),
+        Code::tampering(swaps_batched_commands::<L>)
+            .named(
+                "swaps-batched-commands",
+                LINEARIZABLE,
+                "the two commands of one request are logged under each other's session",
+            )
+            .at(sizes::BATCHES),
+        Code::tampering(confuses_sessions::<L>)
+            .named(
+                "confuses-sessions",
+                LINEARIZABLE,
+                "a leader takes a command for the retry of another client's, and logs that one",
+            )
+            .at(sizes::TWO_WRITERS),
+        Code::tampering(compaction_counts_as_a_sync::<L>)
+            .named(
+                "compaction-counts-as-a-sync",
+                QUORUM,
+                "a leader that compacts its log counts its unsynced entries as synced",
+            )
+            .at(sizes::UNSYNCED_SNAPSHOTS),
     ]
 }
 
@@ -268,6 +344,13 @@ wrong_rule!(AnswersOneRoundLate for raft, multi_paxos:
 wrong_rule!(DetectsOnlyTheLast for raft, multi_paxos:
     fn is_repeated(&self, applied: u64, sequence: u64) -> bool {
         sequence == applied
+    }
+);
+
+wrong_rule!(ReadsAloneWhileJoint for raft:
+    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
+        purpose == Purpose::Reading && membership.stage == Stage::Joint
+            || raft::Published.has_quorum(membership, purpose, servers)
     }
 );
 
@@ -380,6 +463,13 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
                 "the old voters alone commit a joint membership",
             )
             .at(sizes::MEMBERSHIP),
+        Own::with_rules(&ReadsAloneWhileJoint)
+            .named(
+                "reads-alone-while-joint",
+                LINEARIZABLE,
+                "during a joint membership, a leader serves reads without confirming that it leads",
+            )
+            .at(sizes::MEMBERSHIP_WITH_CLIENT),
         Own::with_rules(&wrong::SkipsJoint)
             .named(
                 "skips-joint",

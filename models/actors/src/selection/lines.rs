@@ -37,7 +37,7 @@ impl SampledLine {
     pub const PERCENT: f64 = 95.0;
 
     /// The number of random runs for each beginning, without and with slow disks.
-    const RUNS: [u32; 2] = [200, 80];
+    const RUNS: [u32; 2] = [200, 100];
     /// A run outlasts its deadline by this time, so that a relapse shows.
     const AFTERMATH: Duration = Duration::from_secs(1);
 

@@ -13,14 +13,13 @@ use crate::service::{self, LogInvariants, Name, Scenario, Versioned, Workload};
 use crate::settings::LogSettings;
 
 /// The flags of the logs' own models that a scenario cannot honour, each with its advice.
-const REFUSED: [(&str, &str); 8] = [
+const REFUSED: [(&str, &str); 7] = [
     ("commands", "use --clients"),
     ("entries", "--clients and --copies bound its logs"),
     ("slots", "--clients and --copies bound its logs"),
     ("rounds", "sorting a run by rounds would hide stale reads"),
     ("any_terms", "use --terms"),
     ("any_ballots", "use --ballots"),
-    ("lost_writes", "its disks are atomic"),
     ("deaf", "its servers only crash"),
 ];
 
@@ -57,6 +56,9 @@ struct Given {
     /// Let the voters change to these, such as 1,2,4 to replace server 3 (Raft only)
     #[arg(long, value_name = "SERVERS", value_delimiter = ',')]
     next_voters: Option<Vec<u8>>,
+    /// Pass the requests of two clients to the servers as one, as a node does under load
+    #[arg(long)]
+    batches: bool,
     /// This follower is down until stabilisation; 0 means none
     #[arg(long, value_name = "SERVER")]
     absent: Option<u8>,
@@ -102,6 +104,7 @@ impl Given {
             scenario.next_voters = voters;
         }
         scenario.live = self.live;
+        scenario.batches = self.batches;
         scenario.reads = self.reads.unwrap_or(scenario.reads);
         scenario.copies = self.copies.unwrap_or(scenario.copies);
         scenario.tail = self.tail.unwrap_or(scenario.tail);
@@ -121,6 +124,7 @@ fn apply_shared(matches: &ArgMatches, scenario: &mut Scenario) -> Result<(), Err
     let number = |id: &str| *matches.get_one::<u8>(id).expect("the flag has a default");
     scenario.servers = number("servers");
     scenario.early_heartbeats = matches.get_flag("early_timers");
+    scenario.lost_writes = matches.get_one("lost_writes").copied();
     scenario.single_entries |= is_given(matches, "single_entries");
     scenario.settings = LogSettings::from_arg_matches(matches)?;
     scenario.settings.deployed = true;
@@ -286,6 +290,12 @@ pub fn bounds(name: Name, scenario: &Scenario) -> String {
     }
     if scenario.single_entries {
         parts.push("a message has 1 entry".to_owned());
+    }
+    if scenario.batches {
+        parts.push("requests arrive in pairs".to_owned());
+    }
+    if scenario.lost_writes.is_some() {
+        parts.push("a crash loses unsynced writes".to_owned());
     }
     if scenario.early_heartbeats {
         let interval = scenario.settings.heartbeat_milliseconds;

@@ -33,9 +33,9 @@ pub struct Line {
 /// What every line assumes.
 pub const ASSUMPTIONS: &str = "Each ✓ is an exhaustive search, by our own checker unless it names \
     Stateright's. Safety holds under lost, repeated and reordered messages \
-    and restarts. Liveness assumes that these faults and the bounds end, and \
-    that messages then take no time. Its times are worst cases from that \
-    point, with the default timeouts.";
+    and restarts. For liveness, those faults end, terms and ballots become \
+    unlimited, and messages take no time. Times are worst cases from then on, with \
+    the default timeouts.";
 
 const fn search(model: &'static str, flags: &'static str, seconds: f32) -> Row {
     Row::new(model, flags, Method::Search, seconds)
@@ -145,7 +145,7 @@ pub const SECTIONS: &[Section] = &[
     },
     Section {
         name: "Multi-Paxos",
-        size: " with those options, 3 servers and 3 ballots",
+        size: " with options such as Pre-Vote, 3 servers and 3 ballots",
         lines: &[
             Line {
                 mark: '✓',
@@ -171,17 +171,21 @@ pub const SECTIONS: &[Section] = &[
     },
     Section {
         name: "Raft and Multi-Paxos",
-        size: " with those options, 3 servers and 1 or 2 clients",
+        size: " with options such as Pre-Vote, 3 servers and 1 or 2 clients",
         lines: &[
             Line {
                 mark: '✓',
                 text: "Safety: with at most 1 election, replies are linearizable in separate \
-                       scenarios of reads, retries, sessions, snapshots and leader transfers.",
+                       checks of reads, retries, batches, sessions, snapshots and handovers.",
                 rows: &[
                     raft(scenarios::READS, 2.7),
                     multi_paxos(scenarios::READS, 11.0),
                     raft(scenarios::TWO_READS, 6.4),
                     multi_paxos(scenarios::TWO_READS, 5.1),
+                    raft(scenarios::TWO_WRITERS, 0.6),
+                    multi_paxos(scenarios::TWO_WRITERS, 0.3),
+                    raft(scenarios::BATCHES, 0.5),
+                    multi_paxos(scenarios::BATCHES, 3.0),
                     raft(scenarios::RETRIES, 0.7),
                     multi_paxos(scenarios::RETRIES, 1.7),
                     raft(scenarios::LATE_RETRIES, 0.3),
@@ -196,6 +200,8 @@ pub const SECTIONS: &[Section] = &[
                     multi_paxos(scenarios::SNAPSHOTS, 3.9),
                     raft(scenarios::TWO_SNAPSHOTS, 0.6),
                     multi_paxos(scenarios::TWO_SNAPSHOTS, 0.1),
+                    raft(scenarios::UNSYNCED_SNAPSHOTS, 1.3),
+                    multi_paxos(scenarios::UNSYNCED_SNAPSHOTS, 1.0),
                     raft(scenarios::TRANSFER, 0.2),
                     multi_paxos(scenarios::TRANSFER, 0.6),
                     raft(scenarios::ABORTED_TRANSFER, 4.4),
@@ -235,8 +241,8 @@ pub const SECTIONS: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "With the options, both logs are safe if crashes lose unsynced writes, and \
-                       live if a server cannot receive. Raft is both when its members change.",
+                text: "With the options, Raft and Multi-Paxos pass with lost disk writes or a \
+                       server that cannot receive. Raft also passes with membership changes.",
                 rows: &[
                     raft(sizes::ONE_DEPLOYED_TERM, 1.4),
                     raft(sizes::LOST_WRITES, 1.7),
@@ -244,8 +250,18 @@ pub const SECTIONS: &[Section] = &[
                     raft(sizes::DEAF, 0.5),
                     multi_paxos(sizes::DEAF_BALLOT, 0.1),
                     raft(scenarios::MEMBERSHIP, 0.6),
+                    raft(scenarios::MEMBERSHIP_WITH_CLIENT, 7.5),
                     raft(scenarios::REMOVAL, 0.1),
                     raft(scenarios::LIVE_MEMBERSHIP, 2.3),
+                ],
+            },
+            Line {
+                mark: '✓',
+                text: "Two-phase commit is safe and live with 2 participants and 2 transactions.",
+                rows: &[
+                    search("2pc", sizes::TWO_TRANSACTIONS, 0.8),
+                    search("2pc", sizes::COOPERATIVE, 0.6),
+                    search("2pc", sizes::THREE_TRANSACTIONS, 0.3),
                 ],
             },
             Line {

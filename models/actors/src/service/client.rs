@@ -50,6 +50,8 @@ pub struct Client<L: Log> {
     number: u8,
     script: Vec<Step<L::Machine>>,
     servers: Vec<Id>,
+    /// The actors that get a request before any retry.
+    first_receivers: Vec<Id>,
     first_session: Index,
     /// A lone client needs no pause while the network can delay its requests.
     pauses: bool,
@@ -151,6 +153,7 @@ impl<L: Log> Client<L> {
                 number,
                 script,
                 servers: (0..scenario.all_servers()).map(Id::from).collect(),
+                first_receivers: scenario.first_receivers(),
                 first_session: *session,
                 pauses: scenario.scripts.len() > 1 || scenario.live,
                 first_lap: if scenario.walk.is_some() {
@@ -180,7 +183,10 @@ impl<L: Log> Client<L> {
     }
 
     fn begin(&self, mut progress: Progress, out: &mut Out<Self>) -> State<L> {
-        out.broadcast(&self.servers, &Message::Request(self.request(progress)));
+        out.broadcast(
+            &self.first_receivers,
+            &Message::Request(self.request(progress)),
+        );
         progress.is_waiting = true;
         self.enter(progress, out)
     }

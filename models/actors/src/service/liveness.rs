@@ -1,13 +1,13 @@
 //! The goals that the service must reach after stabilisation, even if a minority stays down.
 
+use std::fmt::{self, Display};
 use std::time::Duration;
 
-use quorate::protocol::ProcessSet;
+use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replicated_log::{Membership, Stage};
 use quorate_actors::settings::CLIENT_RETRY;
-use quorate_checker::{Liveness, Running};
+use quorate_checker::{Liveness, ModelCheck, Running};
 
-use super::Check;
 use super::client::{LAST_STEPS, PAUSE};
 use super::history::Record;
 use super::logs::Log;
@@ -15,6 +15,7 @@ use super::participant::Participant;
 use super::scenario::{FIRST_LEADER, Scenario};
 use super::state::{State, Timer};
 use super::view::View;
+use super::{Check, Model};
 
 const RESPONDS: &str = "every operation gets its response";
 const CATCHES_UP: &str = "every running member catches up";
@@ -22,7 +23,7 @@ const CATCHES_UP: &str = "every running member catches up";
 pub fn add_goals<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) -> Check<L, H> {
     let own = scenario.clone();
     let mut goals = vec![Liveness::eventually_always(CATCHES_UP, move |running| {
-        stable_leader(running, &own).is_some()
+        stable_leader(running, &own).is_ok()
     })];
     let mut names = vec![CATCHES_UP];
     if !scenario.scripts.is_empty() {
@@ -68,6 +69,18 @@ pub fn add_goals<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) 
     check.safety_after_stabilisation()
 }
 
+/// Makes a counterexample say which part of a goal is false.
+pub fn describe_goals<L: Log, H: Record<L>>(
+    mut check: ModelCheck<Model<L, H>>,
+    scenario: &Scenario,
+) -> ModelCheck<Model<L, H>> {
+    for name in [RESPONDS, CATCHES_UP] {
+        let own = scenario.clone();
+        check = check.describe_violation(name, move |running| describe_wait(running, &own));
+    }
+    check
+}
+
 fn clients_are_finished<L: Log>(running: &Running<'_, Participant<L>>) -> bool {
     !running.iter().any(|(_, state)| state.is_unfinished())
 }
@@ -75,7 +88,17 @@ fn clients_are_finished<L: Log>(running: &Running<'_, Participant<L>>) -> bool {
 /// Whether a stable leader has no reason to refuse a request.
 fn is_ready<L: Log>(running: &Running<'_, Participant<L>>, scenario: &Scenario) -> bool {
     stable_leader(running, scenario)
-        .is_some_and(|leader| leader.pending_reads() < scenario.limits(leader.id).reads_max)
+        .is_ok_and(|leader| leader.pending_reads() < scenario.limits(leader.id).reads_max)
+}
+
+/// Why the servers have no stable leader.
+enum Unstable {
+    NotRunning,
+    NoLeader,
+    ChangesMembers(ProcessId),
+    Transfers(ProcessId),
+    IsRemoved(ProcessId),
+    Lags(ProcessId),
 }
 
 /// The leader whose whole log every running member has acknowledged and applied, unless a transfer
@@ -83,12 +106,12 @@ fn is_ready<L: Log>(running: &Running<'_, Participant<L>>, scenario: &Scenario) 
 fn stable_leader<'a, L: Log>(
     running: &'a Running<'_, Participant<L>>,
     scenario: &Scenario,
-) -> Option<View<'a, L::Machine>> {
+) -> Result<View<'a, L::Machine>, Unstable> {
     if running
         .iter()
         .any(|(_, it)| matches!(it, State::Absent | State::Panicked(_)))
     {
-        return None;
+        return Err(Unstable::NotRunning);
     }
     let servers: Vec<View<'_, L::Machine>> = running
         .iter()
@@ -96,25 +119,69 @@ fn stable_leader<'a, L: Log>(
         .filter(|it| !scenario.is_cut_off(it.id) && !scenario.is_deaf(it.id))
         .collect();
     let leaders = servers.iter().filter_map(|it| Some((it, it.leader?)));
-    let (leader, role) = leaders.max_by_key(|(it, _)| it.term)?;
+    let (leader, role) = leaders
+        .max_by_key(|(it, _)| it.term)
+        .ok_or(Unstable::NoLeader)?;
     let membership = leader
         .membership_at(leader.last)
         .unwrap_or(Membership::new(scenario.first_voters()));
     let up: ProcessSet = servers.iter().map(|it| it.id).collect();
     let is_learner_down = !membership.learners().without(up).is_empty();
-    let is_changing = membership.stage != Stage::Stable && !is_learner_down;
-    if is_changing || role.is_transferring || !membership.servers().contains(leader.id) {
-        return None;
+    if membership.stage != Stage::Stable && !is_learner_down {
+        return Err(Unstable::ChangesMembers(leader.id));
     }
-    let mut members = servers
+    if role.is_transferring {
+        return Err(Unstable::Transfers(leader.id));
+    }
+    if !membership.servers().contains(leader.id) {
+        return Err(Unstable::IsRemoved(leader.id));
+    }
+    for member in servers
         .iter()
-        .filter(|it| membership.servers().contains(it.id));
-    let is_stable = members.all(|member| {
+        .filter(|it| membership.servers().contains(it.id))
+    {
         let has_acknowledged =
             member.id == leader.id || role.progress[member.id].matched == leader.last;
-        member.term == leader.term && member.commit == leader.last && has_acknowledged
-    });
-    is_stable.then(|| leader.clone())
+        if member.term != leader.term || member.commit != leader.last || !has_acknowledged {
+            return Err(Unstable::Lags(member.id));
+        }
+    }
+    Ok(leader.clone())
+}
+
+impl Display for Unstable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (server, what) = match self {
+            Self::NotRunning => return f.write_str("A server is absent, or has panicked."),
+            Self::NoLeader => return f.write_str("No running server leads."),
+            Self::ChangesMembers(id) => (id, "leads, but its membership change has not ended"),
+            Self::Transfers(id) => (id, "leads, but its transfer of leadership has not ended"),
+            Self::IsRemoved(id) => (id, "leads, although it is no member"),
+            Self::Lags(id) => (
+                id,
+                "has not acknowledged and applied the leader's whole log",
+            ),
+        };
+        write!(f, "Server {} {what}.", server.index() + 1)
+    }
+}
+
+/// Names the clients that still wait, and what keeps the servers from being stable.
+fn describe_wait<L: Log>(
+    running: &Running<'_, Participant<L>>,
+    scenario: &Scenario,
+) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (id, state) in running.iter().filter(|(_, it)| it.is_unfinished()) {
+        let number = usize::from(*id) + 1 - scenario.all_servers();
+        lines.push(format!("Client {number} is {state:?}."));
+    }
+    lines.extend(
+        stable_leader(running, scenario)
+            .err()
+            .map(|it| it.to_string()),
+    );
+    lines
 }
 
 /// The time for an aborted transfer, two elections with back-off, and the longest script. Each of

@@ -36,6 +36,7 @@ use quorate_checker::{ModelCheck, PartialSynchrony};
 use stateright::actor::{Actor, ActorModel, LossyNetwork, Network};
 
 mod audit;
+mod batcher;
 mod client;
 mod history;
 mod liveness;
@@ -70,6 +71,7 @@ pub use walks::{OPERATIONS, for_walks};
 
 pub(crate) use machine::Tagged;
 
+use batcher::Batcher;
 use client::Client;
 use history::Record;
 use prefix::Prefix;
@@ -93,7 +95,7 @@ pub fn check<L: LogInvariants>(
 ) -> Result<Check<L>, ScenarioError> {
     let (check, prefix) = with_invariants(scenario, workload, code)?;
     let check = situations::add_witnesses(check, scenario, prefix);
-    let check = add_bounds(check.partial_synchrony(), scenario);
+    let check = add_bounds(add_disks(check.partial_synchrony(), scenario), scenario);
     Ok(liveness::add_goals(check, scenario))
 }
 
@@ -107,10 +109,12 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
     let prefix = Prefix::run(scenario, code.rules);
     let servers = Server::all(scenario, code, &prefix);
     let clients = Client::all(scenario, workload, &prefix.sessions)?;
+    let batcher = scenario.batches.then(|| Batcher::new(scenario));
     let requests = operator::requests(scenario);
     let model = ActorModel::new((), H::new())
         .actors(servers.into_iter().map(Participant::Server))
         .actors(clients.into_iter().map(Participant::Client))
+        .actors(batcher.map(Participant::Batcher))
         .init_network(Network::new_unordered_duplicating(requests))
         .lossy_network(LossyNetwork::Yes)
         .max_crashes(scenario.minority().max(1))
@@ -127,6 +131,7 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
         .stop_early(true)
         .actor_names(names)
         .describe_history(H::describe);
+    check = liveness::describe_goals(check, scenario);
     check = safety::add_invariants(check, scenario, prefix.last);
     Ok((L::add_invariants(check), prefix.last))
 }
@@ -153,6 +158,16 @@ pub fn on_multi_paxos<M: Machine>(
     workload: &Workload<M>,
 ) -> Result<Check<MultiPaxos<M>>, ScenarioError> {
     check(scenario, workload, &Code::default())
+}
+
+/// Gives each server a disk that can lose writes, if the scenario asks for that.
+fn add_disks<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) -> Check<L, H> {
+    let Some(lost) = scenario.lost_writes else {
+        return check;
+    };
+    check.wrapped(move |actor: &Participant<L>, disk, state, action, out| {
+        actor.on_buffered(lost, disk, state, action, out);
+    })
 }
 
 /// Bounds the timeouts before stabilisation. `Server::admits` bounds the requests.

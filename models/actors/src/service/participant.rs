@@ -6,6 +6,7 @@ use derive_where::derive_where;
 use quorate_actors::faults::{Disk, LostWrites};
 use stateright::actor::{Actor, ActorModelAction, Id, Out};
 
+use super::batcher::Batcher;
 use super::client::Client;
 use super::logs::Log;
 use super::server::{Action, Server};
@@ -19,6 +20,8 @@ pub enum Participant<L: Log> {
     Server(Server<L>),
     /// A client, which follows a script.
     Client(Client<L>),
+    /// Joins the requests of two clients into one.
+    Batcher(Batcher<L>),
 }
 
 impl<L: Log> Actor for Participant<L> {
@@ -32,6 +35,7 @@ impl<L: Log> Actor for Participant<L> {
         match self {
             Self::Server(server) => relay(out, |out| server.on_start(id, saved, out)),
             Self::Client(client) => relay(out, |out| client.on_start(id, saved, out)),
+            Self::Batcher(batcher) => relay(out, |out| batcher.on_start(id, saved, out)),
         }
     }
 
@@ -46,6 +50,7 @@ impl<L: Log> Actor for Participant<L> {
         match self {
             Self::Server(server) => relay(out, |out| server.on_msg(id, state, src, msg, out)),
             Self::Client(client) => relay(out, |out| client.on_msg(id, state, src, msg, out)),
+            Self::Batcher(batcher) => relay(out, |out| batcher.on_msg(id, state, src, msg, out)),
         }
     }
 
@@ -53,6 +58,7 @@ impl<L: Log> Actor for Participant<L> {
         match self {
             Self::Server(server) => relay(out, |out| server.on_timeout(id, state, timer, out)),
             Self::Client(client) => relay(out, |out| client.on_timeout(id, state, timer, out)),
+            Self::Batcher(_) => {}
         }
     }
 
@@ -60,6 +66,7 @@ impl<L: Log> Actor for Participant<L> {
         match self {
             Self::Server(server) => server.name(),
             Self::Client(client) => client.name(),
+            Self::Batcher(batcher) => batcher.name(),
         }
     }
 }

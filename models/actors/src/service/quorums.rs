@@ -1,6 +1,9 @@
 //! Each election and each commit has left its trace on a quorum (Raft §5 and §6). This invariant
 //! reveals that an entry is at risk, without the further elections that would lose it.
 
+use std::fmt::{self, Display};
+
+use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replicated_log::{Index, Membership, Stage, Term};
 
@@ -78,30 +81,48 @@ impl Seat {
     }
 }
 
-pub fn only_quorums_decide(seats: &[&Seat], first_voters: ProcessSet) -> bool {
+/// A decision that has left its trace on too few servers.
+pub struct Missing {
+    server: ProcessId,
+    decision: Decision,
+    /// The servers that have the trace.
+    found: ProcessSet,
+    /// The voters of which those must be a majority.
+    voters: ProcessSet,
+}
+
+#[derive(Clone, Copy)]
+enum Decision {
+    Election(Term),
+    Commit(Index),
+    CommitOfMembership,
+    EndOfJointMembership,
+}
+
+/// The first decision that lacks a quorum. The invariant demands that there is none.
+pub fn missing_quorum(seats: &[&Seat], first_voters: ProcessSet) -> Option<Missing> {
     let mut all = Vec::new();
     for seat in seats {
         match seat {
             Seat::Taken(voter) => all.push(voter),
             Seat::Empty => {}
-            Seat::Unknown => return true,
+            Seat::Unknown => return None,
         }
     }
-    all.iter().all(|it| {
-        is_elected(it, &all)
-            && commits_are_stored(it, &all)
-            && has_passed_joint(it, &all, first_voters)
+    all.iter().find_map(|server| {
+        election(server, &all)
+            .or_else(|| commits(server, &all))
+            .or_else(|| end_of_joint_membership(server, &all, first_voters))
     })
 }
 
-fn is_elected(server: &Voter, all: &[&Voter]) -> bool {
+fn election(server: &Voter, all: &[&Voter]) -> Option<Missing> {
     let in_its_term = those(all, |it| it.term >= server.term);
-    server
-        .electorate
-        .is_none_or(|it| is_quorum(in_its_term, it))
+    let decision = Decision::Election(server.term);
+    without_quorum(server, decision, in_its_term, server.electorate?)
 }
 
-fn commits_are_stored(server: &Voter, all: &[&Voter]) -> bool {
+fn commits(server: &Voter, all: &[&Voter]) -> Option<Missing> {
     let committed = server.committed;
     let with_membership = those(all, |it| it.latest_step >= server.committed_step);
     let with_index = those(all, |it| it.last >= server.commit);
@@ -110,24 +131,93 @@ fn commits_are_stored(server: &Voter, all: &[&Voter]) -> bool {
         Stage::Joint => committed.next,
         _ => committed.voters,
     };
-    is_quorum(with_membership, committed) && is_majority(with_index, deciding)
+    without_quorum(
+        server,
+        Decision::CommitOfMembership,
+        with_membership,
+        committed,
+    )
+    .or_else(|| {
+        without_majority(
+            server,
+            Decision::Commit(server.commit),
+            with_index,
+            deciding,
+        )
+    })
 }
 
 /// The new voters take over only once the old voters cannot decide without them.
-fn has_passed_joint(server: &Voter, all: &[&Voter], first_voters: ProcessSet) -> bool {
+fn end_of_joint_membership(
+    server: &Voter,
+    all: &[&Voter],
+    first_voters: ProcessSet,
+) -> Option<Missing> {
+    if server.latest_step < Step::New {
+        return None;
+    }
     let with_joint = those(all, |it| it.latest_step >= Step::Joint);
-    server.latest_step < Step::New || is_majority(with_joint, first_voters)
+    without_majority(
+        server,
+        Decision::EndOfJointMembership,
+        with_joint,
+        first_voters,
+    )
 }
 
 fn those(all: &[&Voter], holds: impl Fn(&Voter) -> bool) -> ProcessSet {
     all.iter().filter(|it| holds(it)).map(|it| it.id).collect()
 }
 
-fn is_quorum(servers: ProcessSet, membership: Membership) -> bool {
-    is_majority(servers, membership.voters)
-        && (membership.stage != Stage::Joint || is_majority(servers, membership.next))
+fn without_quorum(
+    server: &Voter,
+    decision: Decision,
+    found: ProcessSet,
+    membership: Membership,
+) -> Option<Missing> {
+    let among_old = without_majority(server, decision, found, membership.voters);
+    if membership.stage != Stage::Joint {
+        return among_old;
+    }
+    among_old.or_else(|| without_majority(server, decision, found, membership.next))
 }
 
-fn is_majority(servers: ProcessSet, voters: ProcessSet) -> bool {
-    2 * servers.both(voters).len() > voters.len()
+fn without_majority(
+    server: &Voter,
+    decision: Decision,
+    found: ProcessSet,
+    voters: ProcessSet,
+) -> Option<Missing> {
+    let found = found.both(voters);
+    if 2 * found.len() > voters.len() {
+        return None;
+    }
+    Some(Missing {
+        server: server.id,
+        decision,
+        found,
+        voters,
+    })
+}
+
+impl Display for Missing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (claim, trace) = match self.decision {
+            Decision::Election(term) => (format!("leads in term {term}"), "reached that term"),
+            Decision::Commit(index) => (format!("has committed index {index}"), "stored it"),
+            Decision::CommitOfMembership => ("has committed a membership".to_owned(), "stored it"),
+            Decision::EndOfJointMembership => (
+                "has left the joint membership".to_owned(),
+                "stored the joint membership",
+            ),
+        };
+        let numbers = |set: ProcessSet| set.iter().map(|id| id.index() + 1).join(", ");
+        write!(
+            f,
+            "Server {} {claim}, but of the voters {{{}}}, only {{{}}} have {trace}.",
+            self.server.index() + 1,
+            numbers(self.voters),
+            numbers(self.found),
+        )
+    }
 }

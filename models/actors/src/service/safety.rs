@@ -4,16 +4,20 @@ use std::cmp::Reverse;
 
 use itertools::Itertools;
 use quorate::replicated_log::{Applied, Chunk, ClientId, Entry, Index};
-use quorate_checker::ModelCheck;
+use quorate_checker::{ModelCheck, Running};
 
 use super::Model;
 use super::history::Record;
 use super::logs::Log;
 use super::machine::{Machine, Replicated};
-use super::quorums::{Seat, only_quorums_decide};
+use super::participant::Participant;
+use super::quorums::{Seat, missing_quorum};
 use super::scenario::Scenario;
 use super::state::State;
 use super::view::View;
+
+const REPLICAS_AGREE: &str = "replicas agree";
+const QUORUMS_DECIDE: &str = "only quorums decide";
 
 /// `prefix` is the index at which all logs end initially.
 pub fn add_invariants<L: Log, H: Record<L>>(
@@ -27,21 +31,29 @@ pub fn add_invariants<L: Log, H: Record<L>>(
         .invariant("applied at most once", |it| {
             it.each_actor(applies_at_most_once, |holds, _| *holds)
         })
-        .invariant("replicas agree", |it| it.each_pair(replica, replicas_agree))
+        .invariant(REPLICAS_AGREE, |it| {
+            it.each_pair(replica, |one, other| difference(one, other).is_none())
+        })
+        .describe_violation(REPLICAS_AGREE, describe_difference)
         .invariant("no session is lost", |it| {
             it.jointly(newest_session, move |all, history| {
                 ends_only_beyond_the_limit(all, history.newest_ended(), prefix)
             })
             .each_actor(keeps_sessions, |holds, _| *holds)
         })
-        .invariant("only quorums decide", |it| {
+        .invariant(QUORUMS_DECIDE, |it| {
             it.jointly(
                 move |state| Seat::of(state, voters),
-                move |all, _| only_quorums_decide(all, voters),
+                move |all, _| missing_quorum(all, voters).is_none(),
             )
+        })
+        .describe_violation(QUORUMS_DECIDE, move |all| {
+            let seats = all.iter().map(|(_, it)| Seat::of(it, voters)).collect_vec();
+            let missing = missing_quorum(&seats.iter().collect_vec(), voters);
+            missing.iter().map(ToString::to_string).collect()
         });
     // A crash may otherwise lose a term or a snapshot that is not synced yet.
-    if scenario.lost_writes().is_none() {
+    if scenario.lost_writes.is_none() {
         check = check.every_change("terms and snapshots only advance", only_advances);
     }
     check.invariant("no server panics", |it| {
@@ -82,17 +94,63 @@ fn replica<L: Log>(state: &State<L>) -> Option<Replica<L::Machine>> {
     })
 }
 
+/// A part of the replicated state.
+enum Part {
+    Commands,
+    Machine,
+    Members,
+    Sessions,
+}
+
 /// Equal commit indexes imply equal machines, sessions and members. A server that is behind has
-/// applied a prefix of the other's commands.
-fn replicas_agree<M: Machine>(one: &Option<Replica<M>>, other: &Option<Replica<M>>) -> bool {
-    let (Some(one), Some(other)) = (one, other) else {
-        return true;
-    };
-    if one.commit == other.commit {
-        return one.applied == other.applied;
+/// applied a prefix of the other's commands. Returns the first part for which that is false.
+fn difference<M: Machine>(one: &Option<Replica<M>>, other: &Option<Replica<M>>) -> Option<Part> {
+    let (one, other) = (one.as_ref()?, other.as_ref()?);
+    let (own, others) = (&one.applied.machine, &other.applied.machine);
+    if one.commit != other.commit {
+        let is_prefix = own.machine.tickets.is_prefix_of(&others.machine.tickets);
+        return (one.commit < other.commit && !is_prefix).then_some(Part::Commands);
     }
-    let [own, others] = [one, other].map(|it| &it.applied.machine.machine.tickets);
-    one.commit > other.commit || own.is_prefix_of(others)
+    if own.machine.tickets != others.machine.tickets {
+        Some(Part::Commands)
+    } else if own.machine != others.machine {
+        Some(Part::Machine)
+    } else if own != others {
+        Some(Part::Members)
+    } else if one.applied != other.applied {
+        Some(Part::Sessions)
+    } else {
+        None
+    }
+}
+
+fn describe_difference<L: Log>(all: &Running<'_, Participant<L>>) -> Vec<String> {
+    let replicas = all
+        .iter()
+        .map(|(id, it)| (usize::from(*id) + 1, replica(it)))
+        .collect_vec();
+    for (one, other) in replicas.iter().cartesian_product(&replicas) {
+        let Some(part) = difference(&one.1, &other.1) else {
+            continue;
+        };
+        let line = |(number, replica): &(usize, Option<Replica<L::Machine>>)| {
+            let Replica { commit, applied } = replica.as_ref()?;
+            let value = match part {
+                Part::Commands => format!(
+                    "the commands of the requests {:?}",
+                    applied.machine.machine.tickets
+                ),
+                Part::Machine => format!("the machine {:?}", applied.machine.machine.machine),
+                Part::Members => format!("the membership {:?}", applied.machine.membership),
+                Part::Sessions => {
+                    format!("the sessions {:?}", Vec::from_iter(applied.sessions.iter()))
+                }
+            };
+            Some(format!("At index {commit}, server {number} has {value}."))
+        };
+        return [one, other].into_iter().filter_map(line).collect();
+    }
+    Vec::new()
 }
 
 // Sessions

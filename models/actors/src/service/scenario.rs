@@ -1,8 +1,10 @@
 //! A scenario says what the clients and the operator do, and bounds the runs before stabilisation.
 
 use clap::ValueEnum;
+use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replicated_log::{ENTRY_BYTES, Limits, Term};
+use quorate_actors::faults::LostWrites;
 use quorate_actors::settings::{LogSettings, MESSAGE_BYTES_MAX};
 use serde::Serialize;
 use stateright::actor::Id;
@@ -70,6 +72,10 @@ pub struct Scenario {
     pub absent: Option<u8>,
     /// Whether each message has at most one entry.
     pub single_entries: bool,
+    /// Whether the clients' requests reach the servers in pairs.
+    pub batches: bool,
+    /// The writes that a crash can lose. If this is `None`, disks are atomic.
+    pub lost_writes: Option<LostWrites>,
     /// Whether leaders send periodic heartbeats before stabilisation too.
     pub early_heartbeats: bool,
     /// Whether the search continues after stabilisation, and checks liveness.
@@ -121,6 +127,8 @@ pub enum ScenarioError {
     NoCommand,
     #[error("a script reads, but the workload has no query")]
     NoQuery,
+    #[error("`batches` needs at least two clients with equal scripts, so that requests pair up")]
+    Unpaired,
 }
 
 pub fn server_id(number: u8) -> ProcessId {
@@ -144,6 +152,8 @@ impl Scenario {
             next_voters: Vec::new(),
             absent: None,
             single_entries: false,
+            batches: false,
+            lost_writes: None,
             early_heartbeats: false,
             live: false,
             early_safety: false,
@@ -236,6 +246,10 @@ impl Scenario {
         if self.scripts.len() > CLIENTS_MAX {
             return Err(ScenarioError::Clients(self.scripts.len()));
         }
+        let has_pairs = self.scripts.len() > 1 && self.scripts.iter().all_equal();
+        if self.batches && !has_pairs && self.walk.is_none() {
+            return Err(ScenarioError::Unpaired);
+        }
         for script in &self.scripts {
             let has_known_letters = script.chars().all(|it| "wro".contains(it));
             if !has_known_letters || !(1..=STEPS_MAX).contains(&script.len()) {
@@ -280,8 +294,21 @@ impl Scenario {
         Id::from(self.all_servers() + usize::from(number) - 1)
     }
 
+    /// The actors that get a client's request before any retry. The clients of a walk do not wait
+    /// for a partner, so they send to the servers too.
+    pub(super) fn first_receivers(&self) -> Vec<Id> {
+        let mut receivers = Vec::new();
+        if !self.batches || self.walk.is_some() {
+            receivers.extend((0..self.all_servers()).map(Id::from));
+        }
+        if self.batches {
+            receivers.push(Id::from(self.all_servers() + self.scripts.len()));
+        }
+        receivers
+    }
+
     pub(super) fn operator_id(&self) -> Id {
-        Id::from(self.all_servers() + self.scripts.len())
+        Id::from(self.all_servers() + self.scripts.len() + usize::from(self.batches))
     }
 
     /// The owner of the second term, unless that is the first leader again.

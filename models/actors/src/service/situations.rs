@@ -196,7 +196,9 @@ fn snapshots<L: Log>(mut check: Check<L>, scenario: &Scenario, prefix: Index) ->
         let name = "a server commits before it compacts";
         check = some_server(check, name, Box::new(commits_before_compacting));
     }
-    if scenario.successor().is_some() {
+    // Without a third server, only a restart ends the first leader's term, and loses its snapshot.
+    let may_change_term = scenario.absent.is_none() || scenario.compacting != [1];
+    if scenario.successor().is_some() && may_change_term {
         let name = "a server changes its term before it compacts";
         check = some_server(check, name, Box::new(changes_term_before_compacting));
     }

@@ -19,6 +19,8 @@ pub enum State<L: Log> {
     Server(ProcessId, L::State),
     /// A client's place in its script.
     Client(Progress),
+    /// The request that the batcher holds.
+    Batcher(Option<Request<L::Machine>>),
     /// The server is down until stabilisation.
     Absent,
     /// The server's code has panicked, with this message.
@@ -114,14 +116,14 @@ impl<L: Log> State<L> {
     pub(super) fn protocol(&self) -> Option<&L::State> {
         match self {
             Self::Server(_, state) => Some(state),
-            Self::Client(_) | Self::Absent | Self::Panicked(_) => None,
+            Self::Client(_) | Self::Batcher(_) | Self::Absent | Self::Panicked(_) => None,
         }
     }
 
     pub(super) fn server(&self) -> Option<View<'_, L::Machine>> {
         match self {
             Self::Server(id, state) => Some(L::view(*id, state)),
-            Self::Client(_) | Self::Absent | Self::Panicked(_) => None,
+            Self::Client(_) | Self::Batcher(_) | Self::Absent | Self::Panicked(_) => None,
         }
     }
 
@@ -152,6 +154,8 @@ impl<L: Log> Debug for State<L> {
                 Ok(())
             }
             Self::Client(progress) => progress.fmt(f),
+            Self::Batcher(Some(request)) => write!(f, "holds {request:?}"),
+            Self::Batcher(None) => f.write_str("holds nothing"),
             Self::Absent => f.write_str("absent"),
             Self::Panicked(message) => write!(f, "panicked: {message}"),
         }

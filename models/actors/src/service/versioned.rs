@@ -19,6 +19,12 @@ pub struct Version {
     pub(super) value: u8,
 }
 
+impl Version {
+    pub(crate) fn value(self) -> u8 {
+        self.value
+    }
+}
+
 impl StateMachine for Versioned {
     type Command = u8;
     type Query = ();

@@ -14,6 +14,12 @@ pub struct Size {
     /// Restarts of the coordinator
     #[arg(long, default_value_t = 1)]
     pub restarts: u8,
+    /// Transactions, which may overlap
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=3))]
+    pub transactions: u8,
+    /// Let a participant in doubt ask its peers too
+    #[arg(long)]
+    pub cooperative: bool,
     /// Check safety only before stabilisation
     #[arg(skip)]
     pub early_safety: bool,

@@ -12,9 +12,15 @@ pub(super) fn with_hints(
     size: Size,
 ) -> Check<TwoPhaseCommit, History> {
     check.interchangeable_by(1..=usize::from(size.participants), |it| {
-        renamed(it).history(|history, to| History {
-            voted_yes: history.voted_yes.iter().map(|id| to.of(*id)).collect(),
-            decided: (history.decided.iter().map(|(id, it)| (to.of(*id), *it))).collect(),
+        renamed(it).history(|history, to| {
+            let mut renamed = History::default();
+            for &(transaction, id) in &history.voted_yes {
+                renamed.voted_yes.insert((transaction, to.of(id)));
+            }
+            for &(transaction, id, decision) in &history.decided {
+                renamed.decided.insert((transaction, to.of(id), decision));
+            }
+            renamed
         })
     })
 }

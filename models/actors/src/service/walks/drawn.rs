@@ -20,10 +20,6 @@ const SCRIPTS: [&str; 6] = [
 ];
 
 impl Scenario {
-    pub(in super::super) fn lost_writes(&self) -> Option<LostWrites> {
-        self.walk?.lost_writes
-    }
-
     pub(in super::super) fn is_deaf(&self, id: ProcessId) -> bool {
         self.walk.and_then(|it| it.deaf).map(server_id) == Some(id)
     }
@@ -87,6 +83,8 @@ pub fn draw(
         }
         _ => {}
     }
+    scenario.batches = random.u8(..3) == 0;
+    scenario.lost_writes = conditions.lost_writes;
     scenario.walk = Some(conditions);
     Ok(scenario)
 }

@@ -23,10 +23,11 @@ pub enum Event {
     Transferred,
     TransferAborted,
     NewVoters,
+    Batched,
 }
 
 impl Event {
-    pub const NAMES: [(Self, &'static str); 14] = [
+    pub const NAMES: [(Self, &'static str); 15] = [
         (Self::Election, "a new leader is elected"),
         (Self::SteppedDown, "a leader without a quorum steps down"),
         (Self::Overwritten, "a server replaces a conflicting entry"),
@@ -47,6 +48,7 @@ impl Event {
         (Self::Transferred, "a transfer succeeds"),
         (Self::TransferAborted, "a transfer is aborted"),
         (Self::NewVoters, "the voters change"),
+        (Self::Batched, "a request has several operations"),
     ];
 }
 
@@ -89,6 +91,9 @@ pub fn notes<M: Machine>(before: &View<'_, M>, after: &View<'_, M>) -> Vec<Note>
                 Event::TransferAborted,
                 old.is_transferring && !new.is_transferring,
             );
+            let has_several =
+                after.last > before.last + 1 || after.pending_reads() > before.pending_reads() + 1;
+            note(Event::Batched, has_several);
             note(Event::CommittedTwice, commits_a_copy(before, after));
         }
         (Some(_), None) => note(

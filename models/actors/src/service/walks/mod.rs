@@ -11,7 +11,7 @@
 use quorate_actors::adapter::Code;
 
 use super::state::Timer;
-use super::{Check, LogInvariants, Participant, Scenario, ScenarioError, Versioned, Workload};
+use super::{Check, LogInvariants, Scenario, ScenarioError, Versioned, Workload};
 
 pub mod chores;
 pub mod conditions;
@@ -56,11 +56,7 @@ pub fn for_walks<L: LogInvariants<Machine = Versioned>>(
         .postpone("the last operations", |timer| {
             matches!(timer, Timer::Finish | Timer::LastRetry)
         });
-    if let Some(lost) = scenario.lost_writes() {
-        check = check.wrapped(move |actor: &Participant<L>, disk, state, action, out| {
-            actor.on_buffered(lost, disk, state, action, out);
-        });
-    }
+    check = super::add_disks(check, &scenario);
     check = super::liveness::add_goals(check, &scenario);
     if let Some(deaf) = scenario.walk.and_then(|it| it.deaf) {
         check = check.deaf(usize::from(deaf) - 1);
