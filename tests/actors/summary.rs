@@ -44,8 +44,11 @@ const MANUAL: &str = include_str!("../../docs/checking/actor-model.md");
 #[ignore = "slow: .ci/nightly runs it"]
 fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can_fail() {
     for model in Model::all() {
-        let (mut detected, mut broken) = (BTreeSet::new(), BTreeSet::new());
-        for (_, flags, _) in model.lines(false) {
+        let [mut detected, mut broken, mut claimed] = [(); 3].map(|()| BTreeSet::new());
+        for (sized, flags, _) in model.lines(false) {
+            let claims = sized.check().unwrap().exhibit(None).claims().into_iter();
+            let holding = claims.filter(|it| it.expected && it.kind != "sometimes");
+            claimed.extend(holding.map(|it| it.name));
             let line = format!("{} {flags}: ", model.names().command);
             let listed = ALSO_DETECTED
                 .lines()
@@ -68,9 +71,7 @@ fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can
         let mut without_clients = model.mutant_sizes();
         without_clients.retain(|it| !it.1.contains("--scenario"));
         assert_eq!(detected, without_clients.iter().map(|it| it.0).collect());
-        let claims = model.check().unwrap().exhibit(None).claims().into_iter();
-        let holding = claims.filter(|it| it.expected && it.kind != "sometimes");
-        assert_eq!(broken, holding.map(|it| it.name).collect());
+        assert_eq!(broken, claimed);
     }
 }
 
