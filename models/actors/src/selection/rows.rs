@@ -2,7 +2,6 @@
 
 use itertools::Itertools;
 
-use super::summary::{FIRST, SECTIONS};
 use super::{Model, Simulation};
 use crate::sizes;
 
@@ -49,19 +48,6 @@ impl Row {
             method,
             seconds,
         }
-    }
-
-    /// The checks of the default run, in the order in which they start. After the first few, they
-    /// follow from the cheapest, so that a bug shows early.
-    pub fn default_run() -> Vec<Self> {
-        let mut others = Vec::new();
-        for line in SECTIONS.iter().flat_map(|it| it.lines) {
-            for row in line.rows.iter().filter(|it| !FIRST.contains(it)) {
-                let place = others.partition_point(|it: &Self| it.seconds <= row.seconds);
-                others.insert(place, *row);
-            }
-        }
-        [&FIRST[..], &others].concat()
     }
 
     /// The checks of `--deep` that `.ci/run` runs on every change.

@@ -64,13 +64,28 @@ const CONFIRMED_COMMIT: Row = stateright("2pc", "--participants=4", 1.3);
 const CONFIRMED_PAXOS: Row = stateright("paxos", "--proposers=2", 7.0);
 
 /// The checks that start first, because the summary's first lines wait for them.
-pub(super) const FIRST: [Row; 5] = [
+const FIRST: [Row; 5] = [
     TWO_PHASE_COMMIT,
     PAXOS,
     RAFT,
     CONFIRMED_COMMIT,
     CONFIRMED_PAXOS,
 ];
+
+impl Row {
+    /// The checks of the default run, in the order in which they start. After the first few, they
+    /// follow from the cheapest, so that a bug shows early.
+    pub fn default_run() -> Vec<Self> {
+        let mut others = Vec::new();
+        for line in SECTIONS.iter().flat_map(|it| it.lines) {
+            for row in line.rows.iter().filter(|it| !FIRST.contains(it)) {
+                let place = others.partition_point(|it: &Self| it.seconds <= row.seconds);
+                others.insert(place, *row);
+            }
+        }
+        [&FIRST[..], &others].concat()
+    }
+}
 
 /// The summary.
 pub const SECTIONS: &[Section] = &[

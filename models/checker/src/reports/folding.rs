@@ -4,23 +4,21 @@ use std::collections::HashSet;
 
 use itertools::Itertools;
 
-use super::run::StepReport;
-
 /// A run with at most this many steps is shown in full.
 const WHOLE_MAX: usize = 100;
 /// Fewer repeated steps in a row are shown, because a line about them would save little.
 const FOLDED_MIN: usize = 3;
 
-/// For each step, whether a report may leave it out. The first step of the `cycle`, and the first
-/// and the last step of the run, are always shown.
-pub(super) fn repeated_steps(steps: &[StepReport], cycle: Option<usize>) -> Vec<bool> {
+/// For each action with its events, whether a report may leave it out. The first step of the
+/// `cycle`, and the first and the last step of the run, are always shown.
+pub(super) fn repeated_steps(steps: &[(&String, &[String])], cycle: Option<usize>) -> Vec<bool> {
     if steps.len() <= WHOLE_MAX {
         return vec![false; steps.len()];
     }
     let mut seen = HashSet::new();
     let mut is_repeated = Vec::new();
-    for (index, step) in steps.iter().enumerate() {
-        let texts = std::iter::once(&step.action).chain(&step.events);
+    for (index, &(action, events)) in steps.iter().enumerate() {
+        let texts = std::iter::once(action).chain(events);
         let is_new = seen.insert(texts.map(|text| without_times(text)).collect_vec());
         is_repeated.push(!is_new && cycle != Some(index) && index + 1 < steps.len());
     }

@@ -84,7 +84,8 @@ impl RunReport {
 
     fn lines(&self, with_events: bool) -> Vec<String> {
         let mut lines = Vec::new();
-        let is_folded = repeated_steps(&self.steps, self.cycle);
+        let texts = self.steps.iter().map(|it| (&it.action, &it.events[..]));
+        let is_folded = repeated_steps(&Vec::from_iter(texts), self.cycle);
         let is_long = is_folded.iter().filter(|it| !**it).count() > STEPS_MAX;
         for (at, step) in self.steps.iter().enumerate() {
             if self.cycle == Some(at) {
