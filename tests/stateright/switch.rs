@@ -146,7 +146,9 @@ impl Model for Long {
             5000 => {}
             _ => actions.push(count + 1),
         }
-        actions.extend((self.0 == Some(*count)).then_some(-1));
+        if self.0 == Some(*count) {
+            actions.push(-1);
+        }
     }
 
     fn next_state(&self, _: &i32, next: i32) -> Option<i32> {
