@@ -65,5 +65,10 @@ pub(crate) const APPLICATION: u32 = u32::MAX - 1;
 /// An older client reports it as denied access, which also means that the request has no effect.
 pub(crate) const REJECTED: &str = "rejected: ";
 
+/// A bit in the request number of a [`DENIAL`]. It means that the node has served the request, but
+/// cannot send the response. An older client has no request with such a number, so it ignores the
+/// frame and times out. It must not report a denial, because the request may have taken effect.
+pub(crate) const UNSENDABLE: u64 = 1 << 63;
+
 /// The name of the key-value store on Raft, in handshakes and stores.
 pub(crate) const RAFT_KEY_VALUE: &str = "raft key-value";

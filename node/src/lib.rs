@@ -67,6 +67,7 @@ pub mod ledger;
 mod locks;
 mod log_service;
 mod network_error;
+mod panics;
 mod pending;
 pub mod registers;
 pub mod replication;
@@ -79,5 +80,6 @@ pub mod storage;
 #[expect(clippy::disallowed_methods, reason = "TLS is not simulated")]
 pub mod tls;
 pub mod transport;
+mod values;
 mod version;
 mod window;

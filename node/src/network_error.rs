@@ -9,6 +9,11 @@ use thiserror::Error;
 
 use crate::compatibility::{DENIED, VERSION, WRONG_STORE};
 
+/// What is wrong with two nodes of a user's cluster that expect different stores.
+pub(crate) const UNRELATED_STORES: &str = "refuse each other, because their stores were created \
+    separately. For a new cluster, delete the stores, call `create` only once, and move each \
+    `node-N` directory to its machine";
+
 /// An error in listening, connecting, sending or receiving.
 #[derive(Debug, Error)]
 #[non_exhaustive]
@@ -245,6 +250,15 @@ pub enum Error {
     /// The node refuses a request because of its contents. A retry would be refused too.
     #[error("{}", .why.replace(char::is_control, " "))]
     Rejected {
+        /// The cause.
+        why: String,
+    },
+    /// Decoding a request or a response would overflow the stack.
+    #[error("a value is nested too deeply")]
+    TooDeep,
+    /// The node has served the request, but cannot send the response.
+    #[error("the node cannot send its response: {}", .why.replace(char::is_control, " "))]
+    Unsendable {
         /// The cause.
         why: String,
     },

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use core::fmt::Debug;
 use core::hash::Hash;
 
-use super::{Membership, StateMachine};
+use super::{Index, Membership, StateMachine};
 use crate::protocol::Data;
 
 /// Wraps the state machine `M`, and tracks the most recently applied membership. To replicate more
@@ -124,6 +124,25 @@ pub trait Encoding<M: StateMachine>: MemberState {
     fn chunk_size(chunk: &Self::Chunk) -> usize;
 }
 
+impl<M: StateMachine, S: Encoding<M>> WithMembers<M, S> {
+    /// Applies a membership update, or passes any other command to `apply`.
+    #[inline]
+    fn dispatch(
+        &mut self,
+        command: &S::Command,
+        apply: impl FnOnce(&mut M, &M::Command) -> M::Reply,
+    ) -> S::Reply {
+        match S::decode_command(command) {
+            Ok(command) => S::encode_reply(Ok(apply(&mut self.machine, command))),
+            Err(update) => {
+                let reply = S::encode_reply(Err(&update));
+                self.membership.apply(update);
+                reply
+            }
+        }
+    }
+}
+
 impl<M: StateMachine, S: Encoding<M>> StateMachine for WithMembers<M, S> {
     type Command = S::Command;
     type Query = M::Query;
@@ -134,14 +153,12 @@ impl<M: StateMachine, S: Encoding<M>> StateMachine for WithMembers<M, S> {
 
     #[inline]
     fn apply(&mut self, command: &S::Command) -> S::Reply {
-        match S::decode_command(command) {
-            Ok(command) => S::encode_reply(Ok(self.machine.apply(command))),
-            Err(update) => {
-                let reply = S::encode_reply(Err(&update));
-                self.membership.apply(update);
-                reply
-            }
-        }
+        self.dispatch(command, M::apply)
+    }
+
+    #[inline]
+    fn apply_at(&mut self, index: Index, command: &S::Command) -> S::Reply {
+        self.dispatch(command, |machine, command| machine.apply_at(index, command))
     }
 
     fn query(&self, query: &M::Query) -> S::Reply {

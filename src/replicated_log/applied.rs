@@ -48,7 +48,7 @@ impl<M: StateMachine> Applied<M> {
                 origin: None,
                 command,
             } => {
-                machine.apply(command);
+                machine.apply_at(index, command);
                 None
             }
             Entry::Command {
@@ -56,8 +56,8 @@ impl<M: StateMachine> Applied<M> {
                 command,
             } => {
                 let origin = *origin;
-                let outcome = sessions.apply_by(rules, index, origin, || machine.apply(command));
-                match outcome {
+                let apply = || machine.apply_at(index, command);
+                match sessions.apply_by(rules, index, origin, apply) {
                     Outcome::Applied(reply) => Some(Output::Replied { origin, reply }),
                     // The client has sent a later command, so it no longer waits for this response.
                     Outcome::Past => None,

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use core::fmt::Debug;
 use core::hash::Hash;
 
-use super::{Entry, Membership};
+use super::{Entry, Index, Membership};
 use crate::codec;
 use crate::protocol::Data;
 
@@ -64,6 +64,14 @@ pub trait StateMachine: Clone + Debug + Default + Eq + Hash + 'static {
 
     /// Applies one command.
     fn apply(&mut self, command: &Self::Command) -> Self::Reply;
+
+    /// Applies the command at this index of the log. Only wrappers of a machine override this, so
+    /// that a node can say which command has caused a panic.
+    #[doc(hidden)]
+    #[inline]
+    fn apply_at(&mut self, _index: Index, command: &Self::Command) -> Self::Reply {
+        self.apply(command)
+    }
 
     /// Answers a read-only query.
     fn query(&self, query: &Self::Query) -> Self::Reply;

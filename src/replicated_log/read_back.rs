@@ -48,9 +48,20 @@ impl<M: StateMachine> Request<M> {
             (Self::Compact, Some(taken)) => taken.read_back().map(drop),
             // An unreadable snapshot must not become pending, because it would block later ones.
             (Self::Compact, None) | (Self::TakeSnapshot, _) => {
-                read_back(&applied.chunks()).map(drop)
+                if read_back(&applied.chunks())?.machine != applied.machine {
+                    let name = type_name::<M>();
+                    return Err(Error::RestoredDifferently { name });
+                }
+                Ok(())
             }
-            (Self::Read(_) | Self::Transfer(_), _) => Ok(()),
+            // The caller can survive a panic here, but not in the step that answers the query.
+            (Self::Read(reads), _) => {
+                for (_, query) in reads {
+                    applied.machine.query(query);
+                }
+                Ok(())
+            }
+            (Self::Transfer(_), _) => Ok(()),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The check of a user's state machine.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::hash::{Hash, Hasher};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -14,13 +14,15 @@ use serde::{Deserialize, Serialize};
 use Command::*;
 
 /// One machine has all the faults, because each type would compile both models again. It is correct
-/// as long as it gets only `Add` and `Take`.
+/// as long as it gets only `Add`, `Take` and `SetTags`.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 struct Jobs {
     waiting: Vec<Job>,
     /// Snapshots omit this field and the next.
     finished: u64,
     tickets: Uncompared,
+    /// Snapshots list these in the order of a hash table.
+    tags: BTreeSet<u64>,
 }
 
 /// `restore` rejects more jobs.
@@ -42,6 +44,7 @@ impl Hash for Uncompared {
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 enum Job {
     Plain(u64),
+    Tag(u64),
     Skipped {
         #[serde(skip)]
         id: u64,
@@ -60,6 +63,7 @@ const SKIPPED: Job = Job::Skipped { id: 1 };
 enum Command {
     Add(Job),
     Take,
+    SetTags,
     Finish,
     DrawTicket,
     AddOptional,
@@ -88,6 +92,7 @@ impl StateMachine for Jobs {
         match command {
             Add(job) => self.waiting.push(job.clone()),
             Take => return self.waiting.pop(),
+            SetTags => self.tags = (0..8).collect(),
             Finish => self.finished += u64::from(self.waiting.pop().is_some()),
             DrawTicket => {
                 self.tickets.0 += 1;
@@ -121,14 +126,19 @@ impl StateMachine for Jobs {
     }
 
     fn snapshot(&self) -> Vec<Job> {
-        self.waiting.clone()
+        let tags: HashSet<Job> = self.tags.iter().copied().map(Job::Tag).collect();
+        self.waiting.iter().cloned().chain(tags).collect()
     }
 
     fn restore(jobs: &[Job]) -> Option<Self> {
-        (jobs.len() <= JOBS_MAX).then(|| Self {
-            waiting: jobs.to_vec(),
-            ..Self::default()
-        })
+        let mut restored = Self::default();
+        for job in jobs {
+            match job {
+                Job::Tag(tag) => drop(restored.tags.insert(*tag)),
+                job => restored.waiting.push(job.clone()),
+            }
+        }
+        (restored.waiting.len() <= JOBS_MAX).then_some(restored)
     }
 }
 
@@ -141,8 +151,11 @@ fn failure(check: Check) -> String {
 
 #[test]
 #[ignore = "slow: .ci/run runs it"]
-fn a_correct_machine_passes() {
-    Check::new([Add(ONE), Add(TWO), Take], [Query::Find(ONE)]).assert_properties();
+fn a_correct_machine_passes_even_if_its_chunks_are_in_the_order_of_a_hash_table() {
+    let commands = [SetTags, Add(ONE), Add(TWO), Take];
+    Check::new(commands, [Query::Find(ONE)])
+        .depth(4)
+        .assert_properties();
 }
 
 #[test]

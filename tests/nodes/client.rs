@@ -7,10 +7,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
+use quorate::roster::{Change, Incarnation};
 use quorate_node::key_value::{Answer, Client, Operation, PROTOCOL, Refusal};
 use quorate_node::storage::Disks;
 use quorate_node::transport::{
-    Caller, Hello, Inboxes, ReplyTo, Request, Speaker, Transport, TransportSettings, bind,
+    CallError, Caller, Hello, Inboxes, ReplyTo, Request, Speaker, Transport, TransportSettings,
+    bind,
 };
 use quorate_node::{ledger, registers};
 use serde::Serialize;
@@ -41,6 +43,19 @@ where
     Q: DeserializeOwned + Send + 'static,
     A: Serialize + 'static,
 {
+    node_with_disks(protocol, Disks::new(), delay, answer).await
+}
+
+async fn node_with_disks<Q, A>(
+    protocol: &str,
+    disks: Disks,
+    delay: Duration,
+    answer: fn(Q) -> A,
+) -> (SocketAddr, Arc<AtomicUsize>)
+where
+    Q: DeserializeOwned + Send + 'static,
+    A: Serialize + 'static,
+{
     let listener = bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into(), false).await;
     let listener = listener.expect("a free port");
     let address = listener.local_addr().expect("it has one");
@@ -48,7 +63,7 @@ where
         cluster: "test".to_owned(),
         protocol: protocol.to_owned(),
         speaker: Speaker::Node(ProcessId(0)),
-        disks: Disks::new(),
+        disks,
     };
     let (messages, _no_messages) = channel::<(ProcessId, ())>(1);
     let (to_requests, mut requests) = channel::<(ReplyTo, Request<Q>)>(1);
@@ -141,4 +156,43 @@ async fn clients_are_served_by_a_node_that_takes_longer_than_they_wait_at_first(
     let decrees = registers::Client::new("test", [decrees], LONG);
     let ends = tokio::join!(keys.session(), decrees.read("name".into()));
     assert!(matches!(ends, (Ok(_), Ok(None))), "{ends:?}");
+}
+
+#[tokio::test]
+async fn a_change_that_is_rejected_after_an_attempt_without_a_result_is_unknown() {
+    /// A versioned request for a change.
+    type Call = (u32, u64, u32, Change);
+    /// The numbers of the responses on the wire.
+    const REFUSAL: u32 = 1;
+    const PENDING: u32 = 5;
+    const REJECTED: u32 = 6;
+    #[derive(Serialize)]
+    #[serde(untagged)]
+    enum Response {
+        Refusal(u32, Refusal),
+        Pending(u32),
+        Rejected(u32, &'static str),
+    }
+    static ATTEMPTS: AtomicUsize = AtomicUsize::new(0);
+    let respond = |_: Call| match ATTEMPTS.fetch_add(1, Ordering::Relaxed) {
+        0 => Response::Refusal(REFUSAL, Refusal::Deposed { leader: None }),
+        2 => Response::Pending(PENDING),
+        _ => Response::Rejected(REJECTED, "there is no such member"),
+    };
+    let has_rosters = Disks::from([(ProcessId(u16::MAX), Incarnation::new(String::new()))]);
+    let (address, _) = node_with_disks(PROTOCOL, has_rosters, Duration::ZERO, respond).await;
+    let client = Client::new("test", [address], LONG).with_turn(LONG);
+    let replace = || {
+        client.change(Change::Replace {
+            node: ProcessId(0),
+            address: None,
+        })
+    };
+    let why = "there is no such member".to_owned();
+    assert_eq!(
+        replace().await,
+        Err(CallError::Unknown { why: why.clone() })
+    );
+    // A leader that defers its refusal has not begun the change.
+    assert_eq!(replace().await, Err(CallError::NotDone { why }));
 }

@@ -1,19 +1,25 @@
 //! Connections that stay open while the other side is silent.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::{ClientId, Limits};
 use quorate::timing::LogTimeouts;
-use quorate_node::key_value::{self, Answer, KeyValue, MultiPaxosProtocol, Operation, Refusal};
-use quorate_node::runtime::{Node, Service};
+use quorate_node::key_value::{
+    self, Answer, KeyValue, KeyValueSettings, MultiPaxosProtocol, Operation, Refusal,
+};
+use quorate_node::runtime::{Node, NodeSettings, Service};
 use quorate_node::storage::Store;
 use quorate_node::transport::{
     Address, Calls, Hello, Inboxes, ReplyTo, Speaker, Transport, TransportSettings, bind,
 };
 use quorate_test_support::{PATIENCE, free_address};
-use tokio::sync::mpsc::channel;
+use tokio::io::{AsyncReadExt, AsyncWriteExt, copy};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Notify;
+use tokio::sync::mpsc::{UnboundedReceiver, channel, unbounded_channel};
 use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
 
@@ -147,4 +153,86 @@ async fn an_idle_connection_closes_only_after_three_lost_keepalive_probes() {
         dialling.is_finished()
     });
     assert_eq!(probes, Some(3));
+}
+
+/// A proxy that forgets its connections when `forget` is notified, without closing them. It reports
+/// each connection once it has become idle.
+async fn forgetful_proxy(to: Address, forget: Arc<Notify>) -> (Address, UnboundedReceiver<()>) {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap().into();
+    let (report, reports) = unbounded_channel();
+    tokio::spawn(async move {
+        loop {
+            let (mut inbound, _) = listener.accept().await.unwrap();
+            let mut outbound = TcpStream::connect(to.to_string()).await.unwrap();
+            let (forget, report) = (Arc::clone(&forget), report.clone());
+            tokio::spawn(async move {
+                let (mut from_dialler, mut to_dialler) = inbound.split();
+                let (mut from_listener, mut to_listener) = outbound.split();
+                let back = async {
+                    // The listener's third write is its first receipt, after its hello and offer.
+                    for _ in 0..3 {
+                        let mut bytes = [0; 4096];
+                        let count = from_listener.read(&mut bytes).await?;
+                        to_dialler.write_all(&bytes[..count]).await?;
+                    }
+                    let _ = report.send(());
+                    copy(&mut from_listener, &mut to_dialler).await
+                };
+                tokio::select! {
+                    _ = copy(&mut from_dialler, &mut to_listener) => {}
+                    _ = back => {}
+                    () = forget.notified() => std::future::pending().await,
+                }
+            });
+        }
+    });
+    (address, reports)
+}
+
+#[tokio::test]
+async fn a_node_replaces_an_idle_connection_that_a_proxy_has_forgotten() {
+    let addresses: [Address; 2] = [(); 2].map(|()| free_address().parse().unwrap());
+    let mut listeners = Vec::new();
+    for address in &addresses {
+        listeners.push(bind(address, false).await.unwrap());
+    }
+    let forget = Arc::new(Notify::new());
+    let (proxy, mut connections) = forgetful_proxy(addresses[1].clone(), forget.clone()).await;
+    let stop = CancellationToken::new();
+    let run = async |me: u16, listener, peer: Address| {
+        let disk = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+        // Nobody campaigns, so the nodes have no message for each other.
+        let service = KeyValueSettings {
+            election: Duration::from_secs(3600),
+            ..Default::default()
+        };
+        let mut settings = NodeSettings::default();
+        settings.transport.stall_timeout = Duration::from_millis(300);
+        let node = Node {
+            protocol: key_value::Protocol::new(2, Limits::default()).unwrap(),
+            me: ProcessId(me),
+            store: Store::create(disk.path(), &identity_of("test", me.into(), "log"), 0).unwrap(),
+            service: KeyValue::new(ProcessId(me), service),
+            hello: hello(Speaker::Node(ProcessId(me))),
+            listener,
+            peers: BTreeMap::from([(ProcessId(1 - me), peer)]),
+            settings,
+            trace: None,
+        };
+        node.run(stop.clone()).await.unwrap();
+    };
+    let watch = async {
+        let deadline = Instant::now() + PATIENCE;
+        timeout_at(deadline, connections.recv()).await.unwrap();
+        forget.notify_waiters();
+        timeout_at(deadline, connections.recv()).await.unwrap();
+        stop.cancel();
+    };
+    let [first, second] = listeners.try_into().unwrap();
+    tokio::join!(
+        run(0, first, proxy),
+        run(1, second, addresses[0].clone()),
+        watch
+    );
 }

@@ -1,6 +1,7 @@
 //! Models that are just beyond a constant of the engine: long, wide and empty ones, and ones with
 //! very unequal timers. No command may pass such a model if every run of it fails.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 
@@ -9,7 +10,8 @@ use quorate_checker::report::Engine;
 use quorate_checker::request::Report;
 use quorate_checker::{Liveness, ModelCheck, PartialSynchrony, Settings, Walks};
 use quorate_test_support::{Text, output_of_test, with_captured_output};
-use stateright::actor::{ActorModel, LossyNetwork, Network};
+use stateright::Expectation;
+use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Network, Out, model_timeout};
 
 use crate::durations::milliseconds;
 use crate::scripted::Do::{self, *};
@@ -359,4 +361,104 @@ fn a_long_run_is_printed_without_its_repetitions() {
         "actor 1's state becomes 1",
         "repeat forever",
     ]);
+}
+
+#[test]
+fn a_cycle_whose_history_repeats_only_after_many_laps_does_not_pass() {
+    with_captured_output(|| {
+        let check = |laps: u8| {
+            let again = SetFor(0, 10, 10);
+            let sender = script(&[(0, Start, &[again]), (0, Timer(0), &[Send(0, 0), again])]);
+            let mut model = ordered([sender]).record_msg_out(|_, history, _| {
+                let [count, laps] = [history.first()?, history.last()?];
+                Some(BTreeSet::from([(count + 1) % laps, *laps]))
+            });
+            model.init_history = BTreeSet::from([0, laps]);
+            let check = quorate_checker::actors(model)
+                .invariant("counts", |it| it.history(|history| history.len() == 2));
+            let check = check.partial_synchrony().with_durations();
+            let goal = last_actor(|own| own == 1);
+            check.timed_from_start().liveness(goal)
+        };
+        assert_statuses(|| check(34), &[("check", FAILED)]);
+    });
+}
+
+#[test]
+fn that_cycle_is_found_by_another_search_which_says_why() {
+    let test = "limits::a_cycle_whose_history_repeats_only_after_many_laps_does_not_pass";
+    let text = output_of_test(test).replace('\n', " ");
+    text.assert_contains("because the run for 'goal' cannot be replayed");
+}
+
+#[test]
+fn a_cycle_whose_timers_drift_for_many_laps_does_not_pass() {
+    with_captured_output(|| {
+        // The second timer can fall behind the first by one millisecond in each lap.
+        let check = |period: u16| {
+            let (exact, drifting) = (SetFor(0, period, period), SetFor(0, period, period + 1));
+            let model = ordered(
+                [exact, drifting]
+                    .map(|again| script(&[(0, Start, &[again]), (0, Timer(0), &[again])])),
+            );
+            timed(model, last_actor(|own| own == 1))
+        };
+        assert_statuses(|| check(5000), &[("check", FAILED)]);
+    });
+}
+
+#[test]
+fn a_lossy_network_that_is_first_used_beyond_the_probe_fails_a_goal() {
+    with_captured_output(|| {
+        let check = |silent_ticks| {
+            let model = ActorModel::new((), ())
+                .actor(LateSender(silent_ticks))
+                .init_network(Network::new_unordered_duplicating([]))
+                .lossy_network(LossyNetwork::Yes)
+                .property(Expectation::Eventually, "goal", |_, state| {
+                    state.actor_states[0].1
+                });
+            crate::property(&ModelCheck::new(model).check(), "goal").holds
+        };
+        assert_eq!(check(9_000), Some(true));
+        assert_eq!(check(10_001), Some(false));
+    });
+}
+
+#[test]
+fn that_failure_says_which_fairness_is_assumed() {
+    let test = "limits::a_lossy_network_that_is_first_used_beyond_the_probe_fails_a_goal";
+    let text = output_of_test(test).replace('\n', " ");
+    text.assert_contains("no message is in flight in the first 10,000 states");
+}
+
+/// Sends itself a message at every timeout, after this many silent ones.
+#[derive(Clone)]
+struct LateSender(u32);
+
+impl Actor for LateSender {
+    type Msg = ();
+    type Timer = ();
+    /// The silent timeouts so far, and whether a message has arrived.
+    type State = (u32, bool);
+    type Storage = ();
+    type Random = ();
+
+    fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> Self::State {
+        out.set_timer((), model_timeout());
+        (0, false)
+    }
+
+    fn on_msg(&self, _: Id, state: &mut Cow<Self::State>, _: Id, (): (), _: &mut Out<Self>) {
+        state.to_mut().1 = true;
+    }
+
+    fn on_timeout(&self, id: Id, state: &mut Cow<Self::State>, (): &(), out: &mut Out<Self>) {
+        if state.0 < self.0 {
+            state.to_mut().0 += 1;
+        } else {
+            out.send(id, ());
+        }
+        out.set_timer((), model_timeout());
+    }
 }

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use derive_where::derive_where;
 use futures_util::future::try_join_all;
-use quorate::codec;
 use quorate::protocol::{ProcessId, Protocol};
 use tokio::runtime::Runtime;
 use tokio::task::yield_now;
@@ -19,6 +18,7 @@ use crate::environment::{deadline_in, elapsed, now};
 use crate::pending::FULL;
 use crate::tls::{Files, Tls};
 use crate::transport::{Address, CallError, Calls, TransportSettings};
+use crate::values;
 
 /// A client of a [`Deployment`]. Threads may share it.
 #[derive_where(Debug)]
@@ -123,12 +123,14 @@ impl<P: Protocol> Client<P> {
         };
         // A node closes the whole connection if it cannot decode a request, and names no cause.
         let frame_max = TransportSettings::default().frame_max;
-        let decoded =
-            codec::encode(request, frame_max).and_then(|it| codec::decode::<P::Request>(&it));
-        decoded.map_err(|error| failure(CallError::not_done(error)))?;
+        values::check_sendable(request, frame_max)
+            .map_err(|error| failure(CallError::not_done(error)))?;
         let error = loop {
             match self.calls.ask(node, request, deadline).await {
-                Ok(Answer::Output(output)) => return Ok(output),
+                Ok(Answer::Output(output)) => match values::check_stable(&output) {
+                    Ok(()) => return Ok(output),
+                    Err(error) => break CallError::new(true, error),
+                },
                 Ok(Answer::Full) => break CallError::not_done(FULL),
                 Err(why) if why.clue() == Clue::Unreachable && has_time(deadline) => {
                     backoff.pause(false).await;

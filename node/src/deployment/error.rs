@@ -8,7 +8,7 @@ use quorate::protocol::ProcessId;
 use thiserror::Error;
 
 use crate::transport::{self, Address, CallError, NotAnAddress};
-use crate::{runtime, storage, tls};
+use crate::{panics, runtime, storage, tls};
 
 /// An error in configuring a deployment, running a node, or sending a request.
 #[derive(Debug, Error)]
@@ -106,9 +106,7 @@ pub enum Error {
 
 impl Error {
     pub(crate) fn of_panic(panic: &(dyn Any + Send)) -> Self {
-        let formatted = panic.downcast_ref::<String>().map(String::as_str);
-        let message = formatted.or(panic.downcast_ref::<&str>().copied());
-        Self::Panicked(message.unwrap_or("there is no message").to_owned())
+        Self::Panicked(panics::message(panic))
     }
 
     pub(crate) fn of_listener(address: Address, error: transport::Error) -> Self {

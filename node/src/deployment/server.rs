@@ -3,13 +3,14 @@
 use std::panic::resume_unwind;
 use std::path::Path;
 use std::sync::mpsc;
-use std::thread::{self, JoinHandle};
+use std::thread::JoinHandle;
 
 use quorate::protocol::{ProcessId, Protocol};
 use tokio_util::sync::CancellationToken;
 
 use super::service::Service;
 use super::{Deployment, Error, PROTOCOL, address_of, event_loop};
+use crate::environment::thread_builder;
 use crate::runtime::{self, Readiness, Site};
 use crate::tls::{Files, Mode, Tls};
 use crate::transport::bind;
@@ -66,8 +67,7 @@ impl Server {
         let assembly = assembly.map_err(|error| stores.explain(me, error))?;
         let stop = CancellationToken::new();
         let signal = stop.clone();
-        let thread = thread::Builder::new()
-            .name(format!("node-{}", me.0))
+        let thread = thread_builder(format!("node-{}", me.0))
             .spawn(move || event_loop.block_on(assembly.run(signal, &Readiness::default())));
         let thread = thread.map_err(Error::EventLoop)?;
         if recovered.recv().is_ok() {

@@ -1,7 +1,6 @@
 //! A service that passes client requests straight to the protocol, and responds with its outputs.
 
 use std::collections::VecDeque;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 
@@ -13,7 +12,8 @@ use super::Deployment;
 use crate::environment::{elapsed, now};
 use crate::runtime::{self, SlowSteps, draw};
 use crate::tls::ClientRole;
-use crate::transport::{Caller, Outbox, Request, Wire};
+use crate::transport::{Caller, Outbox, Rejections, Request, Wire};
+use crate::{panics, values};
 
 /// A node's response to a client.
 #[derive(Debug, Serialize, Deserialize)]
@@ -40,6 +40,7 @@ pub(super) struct Service<P: Protocol> {
     /// The shortest election timeout so far, if the protocol has any.
     election: Option<Duration>,
     slow_steps: SlowSteps,
+    rejections: Arc<Rejections>,
 }
 
 impl<P: Protocol> Service<P> {
@@ -51,16 +52,18 @@ impl<P: Protocol> Service<P> {
             on_recovery: Some(on_recovery),
             election: None,
             slow_steps: SlowSteps::default(),
+            rejections: Arc::default(),
         }
     }
 
-    /// The check changes no state, so the node can go on if a user's `restore` panics in it.
+    /// The check changes no state, so the node can go on if a user's code panics in it.
     fn check(&self, state: &P::State, request: &P::Request) -> Result<(), String> {
-        let check = || self.deployment.protocol.check_request(state, request);
-        match catch_unwind(AssertUnwindSafe(check)) {
-            Ok(result) => result.map_err(|error| error.to_string()),
-            Err(_) => Err("reading its values back has panicked".to_owned()),
-        }
+        let check = || {
+            values::check_depth(request).map_err(|error| error.to_string())?;
+            let checked = self.deployment.protocol.check_request(state, request);
+            checked.map_err(|error| error.to_string())
+        };
+        panics::catch(check).unwrap_or_else(|panic| Err(format!("trying it has panicked: {panic}")))
     }
 }
 
@@ -70,6 +73,7 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
     fn wire(&self) -> Wire<P::Message> {
         let mut wire = Wire::default();
         wire.features.application = Some(self.deployment.version.clone());
+        wire.features.rejections = Some(Arc::clone(&self.rejections));
         wire
     }
 
@@ -151,6 +155,7 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
             && protocol.timer_kind(state, timer).campaigns()
         {
             self.election = Some(duration);
+            self.rejections.set_election_timeout(duration);
         }
         duration
     }

@@ -3,14 +3,14 @@
 
 use std::sync::LazyLock;
 use std::sync::mpsc::{Sender, channel};
-use std::thread;
 
 use super::simulator::simulator;
+use super::threads::thread_builder;
 
 /// The queue of the cleaner thread, which all nodes in a program share.
 static GARBAGE: LazyLock<Sender<Box<dyn Send>>> = LazyLock::new(|| {
     let (garbage, queue) = channel();
-    let thread = thread::Builder::new().name("cleaner".to_owned());
+    let thread = thread_builder("cleaner");
     // If the thread cannot start, the queue closes, and callers drop their values themselves.
     let _ = thread.spawn(move || queue.into_iter().for_each(drop));
     garbage

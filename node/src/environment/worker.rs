@@ -2,13 +2,14 @@
 
 use std::sync::mpsc::Receiver;
 use std::sync::{Arc, Mutex};
-use std::thread::{self, JoinHandle};
+use std::thread::JoinHandle;
 
 use derive_where::derive_where;
 use tokio::sync::Notify;
 
 use super::simulator::simulator;
 use super::tasks::spawn;
+use super::threads::thread_builder;
 use crate::locks::lock;
 
 /// A function that runs a batch of jobs on the worker's state. It must leave the vector empty.
@@ -75,8 +76,7 @@ impl<S: Send + 'static, J: Send + 'static> Worker<S, J> {
             work,
         };
         let Some(simulator) = simulator() else {
-            let thread = thread::Builder::new().name(name.to_owned());
-            let thread = thread.spawn(|| jobs.run_until_closed());
+            let thread = thread_builder(name).spawn(|| jobs.run_until_closed());
             let thread = thread.expect("the operating system has room for a thread");
             return Self(Some(Runner::Thread(thread)));
         };

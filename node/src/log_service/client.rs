@@ -98,7 +98,6 @@ impl<V: Values> Client<V> {
     pub(crate) async fn change(&self, change: Change) -> Result<ProcessId, CallError> {
         match self.call(&Call::Change(change), self.deadline()).await? {
             (_, Response::Accepted(node)) => Ok(node),
-            (_, Response::Rejected(why)) => Err(CallError::not_done(why)),
             (_, other) => Err(CallError::senseless(&other)),
         }
     }
@@ -147,6 +146,10 @@ impl<V: Values> Client<V> {
         }
     }
 
+    pub(crate) fn nodes_with_unrelated_stores(&self) -> Option<[ProcessId; 2]> {
+        self.router.calls.nodes_with_unrelated_stores()
+    }
+
     pub(crate) fn disk_delay(&self, node: ProcessId) -> Option<DiskDelay> {
         self.router.calls.disk_delay(node)
     }
@@ -188,7 +191,13 @@ impl<V: Values> Client<V> {
             loop {
                 match self
                     .router
-                    .ask(Speaker::Client, node, &call, deadline.into())
+                    .ask(
+                        Speaker::Client,
+                        node,
+                        &call,
+                        deadline.into(),
+                        &mut Vec::new(),
+                    )
                     .await
                 {
                     Ok(Response::Answer(answer)) => return Ok(answer),
@@ -216,7 +225,13 @@ impl<V: Values> Client<V> {
             let call = Call::Operation(operation);
             match self
                 .router
-                .ask(Speaker::Operator, node, &call, deadline.into())
+                .ask(
+                    Speaker::Operator,
+                    node,
+                    &call,
+                    deadline.into(),
+                    &mut Vec::new(),
+                )
                 .await
             {
                 Ok(Response::Answer(answer)) => Ok(answer),
@@ -274,15 +289,19 @@ impl<V: Values> Client<V> {
                 _ => self.turn,
             };
             let mut is_unknown = false;
+            let mut is_deferred = false;
+            let mut overdue = Vec::new();
             let mut failures = Failures::default();
             let mut backoff = Backoff::until(deadline);
             loop {
                 let node = ProcessId(self.next.load(Ordering::Relaxed));
-                let ask = |wait| self.router.ask(Speaker::Client, node, call, wait);
-                let trouble = match backoff.attempt(node, turn, ask).await {
+                let attempt = backoff.attempt(node, turn, |wait| {
+                    (self.router).ask(Speaker::Client, node, call, wait, &mut overdue)
+                });
+                let trouble = match attempt.await {
                     Ok(Response::Refusal(refusal)) => Trouble::Refused(refusal),
-                    // An earlier attempt may have reached a leader that accepts the operation.
-                    Ok(Response::Rejected(why)) if matches!(call, Call::Operation(_)) => {
+                    // An earlier attempt may have reached a leader that accepted the call.
+                    Ok(Response::Rejected(why)) => {
                         return Err(Failed {
                             is_unknown,
                             has_ended: false,
@@ -294,6 +313,7 @@ impl<V: Values> Client<V> {
                     Err(why) => Trouble::NoAnswer(why),
                 };
                 is_unknown |= trouble.is_unknown();
+                is_deferred |= matches!(trouble, Trouble::Pending);
                 // `NotTransferred` makes the outcome known: the leader has aborted the leadership
                 // transfer, so this call's earlier attempts have failed too.
                 is_unknown &= !matches!(trouble, Trouble::Refused(Refusal::NotTransferred));
@@ -321,7 +341,8 @@ impl<V: Values> Client<V> {
                         false => failures.cause(),
                     };
                     return Err(Failed {
-                        is_unknown,
+                        // Only the leader's final response settles a change that it has deferred.
+                        is_unknown: is_unknown || is_deferred,
                         has_ended,
                         why,
                     });
@@ -443,7 +464,7 @@ impl Trouble {
         match self {
             Self::NoAnswer(why) => why.is_unknown(),
             Self::Refused(refusal) => matches!(refusal, Refusal::Deposed { .. }),
-            Self::Pending => true,
+            Self::Pending => false,
         }
     }
 }

@@ -139,25 +139,17 @@ impl Compaction {
         let Some(taken) = state.taken else { return };
         match (self.phase, &mut self.check) {
             (Phase::Requested, None) => self.phase = Phase::Approved,
-            // The check compares the snapshot with the machine. If a later step of this iteration
-            // has applied more entries, it would blame a correct snapshot, so take another.
-            (Phase::Requested, Some(_)) if taken.last.index != state.commit => {
-                self.phase = Phase::Begins;
-            }
-            (Phase::Requested, Some(check)) => {
-                check.begin(Arc::clone(taken), &state.applied.machine);
-                self.phase = Phase::Checks;
-            }
+            (Phase::Requested, Some(check)) => match state.applied.machine.snapshot_flaw() {
+                Some(flaw) => self.phase = refuse(&flaw),
+                None => {
+                    check.begin(Arc::clone(taken));
+                    self.phase = Phase::Checks;
+                }
+            },
             (Phase::Checks, Some(check)) => match check.verdict() {
                 None => {}
                 Some(Ok(())) => self.phase = Phase::Approved,
-                Some(Err(why)) => {
-                    metrics::counter!("quorate_snapshots_refused_total").increment(1);
-                    alert(format_args!(
-                        "the log keeps growing, because a snapshot does not read back: {why}"
-                    ));
-                    self.phase = Phase::None;
-                }
+                Some(Err(flaw)) => self.phase = refuse(flaw),
             },
             _ => {}
         }
@@ -214,7 +206,10 @@ impl Compaction {
     }
 
     pub(super) fn on_prepared(&mut self) {
-        self.phase = Phase::Ends;
+        // In any other phase, the written snapshot is obsolete, and a newer one is not approved yet.
+        if self.phase == Phase::Writes {
+            self.phase = Phase::Ends;
+        }
     }
 
     pub(super) fn add_levels(&self, levels: &mut Levels) {
@@ -225,6 +220,15 @@ impl Compaction {
     pub(super) fn take_shrink(&mut self, state: &View<'_, impl Machine>) -> bool {
         self.reclaim.take_shrink(state)
     }
+}
+
+/// Reports a snapshot that must not replace the log, and returns the next phase.
+fn refuse(flaw: &str) -> Phase {
+    metrics::counter!("quorate_snapshots_refused_total").increment(1);
+    alert(format_args!(
+        "the log keeps growing, because a snapshot does not read back: {flaw}"
+    ));
+    Phase::None
 }
 
 /// Draws the next snapshot threshold at random, so that the nodes of a cluster seldom compact at

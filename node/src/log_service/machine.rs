@@ -49,6 +49,11 @@ pub(crate) trait Machine: StateMachine {
         0
     }
 
+    /// Why the latest snapshot would not restore this machine, if that is known.
+    fn snapshot_flaw(&self) -> Option<String> {
+        None
+    }
+
     fn changes(&self) -> &Changes;
 
     fn update_command(update: Update) -> Self::Command;

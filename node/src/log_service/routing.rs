@@ -12,7 +12,7 @@ use super::extension::{Call, CallOf, Response, ResponseOf};
 use super::{Operation, Values};
 use crate::backoff::Wait;
 use crate::locks::lock;
-use crate::transport::{Address, Calls, Error, NoAnswer, Roster, Speaker};
+use crate::transport::{Address, Calls, Error, NoAnswer, Roster, Sent, Speaker};
 
 #[derive(Debug)]
 pub(super) struct Router<V: Values> {
@@ -34,6 +34,23 @@ impl Known {
     fn version(&self) -> u64 {
         self.roster.as_ref().map_or(0, |roster| roster.version)
     }
+}
+
+/// A call that has been sent to a node.
+pub(super) struct Attempt<V: Values> {
+    node: ProcessId,
+    /// The roster version that the attempt has stated.
+    version: Option<u64>,
+    sent: Sent<ResponseOf<V>>,
+}
+
+/// Whether a node would do the work again for a retry. It recognises the retry of a command, but
+/// would run a slow query twice, or open a second session.
+fn is_repeated_by_retries<C, Q>(call: &Call<C, Q>) -> bool {
+    matches!(
+        call,
+        Call::Operation(Operation::Read(_) | Operation::Open { .. })
+    )
 }
 
 /// Serialises a call in the format that the receiving node understands.
@@ -113,14 +130,52 @@ impl<V: Values> Router<V> {
 
     /// Sends a call to a node. If the node responds with a newer roster, the client adopts the
     /// roster and repeats the call.
+    ///
+    /// `overdue` collects the call's attempts that have timed out. If one of them went to this node,
+    /// the client goes on waiting for it instead of sending the call again.
     pub(super) async fn ask(
         &self,
         speaker: Speaker,
         node: ProcessId,
         call: &CallOf<V>,
         mut wait: Wait,
+        overdue: &mut Vec<Attempt<V>>,
     ) -> Result<ResponseOf<V>, NoAnswer> {
-        let connection = self.calls.connection(speaker, node, &mut wait).await;
+        overdue.retain(|attempt| attempt.sent.is_worth_awaiting());
+        let earlier = overdue
+            .extract_if(.., |attempt| attempt.node == node)
+            .next();
+        let mut attempt = match earlier {
+            Some(attempt) => attempt,
+            None => self.send(speaker, node, call, &mut wait).await?,
+        };
+        loop {
+            match attempt.sent.response(wait).await {
+                Ok(Response::Outdated(roster))
+                    if Some(roster.version) > attempt.version && self.learn(&roster) =>
+                {
+                    // The roster may give the node a new address, so keep the connection.
+                    attempt.version = Some(self.known().version());
+                    let version = attempt.version;
+                    attempt.sent = attempt.sent.connection().send(Encoded { call, version })?;
+                }
+                Err(NoAnswer::Silent) if is_repeated_by_retries(call) => {
+                    overdue.push(attempt);
+                    return Err(NoAnswer::Silent);
+                }
+                result => return result,
+            }
+        }
+    }
+
+    async fn send(
+        &self,
+        speaker: Speaker,
+        node: ProcessId,
+        call: &CallOf<V>,
+        wait: &mut Wait,
+    ) -> Result<Attempt<V>, NoAnswer> {
+        let connection = self.calls.connection(speaker, node, wait).await;
         if let Err(NoAnswer::NotConnected(error)) = &connection
             && let Error::OtherNode {
                 found: Some(found), ..
@@ -133,14 +188,13 @@ impl<V: Values> Router<V> {
             let error = Error::OutdatedProgram { node };
             return Err(NoAnswer::NotConnected(error.into()));
         }
-        loop {
-            let version = connection.has_rosters.then(|| self.known().version());
-            match connection.ask(Encoded { call, version }, wait).await? {
-                Response::Outdated(roster)
-                    if Some(roster.version) > version && self.learn(&roster) => {}
-                response => return Ok(response),
-            }
-        }
+        let version = connection.has_rosters.then(|| self.known().version());
+        let sent = connection.send(Encoded { call, version })?;
+        Ok(Attempt {
+            node,
+            version,
+            sent,
+        })
     }
 
     /// Fetches the roster after an unexpected node, `found`, has responded at the address of

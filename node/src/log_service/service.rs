@@ -17,7 +17,7 @@ use crate::environment::Levels;
 use crate::runtime::draw;
 use crate::storage::DiskSpace;
 use crate::tls::Principal;
-use crate::transport::{Caller, Wire};
+use crate::transport::{Caller, Rejections, Wire};
 use crate::window::{ACCEPTED, Arrival, Window, count_shed};
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replicated_log::{self as log, Origin, Output, Request, Term, Timer};
@@ -296,6 +296,11 @@ impl<M: Machine> LogService<M> {
         let mut wire = L::wire();
         wire.features.neighbours = Some(Arc::clone(&self.space.neighbours));
         wire.features.application = self.extras.version();
+        if M::IS_USERS {
+            let rejections = Rejections::default();
+            rejections.set_election_timeout(self.settings.election);
+            wire.features.rejections = Some(Arc::new(rejections));
+        }
         wire
     }
 

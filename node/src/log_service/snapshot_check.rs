@@ -1,15 +1,12 @@
-//! Checks on a background thread that a snapshot reads back, before it may replace the log.
+//! Checks on a background thread that a snapshot survives the codec, before it may replace the log.
 
-use std::hash::BuildHasher;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, OnceLock};
 
-use foldhash::quality::FixedState;
-use quorate::codec::Error;
 use quorate::replicated_log::{Snapshot, StateMachine};
 
 use crate::environment::Worker;
+use crate::panics;
 
 type Job = Box<dyn FnOnce() + Send>;
 
@@ -24,18 +21,10 @@ pub(super) struct SnapshotCheck {
     latest: Verdict,
 }
 
-fn hash(machine: &impl StateMachine) -> u64 {
-    FixedState::default().hash_one(machine)
-}
-
-fn check<M: StateMachine>(snapshot: &Snapshot<M>, expected: u64) -> Result<(), Error> {
-    // The name of `M` is that of our wrapper, which would mean nothing to its user.
-    let name = "StateMachine";
-    match snapshot.read_back() {
-        Ok(restored) if hash(&restored.machine) == expected => Ok(()),
-        Ok(_) => Err(Error::RestoredDifferently { name }),
-        Err(Error::NotRestored { .. }) => Err(Error::NotRestored { name }),
-        Err(error) => Err(error),
+fn check<M: StateMachine>(snapshot: &Snapshot<M>) -> Result<(), String> {
+    match panics::catch(|| snapshot.read_back()) {
+        Ok(result) => result.map(drop).map_err(|error| error.to_string()),
+        Err(panic) => Err(format!("encoding or decoding it has panicked: {panic}")),
     }
 }
 
@@ -54,19 +43,11 @@ impl SnapshotCheck {
         }
     }
 
-    /// Begins to check a snapshot that has just been taken of `machine`. Only the machine's hash
-    /// goes to the other thread, which saves a copy of the state.
-    pub(super) fn begin<M: StateMachine>(&mut self, snapshot: Arc<Snapshot<M>>, machine: &M) {
-        let expected = hash(machine);
+    pub(super) fn begin<M: StateMachine>(&mut self, snapshot: Arc<Snapshot<M>>) {
         let verdict = Verdict::default();
         self.latest = Arc::clone(&verdict);
         let job = move || {
-            verdict.get_or_init(|| {
-                match catch_unwind(AssertUnwindSafe(|| check(&snapshot, expected))) {
-                    Ok(result) => result.map_err(|error| error.to_string()),
-                    Err(_) => Err("restoring it has panicked".to_owned()),
-                }
-            });
+            verdict.get_or_init(|| check(&snapshot));
         };
         self.jobs
             .send(Box::new(job))

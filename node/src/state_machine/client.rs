@@ -2,18 +2,27 @@
 
 use std::marker::PhantomData;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use bytes::Bytes;
 use derive_where::derive_where;
-use quorate::codec::{self, VALUE_BYTES_MAX};
+use quorate::codec::VALUE_BYTES_MAX;
 use quorate::protocol::{Data, ProcessId};
 use quorate::replicated_log::StateMachine;
 use quorate::roster::{Address, Change};
+use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::hosted::ON_RAFT;
+use super::settings::Settings;
+use crate::environment::timeout;
 use crate::locks::lock;
 use crate::log_service::{self, Encoded, Overview, Session, Status};
+use crate::network_error::UNRELATED_STORES;
 use crate::transport::CallError;
+use crate::values;
+
+/// The maximum number of sessions that one client opens. More would not raise its throughput.
+const SESSIONS_MAX: usize = 1 << 10;
 
 /// A client of a [`Cluster`](super::Cluster). It finds the leader, retries until its
 /// [timeout](super::Cluster::timeout), and follows membership changes. Clones share their
@@ -29,6 +38,11 @@ struct Shared {
     inner: log_service::Client<Encoded>,
     /// The sessions without a pending command. Concurrent commands need one each.
     idle: Mutex<Vec<Session>>,
+    /// Has one permit for each session that the client may open.
+    permits: Semaphore,
+    /// How long a command waits for a permit. The rest of its timeout is for the command itself,
+    /// whose outcome would otherwise often be unknown.
+    wait_max: Duration,
     has_fixed_members: bool,
 }
 
@@ -37,6 +51,7 @@ struct Shared {
 struct Lease<'a> {
     session: Option<Session>,
     idle: &'a Mutex<Vec<Session>>,
+    _permit: SemaphorePermit<'a>,
 }
 
 impl Drop for Lease<'_> {
@@ -50,15 +65,42 @@ impl Drop for Lease<'_> {
 impl Shared {
     async fn execute(&self, command: Bytes) -> Result<Result<Bytes, String>, CallError> {
         let deadline = self.inner.deadline();
+        let permit = self.permit().await?;
         let mut lease = Lease {
             session: lock(&self.idle).pop(),
             idle: &self.idle,
+            _permit: permit,
         };
         let session = match &mut lease.session {
             Some(session) => session,
             none => none.insert(self.inner.session(deadline).await?),
         };
         self.inner.execute(session, command, deadline).await
+    }
+
+    async fn permit(&self) -> Result<SemaphorePermit<'_>, CallError> {
+        match timeout(self.wait_max, self.permits.acquire()).await {
+            Ok(permit) => Ok(permit.expect("the semaphore is never closed")),
+            Err(_) => Err(CallError::not_done(
+                "earlier commands of this client still occupy all of its sessions: check that a \
+                 majority is up, send fewer commands at once, or raise `Cluster::timeout`",
+            )),
+        }
+    }
+
+    /// Extends the cause of a failure if the nodes cannot form a cluster.
+    fn explain(&self, error: CallError) -> CallError {
+        let Some([one, other]) = self.inner.nodes_with_unrelated_stores() else {
+            return error;
+        };
+        let is_unknown = matches!(error, CallError::Unknown { .. });
+        let why = format!(
+            "{}. Nodes {} and {} {UNRELATED_STORES}",
+            error.why(),
+            one.0,
+            other.0
+        );
+        CallError::new(is_unknown, why)
     }
 
     fn check_has_roster(&self) -> Result<(), CallError> {
@@ -72,20 +114,26 @@ impl Shared {
 }
 
 fn encode(value: &impl Data) -> Result<Bytes, CallError> {
-    let bytes = codec::encode_checked(value, VALUE_BYTES_MAX);
+    let bytes = values::encode_exactly(value, VALUE_BYTES_MAX);
     bytes.map(Bytes::from).map_err(CallError::not_done)
 }
 
 fn decode<T: Data>(reply: Result<Bytes, String>) -> Result<T, String> {
-    codec::decode(&reply?).map_err(|error| error.to_string())
+    let reply = values::decode(&reply?).map_err(|error| error.to_string())?;
+    values::check_stable(&reply).map_err(|error| error.to_string())?;
+    Ok(reply)
 }
 
 impl<M: StateMachine> Client<M> {
-    pub(super) fn new(inner: log_service::Client<Encoded>, protocol: &str) -> Self {
+    pub(super) fn new(inner: log_service::Client<Encoded>, settings: &Settings) -> Self {
+        // Leave half of the cluster's sessions to other clients.
+        let sessions = (settings.sessions_max / 2).clamp(1, SESSIONS_MAX);
         let shared = Shared {
             inner,
             idle: Mutex::default(),
-            has_fixed_members: protocol != ON_RAFT,
+            permits: Semaphore::new(sessions),
+            wait_max: settings.timeout / 4 * 3,
+            has_fixed_members: settings.protocol != ON_RAFT,
         };
         Self {
             shared: Arc::new(shared),
@@ -99,11 +147,12 @@ impl<M: StateMachine> Client<M> {
     /// # Errors
     ///
     /// * [`CallError::NotDone`] if the command has no effect, for example because it does not
-    ///   survive the [codec].
+    ///   survive the [codec](quorate::codec).
     /// * [`CallError::Unknown`] if it may have taken effect: no leader has responded in time, or the
-    ///   reply cannot be sent.
+    ///   reply does not survive the codec.
     pub async fn execute(&self, command: &M::Command) -> Result<M::Reply, CallError> {
-        let reply = self.shared.execute(encode(command)?).await?;
+        let reply = self.shared.execute(encode(command)?).await;
+        let reply = reply.map_err(|error| self.shared.explain(error))?;
         decode(reply).map_err(|why| CallError::Unknown {
             why: format!("the command was applied, but {why}"),
         })
@@ -113,9 +162,11 @@ impl<M: StateMachine> Client<M> {
     ///
     /// # Errors
     ///
-    /// If the query or its reply does not survive the [codec], or no leader responds in time.
+    /// If the query panics, the query or its reply does not survive the [codec](quorate::codec), or
+    /// no leader responds in time.
     pub async fn query(&self, query: &M::Query) -> Result<M::Reply, CallError> {
-        let reply = self.shared.inner.read(Some(encode(query)?)).await?;
+        let reply = self.shared.inner.read(Some(encode(query)?)).await;
+        let reply = reply.map_err(|error| self.shared.explain(error))?;
         decode(reply).map_err(CallError::not_done)
     }
 
@@ -144,7 +195,8 @@ impl<M: StateMachine> Client<M> {
     /// If the cluster runs Multi-Paxos, or no leader responds in time.
     pub async fn members(&self) -> Result<Overview, CallError> {
         self.shared.check_has_roster()?;
-        self.shared.inner.overview().await
+        let overview = self.shared.inner.overview().await;
+        overview.map_err(|error| self.shared.explain(error))
     }
 
     /// Replaces a member of a Raft cluster by a new one, at `address` or else at the same address.

@@ -11,8 +11,9 @@ use quorate::roster::Roster;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use super::application::Leadership;
 use super::client::Client;
-use super::hosted::{Leadership, ON_MULTI_PAXOS, ON_RAFT};
+use super::hosted::{ON_MULTI_PAXOS, ON_RAFT};
 use super::node::Node;
 use super::settings::{Certificates, Settings};
 use super::start::{Launch, Run, run_multi_paxos, run_raft};
@@ -94,7 +95,8 @@ impl<M: StateMachine> Cluster<M> {
     }
 
     /// Sets the number of sessions above which the least recently used are evicted. The default is
-    /// 16,384. A client opens one for each concurrent command, and each keeps its latest reply.
+    /// 16,384. Each session keeps its latest reply. A client opens one for each concurrent command,
+    /// up to 1,024 or half of this limit, whichever is less. Further commands wait for a session.
     pub fn sessions_max(mut self, count: usize) -> Self {
         self.settings.sessions_max = count;
         self
@@ -132,7 +134,8 @@ impl<M: StateMachine> Cluster<M> {
     }
 
     /// Creates the stores of a new cluster: `node-0`, `node-1` and so on in `directory`. To use
-    /// several machines, move each store to its machine before its node first starts.
+    /// several machines, call this only once, and move each store to its machine before its node
+    /// first starts. Nodes whose stores were created separately refuse each other.
     ///
     /// # Errors
     ///
@@ -174,7 +177,9 @@ impl<M: StateMachine> Cluster<M> {
     ) -> Result<(), Error> {
         let mut launch = Launch::new(self.settings.clone(), node, directory.to_owned())?;
         launch.stop = stop;
-        let application = launch.application(leadership);
+        let application = launch.application(Box::new(move |change| {
+            leadership.send_replace(change);
+        }));
         (self.run)(launch, application).await
     }
 
@@ -189,9 +194,6 @@ impl<M: StateMachine> Cluster<M> {
             let files = Files::of_client(directory, client);
             tls = Some(Tls::for_client(files, &self.settings.name)?);
         }
-        Ok(Client::new(
-            self.settings.client(tls),
-            self.settings.protocol,
-        ))
+        Ok(Client::new(self.settings.client(tls), &self.settings))
     }
 }

@@ -3,21 +3,22 @@
 //! The log and the sessions hold encoded values. Every replica, the leader too, therefore applies
 //! exactly what it would read from its disk, and no size depends on the user's estimate.
 
+use std::cell::RefCell;
 use std::marker::PhantomData;
-use std::time::Duration;
+use std::panic::resume_unwind;
 
 use bytes::Bytes;
 use derive_where::derive_where;
 use quorate::codec::{self, VALUE_BYTES_MAX};
-use quorate::protocol::{Data, ProcessId};
-use quorate::raft::{Encoding, StateMachine, Term, WithMembers};
+use quorate::protocol::Data;
+use quorate::raft::{Encoding, Index, StateMachine, WithMembers};
 use quorate::roster::{Changes, Update};
 use serde::{Deserialize, Serialize};
-use tokio::sync::watch;
 
-use crate::log_service::{Encoded, Extras, Machine, Response, View};
-use crate::runtime::SlowSteps;
-use crate::version::Version;
+use super::application::Application;
+use crate::alert::alert;
+use crate::log_service::{Encoded, Machine, Response};
+use crate::{panics, values};
 
 /// The names of the service in handshakes and stores.
 pub(super) const ON_RAFT: &str = "raft state machine";
@@ -49,20 +50,42 @@ impl<T: Data> TryFrom<Bytes> for Valid<T> {
     }
 }
 
-/// The machine `M`, with encoded commands, queries and replies.
-#[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
-pub(super) struct Decoding<M>(M);
+/// The machine `M`, with encoded commands, queries and replies. It contains the panics of every
+/// method but `apply`, which may have left the state half changed.
+#[derive(Clone, Default)]
+#[derive_where(Debug, Eq, Hash, PartialEq; M)]
+pub(super) struct Decoding<M> {
+    machine: M,
+    /// Why the latest snapshot is unusable. `StateMachine::snapshot` cannot return an error.
+    #[derive_where(skip)]
+    snapshot_flaw: RefCell<Option<String>>,
+}
 
 type Reply = Result<Bytes, String>;
 
 /// Sessions replicate the error, so it must not depend on the build, as a type's name does.
 fn encode_reply(reply: &impl Serialize) -> Reply {
-    match codec::encode(reply, VALUE_BYTES_MAX) {
-        Ok(bytes) => Ok(bytes.into()),
-        Err(codec::Error::TooLong { bytes, max, .. }) => Err(format!(
+    match panics::catch(|| codec::encode(reply, VALUE_BYTES_MAX)) {
+        Ok(Ok(bytes)) => Ok(bytes.into()),
+        Ok(Err(codec::Error::TooLong { bytes, max, .. })) => Err(format!(
             "the reply has {bytes} bytes, but the limit is {max}"
         )),
-        Err(_) => Err("postcard cannot encode the reply".to_owned()),
+        Ok(Err(_)) | Err(_) => Err("postcard cannot encode the reply".to_owned()),
+    }
+}
+
+/// Takes a snapshot, and checks that it restores an equal machine. This cannot happen in the
+/// background, because a machine need not be `Send`.
+fn checked_snapshot<M: StateMachine>(machine: &M) -> Result<Vec<M::Chunk>, String> {
+    let chunks = panics::catch(|| machine.snapshot())
+        .map_err(|panic| format!("`snapshot` has panicked: {panic}"))?;
+    let is_equal = panics::catch(|| M::restore(&chunks).map(|restored| restored == *machine))
+        .map_err(|panic| format!("restoring it has panicked: {panic}"))?;
+    let name = std::any::type_name::<M>();
+    match is_equal {
+        Some(true) => Ok(chunks),
+        Some(false) => Err(codec::Error::RestoredDifferently { name }.to_string()),
+        None => Err(codec::Error::NotRestored { name }.to_string()),
     }
 }
 
@@ -74,23 +97,40 @@ impl<M: StateMachine> StateMachine for Decoding<M> {
 
     fn apply(&mut self, command: &Valid<M::Command>) -> Reply {
         let command = codec::decode(&command.bytes).expect("these bytes have been decoded before");
-        encode_reply(&self.0.apply(&command))
+        encode_reply(&self.machine.apply(&command))
+    }
+
+    fn apply_at(&mut self, index: Index, command: &Valid<M::Command>) -> Reply {
+        panics::catch(|| self.apply(command)).unwrap_or_else(|panic| {
+            let why = format!("`apply` fails on the command at index {index} of the log: {panic}");
+            alert(format_args!("the node stops, because {why}"));
+            resume_unwind(Box::new(why))
+        })
     }
 
     fn query(&self, query: &Option<Bytes>) -> Reply {
         let Some(bytes) = query else {
             return Ok(Bytes::new());
         };
-        let query = codec::decode(bytes).map_err(|error| error.to_string())?;
-        encode_reply(&self.0.query(&query))
+        let answer = || {
+            let query = values::decode(bytes).map_err(|error| error.to_string())?;
+            encode_reply(&self.machine.query(&query))
+        };
+        panics::catch(answer)
+            .unwrap_or_else(|panic| Err(format!("the query has panicked: {panic}")))
     }
 
     fn snapshot(&self) -> Vec<M::Chunk> {
-        self.0.snapshot()
+        let checked = checked_snapshot(&self.machine);
+        self.snapshot_flaw.replace(checked.as_ref().err().cloned());
+        checked.unwrap_or_default()
     }
 
     fn restore(chunks: &[M::Chunk]) -> Option<Self> {
-        M::restore(chunks).map(Self)
+        Some(Self {
+            machine: panics::catch(|| M::restore(chunks)).ok()??,
+            snapshot_flaw: RefCell::default(),
+        })
     }
 }
 
@@ -158,13 +198,19 @@ impl<M: StateMachine> Machine for Hosted<M> {
     const IS_USERS: bool = true;
 
     fn accept_command(command: Bytes) -> Result<Self::Command, Response<()>> {
-        match Valid::try_from(command) {
-            Ok(valid) => Ok(Tagged::Machine(valid)),
-            Err(error) => Err(Response::Rejected(error.to_string())),
+        match panics::catch(|| values::decode::<M::Command>(&command).map(drop)) {
+            Ok(Ok(())) => Ok(Tagged::Machine(Valid {
+                bytes: command,
+                value: PhantomData,
+            })),
+            Ok(Err(error)) => Err(Response::Rejected(error.to_string())),
+            Err(panic) => Err(Response::Rejected(format!(
+                "decoding the command has panicked: {panic}"
+            ))),
         }
     }
 
-    /// The reply says so if a query does not decode.
+    /// The reply says so if a query does not decode, or is nested too deeply.
     fn accept_query(_: &Option<Bytes>) -> Result<(), Response<()>> {
         Ok(())
     }
@@ -177,79 +223,15 @@ impl<M: StateMachine> Machine for Hosted<M> {
         true
     }
 
+    fn snapshot_flaw(&self) -> Option<String> {
+        self.machine.snapshot_flaw.borrow().clone()
+    }
+
     fn changes(&self) -> &Changes {
         &self.membership
     }
 
     fn update_command(update: Update) -> Self::Command {
         Tagged::Roster(Box::new(update))
-    }
-}
-
-/// A node's view of who leads. It may be outdated, so two nodes can both believe that they lead, but
-/// never in the same term.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-#[non_exhaustive]
-pub struct Leadership {
-    /// The leader, if the node knows one.
-    pub leader: Option<ProcessId>,
-    /// The node's term, or its ballot with Multi-Paxos.
-    pub term: Term,
-}
-
-/// Connects a node's service to the user's program.
-#[derive(Debug)]
-pub(super) struct Application {
-    version: Version,
-    election: Duration,
-    slow_steps: SlowSteps,
-    /// Its first change also tells the program that the node has recovered its state.
-    leadership: watch::Sender<Leadership>,
-    published: Option<Leadership>,
-}
-
-impl Application {
-    pub(super) fn new(
-        version: Version,
-        election: Duration,
-        leadership: watch::Sender<Leadership>,
-    ) -> Self {
-        Self {
-            version,
-            election,
-            slow_steps: SlowSteps::default(),
-            leadership,
-            published: None,
-        }
-    }
-}
-
-impl<M: StateMachine> Extras<M> for Application {
-    fn turned(&mut self, state: &View<'_, M>) {
-        let current = Leadership {
-            leader: state.leader,
-            term: state.epoch,
-        };
-        if self.published != Some(current) {
-            self.published = Some(current);
-            self.leadership.send_replace(current);
-        }
-    }
-
-    fn was_busy(&mut self, time: Duration) {
-        self.slow_steps
-            .note(time, self.election, "Cluster::election_timeout");
-    }
-
-    fn version(&self) -> Option<Version> {
-        Some(self.version.clone())
-    }
-}
-
-/// A node that has stopped leads nothing.
-impl Drop for Application {
-    fn drop(&mut self) {
-        self.leadership
-            .send_if_modified(|last| last.leader.take().is_some());
     }
 }

@@ -23,6 +23,7 @@
 //! [codec](quorate::codec). Nodes log through `tracing`. They report to the recorder of the crate
 //! `metrics`, if it is installed before they start.
 
+mod application;
 mod client;
 mod cluster;
 mod hosted;
@@ -33,9 +34,9 @@ mod start;
 pub use crate::deployment::Error;
 pub use crate::log_service::{Overview, Progress, Role, Status};
 pub use crate::transport::CallError;
+pub use application::Leadership;
 pub use client::Client;
 pub use cluster::Cluster;
-pub use hosted::Leadership;
 pub use node::Node;
 pub use quorate::protocol::ProcessId;
 pub use quorate::replicated_log::StateMachine;

@@ -3,19 +3,24 @@
 #![expect(clippy::disallowed_methods, reason = "its thread is not simulated")]
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
+use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
+use std::time::Duration;
 
 use derive_where::derive_where;
 use quorate::replicated_log::StateMachine;
 use tokio::sync::{oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
+use super::application::{Leadership, Publish};
 use super::client::Client;
-use super::hosted::{Application, Leadership};
 use super::start::{Launch, Run};
 use crate::deployment::{Error, event_loop};
+use crate::environment::thread_builder;
 use crate::tls::Tls;
+
+/// How long a node that has stopped waits until the program can see its last change of leadership.
+const LAST_CHANGE_WAIT: Duration = Duration::from_millis(500);
 
 /// A running node. Dropping it is like [`Node::shutdown`], but blocks and ignores errors.
 #[derive_where(Debug)]
@@ -35,14 +40,40 @@ struct Thread {
     handle: Option<JoinHandle<()>>,
 }
 
+/// Passes changes of the leadership to `watched` from a thread of its own. Writing to that channel
+/// blocks while the program holds its value, and that must not block the node. The returned
+/// receiver disconnects once the thread has ended.
+fn relay(watched: watch::Sender<Leadership>) -> Result<(Publish, mpsc::Receiver<()>), Error> {
+    let (changes, queue) = mpsc::channel();
+    let (is_running, ended) = mpsc::channel();
+    let builder = thread::Builder::new().name("leadership".to_owned());
+    let spawned = builder.spawn(move || {
+        for change in queue {
+            watched.send_replace(change);
+        }
+        drop(watched);
+        drop(is_running);
+    });
+    spawned.map_err(Error::EventLoop)?;
+    let publish = move |change| {
+        changes
+            .send(change)
+            .expect("the thread outlives its queue's sender");
+    };
+    Ok((Box::new(publish), ended))
+}
+
 impl Thread {
-    fn spawn(run: Run, launch: Launch, application: Application) -> Result<Self, Error> {
+    fn spawn(run: Run, launch: Launch, watched: watch::Sender<Leadership>) -> Result<Self, Error> {
         let stop = launch.stop.clone();
+        let (publish, relay_ended) = relay(watched)?;
+        let application = launch.application(publish);
         let (on_end, ended) = oneshot::channel();
-        let builder = thread::Builder::new().name(format!("node-{}", launch.me.0));
-        let handle = builder.spawn(move || {
+        let handle = thread_builder(format!("node-{}", launch.me.0)).spawn(move || {
             let serve = || event_loop()?.block_on(run(launch, application));
             let result = catch_unwind(AssertUnwindSafe(serve));
+            // This times out only if the program holds the channel's value.
+            let _ = relay_ended.recv_timeout(LAST_CHANGE_WAIT);
             // Sending fails only if nobody wants the result.
             let _ = on_end.send(result.unwrap_or_else(|panic| Err(Error::of_panic(&*panic))));
         });
@@ -75,11 +106,10 @@ impl<M: StateMachine> Node<M> {
     pub(super) async fn start(run: Run, launch: Launch) -> Result<Self, Error> {
         let tls = launch.tls.clone();
         let mut client = launch.settings.client(tls.clone());
-        let protocol = launch.settings.protocol;
+        let settings = launch.settings.clone();
         let peers = Arc::clone(&launch.peers);
         let (publisher, mut leadership) = watch::channel(Leadership::default());
-        let application = launch.application(publisher);
-        let thread = Thread::spawn(run, launch, application)?;
+        let thread = Thread::spawn(run, launch, publisher)?;
         if leadership.changed().await.is_err() {
             return Err(thread
                 .wait()
@@ -91,7 +121,7 @@ impl<M: StateMachine> Node<M> {
             client = client.with_roster(&peers.roster());
         }
         Ok(Self {
-            client: Client::new(client, protocol),
+            client: Client::new(client, &settings),
             leadership,
             tls,
             thread,
@@ -104,7 +134,8 @@ impl<M: StateMachine> Node<M> {
         &self.client
     }
 
-    /// Watches this node's view of who leads. The channel closes when the node stops.
+    /// Watches this node's view of who leads. The channel closes when the node stops. While
+    /// the program holds a borrowed value, the node keeps running, but the channel is not updated.
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.leadership.clone()
     }
@@ -129,7 +160,8 @@ impl<M: StateMachine> Node<M> {
     ///
     /// # Errors
     ///
-    /// If the disk fails, or the state machine panics.
+    /// If the disk fails, or [`StateMachine::apply`] panics. The error then names the command's
+    /// index in the log.
     pub async fn wait(self) -> Result<(), Error> {
         self.thread.wait().await
     }

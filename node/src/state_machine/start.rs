@@ -1,19 +1,22 @@
 //! Opens a node's store, joins its cluster if it is new, and runs it.
 
+use std::convert::Infallible;
+use std::future::pending;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use futures_util::future::LocalBoxFuture;
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::StateMachine;
-use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use super::hosted::{Application, Hosted, Leadership};
+use super::application::{Application, Publish};
+use super::hosted::Hosted;
 use super::settings::Settings;
 use crate::alert::alert;
 use crate::deployment::{Error, Stores, address_of};
-use crate::environment::{Listener, spawn_until};
+use crate::environment::{Listener, sleep, spawn_until};
 use crate::log_service::{
     MemberSettings, StartError, Startup, assemble_multi_paxos, assemble_raft,
 };
@@ -98,11 +101,11 @@ impl Launch {
         })
     }
 
-    pub(super) fn application(&self, leadership: watch::Sender<Leadership>) -> Application {
+    pub(super) fn application(&self, publish: Publish) -> Application {
         Application::new(
             self.settings.version.clone(),
             self.settings.service.election,
-            leadership,
+            publish,
         )
     }
 
@@ -140,10 +143,26 @@ impl Launch {
         startup.roster = self.settings.roster.as_ref();
         startup.tls = self.tls.clone();
         startup.allows_remote = self.allows_remote();
-        let (store, roster) = startup.open(true).await.map_err(explain)?;
+        let (store, roster) = tokio::select! {
+            biased;
+            opened = startup.open(true) => opened.map_err(explain)?,
+            never = self.report_slow_join() => match never {},
+        };
         let mut member = startup.locate(store, roster, None).map_err(explain)?;
         let listener = startup.listen(&mut member).await.map_err(explain)?;
         self.site(member.into_store(settings), listener)
+    }
+
+    /// Only a joining node waits while it opens its store. It may just have a mistyped id.
+    async fn report_slow_join(&self) -> Infallible {
+        sleep(Duration::from_secs(1)).await;
+        alert(format_args!(
+            "node {} is not an initial node (their ids are 0 to {}), so it needs a leader to admit \
+             it, but none has responded yet. It keeps trying for a minute",
+            self.me.0,
+            self.settings.addresses.len() - 1
+        ));
+        pending().await
     }
 
     async fn open_fixed(&self) -> Result<Site, Error> {

@@ -12,8 +12,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 
-use super::control::{ADDITIONS, Control, LONG_FRAME_MAX};
+use super::control::{ADDITIONS, Control};
 use super::hello::{Answer, HELLO_MAX, first, read};
+use super::long_frames::{LongFrame, LongFrames};
 use super::meter::{Meter, Metered};
 use super::room::FREE;
 use super::stream;
@@ -36,6 +37,8 @@ pub(super) type OnProgress<'a> = dyn Fn(&[u8], Duration) + Sync + 'a;
 /// A frame received from a peer.
 pub(super) enum Frame<'a> {
     Message(&'a [u8]),
+    /// A message above `frame_max`.
+    LongMessage(LongFrame),
     Control(Control),
 }
 
@@ -62,8 +65,8 @@ pub struct Receiver {
     frame_max: usize,
     /// The read buffer, which holds the most recently received frame.
     frame: Vec<u8>,
-    /// Whether a peer's messages may exceed `frame_max`.
-    pub(super) takes_long_frames: bool,
+    /// Set if the other side is a member whose messages may exceed `frame_max`.
+    pub(super) long_frames: Option<LongFrames>,
     /// The first four bytes of the next frame, if they have been read already.
     peeked: Option<u32>,
     /// The other side's certificate, or `None` for plain text.
@@ -336,20 +339,28 @@ impl Receiver {
         has_controls: bool,
         on_progress: &OnProgress<'_>,
     ) -> Result<Option<Frame<'_>>, Error> {
-        // Long frames are rare, so do not keep their memory.
-        if self.frame.len() > self.frame_max {
-            self.frame = Vec::new();
-        }
         if self.has_ended().await? {
             return Ok(None);
         }
-        Ok(match self.prefix().await? {
-            CONTROL if has_controls => self.next().await?.map(Frame::Control),
-            length => {
-                let length = self.checked(length)?;
-                Some(Frame::Message(self.body(length, on_progress).await?))
-            }
-        })
+        let prefix = self.prefix().await?;
+        if prefix == CONTROL && has_controls {
+            return Ok(self.next().await?.map(Frame::Control));
+        }
+        let length = prefix as usize;
+        if length > self.frame_max
+            && let Some(budget) = &self.long_frames
+        {
+            let (received, stream) = (self.meter(), &mut self.stream);
+            let read = async {
+                let mut bytes = Vec::new();
+                read_body(stream, &mut bytes, length, |_, _| (), on_progress).await?;
+                Ok(bytes)
+            };
+            let frame = Box::pin(budget.receive(length, received, read)).await?;
+            return Ok(Some(Frame::LongMessage(frame)));
+        }
+        let length = self.checked(prefix)?;
+        Ok(Some(Frame::Message(self.body(length, on_progress).await?)))
     }
 
     async fn body(&mut self, length: usize, on_progress: &OnProgress<'_>) -> Result<&[u8], Error> {
@@ -406,12 +417,7 @@ impl Receiver {
     }
 
     fn checked(&self, length: u32) -> Result<usize, Error> {
-        let length = length as usize;
-        let max = if self.takes_long_frames {
-            LONG_FRAME_MAX
-        } else {
-            self.frame_max
-        };
+        let (length, max) = (length as usize, self.frame_max);
         match length <= max {
             true => Ok(length),
             false => Err(Error::TooLong { max }),
@@ -511,7 +517,7 @@ fn ends((reader, stream): Halves) -> (Receiver, Sender) {
         stream: BufReader::with_capacity(FREE.get(), Metered(reader, Meter::default())),
         frame_max: HELLO_MAX,
         frame: Vec::new(),
-        takes_long_frames: false,
+        long_frames: None,
         peeked: None,
         other: None,
     };

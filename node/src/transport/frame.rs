@@ -4,6 +4,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::Error;
+use crate::values;
 
 /// The size of the length prefix, in bytes.
 const HEAD: usize = size_of::<u32>();
@@ -40,7 +41,16 @@ fn encode_behind(
 
 /// Decodes the payload of a frame. Trailing bytes are an error.
 pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Error> {
-    match postcard::take_from_bytes(bytes) {
+    whole(postcard::take_from_bytes(bytes))
+}
+
+/// Like [`decode`], for a request or a response, whose nesting could overflow the stack.
+pub(super) fn decode_guarded<T: DeserializeOwned + Send>(bytes: &[u8]) -> Result<T, Error> {
+    whole(values::take(bytes).map_err(|_| Error::TooDeep)?)
+}
+
+fn whole<T>(taken: postcard::Result<(T, &[u8])>) -> Result<T, Error> {
+    match taken {
         Ok((value, [])) => Ok(value),
         Ok((_, rest)) => Err(Error::Trailing { bytes: rest.len() }),
         Err(error) => Err(Error::Malformed(error)),

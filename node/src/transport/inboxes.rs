@@ -72,7 +72,7 @@ where
     fn deliver_request(&self, from: ReplyTo, frame: &[u8]) -> Result<Delivery<'_>, Error> {
         Ok(deliver(
             &self.inboxes.requests,
-            (from, frame::decode(frame)?),
+            (from, frame::decode_guarded(frame)?),
         ))
     }
 }

@@ -22,6 +22,8 @@ type Connected = Result<(Connection, Program), Error>;
 pub(super) struct Link {
     pub(super) hello: Hello,
     pub(super) peer: ProcessId,
+    /// All peers of the node, if the members are fixed.
+    pub(super) fixed_peers: Vec<ProcessId>,
     pub(super) checks: Checks,
     pub(super) outbox: Arc<Outbox>,
     pub(super) counters: Arc<Counters>,
@@ -48,6 +50,7 @@ impl Link {
         let peer = self.peer.0;
         let mut wait = self.settings.redial_min;
         let mut told = String::new();
+        let rejections = self.checks.features.rejections.as_deref();
         loop {
             let error = match self.negotiate(address, member).await {
                 Ok((connection, program, additions)) => {
@@ -60,6 +63,9 @@ impl Link {
                         self.outbox.allow_long_frames();
                     }
                     self.outbox.open(has_additions);
+                    if let Some(rejections) = rejections {
+                        rejections.on_connected(self.peer);
+                    }
                     let error = tokio::select! {
                         biased;
                         never = rarely(self.share_disks(has_additions)) => match never {},
@@ -68,9 +74,17 @@ impl Link {
                     if elapsed(opened) >= self.settings.stall_timeout {
                         told.clear();
                     }
+                    if let Some(rejections) = rejections {
+                        rejections.on_closed(self.peer, elapsed(opened), &self.voting_peers());
+                    }
                     error
                 }
-                Err(error) => error,
+                Err(error) => {
+                    if let Some(rejections) = rejections {
+                        rejections.on_unreachable(self.peer);
+                    }
+                    error
+                }
             };
             let is_of_application = matches!(error, Error::OtherApplication { .. });
             let error = error.to_string();
@@ -87,6 +101,14 @@ impl Link {
             sleep(with_chance(wait)).await;
             wait = (wait * 2).min(self.settings.redial_max);
         }
+    }
+
+    fn voting_peers(&self) -> Vec<ProcessId> {
+        let Some(peers) = &self.checks.members else {
+            return self.fixed_peers.clone();
+        };
+        let voters = peers.roster().membership.voting();
+        voters.iter().filter(|voter| *voter != peers.me).collect()
     }
 
     /// Connects to the peer. Also returns its version of the wire extensions, if it has any.
@@ -160,12 +182,15 @@ impl Link {
     ) -> Error {
         let (mut receiver, mut sender) = (connection.receiver, connection.sender);
         let written = (additions >= Some(RECEIPTS)).then(|| sender.written.clone());
+        let stall_timeout = self.settings.stall_timeout;
+        let probes = receipts::probe(&self.outbox, written.clone(), stall_timeout);
         let sending = async {
             tokio::select! {
                 biased;
                 error = receiver.until_invalid() => error,
                 error = sender.send_all(&self.outbox) => error,
-                error = rarely(receipts::watch(&mut receiver, written, self.settings.stall_timeout)) => error,
+                error = rarely(receipts::watch(&mut receiver, written, stall_timeout)) => error,
+                never = rarely(probes) => match never {},
             }
         };
         let Some((peers, route)) = member else {

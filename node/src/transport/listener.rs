@@ -1,6 +1,7 @@
 //! Inbound connections from peers and clients.
 
 use std::collections::{BTreeMap, HashMap};
+use std::fmt::Display;
 use std::future::{pending, poll_fn};
 use std::hash::Hash;
 use std::io::ErrorKind;
@@ -17,6 +18,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::connection::{Frame, Opening, within};
 use super::control::{ADDITIONS, Control, RECEIPTS, Report};
+use super::inboxes::Delivery;
+use super::long_frames::LongFrames;
 use super::outbox::ClientSlot;
 use super::peers::Direction;
 use super::room::FREE;
@@ -26,10 +29,12 @@ use super::{
     Recipient, ReplyTo, Room, Sender, Speaker, TransportSettings, application, count, lock,
     receipts,
 };
+use crate::alert::alert;
 use crate::environment::{
     Accept, Listener, Stream, Tunable, bind_tcp, elapsed, look_up, now, rarely, simulator, sleep,
     spawn,
 };
+use crate::network_error::UNRELATED_STORES;
 use crate::tls::Principal;
 use quorate::protocol::ProcessId;
 use quorate::timing::transmission;
@@ -148,6 +153,8 @@ pub(super) struct Reception {
     pub(super) inboxes: Box<dyn Recipient>,
     pub(super) refusals: Limit,
     pub(super) breaks: Limit,
+    pub(super) alerts: Limit,
+    pub(super) long_frames: LongFrames,
     pub(super) stop: CancellationToken,
 }
 
@@ -360,6 +367,12 @@ impl Reception {
     /// also records that conflict, which may stop this node.
     fn check_hello(&self, found: &Hello) -> Result<(), Error> {
         self.hello.check(found).inspect_err(|error| {
+            if let (Error::OtherDisk { .. }, Speaker::Node(peer)) = (error, found.speaker) {
+                self.alert_user(format_args!(
+                    "this node and node {} {UNRELATED_STORES}",
+                    peer.0
+                ));
+            }
             if let (Some(peers), Speaker::Node(peer)) = (&self.checks.members, found.speaker)
                 && matches!(error, Error::OtherDisk { node } if *node == peers.me)
             {
@@ -384,7 +397,6 @@ impl Reception {
     ) -> Result<(), Error> {
         if let Some(version) = &self.checks.features.application {
             application::respond(&mut receiver, sender, version).await?;
-            receiver.takes_long_frames = true;
         }
         let Some(peers) = &self.checks.members else {
             let first = match &self.checks.agreement {
@@ -470,13 +482,17 @@ impl Reception {
         }
     }
 
+    /// Receives the messages of a peer that has been admitted.
     async fn receive_messages(
         &self,
         from: ProcessId,
         first: Option<Vec<u8>>,
-        receiver: Receiver,
+        mut receiver: Receiver,
         sender: &mut Sender,
     ) -> Result<(), Error> {
+        if self.checks.features.application.is_some() {
+            receiver.long_frames = Some(self.long_frames.clone());
+        }
         let (offered, read) = (SetOnce::new(), receiver.meter());
         let respond = async {
             let version: u16 = *offered.wait().await;
@@ -513,9 +529,10 @@ impl Reception {
         let (opened, mut is_first) = (now(), true);
         loop {
             let delivery = match first.take() {
-                Some(frame) => self.inboxes.deliver_message(from, &frame)?,
+                Some(frame) => self.deliver(from, &frame)?,
                 None => match receiver.peer_frame(has_controls, &on_progress).await? {
-                    Some(Frame::Message(frame)) => self.inboxes.deliver_message(from, frame)?,
+                    Some(Frame::Message(frame)) => self.deliver(from, frame)?,
+                    Some(Frame::LongMessage(frame)) => self.deliver(from, &frame.bytes)?,
                     Some(Frame::Control(control)) => {
                         is_first = false;
                         self.on_control(from, opened, control, offered);
@@ -536,6 +553,25 @@ impl Reception {
                 return Ok(());
             }
             consume_budget().await;
+        }
+    }
+
+    fn deliver(&self, from: ProcessId, frame: &[u8]) -> Result<Delivery<'_>, Error> {
+        self.inboxes
+            .deliver_message(from, frame)
+            .inspect_err(|error| {
+                self.alert_user(format_args!(
+                "cannot decode a message from node {} ({error}): if that node runs a later version \
+                 of the application, upgrade this one",
+                from.0
+            ));
+            })
+    }
+
+    /// Reports a mistake in a user's program or its operation, at most once per second.
+    fn alert_user(&self, text: impl Display) {
+        if self.checks.features.application.is_some() && self.alerts.allows().is_some() {
+            alert(text);
         }
     }
 

@@ -45,7 +45,8 @@
 //!
 //! # Connections that die silently
 //!
-//! - A node dials a peer again if the peer's receipts stop while bytes are outstanding.
+//! - A node dials a peer again if the peer's receipts stop while bytes are outstanding. It probes
+//!   an idle connection, so that it learns of this before it has a message.
 //! - A listener without a free slot closes the client connection that has been silent longest.
 //! - A client dials again if an unanswered request is followed by silence.
 //!
@@ -75,6 +76,9 @@ use crate::tls::Tls;
 
 mod agreement;
 mod application;
+mod call_error;
+mod caller;
+mod calling;
 mod calls;
 mod connection;
 mod control;
@@ -85,11 +89,13 @@ mod introduction;
 mod limit;
 mod link;
 mod listener;
+mod long_frames;
 mod meter;
 mod neighbours;
 mod outbox;
 mod peers;
 mod receipts;
+mod rejections;
 mod repeats;
 mod room;
 mod slots;
@@ -101,7 +107,10 @@ pub use crate::compatibility::VERSION;
 pub use crate::environment::{Accept, Listener};
 pub use crate::network_error::Error;
 pub use agreement::Agreement;
-pub use calls::{CallError, Caller, Calls, NoAnswer, Request, Response};
+pub use call_error::{CallError, NoAnswer};
+pub use caller::{Caller, Request, Response};
+pub(crate) use calling::Sent;
+pub use calls::Calls;
 pub use connection::{Connection, Receiver, Sender};
 pub(crate) use control::Report;
 pub use hello::{Hello, Speaker};
@@ -116,11 +125,13 @@ pub(crate) use outbox::Urgency;
 pub use peers::Peers;
 pub(crate) use peers::Program;
 pub use quorate::roster::{Address, Member, NotAnAddress, Roster};
+pub(crate) use rejections::Rejections;
 pub(crate) use wire::Features;
 pub use wire::Wire;
 
 use inboxes::Recipient;
 use limit::Limit;
+use long_frames::LongFrames;
 use room::Room;
 use slots::Slots;
 
@@ -256,6 +267,7 @@ pub struct Transport {
     reception: Weak<listener::Reception>,
     /// Limits the log lines about messages that no retry can deliver.
     unsendable: Limit,
+    rejections: Option<Arc<Rejections>>,
     _running: DropGuard,
 }
 
@@ -313,6 +325,7 @@ impl Transport {
             let link = link::Link {
                 hello: hello.clone(),
                 peer,
+                fixed_peers: fixed.keys().copied().collect(),
                 checks: checks.clone(),
                 outbox,
                 counters: Arc::clone(&counters),
@@ -346,6 +359,8 @@ impl Transport {
             inboxes,
             refusals: Limit::default(),
             breaks: Limit::default(),
+            alerts: Limit::default(),
+            long_frames: LongFrames::new(settings.stall_timeout),
             stop: stop.clone(),
         });
         let receive = Arc::clone(&reception).receive_all(listener);
@@ -355,6 +370,7 @@ impl Transport {
             counters,
             reception: Arc::downgrade(&reception),
             unsendable: Limit::default(),
+            rejections: checks.features.rejections.clone(),
             _running: stop.drop_guard(),
         }
     }
@@ -379,6 +395,9 @@ impl Transport {
         urgency: Urgency,
         position: Option<u64>,
     ) {
+        if self.rejections.as_ref().is_some_and(|it| it.is_silent()) {
+            return count(&self.counters.dropped);
+        }
         let outbox = self.outboxes.get(&to);
         let put = outbox.map_or(Err(Error::Closed), |it| {
             it.put_with(message, urgency, position).map(drop)

@@ -2,15 +2,20 @@
 //!
 //! TCP cannot do this, because a proxy may acknowledge bytes that it never forwards. The listener
 //! therefore reports how many bytes it has read. These *receipts* travel back on the same
-//! connection, so they never queue behind messages. An idle connection has none.
+//! connection, so they never queue behind messages.
+//!
+//! The dialling side also probes an idle connection. Two followers exchange no messages, and would
+//! otherwise notice a dead connection only during an election.
 
+use std::convert::Infallible;
+use std::future::pending;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use super::connection::Frame;
 use super::control::Control;
 use super::meter::Meter;
-use super::{Error, Receiver, Sender};
+use super::{Error, Outbox, Receiver, Sender};
 use crate::environment::{Tunable, sleep};
 
 /// How often each side looks at its counts within one stall timeout.
@@ -29,6 +34,26 @@ pub(super) async fn send(sender: &mut Sender, read: &Meter, stall_timeout: Durat
             return;
         }
         reported = count;
+    }
+}
+
+/// Sends a few bytes whenever the connection has been idle for a fifth of the stall timeout, so that
+/// a receipt becomes due. `written` is `None` if the peer sends no receipts.
+pub(super) async fn probe(
+    outbox: &Outbox,
+    written: Option<Meter>,
+    stall_timeout: Duration,
+) -> Infallible {
+    let Some(written) = written else {
+        return pending().await;
+    };
+    loop {
+        let before = written.get();
+        sleep(stall_timeout / 5).await;
+        if written.get() == before && outbox.unsent() == 0 {
+            // Every listener that sends receipts reads and ignores this frame.
+            outbox.put_control(Control::Receipt(0));
+        }
     }
 }
 

@@ -8,6 +8,7 @@ use tempfile::TempDir;
 mod deployment;
 mod service;
 mod tickets;
+mod trees;
 
 fn directory() -> TempDir {
     tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap()

@@ -5,10 +5,13 @@ use std::path::{Path, PathBuf};
 use itertools::iproduct;
 use quorate_node::state_machine::{Cluster, Error, ProcessId};
 use quorate_node::storage;
-use quorate_test_support::{PATIENCE, free_addresses};
+use quorate_test_support::{
+    PATIENCE, Running, command_of, free_addresses, status_and_text, succeeds,
+};
 
-use super::{directory, unpack};
+use super::{directory, trees, unpack};
 use crate::simulated_machine::journal::{Append, Journal};
+use crate::upgrade::build_old;
 
 /// [`fill`] wrote both fixtures, and the second with the libraries of the release a4e64bba.
 const FIXTURES: [&str; 2] = ["state-machine-1", "state-machine-a4e64bba"];
@@ -98,5 +101,36 @@ async fn each_fixture_of_the_service_is_refused_by_other_versions() {
                 "{error}"
             );
         }
+    }
+}
+
+#[tokio::test]
+#[ignore = "builds the released program from git history: .ci/nightly runs it"]
+async fn a_service_of_a4e64bba_with_a_deeply_nested_command_is_upgraded_one_node_at_a_time() {
+    let program = build_old(&["a4e64bba", "tests/commands/applications/trees.rs"]);
+    for log in LOGS {
+        let (addresses, directory) = (free_addresses(3).join(","), directory());
+        let data = directory.path().to_str().unwrap();
+        let old = |words: &[&str]| command_of(&program, [&[log, &addresses], words].concat());
+        let plant_with_old_client = |branches| succeeds(&mut old(&["plant", branches]));
+        succeeds(&mut old(&["create", data]));
+        let serve = |node| Running::start_until(old(&["serve", data, node]), "serving");
+        let old_nodes = ["0", "1", "2"].map(serve);
+        // This is beyond today's limit.
+        assert_eq!(plant_with_old_client("3200").trim(), "1");
+        let cluster = trees::describe(log, &addresses).snapshot_bytes(1000);
+        let (client, mut new_nodes, mut count) = (cluster.client().unwrap(), Vec::new(), 1);
+        for (node, mut old_node) in (0..).zip(old_nodes) {
+            old_node.kill();
+            count += 1;
+            assert_eq!(client.execute(&trees::Tree::Leaf).await, Ok(count));
+            new_nodes.push(cluster.start(ProcessId(node), data).await.unwrap());
+            count += 1;
+            assert_eq!(plant_with_old_client("0").trim(), count.to_string());
+        }
+        // The nodes themselves refuse what an old client does not check.
+        let (status, text) = status_and_text(&mut old(&["plant", "3200"]));
+        assert!(status != 0 && text.contains("3072 levels"), "{text}");
+        assert_eq!(client.query(&()).await, Ok(count));
     }
 }

@@ -33,6 +33,8 @@ fn a_snapshot_that_does_not_read_back_never_replaces_the_log<P: Log>() {
         (Flaw::Undecodable, "skip_serializing_if"),
         (Flaw::Rejected, "rejects the result of `snapshot`"),
         (Flaw::Panics, "panicked"),
+        (Flaw::SnapshotPanics, "panicked"),
+        (Flaw::OmitsCount, "an omitted field"),
     ] {
         cluster.execute(Command::SetFlaw(Some(flaw)));
         assert_fails(cluster.submit(0, &Request::Compact), cause);

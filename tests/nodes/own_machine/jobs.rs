@@ -1,16 +1,31 @@
 //! One machine with every fault of a user's code, because each machine compiles the nodes again.
 
+use std::hash::{Hash, Hasher};
 use std::sync::Mutex;
 use std::time::Duration;
 
 use quorate::replicated_log::StateMachine;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Jobs {
     count: u64,
     flaw: Option<Flaw>,
 }
+
+/// Omits the count, as a handwritten hash may.
+impl Hash for Jobs {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.flaw.hash(state);
+    }
+}
+
+/// The query that panics.
+pub const OUT_OF_RANGE: usize = usize::MAX;
+/// The query whose reply has [`Verdict::Granted`].
+pub const GRANT: usize = usize::MAX - 1;
+/// The query that takes 20 ms, and is counted in `slow_queries`.
+pub const SLOW: usize = usize::MAX - 2;
 
 /// A fault of the machine's snapshots.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -18,6 +33,7 @@ pub enum Flaw {
     Undecodable,
     Rejected,
     Panics,
+    SnapshotPanics,
     OmitsCount,
     RejectedOnceRetired(Feature),
 }
@@ -37,6 +53,71 @@ pub enum Command {
         priority: u8,
     },
     Panic,
+    Nest(Tree),
+    Unfold(Folded),
+    New(NewVariant),
+    Fragile(Fragile),
+}
+
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+pub enum Tree {
+    Leaf,
+    Branch(Box<Tree>),
+}
+
+/// A command with this many levels, one of which is the command itself.
+pub fn nested(levels: usize) -> Command {
+    Command::Nest((2..levels).fold(Tree::Leaf, |tree, _| Tree::Branch(Box::new(tree))))
+}
+
+/// Is flat, so a node admits it. Once its feature is retired, decoding it also decodes a tree of
+/// this many levels, like a command that an earlier release has committed without a limit.
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[serde(from = "(Feature, usize)")]
+pub struct Folded(pub Feature, pub usize);
+
+impl From<(Feature, usize)> for Folded {
+    fn from((feature, levels): (Feature, usize)) -> Self {
+        if feature.is_retired() {
+            let mut bytes = vec![1; levels];
+            bytes.push(0);
+            quorate::codec::decode::<Tree>(&bytes).unwrap();
+        }
+        Self(feature, levels)
+    }
+}
+
+/// Of all nodes, only the one with this id has been upgraded, and can decode it.
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[serde(try_from = "u16")]
+pub struct NewVariant(pub u16);
+
+fn node_of_thread() -> Option<u16> {
+    let thread = std::thread::current();
+    thread.name()?.strip_prefix("node-")?.parse().ok()
+}
+
+impl TryFrom<u16> for NewVariant {
+    type Error = &'static str;
+
+    fn try_from(upgraded: u16) -> Result<Self, Self::Error> {
+        match node_of_thread() {
+            Some(node) if node != upgraded => Err("unknown variant"),
+            _ => Ok(Self(upgraded)),
+        }
+    }
+}
+
+/// Decoding it panics on a node.
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[serde(from = "()")]
+pub struct Fragile;
+
+impl From<()> for Fragile {
+    fn from((): ()) -> Self {
+        assert!(node_of_thread().is_none(), "a value is unexpected");
+        Self
+    }
 }
 
 pub fn add(bytes: usize) -> Command {
@@ -94,6 +175,20 @@ impl TryFrom<Feature> for Supported {
 pub struct Reply {
     pub count: u64,
     pub padding: String,
+    verdict: Option<Verdict>,
+    /// A skipped field is lost, as its author intends.
+    #[serde(skip)]
+    is_local: bool,
+}
+
+/// Serde counts the skipped variant when it encodes, but not when it decodes.
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+enum Verdict {
+    #[serde(skip)]
+    #[expect(dead_code)]
+    Internal,
+    Granted,
+    Denied,
 }
 
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -117,20 +212,34 @@ impl StateMachine for Jobs {
             Command::SetFlaw(flaw) => self.flaw = *flaw,
             Command::Work(time) => std::thread::sleep(*time),
             Command::Panic => panic!("a job has failed"),
-            Command::Use(_) | Command::Undecodable(_) | Command::Lossy { .. } => {}
+            _ => {}
         }
         self.query(&0)
     }
 
     fn query(&self, bytes: &usize) -> Reply {
-        Reply {
+        let mut reply = Reply {
             count: self.count,
-            padding: "x".repeat(*bytes),
+            padding: String::new(),
+            verdict: None,
+            is_local: false,
+        };
+        match *bytes {
+            OUT_OF_RANGE => panic!("the index is out of range"),
+            GRANT => reply.verdict = Some(Verdict::Granted),
+            SLOW => {
+                metrics::counter!("slow_queries").increment(1);
+                std::thread::sleep(Duration::from_millis(20));
+                reply.is_local = true;
+            }
+            bytes => reply.padding = "x".repeat(bytes),
         }
+        reply
     }
 
     fn snapshot(&self) -> Vec<Chunk> {
         let Self { count, flaw } = *self;
+        assert_ne!(flaw, Some(Flaw::SnapshotPanics), "a job is missing");
         let note = (flaw == Some(Flaw::Undecodable)).then(Note::default);
         vec![Chunk { count, flaw, note }]
     }

@@ -3,9 +3,12 @@
 mod deployed;
 mod deployment_faults;
 mod jobs;
+mod long_frames;
 mod own_process;
 mod served;
 mod service;
 mod service_faults;
+mod single_requests;
+mod stalls;
 mod tls;
 mod versions;

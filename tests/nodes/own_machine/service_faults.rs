@@ -28,7 +28,8 @@ fn a_snapshot_that_does_not_read_back_is_reported_and_never_replaces_the_log(log
     let alerts = [
         "skip_serializing_if",
         "rejects the result of `snapshot`",
-        "restoring it has panicked",
+        "a chunk is unexpected",
+        "a job is missing",
         "an omitted field",
     ];
     in_own_process(&alerts, || {
@@ -36,6 +37,7 @@ fn a_snapshot_that_does_not_read_back_is_reported_and_never_replaces_the_log(log
             Flaw::Undecodable,
             Flaw::Rejected,
             Flaw::Panics,
+            Flaw::SnapshotPanics,
             Flaw::OmitsCount,
         ] {
             let mut served = Served::new(log.of(1).snapshot_bytes(1000), 1);

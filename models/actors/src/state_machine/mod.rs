@@ -12,14 +12,16 @@
 //!
 //! 1. It applies every short sequence of the commands to separately built copies of the machine.
 //!    The copies must agree, snapshots must restore them, and all values must survive the
-//!    [codec](quorate::codec). One copy is built a second later, which exposes clocks.
+//!    [codec](quorate::codec). One copy is built a second later, which exposes a clock whose value
+//!    reaches the state or a reply.
 //! 2. It model-checks safety in a small size of each [scenario](crate::service::Name), on Raft and
 //!    on Multi-Paxos. Most have one leader and one server down, and the membership change is a
 //!    removal. The clients use the first two commands and the first query, so the first
 //!    part has covered each state of the machine. [`service`](crate::service) has larger sizes.
 //!
 //! The machine is its own specification, so test its logic separately. All copies run in one
-//! process, so a dependence on the host or on a coarser clock remains hidden.
+//! process, so a dependence on the host remains hidden. So does a clock that changes no result
+//! within a second, as in `expires <= SystemTime::now()`. Put the time into the command instead.
 
 use derive_where::derive_where;
 
@@ -27,6 +29,7 @@ use crate::service::Machine;
 
 mod fault;
 mod outcome;
+mod repeatable;
 mod scenarios;
 mod sequences;
 

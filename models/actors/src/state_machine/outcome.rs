@@ -63,10 +63,14 @@ impl<'a, M: Machine> Outcome<'a, M> {
                 other,
             )?;
         }
-        // Nodes verify a snapshot by the machine's hash.
-        compare("their hashes", &self.hash(), &other.hash())?;
-        // The models' steps must be repeatable, and taking a snapshot is one.
-        compare("their snapshots", &self.chunks, &other.chunks)
+        // The models recognise equal states by their hashes.
+        compare("their hashes", &self.hash(), &other.hash())
+    }
+
+    /// Copies may list their chunks in different orders, but each order must restore the machine.
+    pub(super) fn check_snapshot(&self) -> Result<(), Fault> {
+        let restored = restore::<M>(&self.chunks)?;
+        compare("their states", &self.machine, &restored).map_err(Fault::RestoredDifferently)
     }
 
     fn hash(&self) -> u64 {
@@ -90,8 +94,11 @@ impl<'a, M: Machine> Outcome<'a, M> {
 }
 
 fn restart<M: Machine>(machine: &M) -> Result<M, Fault> {
-    let chunks = machine.snapshot();
-    M::restore(&chunks).ok_or_else(|| Fault::NotRestored(show(&chunks)))
+    restore(&machine.snapshot())
+}
+
+fn restore<M: Machine>(chunks: &[M::Chunk]) -> Result<M, Fault> {
+    M::restore(chunks).ok_or_else(|| Fault::NotRestored(show(&chunks)))
 }
 
 fn survives(kind: &'static str, value: &impl Data, max: usize) -> Result<(), Fault> {

@@ -3,13 +3,14 @@
 use clap::ValueEnum;
 
 use super::MachineCheck;
+use super::repeatable::Repeatable;
 use crate::service::{Machine, Name, Scenario, Workload, on_multi_paxos, on_raft};
 
 #[track_caller]
 pub(super) fn assert_properties<M: Machine>(check: MachineCheck<M>) {
     const VALID: &str = "the scenario suits the log and the workload";
     let has_queries = !check.queries.is_empty();
-    let workload = Workload::<M>::new(check.commands, check.queries);
+    let workload = Workload::<Repeatable<M>>::new(check.commands, check.queries);
     for &name in Name::value_variants() {
         if name == Name::Reads && !has_queries {
             continue;

@@ -16,7 +16,7 @@ use crate::service::Machine;
 /// copies all agree with the first in one of 65,536 runs.
 const COPIES: usize = 16;
 
-/// The coarsest clock that the check exposes counts seconds, as Unix time does.
+/// The last copy is built this much later, so that a clock in seconds has changed.
 const CLOCK_TICK: Duration = Duration::from_secs(1);
 
 pub(super) fn check<M: Machine>(check: &MachineCheck<M>) -> Result<(), Counterexample> {
@@ -53,14 +53,17 @@ fn check_sequence<'a, M: Machine>(
     // This is built before the other copies and judged after them, so that a clock's tick is not
     // blamed on the snapshot.
     let restored = Outcome::with_restarts(commands, queries);
-    for _ in 0..COPIES {
-        let copy = Outcome::of(commands, queries);
-        first.compare(&copy).map_err(Fault::Nondeterministic)?;
+    let copies = Vec::from_iter((0..COPIES).map(|_| Outcome::of(commands, queries)));
+    for copy in &copies {
+        first.compare(copy).map_err(Fault::Nondeterministic)?;
     }
     first.check_codec(commands.last().copied())?;
     first
         .compare(&restored?)
         .map_err(Fault::RestoredDifferently)?;
+    for copy in &copies {
+        copy.check_snapshot()?;
+    }
     Ok(first)
 }
 

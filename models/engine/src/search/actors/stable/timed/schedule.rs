@@ -127,3 +127,38 @@ pub fn lasso(stem: &[Segment], cycle: &[Segment]) -> Option<(Vec<TimedEvent>, us
                 })
         })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::search::actors::ids::terms::Input;
+    use crate::search::actors::model::span::Span;
+
+    /// Two timers take turns. The second falls behind by one tick in each lap, for `period` laps.
+    fn drifting_lasso(period: Ticks) -> Option<(Vec<TimedEvent>, usize)> {
+        let span = |most| Span {
+            least: period,
+            most,
+        };
+        let timers: TimerList = [(0, span(period)), (1, span(period + 1))].into();
+        let start = Segment {
+            fired: None,
+            set: vec![0, 1],
+            restarts: false,
+            moves: Vec::new(),
+        };
+        let timeout = |timer: Id| Segment {
+            fired: Some((timers.clone(), timer as usize)),
+            set: vec![timer],
+            restarts: false,
+            moves: vec![(None, (0, Input::Timeout(timer)))],
+        };
+        lasso(&[start], &[timeout(0), timeout(1)])
+    }
+
+    #[test]
+    fn a_cycle_gets_no_times_if_its_delays_repeat_only_beyond_the_limit_on_laps() {
+        assert!(drifting_lasso(LAPS_MAX as Ticks - 10).is_some());
+        assert!(drifting_lasso(LAPS_MAX as Ticks + 10).is_none());
+    }
+}

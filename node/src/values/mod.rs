@@ -1,0 +1,144 @@
+//! The codec for requests and replies, which limits how deeply a value is nested.
+//!
+//! Serde recurses for each level, and a stack overflow cannot be caught. Each function here first
+//! tries the calling thread with a small allowance. If that runs out, it starts again on a thread
+//! with a large stack. Stores and peers' messages do not use this module, because a value that has
+//! been committed must always decode.
+
+mod decoding;
+mod levels;
+mod stack;
+
+use quorate::codec;
+use quorate::protocol::Data;
+use serde::de::DeserializeOwned;
+use thiserror::Error;
+
+use crate::environment::{STACK_BYTES, on_large_stack};
+use stack::Stack;
+
+/// The maximum number of structs and enums that may enclose each other in a value.
+const LEVELS_MAX: usize = 3072;
+
+#[derive(Debug, Error)]
+pub(crate) enum Error {
+    #[error("a value is nested more than {LEVELS_MAX} levels deep")]
+    TooDeep,
+    #[error(
+        "postcard does not preserve a value of `{name}`: look for a skipped variant, which must \
+         come last"
+    )]
+    Unstable { name: &'static str },
+    #[error(transparent)]
+    Codec(#[from] codec::Error),
+}
+
+/// How far one attempt may recurse.
+#[derive(Clone, Copy)]
+struct Allowance {
+    levels: usize,
+    stack_bytes: usize,
+}
+
+const ON_ANY_THREAD: Allowance = Allowance {
+    levels: 64,
+    stack_bytes: 128 << 10,
+};
+
+/// The rest of the stack is for encoding, comparing and dropping, which are not measured.
+const ON_LARGE_STACK: Allowance = Allowance {
+    levels: LEVELS_MAX,
+    stack_bytes: STACK_BYTES / 4,
+};
+
+fn with_enough_stack<T: Send>(
+    attempt: impl Fn(Allowance) -> Result<T, Error> + Sync,
+) -> Result<T, Error> {
+    match attempt(ON_ANY_THREAD) {
+        Err(Error::TooDeep) => on_large_stack(|| attempt(ON_LARGE_STACK)),
+        result => result,
+    }
+}
+
+impl Allowance {
+    fn check(self, value: &impl Data) -> Result<(), Error> {
+        if levels::exceeds(value, self.levels, Stack::of(self.stack_bytes)) {
+            return Err(Error::TooDeep);
+        }
+        Ok(())
+    }
+
+    fn decode<T: Data>(self, bytes: &[u8]) -> Result<T, Error> {
+        let value = match decoding::take(bytes, Stack::of(self.stack_bytes)) {
+            None => return Err(Error::TooDeep),
+            Some(Ok((value, []))) => value,
+            // The stack has sufficed, so the codec can safely repeat the attempt and word the error.
+            Some(_) => codec::decode(bytes)?,
+        };
+        self.check(&value)?;
+        Ok(value)
+    }
+
+    fn check_stable<T: Data>(self, decoded: &T) -> Result<(), Error> {
+        self.check(decoded)?;
+        let unstable = || Error::Unstable {
+            name: std::any::type_name::<T>(),
+        };
+        let bytes = codec::encode(decoded, usize::MAX).map_err(|_| unstable())?;
+        match self.decode::<T>(&bytes) {
+            Ok(again) if again == *decoded => Ok(()),
+            // A value that contains NaN may differ even from itself.
+            Ok(again) if codec::encode(&again, usize::MAX) == Ok(bytes) => Ok(()),
+            Err(Error::TooDeep) => Err(Error::TooDeep),
+            Ok(_) | Err(_) => Err(unstable()),
+        }
+    }
+}
+
+pub(crate) fn check_depth(value: &impl Data) -> Result<(), Error> {
+    with_enough_stack(|allowance| allowance.check(value))
+}
+
+pub(crate) fn decode<T: Data>(bytes: &[u8]) -> Result<T, Error> {
+    with_enough_stack(|allowance| allowance.decode(bytes))
+}
+
+/// Decodes the beginning of `bytes`, and also returns the rest. Levels are not counted, so the
+/// outer error means only that the value would overflow a stack.
+pub(crate) fn take<T: DeserializeOwned + Send>(
+    bytes: &[u8],
+) -> Result<postcard::Result<(T, &[u8])>, Error> {
+    with_enough_stack(|allowance| {
+        decoding::take(bytes, Stack::of(allowance.stack_bytes)).ok_or(Error::TooDeep)
+    })
+}
+
+/// Encodes a value into at most `max` bytes, and checks that they decode to an equal value.
+pub(crate) fn encode_exactly<T: Data>(value: &T, max: usize) -> Result<Vec<u8>, Error> {
+    with_enough_stack(|allowance| {
+        allowance.check(value)?;
+        let bytes = codec::encode(value, max)?;
+        if allowance.decode::<T>(&bytes)? != *value {
+            let name = std::any::type_name::<T>();
+            return Err(codec::Error::Changed { name }.into());
+        }
+        Ok(bytes)
+    })
+}
+
+/// Checks that a value can be sent in `max` bytes, and that its receiver gets a
+/// [stable](check_stable) value.
+pub(crate) fn check_sendable<T: Data>(value: &T, max: usize) -> Result<(), Error> {
+    with_enough_stack(|allowance| {
+        allowance.check(value)?;
+        allowance.check_stable(&allowance.decode::<T>(&codec::encode(value, max)?)?)
+    })
+}
+
+/// Checks that a received value survives another round trip through the codec.
+///
+/// A skipped field passes, because it has already lost its value. A skipped variant fails: serde
+/// counts it only when it encodes, so each round trip turns a later variant into the next one.
+pub(crate) fn check_stable(decoded: &impl Data) -> Result<(), Error> {
+    with_enough_stack(|allowance| allowance.check_stable(decoded))
+}

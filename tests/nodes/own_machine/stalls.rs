@@ -1,0 +1,67 @@
+//! Mistakes of a program, which must not stall it without a cause.
+
+use std::time::Duration;
+
+use quorate_node::state_machine::ProcessId;
+use quorate_test_support::eventually;
+use tokio::runtime::Runtime;
+
+use super::jobs::{add, assert_fails};
+use super::own_process::in_own_process;
+use super::served::{Log, Served, on_both_logs};
+
+on_both_logs! {
+    a_client_reconnects_at_once_after_its_runtime_has_ended,
+    a_held_value_of_the_leadership_blocks_neither_requests_nor_shutdown,
+    stores_that_were_created_separately_are_reported_to_nodes_and_clients,
+}
+
+fn a_client_reconnects_at_once_after_its_runtime_has_ended(log: Log) {
+    let served = Served::new(log.of(1), 1);
+    // The client gives up before it would take a dead connection for a stalled one.
+    let impatient = served.cluster.clone().timeout(Duration::from_secs(4));
+    let client = impatient.client().unwrap();
+    served.execute(add(1));
+    for count in 2..5 {
+        let reply = Runtime::new().unwrap().block_on(client.execute(&add(1)));
+        assert_eq!(reply.unwrap().count, count);
+    }
+}
+
+fn a_held_value_of_the_leadership_blocks_neither_requests_nor_shutdown(log: Log) {
+    let mut served = Served::new(log.of(2), 2);
+    served.elect(0);
+    let mut leadership = served.nodes[&0].leadership();
+    let held = served.run(leadership.wait_for(|it| it.leader == Some(ProcessId(0))));
+    served.elect(1);
+    assert_eq!(served.execute(add(1)), 1);
+    served.stop(0);
+    drop(held);
+    eventually(|| leadership.has_changed().is_err());
+    assert_eq!(leadership.borrow().leader, None);
+}
+
+fn stores_that_were_created_separately_are_reported_to_nodes_and_clients(log: Log) {
+    const ADVICE: &str = "call `create` only once";
+    in_own_process(&[ADVICE], || {
+        let cluster = log.of(2).timeout(Duration::from_millis(500));
+        let first = Served::new(cluster.clone(), 1);
+        let mut second = Served::new(cluster, 0);
+        second.start(1).unwrap();
+        eventually(|| {
+            let error = first.run(first.client.query(&0)).unwrap_err();
+            error.why().contains(ADVICE)
+        });
+    });
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn a_node_with_an_unknown_id_says_that_it_waits_for_a_leader() {
+    in_own_process(&["node 7 is not an initial node"], || {
+        // There is no leader for the first two seconds.
+        let cluster = Log::Raft.of(2).election_timeout(Duration::from_secs(2));
+        let mut served = Served::new(cluster, 2);
+        assert_fails(served.start(7), "it is not a member");
+    });
+}
