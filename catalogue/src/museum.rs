@@ -363,7 +363,7 @@ had other consequences. The last seven are mutants of `multi-paxos`.
 ```sh
 cargo catalogue mutants raft --mutant figure-8    # print a shortest counterexample; slow
 cargo catalogue explore raft --mutant figure-8    # step through it in the browser; runs until Ctrl-C
-cargo catalogue museum --markdown docs/evidence/museum.md  # generate this page; slow
+cargo catalogue museum --markdown docs/catalogue/museum.md  # generate this page; slow
 ```
 
 *Found by* refers to the first linked report. *Steps* is the length of a shortest counterexample. For a liveness

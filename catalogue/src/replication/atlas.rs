@@ -261,7 +261,7 @@ The atlas shows which guarantees each replicated object gives its clients in fou
 an exhaustive search. [Consistency](consistency.md) discusses the results.
 
 ```sh
-cargo catalogue atlas --markdown docs/comparing/atlas.md --svg docs/comparing/atlas.svg  # slow; generates this page
+cargo catalogue atlas --markdown docs/catalogue/atlas.md --svg docs/catalogue/atlas.svg  # slow; generates this page
 cargo catalogue --format json atlas                # slow; includes each counterexample's Explorer address
 cargo catalogue --format json list primary-backup  # prints a model's instances with their workloads
 cargo catalogue lattice                            # shows which consistency model implies which

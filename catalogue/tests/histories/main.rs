@@ -467,10 +467,10 @@ fn small_histories_show_the_lattice() -> Result<(), Failed> {
         .filter(|relation| relation.finding != lattice::Finding::Shown);
     let wrong: Vec<String> = wrong.map(|relation| format!("{relation:?}")).collect();
     let drawing = lattice::svg();
-    let documented = include_str!("../../../docs/comparing/lattice.svg");
+    let documented = include_str!("../../../docs/guide/lattice.svg");
     assert_eq!(
         drawing, documented,
-        "regenerate it: cargo catalogue lattice --svg docs/comparing/lattice.svg"
+        "regenerate it: cargo catalogue lattice --svg docs/guide/lattice.svg"
     );
     let drawing = roxmltree::Document::parse(&drawing)?;
     let names = drawing

@@ -38,9 +38,9 @@ fn model_says_that_nothing_happens(breaks: &str) -> bool {
     happenings.contains(&breaks)
 }
 
-/// The rows of the table of docs/evidence/museum.md.
+/// The rows of the table of docs/catalogue/museum.md.
 fn museum() -> Vec<String> {
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/evidence/museum.md");
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/catalogue/museum.md");
     let page = std::fs::read_to_string(page).expect("the museum");
     let rows = page.lines().filter(|line| line.starts_with("| "));
     rows.skip(2).map(str::to_owned).collect()
@@ -73,7 +73,7 @@ fn every_mutant_is_found_in_the_instance_that_it_names_and_in_the_museum_if_othe
     assert_eq!(
         museum(),
         exhibited,
-        "`cargo catalogue museum --markdown docs/evidence/museum.md` writes it"
+        "`cargo catalogue museum --markdown docs/catalogue/museum.md` writes it"
     );
 }
 

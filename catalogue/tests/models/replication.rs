@@ -137,7 +137,7 @@ fn nobody_is_linearizable_and_available_while_the_network_is_cut() {
     }
     let page = concat!(
         env!("CARGO_MANIFEST_DIR"),
-        "/../docs/comparing/consistency.md"
+        "/../docs/catalogue/consistency.md"
     );
     let page = std::fs::read_to_string(page).expect("the page");
     let rows = cap(&objects).rows.into_iter();
@@ -145,7 +145,7 @@ fn nobody_is_linearizable_and_available_while_the_network_is_cut() {
     for text in rows.chain([format!("any of {} mutants", mutants.len())]) {
         assert!(
             page.contains(&text),
-            "docs/comparing/consistency.md lacks: {text}"
+            "docs/catalogue/consistency.md lacks: {text}"
         );
     }
 }

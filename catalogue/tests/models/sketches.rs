@@ -176,7 +176,7 @@ fn each_sketch_violates_what_its_protocol_does_not_in_so_many_steps() {
     assert_eq!(told.collect::<BTreeSet<_>>(), instances);
 }
 
-const PAGE: &str = include_str!("../../../docs/comparing/consistency.md");
+const PAGE: &str = include_str!("../../../docs/catalogue/consistency.md");
 
 /// The page says of all instances of a sketch that they violate these.
 const OF_ALL: [&str; 3] = [

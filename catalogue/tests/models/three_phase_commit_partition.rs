@@ -15,8 +15,8 @@ type TheModel = Model<MutatedThreePhaseCommit>;
 
 /// The shortest run in which the processes on the two sides of a cut decide differently, told line by line.
 const TOLD: &str = include_str!("golden/three_phase_commit_partition.txt");
-/// Its picture, which docs/checking/results.md shows.
-const PICTURE: &str = include_str!("../../../docs/checking/partition.svg");
+/// Its picture, which docs/catalogue/results.md shows.
+const PICTURE: &str = include_str!("../../../docs/guide/partition.svg");
 
 #[test]
 fn the_shortest_run_to_two_outcomes_reads_as_it_always_did_and_its_picture_has_the_cut() {
@@ -48,7 +48,7 @@ fn the_shortest_run_to_two_outcomes_reads_as_it_always_did_and_its_picture_has_t
             &told,
             TOLD,
         ),
-        ("docs/checking/partition.svg", &picture, PICTURE),
+        ("docs/guide/partition.svg", &picture, PICTURE),
     ] {
         if std::env::var_os("UPDATE_GOLDEN").is_some() {
             std::fs::write(format!("../{file}"), new).expect("the file can be written");

@@ -125,7 +125,7 @@ pub trait Family: Sync {
     /// The model's features and faults, from which instances are generated. Empty for none.
     ///
     /// The checker generates instances that test *combinations* of one or two features with at most
-    /// one fault, such as leases and batching with a crash. `docs/evidence/combinations.md` has the
+    /// one fault, such as leases and batching with a crash. `docs/catalogue/combinations.md` has the
     /// details. Quorate's models keep this text in `features.txt`.
     ///
     /// ```text

@@ -4,7 +4,7 @@
 //! every combination of two features and one fault. An `Array` is a covering array: a list of
 //! instances that run by default and together cover those combinations.
 //!
-//! `docs/evidence/combinations.md` describes the method, and `Family::FEATURES` documents the
+//! `docs/catalogue/combinations.md` describes the method, and `Family::FEATURES` documents the
 //! syntax of declarations.
 
 use super::entry::Entry;

@@ -131,7 +131,7 @@ pub fn lasso(stem: &[Segment], cycle: &[Segment]) -> Option<(Vec<TimedEvent>, us
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::search::actors::ids::terms::Input;
+    use crate::search::actors::ids::Input;
     use crate::search::actors::model::span::Span;
 
     /// Two timers take turns. The second falls behind by one tick in each lap, for `period` laps.
