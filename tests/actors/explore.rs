@@ -11,7 +11,7 @@ fn final_status(arguments: &str) -> Value {
     status_at_end(&server.announced_host())
 }
 
-fn status_at_end(host: &str) -> Value {
+pub fn status_at_end(host: &str) -> Value {
     loop {
         let status: Value = serde_json::from_str(&http::get(host, "/.status")).unwrap();
         if status["is_running"] == false {

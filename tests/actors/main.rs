@@ -8,6 +8,7 @@ use serde_json::Value;
 mod check;
 mod confirmation;
 mod explore;
+mod guide;
 mod sample;
 mod scenarios;
 mod simulate;

@@ -256,7 +256,8 @@ fn the_table_of_the_readme_has_rows_of_the_default_run_and_of_the_benchmark() {
         let row = readme
             .find(|it| it.starts_with(&format!("| [{name}]")))
             .unwrap();
-        let [_, _, _, size, writes, _] = Vec::from_iter(row.split('|').map(str::trim))[..] else {
+        let [_, _, _, _, size, writes, _] = Vec::from_iter(row.split('|').map(str::trim))[..]
+        else {
             panic!("{row}");
         };
         let mut summary = MANUAL.lines().skip_while(|it| *it != "```text");

@@ -1,6 +1,7 @@
 //! The layout of the workspace.
 
 mod documented_commands;
+mod guide;
 mod layers;
 mod links;
 mod metadata;

@@ -710,7 +710,7 @@ fn a_stale_read_is_as_stale_as_the_least_of_a_family_says() {
 
 #[test]
 fn the_history_on_the_page_on_consistency_satisfies_what_the_page_says() {
-    let page = include_str!("../../../docs/catalogue/consistency.md");
+    let page = include_str!("../../../docs/guide/consistency.md");
     let (_, events) = page.split_once("<<'END'\n").expect("a history");
     let (events, after) = events.split_once("END\n").expect("its end");
     let output = history(events, &["--consistency", "all"]);

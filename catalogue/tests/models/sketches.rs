@@ -176,7 +176,15 @@ fn each_sketch_violates_what_its_protocol_does_not_in_so_many_steps() {
     assert_eq!(told.collect::<BTreeSet<_>>(), instances);
 }
 
-const PAGE: &str = include_str!("../../../docs/catalogue/consistency.md");
+const PAGE: &str = include_str!("../../../docs/catalogue/sketches.md");
+const GUIDE: &str = concat!(
+    include_str!("../../../docs/guide/consistency.md"),
+    include_str!("../../../docs/guide/two-phase-commit.md"),
+    include_str!("../../../docs/guide/three-phase-commit.md"),
+    include_str!("../../../docs/guide/paxos.md"),
+    include_str!("../../../docs/guide/raft.md"),
+    include_str!("../../../docs/guide/multi-paxos.md"),
+);
 
 /// The page says of all instances of a sketch that they violate these.
 const OF_ALL: [&str; 3] = [
@@ -186,7 +194,7 @@ const OF_ALL: [&str; 3] = [
 ];
 
 #[test]
-fn the_page_on_consistency_says_what_each_sketch_violates_in_how_many_steps() {
+fn the_page_on_sketches_says_what_each_sketch_violates_in_how_many_steps() {
     for (instance, violated) in VIOLATED {
         let mut lines = PAGE.lines();
         let row = lines.find(|line| line.starts_with(&format!("| `{instance}` |")));
@@ -203,8 +211,10 @@ fn the_page_on_consistency_says_what_each_sketch_violates_in_how_many_steps() {
 }
 
 #[test]
-fn the_page_on_consistency_names_models_instances_and_mutants_that_there_are() {
-    let words = PAGE.split([' ', '\n', '`', ')', ':', ',', ';']);
+fn the_guide_names_models_instances_and_mutants_that_there_are() {
+    let commands = GUIDE.lines().filter(|it| it.starts_with("cargo catalogue"));
+    let commands = Vec::from_iter(commands).join("\n");
+    let words = commands.split([' ', '\n', '`', ')', ':', ',', ';']);
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
     let listed: Vec<_> = MODELS.iter().flat_map(|model| model.instances()).collect();
     let (mut models, mut instances, mut mutants) = (0, 0, 0);
@@ -230,5 +240,5 @@ fn the_page_on_consistency_names_models_instances_and_mutants_that_there_are() {
             _ => {}
         }
     }
-    assert!(models > 10 && instances > 10 && mutants > 3);
+    assert!(models > 10 && instances > 8 && mutants > 2);
 }

@@ -39,7 +39,7 @@
 //! two-phase commit and Paxos, and for one scenario. With five or more servers, each link also
 //! delivers in order after stabilisation, because there would be too many delivery orders.
 //!
-//! By default, Raft and Multi-Paxos are the papers' protocols. `--deployed` adds the options of real
+//! Raft and Multi-Paxos run as in their papers, unless `--deployed` adds the options of real
 //! nodes, such as Pre-Vote. [`faults`] adds lost writes, and a server that cannot receive.
 //!
 //! [`raft`] and [`multi_paxos`] model only the log. [`service`] adds clients, reads, sessions,

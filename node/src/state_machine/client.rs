@@ -79,6 +79,10 @@ impl Shared {
     }
 
     async fn permit(&self) -> Result<SemaphorePermit<'_>, CallError> {
+        // Most commands need no timer.
+        if let Ok(permit) = self.permits.try_acquire() {
+            return Ok(permit);
+        }
         match timeout(self.wait_max, self.permits.acquire()).await {
             Ok(permit) => Ok(permit.expect("the semaphore is never closed")),
             Err(_) => Err(CallError::not_done(

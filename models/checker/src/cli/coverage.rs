@@ -121,7 +121,7 @@ fn print_matrix(matrix: &Matrix<'_>, cells: &[(Combination, Coverage)]) {
         .map(|(letter, fault)| format!("{letter}={}", fault.name));
     paragraph(&format!("Faults: {}.", named.format(", ")));
     paragraph(
-        "A cell shows safety/liveness. ✓: a generated instance of the default run covers it, and \
+        "A cell shows safety/liveness. ✓: a generated instance that runs without --deep covers it, and \
          so does --deep. +: only --deep does. A number is the reason for an empty cell:",
     );
     for (at, reason) in reasons.iter().enumerate() {

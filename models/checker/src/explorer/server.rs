@@ -1,4 +1,37 @@
-//! The Explorer's routes. "HTTP API" in `docs/checking/exploring.md` lists them.
+//! The Explorer's HTTP routes, which later releases keep.
+//!
+//! `page/api.d.ts` declares the JSON responses. `RUN` stands for the numbers of a run's steps, such
+//! as `0/0/0`.
+//!
+//! * `GET /api/models` lists the models.
+//! * `GET /api/front` returns the front page's cards.
+//! * `GET /api/tour?model=raft&tour=log` returns a tour.
+//! * `GET /api/subject` and `/api/parameters` describe the selected model.
+//! * `GET /api/run/RUN` returns each state, with its enabled actions and the status of each
+//!   property.
+//! * `GET /api/scenes/RUN` returns each state's messages, blocked links and timers.
+//! * `GET /api/bounds/RUN` returns the bounds that disable an action in the last state.
+//! * `GET /api/diagram/RUN?width=800&colours=light` returns SVG. With `missing=empty`, the response
+//!   is empty if the model has no diagrams.
+//! * `GET /api/itf/RUN` returns the trace, and `/api/graph/RUN` returns the state graph.
+//! * `GET /api/play/RUN?steps=10&faults=true&seed=1` returns up to 1,000 further random steps.
+//! * `GET /api/window/RUN?play=free&from=1` returns the states of free play, starting at step
+//!   `from`. In free play, `/api/diagram` also accepts `from`.
+//! * `POST /api/search` starts a search. With `claim=2`, the search ends when property 2 is
+//!   decided.
+//! * `GET /api/search` reports the search's progress, and `POST /api/stop` stops it.
+//! * Quorate adds the field `verdicts` to Stateright's `/.status`. That field can mark a property
+//!   as *undecided*.
+//!
+//! By default, a request refers to the model on the command line. The query can select:
+//!
+//! * another model, as in `model=raft&instance=crash` or `model=raft&mutant=figure-8&--terms=5`;
+//! * free play, with `play=free`;
+//! * an infinite run, with `cycle=N`: all steps after the first N repeat forever.
+//!
+//! The server closes the connection after each response. A request must arrive within 10 seconds
+//! and have at most 100 header fields. Its request line, headers and body are each limited to 256
+//! KiB.
 
 use std::collections::HashMap;
 use std::net::TcpListener;

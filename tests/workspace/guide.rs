@@ -1,0 +1,25 @@
+//! The code that the guide quotes is the code of the models.
+
+use std::fs;
+
+use quorate_test_support::documentation::pages;
+
+#[test]
+fn each_listing_of_the_guide_occurs_in_the_file_that_was_linked_last() {
+    let mut listings = 0;
+    for (page, _) in pages() {
+        if !page.parent().unwrap().ends_with("guide") {
+            continue;
+        }
+        let text = fs::read_to_string(&page).unwrap();
+        for (position, fence) in text.match_indices("```rust\n") {
+            let (listing, _) = text[position + fence.len()..].split_once("```").unwrap();
+            let (before_end, _) = text[..position].rsplit_once(".rs)").unwrap();
+            let (_, link) = before_end.rsplit_once("](").unwrap();
+            let source = fs::read_to_string(page.with_file_name(format!("{link}.rs"))).unwrap();
+            assert!(source.contains(listing), "{link}.rs lacks:\n{listing}");
+            listings += 1;
+        }
+    }
+    assert_eq!(listings, 5);
+}
