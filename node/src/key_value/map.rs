@@ -5,7 +5,7 @@
 //! the encoding of the membership.
 
 use bytes::Bytes;
-use quorate::raft::{Encoding, Membership, StateMachine, WithMembers};
+use quorate::raft::{Encoding, Index, Membership, StateMachine, WithMembers};
 use quorate::roster::{Changes, Update};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -74,6 +74,10 @@ impl StateMachine for Map {
 
     fn apply(&mut self, command: &Command) -> Reply {
         self.0.apply(command)
+    }
+
+    fn apply_at(&mut self, index: Index, command: &Self::Command) -> Self::Reply {
+        self.0.apply_at(index, command)
     }
 
     fn query(&self, query: &Query) -> Reply {
