@@ -181,7 +181,7 @@ pub trait Protocol {
     /// Checks that all values which `request` would store or replicate survive the [`codec`]. A
     /// driver that encodes should refuse the request otherwise. By default, every request passes.
     ///
-    /// This changes no state, so a driver can survive a panic here. The logs therefore also run a
+    /// This changes no state, so a driver can survive a panic here. The logs' leaders therefore also run a
     /// request's queries, and discard the replies.
     ///
     /// # Errors

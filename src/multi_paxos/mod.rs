@@ -336,7 +336,8 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
     }
 
     fn check_request(&self, state: &State<M>, request: &Request<M>) -> Result<(), codec::Error> {
-        request.check(&state.applied, state.taken.as_deref())
+        let is_leader = matches!(state.role, Role::Leader(_));
+        request.check(&state.applied, state.taken.as_deref(), is_leader)
     }
 
     fn default_timeout(&self, state: &State<M>, timer: &Timer) -> Option<Durations> {

@@ -34,6 +34,7 @@ impl<M: StateMachine> Request<M> {
         &self,
         applied: &Applied<M>,
         taken: Option<&Snapshot<M>>,
+        is_leader: bool,
     ) -> Result<(), Error> {
         match (self, taken) {
             // The leader applies the command as it is, and the followers apply what they decode.
@@ -55,13 +56,14 @@ impl<M: StateMachine> Request<M> {
                 Ok(())
             }
             // The caller can survive a panic here, but not in the step that answers the query.
-            (Self::Read(reads), _) => {
+            // A follower redirects the request, and its state may be outdated.
+            (Self::Read(reads), _) if is_leader => {
                 for (_, query) in reads {
                     applied.machine.query(query);
                 }
                 Ok(())
             }
-            (Self::Transfer(_), _) => Ok(()),
+            (Self::Read(_) | Self::Transfer(_), _) => Ok(()),
         }
     }
 }

@@ -41,6 +41,8 @@ pub(super) struct Service<P: Protocol> {
     election: Option<Duration>,
     slow_steps: SlowSteps,
     rejections: Arc<Rejections>,
+    /// When the oldest pending request arrived, as of the previous iteration of the event loop.
+    oldest: Option<Instant>,
 }
 
 impl<P: Protocol> Service<P> {
@@ -53,6 +55,7 @@ impl<P: Protocol> Service<P> {
             election: None,
             slow_steps: SlowSteps::default(),
             rejections: Arc::default(),
+            oldest: None,
         }
     }
 
@@ -129,6 +132,11 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
     }
 
     fn turned(&mut self, _: &P::State) {
+        let oldest = self.pending.front().map(|call| call.since);
+        if oldest.is_none() || oldest != self.oldest {
+            self.rejections.on_progress();
+        }
+        self.oldest = oldest;
         if let Some(on_recovery) = self.on_recovery.take() {
             // Sending fails only if the thread that started the node has ended.
             let _ = on_recovery.send(());

@@ -20,7 +20,7 @@ use crate::tls::Principal;
 use crate::transport::{Caller, Rejections, Wire};
 use crate::window::{ACCEPTED, Arrival, Window, count_shed};
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::replicated_log::{self as log, Origin, Output, Request, Term, Timer};
+use quorate::replicated_log::{self as log, Index, Origin, Output, Request, Term, Timer};
 use quorate::timing::LogTimeouts;
 
 /// A node's service for the machine `M`, on either log.
@@ -39,11 +39,19 @@ pub(crate) struct LogService<M: Machine> {
     transfers: Transfers,
     observations: Observations,
     metrics: Metrics,
+    /// Set if peers may be unable to decode a command, because it is a user's.
+    rejections: Option<Arc<Rejections>>,
+    /// The commit index after the previous iteration of the event loop.
+    commit: Index,
 }
 
 impl<M: Machine> LogService<M> {
     /// Creates a service with no pending requests.
     pub(crate) fn new(me: ProcessId, settings: KeyValueSettings, extras: M::Extras) -> Self {
+        let rejections = M::IS_USERS.then(Arc::<Rejections>::default);
+        if let Some(rejections) = &rejections {
+            rejections.set_election_timeout(settings.election);
+        }
         Self {
             me,
             compaction: Compaction::new(settings.snapshot_bytes, M::IS_USERS),
@@ -57,6 +65,8 @@ impl<M: Machine> LogService<M> {
             transfers: Transfers::default(),
             observations: Observations::default(),
             metrics: Metrics::new(),
+            rejections,
+            commit: 0,
         }
     }
 
@@ -236,6 +246,11 @@ impl<M: Machine> LogService<M> {
         if let Some(successor) = self.space.update(state) {
             self.transfers.hand_over(successor);
         }
+        let is_stuck = leads.is_some() && state.commit == self.commit && state.commit < state.last;
+        self.commit = state.commit;
+        if !is_stuck && let Some(rejections) = &self.rejections {
+            rejections.on_progress();
+        }
         self.waiting.forget_past_commands(state.last);
         self.extras.turned(state);
     }
@@ -296,11 +311,7 @@ impl<M: Machine> LogService<M> {
         let mut wire = L::wire();
         wire.features.neighbours = Some(Arc::clone(&self.space.neighbours));
         wire.features.application = self.extras.version();
-        if M::IS_USERS {
-            let rejections = Rejections::default();
-            rejections.set_election_timeout(self.settings.election);
-            wire.features.rejections = Some(Arc::new(rejections));
-        }
+        wire.features.rejections = self.rejections.clone();
         wire
     }
 

@@ -528,11 +528,17 @@ impl Reception {
         let has_controls = self.checks.features.negotiates;
         let (opened, mut is_first) = (now(), true);
         loop {
+            let _share;
             let delivery = match first.take() {
                 Some(frame) => self.deliver(from, &frame)?,
                 None => match receiver.peer_frame(has_controls, &on_progress).await? {
                     Some(Frame::Message(frame)) => self.deliver(from, frame)?,
-                    Some(Frame::LongMessage(frame)) => self.deliver(from, &frame.bytes)?,
+                    Some(Frame::LongMessage(frame)) => {
+                        // The decoded message replaces the frame, and keeps its share until the
+                        // inbox has taken it.
+                        _share = frame.share;
+                        self.deliver(from, &frame.bytes)?
+                    }
                     Some(Frame::Control(control)) => {
                         is_first = false;
                         self.on_control(from, opened, control, offered);

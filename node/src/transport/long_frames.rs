@@ -20,10 +20,10 @@ pub(super) struct LongFrames {
     stall_timeout: Duration,
 }
 
-/// A received frame. Dropping it returns its memory to the budget.
+/// A received frame, with its share of the budget.
 pub(super) struct LongFrame {
     pub(super) bytes: Vec<u8>,
-    _share: OwnedSemaphorePermit,
+    pub(super) share: OwnedSemaphorePermit,
 }
 
 impl LongFrames {
@@ -51,7 +51,7 @@ impl LongFrames {
         let share = share.await.expect("the budget is never closed");
         tokio::select! {
             biased;
-            bytes = read => Ok(LongFrame { bytes: bytes?, _share: share }),
+            bytes = read => Ok(LongFrame { bytes: bytes?, share }),
             () = self.until_stalled(received) => Err(Error::Silent),
         }
     }

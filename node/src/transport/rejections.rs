@@ -5,7 +5,8 @@
 //! would therefore stay in office and commit nothing. Instead it falls silent, which any protocol
 //! must tolerate. It steps down, and the others elect a leader that overwrites the command.
 //!
-//! Only closed connections serve as evidence, so this also works with peers of earlier releases.
+//! The evidence is only that peers close connections while the node makes no progress, so this also
+//! works with peers of earlier releases.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -60,6 +61,12 @@ impl Rejections {
         state.silent_until.is_some()
     }
 
+    /// Forgets the closed connections, because the node is making progress or has nothing to do.
+    /// A network that merely resets connections therefore never silences a node.
+    pub(crate) fn on_progress(&self) {
+        lock(&self.0).forget_closes();
+    }
+
     pub(super) fn on_unreachable(&self, peer: ProcessId) {
         lock(&self.0).problems.insert(peer, Problem::Unreachable);
     }
@@ -91,9 +98,7 @@ impl Rejections {
         }
         let silence = state.election.saturating_mul(SILENT_ELECTIONS);
         state.silent_until = Some(latest + silence);
-        state
-            .problems
-            .retain(|_, problem| matches!(problem, Problem::Unreachable));
+        state.forget_closes();
         drop(state);
         alert(format_args!(
             "no majority accepts this node's messages, so it sends none for {silence:.1?} and leaves \
@@ -105,6 +110,11 @@ impl Rejections {
 }
 
 impl State {
+    fn forget_closes(&mut self) {
+        self.problems
+            .retain(|_, problem| matches!(problem, Problem::Unreachable));
+    }
+
     /// Whether this node and the voters that accept its messages form a majority.
     fn has_majority(&self, voters: &[ProcessId]) -> bool {
         let accepts = |peer: &&ProcessId| match self.problems.get(peer) {

@@ -132,7 +132,7 @@ fn a_leader_with_a_command_that_only_it_can_decode_gives_way(log: Log) {
 
 fn slow_queries_run_once_although_their_attempts_time_out(log: Log) {
     in_own_process(&[], || {
-        let served = Served::new(log.of(3).election_timeout(Duration::from_secs(3)), 3);
+        let served = Served::new(log.of(3).election_timeout(Duration::from_secs(5)), 3);
         served.execute(add(1));
         let replies = served.run(join_all((0..100).map(|_| served.client.query(&SLOW))));
         assert!(replies.iter().all(Result::is_ok));
@@ -152,10 +152,16 @@ fn concurrent_commands_wait_for_a_session_instead_of_evicting_one(log: Log) {
 }
 
 fn a_deployment_refuses_a_query_that_panics<P: deployed::Log>() {
+    let query = Request::Read(vec![(0, OUT_OF_RANGE)]);
+    let follower = Deployed::<P>::new(describe(3), 1);
+    assert!(matches!(
+        follower.submit(0, &query),
+        Ok(Output::Refused { .. })
+    ));
     let cluster = Deployed::<P>::alone();
     cluster.execute(add(1));
     assert_fails(
-        cluster.submit(0, &Request::Read(vec![(0, OUT_OF_RANGE)])),
+        cluster.submit(0, &query),
         "panicked: the index is out of range",
     );
     let fragile = propose(None, Command::Fragile(Fragile));
@@ -198,11 +204,13 @@ fn a_deployed_leader_with_a_command_that_only_it_can_decode_gives_way<P: deploye
     in_own_process(&GIVES_WAY[1..], || {
         let deployment = describe::<P>(3).timers(timers(300));
         let cluster = Deployed::new(deployment.timeout(Duration::from_secs(1)), 3);
-        // Only a leader leaves the request unanswered.
+        // Only a leader answers the query, and leaves the command unanswered.
         eventually(|| {
             (0..3).any(|node| {
                 let request = propose(None, Command::New(NewVariant(node)));
-                cluster.submit(node, &request).is_err()
+                let read = cluster.submit(node, &Request::Read(vec![(0, 0)]));
+                matches!(read, Ok(Output::Answered { .. }))
+                    && cluster.submit(node, &request).is_err()
             })
         });
         assert!(matches!(

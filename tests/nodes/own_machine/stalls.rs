@@ -59,9 +59,13 @@ fn stores_that_were_created_separately_are_reported_to_nodes_and_clients(log: Lo
 #[ignore = "slow: .ci/run runs it"]
 fn a_node_with_an_unknown_id_says_that_it_waits_for_a_leader() {
     in_own_process(&["node 7 is not an initial node"], || {
-        // There is no leader for the first two seconds.
-        let cluster = Log::Raft.of(2).election_timeout(Duration::from_secs(2));
-        let mut served = Served::new(cluster, 2);
-        assert_fails(served.start(7), "it is not a member");
+        let served = Served::new(Log::Raft.of(1).timeout(Duration::from_secs(4)), 0);
+        // No node runs, so the query lasts for its whole timeout.
+        served.run(async {
+            tokio::select! {
+                started = served.cluster.start(ProcessId(7), &served.directory) => panic!("{started:?}"),
+                reply = served.client.query(&0) => assert_fails(reply, "cannot connect"),
+            }
+        });
     });
 }
