@@ -20,12 +20,14 @@ const SYSTEM: [&str; 7] = [
     "checks",
 ];
 
-const NODE: [&str; 22] = [
+const NODE: [&str; 24] = [
     "compiled",
     "locks",
     "small_file",
     "environment",
     "alert",
+    "panics",
+    "values",
     "version",
     "backoff",
     "compatibility",

@@ -104,9 +104,9 @@ fn a_value_that_does_not_survive_the_codec_fails_only_its_own_request(log: Log) 
         assert_fails(served.run(served.client.execute(&command)), cause);
     }
     let query = |bytes| served.run(served.client.query(&bytes));
-    assert_fails(query(VALUE_BYTES_MAX - 4), "no effect: the reply has");
+    assert_fails(query(VALUE_BYTES_MAX - 5), "no effect: the reply has");
     assert_eq!(
-        codec::size(&query(VALUE_BYTES_MAX - 5).unwrap()),
+        codec::size(&query(VALUE_BYTES_MAX - 6).unwrap()),
         VALUE_BYTES_MAX
     );
     assert_eq!(served.execute(add(1)), 1);
