@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use quorate_test_support::Running;
 use quorate_test_support::documentation::{in_directory, pages};
+use quorate_test_support::{Running, succeeds};
 
 use crate::PROGRAM;
 
@@ -27,4 +27,20 @@ fn the_documented_commands_of_the_checker_work() {
         assert!(host.starts_with("127.0.0.1:"), "{example:?}: {host}");
     }
     assert!(count > 50, "only {count} commands were found");
+}
+
+#[test]
+fn the_diagram_of_three_phase_commit_in_the_guide_is_the_counterexample_of_its_bug() {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR"));
+    let run = |arguments: &str| succeeds(&mut in_directory(PROGRAM, arguments, directory));
+    let report = run("mutants 3pc --mutant timeouts-alone");
+    let (_, steps) = report.split_once("#/steps/").unwrap();
+    let steps = steps.split_whitespace().next().unwrap();
+    let draw = format!("draw 3pc --mutant timeouts-alone --run {steps} --svg");
+    run(&format!("{draw} guide.svg"));
+    assert!(
+        std::fs::read_to_string(directory.join("guide.svg")).unwrap()
+            == include_str!("../../../docs/guide/three-phase-commit.svg"),
+        "draw it again: cargo catalogue {draw} docs/guide/three-phase-commit.svg"
+    );
 }
