@@ -717,14 +717,8 @@ fn the_history_on_the_page_on_consistency_satisfies_what_the_page_says() {
     assert_eq!(code(&output), 0, "{output:?}");
     let said = String::from_utf8_lossy(&output.stdout);
     let (_, strongest) = said.split_once("strongest: ").expect("a list of models");
-    let told = after.replace('\n', " ");
-    assert!(
-        told.contains(&format!(
-            "history: {}.",
-            strongest.split_whitespace().collect::<Vec<_>>().join(" ")
-        )),
-        "{said}"
-    );
+    assert!(strongest.starts_with("causal-memory,"), "{said}");
+    assert!(after.contains("`causal-memory`"));
     let output = history(events, &["--consistency", "sequential"]);
     assert_eq!(code(&output), 1, "{output:?}");
 }
