@@ -53,6 +53,11 @@ fn a_seed_that_would_damage_both_the_mark_and_the_last_commit_passes() {
 }
 
 #[test]
+fn an_idle_cluster_passes_although_some_link_always_carries_a_probe() {
+    simulate(0, "--protocol 2pc --seed 1");
+}
+
+#[test]
 fn nodes_that_never_sync_fail_with_a_history_that_is_not_linearizable() {
     for (protocol, further) in [
         (Protocol::Raft, Violation::Divergence),

@@ -19,6 +19,9 @@ use crate::world::{clock, disk, inspection, scheduler};
 
 /// The time for which a node at rest is watched. It is longer than any resend timeout.
 const QUIET: Duration = Duration::from_millis(250);
+/// A link must be quiet in one of this many consecutive periods of [`QUIET`]. The probe of an idle
+/// connection may fall into one period, and the receipt for the opposite probe into another.
+const QUIET_PERIODS: usize = 3;
 /// The number of writes in a row that must be prompt.
 const PROMPT_WRITES: usize = 6;
 /// The most bytes of a heartbeat or its response.
@@ -90,9 +93,7 @@ pub(crate) fn are_connected(nodes: &[Machine]) -> Result<(), String> {
 
 async fn is_at_rest(service: &impl Service) -> Result<(), String> {
     let (members, plan) = (service.members(), &service.cluster().plan);
-    let links = links_among(&members);
     let writes = Vec::from_iter(members.iter().map(|node| disk::count_writes(*node)));
-    let sent = Vec::from_iter(links.iter().map(|link| traffic(*link)));
     sleep(QUIET).await;
     for (&node, before) in members.iter().zip(writes) {
         let levels = timeout(POLL, inspection::levels(node)).await.ok().flatten();
@@ -122,14 +123,29 @@ async fn is_at_rest(service: &impl Service) -> Result<(), String> {
         }
         Protocol::Paxos | Protocol::TwoPhaseCommit => 0,
     };
-    links
-        .iter()
-        .zip(sent)
-        .try_for_each(|(&(from, to), before)| {
-            let bytes = traffic((from, to)).bytes - before.bytes;
-            let name = format!("new bytes for node {to}");
-            limit(from, &name, bytes, heartbeats * HEARTBEAT_BYTES)
-        })
+    check_traffic(links_among(&members), heartbeats * HEARTBEAT_BYTES).await
+}
+
+/// Checks that each link carries at most `bytes_max` in some period of [`QUIET`].
+async fn check_traffic(mut links: Vec<Link>, bytes_max: u64) -> Result<(), String> {
+    let mut result = Ok(());
+    for _ in 0..QUIET_PERIODS {
+        let before = Vec::from_iter(links.iter().map(|link| traffic(*link).bytes));
+        sleep(QUIET).await;
+        let mut busy = Vec::new();
+        for ((from, to), before) in links.into_iter().zip(before) {
+            let bytes = traffic((from, to)).bytes - before;
+            if bytes > bytes_max {
+                result = limit(from, &format!("new bytes for node {to}"), bytes, bytes_max);
+                busy.push((from, to));
+            }
+        }
+        if busy.is_empty() {
+            return Ok(());
+        }
+        links = busy;
+    }
+    result
 }
 
 /// Finds leaks of sockets and tasks from outside the node.

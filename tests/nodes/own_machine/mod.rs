@@ -5,6 +5,7 @@ mod deployment_faults;
 mod jobs;
 mod long_frames;
 mod own_process;
+mod resets;
 mod served;
 mod service;
 mod service_faults;

@@ -11,9 +11,20 @@ const CHILD: &str = "QUORATE_TEST_IN_OWN_PROCESS";
 
 /// Asserts that `test` passes, and writes each of `alerts` to standard error.
 pub fn in_own_process(alerts: &[&str], test: impl FnOnce()) {
+    let Some(errors) = standard_error_of(test) else {
+        return;
+    };
+    for alert in alerts {
+        assert!(errors.contains(alert), "expected `{alert}` in: {errors}");
+    }
+}
+
+/// Asserts that `test` passes. Returns `None` in the process that runs it.
+pub fn standard_error_of(test: impl FnOnce()) -> Option<String> {
     if std::env::var_os(CHILD).is_some() {
         metrics::set_global_recorder(Counters).unwrap();
-        return test();
+        test();
+        return None;
     }
     let output = Command::new(std::env::current_exe().unwrap())
         .args(["--exact", "--include-ignored", "--nocapture"])
@@ -24,9 +35,7 @@ pub fn in_own_process(alerts: &[&str], test: impl FnOnce()) {
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{errors}");
     assert!(String::from_utf8_lossy(&output.stdout).contains(" 1 passed"));
-    for alert in alerts {
-        assert!(errors.contains(alert), "expected `{alert}` in: {errors}");
-    }
+    Some(errors.into_owned())
 }
 
 /// The sum of a counter over all nodes of the process.
