@@ -15,7 +15,7 @@ type TheModel = Model<MutatedThreePhaseCommit>;
 
 /// The shortest run in which the processes on the two sides of a cut decide differently, told line by line.
 const TOLD: &str = include_str!("golden/three_phase_commit_partition.txt");
-/// Its picture, which docs/catalogue/results.md shows.
+/// Its picture, which docs/guide/three-phase-commit.md shows.
 const PICTURE: &str = include_str!("../../../docs/guide/partition.svg");
 
 #[test]

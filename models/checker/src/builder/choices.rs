@@ -88,7 +88,7 @@ impl Choices {
     }
 
     /// The options that are set, but that `method` does not use. `None` stands for a sample.
-    /// `docs/your-own/declarations.md` has the whole table.
+    /// `declarations.md` has the whole table.
     pub fn unused(
         &self,
         check: &Check,

@@ -124,6 +124,8 @@ pub fn assert_properties<M: Checkable>(model: M) -> CheckReport {
 ///     .assert_properties();
 /// assert_eq!((report.states.unique, report.properties.len()), (24, 2));
 /// ```
+///
+#[doc = include_str!("declarations.md")]
 #[derive_where(Clone)]
 #[must_use = "a check runs only when `main`, `check` or `assert_properties` is called"]
 pub struct ModelCheck<M: Model> {

@@ -267,6 +267,7 @@ enum Command {
         client: ClientArguments,
     },
     /// Measure throughput and latency, and compare protocols.
+    #[command(after_long_help = include_str!("bench/notes.txt"))]
     Bench(Box<bench::Arguments>),
     /// Test whole nodes under simulated faults, reproducibly.
     ///

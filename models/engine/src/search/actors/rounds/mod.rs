@@ -1,18 +1,34 @@
 //! Checks safety one *round* (term or ballot) at a time (Elrad and Francez, 1982).
-//! `docs/evidence/reductions.md` has the proof. The user defines the *key* of a local state or a
-//! history: the part that later rounds can observe.
+//! The user defines the *key* of a local state or a history: the part that later rounds can
+//! observe. A step belongs to the round in which it leaves its actor. A *tuple* is a state without
+//! its messages in flight.
 //!
-//! * **Claim:** the search over-approximates the reachable combinations of local states and
-//!   histories. An example or a counterexample may therefore be spurious, so the search reports
-//!   only those that a real run confirms.
-//! * **Conditions:** no step lowers an actor's round (checked in `pool`). History updates from
-//!   different rounds commute (checked in `recording`). Symmetry permutations preserve rounds and
-//!   keys (checked in `keys`).
+//! * A *start* has one key for each actor, and one for the history. Subsumption searches each start
+//!   with the steps of one round. The keys that it reaches are the next round's starts.
+//! * An actor that has not entered the round stands for **all** earlier local states with its key.
+//!   The same holds for the history. Invariants are evaluated for all of them.
+//! * A *pool* offers every message that any run has sent in another round. If the pool gives a
+//!   finished round a new step, the search returns to that round.
 //!
-//! A round begins in a *start state*: one key for each actor and one for the history. The module
-//! `round_search` explores one round from there. Each combination of keys reached is a start state
-//! of the next round. The module `pass` loops over the rounds, and `confirm` finds real runs. If
-//! the model has no bound on its rounds, `any` replaces that loop.
+//! **Claim:** the search covers every reachable tuple. Take a run, and sort its steps stably by
+//! round. Each actor keeps its order of steps, and hence its last state. By induction on the run's
+//! length, the search can take each step of the sorted run. A message of the same round was sent
+//! earlier in the sorted run too. Any other message was sent in a shorter run, so it is in the
+//! pool. An actor enters a round from a state that is among the members of its key.
+//!
+//! | condition | check | function |
+//! | --- | --- | --- |
+//! | No step or restart lowers an actor's round. | Every local state found is tried with every input found. | `step_keeps_or_raises_the_round` |
+//! | Sorting keeps the history. | Steps of different actors and rounds must commute, at every history from which the search has met each step and the sorted pair. | `sorting_keeps_the_history`, `corrects_guesses` |
+//! | Permutations preserve rounds, keys and the order of records. | Every local state and every key is checked. A failure disables only symmetry. | `permutations_keep_rounds`, `permutations_keep_keys`, `permutations_keep_the_order_of_records` |
+//! | The rounds are finite. | The search ignores the boundary, which only adds states. It gives up if a sample of states meets the boundary, or after 64 returns to one round. | `boundary_excludes_nothing`, `returns_are_finite` |
+//!
+//! Keys and the pool add states that no run reaches. An example or a counterexample may therefore
+//! be spurious, so the search reports only those that a real run confirms.
+//!
+//! The module `round_search` explores one round from a start. The module `pass` loops over the
+//! rounds, and `confirm` finds real runs. If the model has no bound on its rounds, `any` replaces
+//! that loop.
 
 mod any;
 mod confirm;

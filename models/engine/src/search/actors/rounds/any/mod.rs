@@ -1,8 +1,35 @@
-//! Extends the search by rounds to any number of rounds. `docs/evidence/reductions.md` has the
-//! argument, and names the function for each of its steps and conditions.
+//! Extends the search by rounds to any number of rounds, by replacing a start's rounds with their
+//! ranks. It assumes that the model only compares rounds, and creates a round only to enter it.
+//! `docs/evidence/reductions.md` says how that assumption is tested, and what the tests miss.
 //!
-//! **Claim:** if the model only compares rounds, each start of the search by rounds equals one of
-//! this search's starts once its rounds are replaced by their ranks.
+//! * The round under search is one fixed high number. Each start is searched once for each residue
+//!   (`jobs`), and a step that creates a round with that residue enters the round under search
+//!   (`in_this_round`).
+//! * A start keeps the rounds that keys, invariants and the history read (`summarise_ranked`).
+//!   Members of keys and pooled messages are stored by rank. Each step tries their other rounds
+//!   `in_every_order`: equal to another round of the step, or in any gap. A pooled message is never
+//!   delivered in the round that sent it.
+//! * A history keeps its facts about single rounds, such as their leaders, in a `PerRound`. They
+//!   are judged in their own round and never change later, so a start omits them (`without_facts`).
+//! * If the members or the pool grow, all starts are searched again, until nothing grows (`cover`).
+//!
+//! **Claim:** each start of the search by rounds is, by rank, a start of this search. The initial
+//! state is one. Take a start for which the claim holds, and any step in its round. The actor's
+//! state is a member or the result of an earlier step. Its message was sent in this round, or is in
+//! the pool. The rounds of both are in some order, which the search tries. By the assumption, the
+//! result depends only on that order. The round's ends are therefore covered too.
+//!
+//! | condition | function |
+//! | --- | --- |
+//! | Steps, `bound`, records and properties only compare rounds. | `step_only_compares_rounds`, `records_only_compare_rounds`, `property_only_compares_rounds` |
+//! | The first three rounds, with true numbers, have no run that ranks miss. | `first_rounds_agree` |
+//! | Renumbering changes only rounds. | `renumbering_takes_effect`, `renumbering_keeps_the_rest` |
+//! | A created round's residue depends on no earlier round's number. | `created_round_keeps_its_residue` |
+//! | Rounds begin at 0 and never fall. | `begins_in_round_0`, `step_lowers_no_round` |
+//! | A result has no round that its start lacks, except the one under search. Only messages mention future rounds. | `step_keeps_only_pinned_rounds`, `step_creates_only_the_round_it_enters`, `records_create_no_round`, `state_mentions_no_future_round`, `history_mentions_no_future_round` |
+//! | Records only add facts, about their own round. Only `each_round` reads them. | `records_only_add_facts`, `facts_are_about_this_round`, `records_inspect_no_facts`, `only_each_round_reads_facts` |
+//! | Sorting keeps the history, facts included. | `effects_commute`, `find_late_records` |
+//! | The ranked values are finite: at most 100 sweeps, and 8 rounds in a value. | `values_are_finite`, `mentions_few_rounds` |
 //!
 //! | module | job |
 //! | --- | --- |
