@@ -85,13 +85,11 @@ fn answers<P: Log>(request: &Request<Jobs>, output: &P::Output) -> bool {
 }
 
 pub fn describe<P: Log>(nodes: u16) -> Deployment<P> {
-    Deployment::new(
-        "jobs",
-        P::of(nodes.into()),
-        free_addresses(nodes),
-        answers::<P>,
-    )
-    .unwrap()
+    describe_at(&free_addresses(nodes))
+}
+
+pub fn describe_at<P: Log>(addresses: &[String]) -> Deployment<P> {
+    Deployment::new("jobs", P::of(addresses.len()), addresses, answers::<P>).unwrap()
 }
 
 /// Timers with this minimum election timeout.
