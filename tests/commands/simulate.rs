@@ -58,6 +58,14 @@ fn an_idle_cluster_passes_although_some_link_always_carries_a_probe() {
 }
 
 #[test]
+fn a_peer_learns_of_a_reset_although_the_listener_keeps_its_socket_open() {
+    let flags = "--protocol 2pc --seed 20270104004634 --faults 2,3,4,5 --log";
+    let [_, log] = simulate(0, flags);
+    let noticed = "retrying peer=1 address=127.0.0.1:4101 error=connection reset";
+    assert!(log.contains(noticed), "choose another seed");
+}
+
+#[test]
 fn nodes_that_never_sync_fail_with_a_history_that_is_not_linearizable() {
     for (protocol, further) in [
         (Protocol::Raft, Violation::Divergence),

@@ -285,6 +285,8 @@ impl AsyncWrite for Writer {
         if is_response && !pipe.is_reset && draw_reset(pipe.link) {
             count(Event::ConnectionReset);
             pipe.is_reset = true;
+            // The other side learns of a reset even if this side keeps its socket open.
+            pipe.push(&[]);
         }
         if pipe.is_reset {
             return Poll::Ready(Err(ErrorKind::ConnectionReset.into()));
@@ -330,6 +332,9 @@ impl Drop for Writer {
             let kept = fastrand::usize(..=pipe.segments.len());
             pipe.segments.truncate(kept);
         }
-        pipe.push(&[]);
+        let has_end = (pipe.segments.back()).is_some_and(|(_, bytes)| bytes.is_empty());
+        if !(pipe.is_reset && has_end) {
+            pipe.push(&[]);
+        }
     }
 }
