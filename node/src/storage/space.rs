@@ -47,6 +47,9 @@ struct Reading {
     occupied: AtomicU64,
     /// The free bytes needed to resume postponed snapshots and checkpoints, or 0 if there are none.
     awaited: AtomicU64,
+    /// The free bytes needed to recycle the space of a replaced log, or 0 if nothing waits for that.
+    /// The disk does not count as nearly full because of them.
+    awaited_by_recycling: AtomicU64,
 }
 
 impl DiskSpace {
@@ -121,10 +124,25 @@ impl DiskSpace {
         awaited > 0 && awaited <= self.free()
     }
 
-    /// Polls the disk until a postponed write can resume.
+    /// Whether the disk now has enough space for a postponed recycling.
+    pub(super) fn can_recycle(&self) -> bool {
+        let awaited = self.reading.awaited_by_recycling.load(Ordering::Relaxed);
+        awaited > 0 && awaited <= self.free()
+    }
+
+    /// Records how many free bytes a postponed recycling needs, if there is one.
+    pub(super) fn postpone_recycling(&self, needed: Option<u64>) {
+        let awaited = &self.reading.awaited_by_recycling;
+        awaited.store(needed.unwrap_or(0), Ordering::Relaxed);
+        if needed.is_some() {
+            tracing::info!("recycling the replaced log waits for free space");
+        }
+    }
+
+    /// Polls the disk until a postponed write or recycling can resume.
     pub(crate) async fn until_resumable(&self) {
         sleep(INTERVAL).await;
-        while !self.can_resume() {
+        while !self.can_resume() && !self.can_recycle() {
             sleep(INTERVAL).await;
         }
     }

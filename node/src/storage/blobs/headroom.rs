@@ -93,7 +93,8 @@ pub(super) fn shrink(engine: &RwLock<Engine>, space: &DiskSpace) -> Result<(), E
     let (begin, engine) = (now(), &mut *exclusive(engine));
     engine.stall.clone().while_shrinking(|| {
         let (used, _) = engine.log.as_ref().map_or((0, 0), Log::used_and_spare);
-        if let (true, Some(log)) = (records_fit(engine, space, used)?, &mut engine.log) {
+        let fits = room_awaited_by_records(engine, space, used)?.is_none();
+        if fits && let Some(log) = &mut engine.log {
             log.empty(&engine.database)?;
         }
         engine.database.compact().map_err(Error::from)
@@ -103,16 +104,20 @@ pub(super) fn shrink(engine: &RwLock<Engine>, space: &DiskSpace) -> Result<(), E
     Ok(())
 }
 
-/// Whether the disk has enough space to move records of this total size from the log file to the
-/// database. Twice their size is required, because database pages may be half empty. A small move
-/// is always allowed, because it frees space in the log file.
-pub(super) fn records_fit(engine: &Engine, space: &DiskSpace, bytes: u64) -> Result<bool, Error> {
+/// The free bytes that are needed to move records of this total size from the log file to the
+/// database, or `None` if the disk has them already. Twice their size is required, because database
+/// pages may be half empty. A small move is always allowed, because it frees space in the log file.
+pub(super) fn room_awaited_by_records(
+    engine: &Engine,
+    space: &DiskSpace,
+    bytes: u64,
+) -> Result<Option<u64>, Error> {
     if bytes < OVERHEAD / 8 {
-        return Ok(true);
+        return Ok(None);
     }
     match Allowance::request(engine, space, 2 * bytes) {
-        Err(Error::NoRoom { .. }) => Ok(false),
-        granted => granted.map(|_| true),
+        Err(Error::NoRoom { room, .. }) => Ok(Some(room)),
+        granted => granted.map(|_| None),
     }
 }
 

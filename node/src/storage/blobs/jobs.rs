@@ -21,7 +21,7 @@ type Done = Box<dyn Fn(BlobId, Result<usize, Arc<Error>>) + Send>;
 
 pub(super) enum Job {
     Write(Order, Source),
-    /// Write the postponed blobs, if the disk now has the space.
+    /// Do the work that was postponed, if the disk now has the space.
     Resume,
     /// Delete these blobs. Also delete the old records of any log that has been durably replaced.
     Delete(Vec<BlobId>),
@@ -47,8 +47,14 @@ impl Jobs {
     fn perform(&mut self, job: Job) {
         match job {
             Job::Write(blob, source) => self.write_or_postpone(blob, source),
-            Job::Resume if self.space.can_resume() => self.retry(),
-            Job::Resume => {}
+            Job::Resume => {
+                if self.space.can_recycle() {
+                    self.delete(Vec::new());
+                }
+                if self.space.can_resume() {
+                    self.retry();
+                }
+            }
             Job::Delete(blobs) => {
                 self.delete(blobs);
                 // Retry the postponed blobs. They can reuse the freed pages, even though the disk's

@@ -172,7 +172,7 @@ impl<R: Data> Blobs<R> {
         id
     }
 
-    /// Retries the blob writes that were postponed for lack of disk space.
+    /// Retries the blob writes and the recycling that were postponed for lack of disk space.
     pub(crate) fn resume(&self) {
         self.writer.send(Job::Resume);
     }

@@ -12,7 +12,7 @@ use redb::{
 };
 use serde::Serialize;
 
-use super::headroom::{Allowance, records_fit};
+use super::headroom::{Allowance, room_awaited_by_records};
 use super::layout::{BLOBS, PART, UNSYNCED_MAX};
 use super::{BlobId, Order};
 use crate::environment::{Tunable, block_for, elapsed, now};
@@ -219,7 +219,12 @@ pub(super) fn delete_replaced(
 ) -> Result<(), Error> {
     let database = &engine.database;
     if let Some(log) = &engine.log {
-        log.recycle(database, |bytes| records_fit(engine, space, bytes))?;
+        space.postpone_recycling(None);
+        log.recycle(database, |bytes| {
+            let awaited = room_awaited_by_records(engine, space, bytes)?;
+            space.postpone_recycling(awaited);
+            Ok(awaited.is_none())
+        })?;
     }
     let begins = tables::begins(&database.begin_read()?)?;
     for (process, begin) in begins {
