@@ -11,7 +11,7 @@ fn properties(report: &Value) -> impl Iterator<Item = &Value> {
 
 #[test]
 fn a_check_prints_its_bounds_its_times_and_the_expected_blocking() {
-    let text = exits_with(0, "check 2pc");
+    let text = exits_with(0, "check 2pc --lost-writes none");
     text.assert_contains_all(&[
         "5 participants, 1 restart of the coordinator",
         "✓ safety    agreement, stability, validity",

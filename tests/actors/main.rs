@@ -7,8 +7,10 @@ use serde_json::Value;
 
 mod check;
 mod confirmation;
+mod disks;
 mod explore;
 mod guide;
+mod pace;
 mod sample;
 mod scenarios;
 mod simulate;

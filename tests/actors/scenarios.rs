@@ -27,7 +27,10 @@ fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fai
             let mut mutants = model.mutant_sizes();
             mutants.retain(|it| it.1.contains("--scenario"));
             expected.extend(mutants.iter().map(|it| (log, it.0)));
-            mutants.retain(|it| it.1 == flags);
+            // These lines are for the forgotten syncs that `tools/mutants actors` plants.
+            let loses_snapshots = flags.contains("--live --lost-writes");
+            mutants
+                .retain(|it| it.1 == flags || loses_snapshots && it.0 == "idles-after-compaction");
             assert!(!mutants.is_empty(), "{log} {flags} has no mutant");
             for (mutant, _) in mutants {
                 let planted = model.at(&format!("{flags} --mutant={mutant}"));
@@ -140,9 +143,33 @@ fn stateright_gives_the_same_verdicts_on_a_small_scenario() {
 }
 
 #[test]
+fn a_scenario_with_one_or_two_servers_demands_only_the_situations_that_it_can_have() {
+    for log in ["raft", "multi-paxos"] {
+        for size in ["--servers 1 --owners 1", "--servers 2"] {
+            for name in ["reads", "snapshots"] {
+                exits_with(0, &format!("check {log} --scenario {name} {size}"));
+            }
+        }
+    }
+}
+
+#[test]
+fn only_an_election_during_faults_shows_a_candidate_that_never_campaigns_again() {
+    for log in ["raft", "multi-paxos"] {
+        let command = format!("check {log} --mutant campaigns-once --early-safety");
+        exits_with(1, &command).assert_contains("every operation gets its response (violated)");
+        exits_with(0, &format!("{command} --owners 1"));
+    }
+}
+
+#[test]
 fn a_bad_scenario_is_refused_with_its_cause() {
     for (flags, cause) in [
-        ("--servers 2", "3 to 9 servers"),
+        ("--servers 1", "names server 2"),
+        (
+            "--servers 2 --owners 1 --absent 2",
+            "first voters have no majority",
+        ),
         ("--clients wx", "\"wx\""),
         ("--clients w,,r", "\"\""),
         ("--clients w,w,w,w,w,w,w", "at most 6 clients"),

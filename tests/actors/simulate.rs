@@ -114,6 +114,27 @@ fn a_simulation_without_a_last_seed_reports_at_its_time_limit_or_at_ctrl_c() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run runs it"]
+fn the_walks_of_the_summary_notice_a_leader_that_counts_the_wrong_responses() {
+    const CHECK_QUORUM: &str = "CheckQuorum counts every response";
+    for (log, mutant, property) in [
+        (
+            "raft",
+            "learners-confirm-reads",
+            "only voters confirm a read",
+        ),
+        ("raft", "ignores-chunk-responses", CHECK_QUORUM),
+        ("multi-paxos", "ignores-chunk-responses", CHECK_QUORUM),
+    ] {
+        let walks = format!(
+            "simulate {log} --seeds {} --mutant {mutant}",
+            Simulation::SEEDS
+        );
+        exits_with(1, &walks).assert_contains(&format!("{property} (violated)"));
+    }
+}
+
+#[test]
 fn a_bad_simulation_is_refused_with_its_cause() {
     for (arguments, cause) in [
         ("simulate raft --servers 2", "--servers"),

@@ -10,6 +10,8 @@ use serde_json::Value;
 
 /// Lines, each with mutants that it detects besides those that have its size as their default.
 const ALSO_DETECTED: &str = "
+2pc --participants=2: aborts-in-doubt reuses-ids
+multi-paxos --deployed --servers=2 --ballots=2 --commands=1 --lost-writes=lazy: slow-heartbeat
 raft --commands=1: votes-twice overwrites-its-log compares-no-terms votes-for-stale-logs commits-alone ignores-commit-index needs-all-servers no-timer-reset refusal-resets-timer slow-heartbeat leaks-window
 raft --deployed --terms=1: sticks-to-a-dead-leader
 raft --rounds --deployed --commands=0 --lost-writes=lazy: counts-pre-votes
@@ -60,8 +62,15 @@ fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can
             );
             assert!(!all.is_empty(), "{line}has no mutant");
             for mutant in all {
+                // A mutant alone would make the disks atomic.
+                let disks = match sized.parameters()["lost_writes"].as_str() {
+                    Some(lost) if !flags.contains("--lost-writes") => {
+                        format!("--lost-writes={lost}")
+                    }
+                    _ => String::new(),
+                };
                 let planted = model
-                    .at(&format!("{flags} --mutant={mutant}"))
+                    .at(&format!("{flags} {disks} --mutant={mutant}"))
                     .with_early_safety(true);
                 assert!(detects(&planted), "{line}{mutant}");
                 detected.insert(mutant);
@@ -106,7 +115,7 @@ fn each_mutant_is_detected_at_its_default_size_and_each_deep_line_can_fail() {
 fn the_manual_has_the_output_of_the_default_run() {
     let printed = String::from_utf8(crate::command("").output().unwrap().stdout).unwrap();
     assert!(
-        printed.contains("Passed") && printed.lines().count() <= 35,
+        printed.contains("Passed") && printed.lines().count() <= 40,
         "{printed}"
     );
     assert!(

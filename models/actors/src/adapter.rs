@@ -182,6 +182,12 @@ impl<P: Protocol + Clone> Node<P> {
         Self::apply(stepped, state, out);
     }
 
+    /// The first input of a process whose disk has `saved`.
+    fn start(&self, saved: &Option<P::Durable>) -> Input<P> {
+        let recovered = saved.as_ref().map(|disk| self.read_checkpoint(disk));
+        Input::Start(recovered.unwrap_or_default())
+    }
+
     /// What a node reads at a restart, once its store has replaced its log by a checkpoint.
     fn read_checkpoint(&self, disk: &P::Durable) -> P::Durable {
         let mut records = disk.records();
@@ -249,8 +255,7 @@ impl<P: Protocol + Clone> Actor for Node<P> {
 
     fn on_start(&self, _: Id, disk: &Option<P::Durable>, out: &mut Out<Self>) -> P::State {
         let mut state = Cow::Owned(self.protocol.initial(self.me));
-        let recovered = disk.as_ref().map(|disk| self.read_checkpoint(disk));
-        self.handle(&mut state, Input::Start(recovered.unwrap_or_default()), out);
+        self.handle(&mut state, self.start(disk), out);
         state.into_owned()
     }
 

@@ -4,6 +4,8 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 use clap::Args;
+use clap::ValueEnum;
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use quorate::protocol::Protocol;
 use quorate_checker::CheckableActor;
 use serde::Serialize;
@@ -12,8 +14,19 @@ use crate::Check;
 pub use crate::adapter::disk::LostWrites;
 // These are public for copies of the service, and may change in any release.
 #[doc(hidden)]
-pub use crate::adapter::disk::{Disk, buffered};
+pub use crate::adapter::disk::{Disk, buffered, start_buffered};
 use crate::adapter::{MessageOf, Node, disk};
+
+/// The writes that a crash can lose. With `None`, disks are atomic.
+pub type Disks = Option<LostWrites>;
+
+/// Parses the value of `--lost-writes`.
+pub fn parse_disks() -> impl TypedValueParser<Value = Disks> {
+    let lossy = LostWrites::value_variants().iter();
+    let mut values = Vec::from_iter(lossy.filter_map(LostWrites::to_possible_value));
+    values.push(PossibleValue::new("none").help("Disks are atomic"));
+    PossibleValuesParser::new(values).map(|it| LostWrites::from_str(&it, false).ok())
+}
 
 /// The flags that add faults.
 #[derive(Args, Clone, Copy, Debug, Serialize)]
@@ -21,8 +34,9 @@ use crate::adapter::{MessageOf, Node, disk};
 pub struct Faults {
     /// Let a crash lose the writes that are not synced yet
     #[arg(long, value_name = "WHICH", num_args = 0..=1, default_missing_value = "all")]
+    #[arg(default_value = "none", value_parser = parse_disks())]
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub lost_writes: Option<LostWrites>,
+    pub lost_writes: Disks,
     /// After stabilisation, this server keeps sending, but receives nothing; servers count from 1
     #[arg(long, value_name = "SERVER", value_parser = clap::value_parser!(u8).range(1..))]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -64,8 +78,12 @@ impl LostWrites {
         disk::Disk<P>: Send + Sync + 'static,
         H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
     {
-        check.wrapped(move |node, own, state, action, out| {
-            disk::buffered((node, self), own, state, action, out);
-        })
+        check
+            .wrapped(move |node, own, state, action, out| {
+                disk::buffered((node, self), own, state, action, out);
+            })
+            .wrapped_start(self.assumption(), move |node, _, own, saved, out| {
+                disk::start_buffered((node, self), own, saved, out)
+            })
     }
 }

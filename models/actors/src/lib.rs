@@ -39,6 +39,9 @@
 //! two-phase commit and Paxos, and for one scenario. With five or more servers, each link also
 //! delivers in order after stabilisation, because there would be too many delivery orders.
 //!
+//! **Disks are atomic**, unless the size has `lost_writes`. The command `check` sets that for
+//! two-phase commit and Paxos, up to their default sizes.
+//!
 //! Raft and Multi-Paxos run as in their papers, unless `--deployed` adds the options of real
 //! nodes, such as Pre-Vote. [`faults`] adds lost writes, and a server that cannot receive.
 //!

@@ -34,6 +34,7 @@ use quorate::paxos::{Learner, Output, Progress, Proposer, Quorums, Request, Rule
 use quorate::timing::PaxosTimeouts;
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
+use quorate_actors::faults::LostWrites;
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
@@ -47,6 +48,8 @@ use hints::with_hints;
 pub type Paxos = quorate::paxos::Paxos<char, &'static dyn Rules>;
 
 const LEARNERS: usize = 1;
+
+const DECIDES: &str = "a proposed value leads to a decision";
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>, (), Chosen> {
@@ -95,9 +98,8 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
 
     // "A proposal leads to a decision" would be too strong here, because the only proposer with a
     // value may crash and stay down. Require a decision only if a running proposer has a value.
-    let mut survives = Liveness::eventually_always("one running proposer is enough", |running| {
-        !is_proposed(running) || is_decided(running)
-    });
+    let mut survives =
+        Liveness::eventually_always("one running proposer is enough", is_decided_if_proposed);
     let minorities = acceptors.clone().combinations(minority(size));
     for (survivor, minority) in iproduct!(proposers.clone(), minorities) {
         let others = proposers.clone().filter(|it| *it != survivor);
@@ -107,6 +109,13 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
         }
     }
 
+    let decides = if size.lost_writes == Some(LostWrites::All) {
+        // A crash may erase a proposal that is not synced yet, and that needs no decision.
+        Liveness::eventually_always(DECIDES, is_decided_if_proposed)
+    } else {
+        Liveness::leads_to(DECIDES, is_proposed, is_decided)
+    };
+
     let mut check = check
         .partial_synchrony()
         .with_durations()
@@ -115,13 +124,9 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
             ballot.is_none_or(|ballot| ballot.round <= size.ballots.into())
         })
         .liveness(
-            Liveness::leads_to(
-                "a proposed value leads to a decision",
-                is_proposed,
-                is_decided,
-            )
-            .within_without_delays(deadline(size))
-            .tolerating(minority(size), acceptors.clone()),
+            decides
+                .within_without_delays(deadline(size))
+                .tolerating(minority(size), acceptors.clone()),
         )
         .liveness(survives.within_without_delays(deadline(size)));
     if !size.early_safety {
@@ -131,6 +136,9 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
         // The learner asks for the result whenever its `Inquire` timer fires. Disable that timer
         // until the network stabilises, because the requests would multiply the number of states.
         check = check.postpone("the learner's inquiries", |timer| *timer == Timer::Inquire);
+    }
+    if let Some(lost) = size.lost_writes {
+        check = lost.add_to(check);
     }
     with_hints(check, acceptors)
 }
@@ -207,6 +215,10 @@ fn deadline(size: Size) -> Duration {
 /// client request, so the liveness properties require a decision only once this is true.
 fn is_proposed(running: &Running<'_, Node<Paxos>>) -> bool {
     running.iter().any(|(_, state)| proposal(state).is_some())
+}
+
+fn is_decided_if_proposed(running: &Running<'_, Node<Paxos>>) -> bool {
+    !is_proposed(running) || is_decided(running)
 }
 
 /// The learner has learned a value, and every proposer that has a proposal knows the same value.

@@ -18,8 +18,9 @@ pub type Outputs<P> = BTreeSet<(ProcessId, <P as Protocol>::Output)>;
 /// A Stateright actor model of any [`Protocol`], with one actor for each process.
 ///
 /// The network loses, duplicates and reorders messages and requests. Processes crash and restart
-/// any number of times, and one is down at a time. Disks are atomic, unless you add
-/// [`LostWrites`](crate::faults::LostWrites). Timers have the durations that a `Deployment` uses by
+/// any number of times, and one is down at a time. Disks are atomic, so a forgotten sync goes
+/// unnoticed unless you add [`LostWrites`](crate::faults::LostWrites). The report says which disks
+/// it assumed. Timers have the durations that a `Deployment` uses by
 /// default. `docs/your-own/tutorial.md` checks a complete protocol.
 ///
 /// ```

@@ -13,14 +13,16 @@ use quorate_checker::entry::{MutantSummary, UsageError};
 use quorate_checker::{SampleReport, Sampling};
 use serde_json::{Value, json};
 
-use crate::faults::{Faults, LostWrites};
+use crate::faults::{Disks, Faults, LostWrites};
 use crate::mutants::{self, Code, Mutant, delays};
 use crate::sampling::{has_leader, sample};
 use crate::settings::LogSettings;
 use crate::spawn::Cluster;
 use crate::{multi_paxos, paxos, raft, two_phase_commit};
 
+mod disks;
 mod lines;
+mod pace;
 mod rows;
 mod scenarios;
 pub mod summary;
@@ -28,6 +30,7 @@ mod tally;
 mod walks;
 
 pub use lines::SampledLine;
+pub use pace::Pace;
 pub use rows::{Method, Row};
 use scenarios::{NoScenarios, ScenarioFlags};
 pub use tally::{Goal, Tally};
@@ -120,11 +123,15 @@ fn options(settings: LogSettings, early_timers: bool, single_entries: bool) -> S
 
 fn faults(faults: Faults) -> String {
     let deaf = (faults.deaf).map(|it| format!(", server {it} only sends"));
-    let lost = faults.lost_writes.map(|it| match it {
-        LostWrites::All => ", crashes lose unsynced writes",
-        LostWrites::Lazy => ", lazy writes are lost",
-    });
-    format!("{}{}", lost.unwrap_or_default(), deaf.unwrap_or_default())
+    format!("{}{}", disks(faults.lost_writes), deaf.unwrap_or_default())
+}
+
+fn disks(disks: Disks) -> &'static str {
+    match disks {
+        Some(LostWrites::All) => ", crashes lose unsynced writes",
+        Some(LostWrites::Lazy) => ", lazy writes are lost",
+        None => "",
+    }
 }
 
 fn rounds(is_any: bool, number: u8, noun: &str) -> String {
@@ -260,13 +267,14 @@ impl Model {
                 if size.cooperative {
                     words += ", cooperative termination";
                 }
-                words
+                words + disks(size.lost_writes)
             }
             Self::Paxos(Flags { size, .. }) => format!(
-                "{} with {} each, {}",
+                "{} with {} each, {}{}",
                 counted(size.proposers, "proposer"),
                 counted(size.ballots, "ballot"),
                 counted(size.acceptors, "acceptor"),
+                disks(size.lost_writes),
             ),
             Self::Raft(Flags { size, .. }) => format!(
                 "{}, {}{}, {}{}{}",
@@ -460,7 +468,7 @@ impl Model {
             }
             return self.sample_service(scenario, settings);
         }
-        if self.log().is_some_and(|it| it.2.lost_writes.is_some()) && !sync.is_zero() {
+        if self.disks().is_some() && !sync.is_zero() {
             return Err(UsageError(
                 "choose either --lost-writes or --sync-ms".to_owned(),
             ));

@@ -2,6 +2,8 @@
 //! they find per second. `tests/actors/` plants bugs in each. `selection/summary.rs` has the default
 //! run.
 
+/// The default size takes much longer to show that the coordinator has lost its epoch.
+pub const TWO_PARTICIPANTS: &str = "--participants=2";
 pub const TWO_TRANSACTIONS: &str = "--participants=2 --transactions=2";
 pub const THREE_TRANSACTIONS: &str = "--participants=1 --transactions=3 --restarts=0";
 pub const COOPERATIVE: &str = "--participants=2 --transactions=2 --cooperative";
@@ -22,6 +24,8 @@ pub const FOUR_TERMS: &str = "--rounds --terms=4 --commands=0 --entries=2 --sing
 pub const DEAF_BALLOT: &str = "--deployed --ballots=1 --commands=0 --deaf=1";
 pub const TWO_SLOTS: &str = "--rounds --deployed";
 pub const LOST_VOTES: &str = "--rounds --deployed --commands=3 --slots=1 --lost-writes=lazy";
+/// A follower commits the votes that it shares with a new leader, and then crashes.
+pub const LOST_COMMITS: &str = "--deployed --servers=2 --ballots=2 --commands=1 --lost-writes=lazy";
 pub const FIVE_ACCEPTORS: &str = "--servers=5 --ballots=1 --commands=1";
 pub const FIVE_BALLOTS: &str = "--rounds --ballots=5 --slots=1";
 
@@ -105,6 +109,7 @@ pub mod scenarios {
     pub const TWO_READS: &str = "--scenario=reads --clients=rwr";
     /// The summary checks this size's safety after stabilisation too.
     pub const LIVE_READS: &str = "--scenario=reads --clients=wr --owners=1 --live";
+    pub const LIVE_ELECTION: &str = "--scenario=reads --clients=w --live";
     pub const RETRIES: &str = "--scenario=retries";
     pub const LATE_RETRIES: &str = "--scenario=retries --clients=ww --absent=3";
     pub const EVICTION: &str = "--scenario=eviction";
@@ -114,6 +119,13 @@ pub mod scenarios {
     pub const SNAPSHOTS: &str = "--scenario=snapshots";
     pub const TWO_SNAPSHOTS: &str = "--scenario=snapshots --owners=1 --compacting=1,3";
     pub const LIVE_SNAPSHOTS: &str = "--scenario=snapshots --clients=w --owners=1 --live";
+    /// A follower of Raft installs a snapshot, and then crashes.
+    pub const LOST_SNAPSHOT: &str =
+        "--scenario=snapshots --clients=w --owners=1 --live --lost-writes=lazy";
+    /// The same for Multi-Paxos, whose leader needs a read's heartbeats to notice that the follower
+    /// lags.
+    pub const LOST_SNAPSHOT_AFTER_READ: &str =
+        "--scenario=snapshots --clients=wr --owners=1 --live --lost-writes=lazy";
     pub const TRANSFER: &str = "--scenario=transfer";
     /// A leader counts heartbeats until it aborts a transfer. With this interval, one is enough.
     pub const ABORTED_TRANSFER: &str =
@@ -122,9 +134,13 @@ pub mod scenarios {
     pub const TWO_WRITERS: &str = "--scenario=reads --clients=w,wr --owners=1";
     pub const BATCHES: &str = "--scenario=reads --clients=wr,wr --batches --absent=3";
     pub const UNSYNCED_SNAPSHOTS: &str = "--scenario=snapshots --absent=3 --lost-writes=all";
+    /// A candidate of Multi-Paxos fetches an acceptor's snapshot, and the acceptor crashes.
+    pub const FETCHED_SNAPSHOT: &str = "--scenario=snapshots --clients=w --lost-writes=lazy";
     pub const MEMBERSHIP_WITH_CLIENT: &str =
         "--scenario=membership --clients=wr --next-voters=2,3 --compacting=0 --absent=0";
     pub const MEMBERSHIP: &str = "--scenario=membership";
     pub const REMOVAL: &str = "--scenario=membership --next-voters=1,2 --compacting=0 --absent=0";
+    pub const GROWTH: &str = "--scenario=membership --servers=1 --next-voters=1,2 --clients=wr \
+                              --owners=1 --compacting=0 --absent=0 --live";
     pub const LIVE_MEMBERSHIP: &str = "--scenario=membership --compacting=0 --owners=1 --live";
 }

@@ -36,6 +36,7 @@ use quorate::two_phase_commit::{
 };
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
+use quorate_actors::faults::LostWrites;
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
@@ -98,7 +99,8 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
     // lost, resending takes another `timeouts.resend`.
     let deadline = 2 * timeouts.deadline + timeouts.resend;
     let mut check = ModelCheck::erased(model);
-    if size.transactions > 1 {
+    // If forced writes can be lost too, a crash may erase a vote that has not been sent yet.
+    if size.transactions > 1 && size.lost_writes != Some(LostWrites::All) {
         check = check.every_change("a participant in doubt remembers", remembers_its_votes);
     }
     let mut check = check
@@ -149,6 +151,9 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
         );
     if !size.early_safety {
         check = check.safety_after_stabilisation();
+    }
+    if let Some(lost) = size.lost_writes {
+        check = lost.add_to(check);
     }
     with_hints(check, size)
 }

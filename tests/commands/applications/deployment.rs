@@ -95,3 +95,10 @@ fn a_deployment_of_a4e64bba_is_upgraded_and_downgraded_one_node_at_a_time() {
     upgrade_and_downgrade::<Raft<Tickets>>("a4e64bba");
     upgrade_and_downgrade::<MultiPaxos<Tickets>>("a4e64bba");
 }
+
+#[test]
+#[ignore = "builds the released program from git history: .ci/nightly runs it"]
+fn a_deployment_of_de798319_is_upgraded_and_downgraded_one_node_at_a_time() {
+    upgrade_and_downgrade::<Raft<Tickets>>("de798319");
+    upgrade_and_downgrade::<MultiPaxos<Tickets>>("de798319");
+}

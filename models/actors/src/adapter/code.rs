@@ -12,6 +12,9 @@ pub type Stepped<P> = (<P as Protocol>::State, Timers<P>);
 
 /// A hook that lets a mutant change a process's state or input just before a step.
 pub type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
+/// A hook that lets a mutant change the volatile state after a step. Its arguments are the state
+/// before the step, the input, and the state after the step.
+pub type Amend<P> = fn(&<P as Protocol>::State, &Input<P>, &mut <P as Protocol>::State);
 /// A hook that lets a mutant change which timers a step sets or cancels. Its arguments are:
 ///
 /// * the state before the step;
@@ -26,6 +29,7 @@ pub type Checkpoint<P> = fn(&mut Vec<RecordOf<P>>);
 #[derive(Clone, Debug)]
 pub struct Bug<P: Protocol> {
     pub tamper: Tamper<P>,
+    pub amend: Amend<P>,
     pub retime: Retime<P>,
     pub checkpoint: Checkpoint<P>,
 }
@@ -34,6 +38,7 @@ impl<P: Protocol> Bug<P> {
     pub fn none() -> Self {
         Self {
             tamper: |_, _| (),
+            amend: |_, _, _| (),
             retime: |_, _, _, _| (),
             checkpoint: |_| (),
         }
@@ -48,7 +53,8 @@ impl<P: Protocol> Bug<P> {
     ) -> Stepped<P> {
         let mut state = before.clone();
         (self.tamper)(&mut state, &mut input);
-        let (after, mut timers) = step(state, input.clone());
+        let (mut after, mut timers) = step(state, input.clone());
+        (self.amend)(before, &input, &mut after);
         (self.retime)(before, &input, &mut timers, &|it| {
             timeouts.range(&after, it)
         });

@@ -12,7 +12,7 @@ use derive_where::derive_where;
 use quorate::protocol::{Driver, HoldBack, Input, Protocol};
 use quorate_checker::Host;
 use serde::Serialize;
-use stateright::actor::{ActorModelAction, Command, Out};
+use stateright::actor::{Actor, ActorModelAction, Command, Out};
 
 use super::code::Stepped;
 use super::{MessageOf, Node};
@@ -33,6 +33,20 @@ pub enum LostWrites {
     Lazy,
 }
 
+impl LostWrites {
+    /// The clause with which reports state this assumption.
+    #[doc(hidden)]
+    pub fn assumption(self) -> &'static str {
+        match self {
+            Self::All => "a crash loses every write that is not synced yet",
+            Self::Lazy => {
+                "a crash loses unsynced writes, but a forced write is synced at once unless its \
+                 step has already sent a message"
+            }
+        }
+    }
+}
+
 /// The writes that are not synced yet, and the effects that wait for them.
 #[derive_where(Clone, Default, Hash, PartialEq)]
 pub struct Disk<P: Protocol> {
@@ -51,7 +65,7 @@ impl<P: Protocol + Clone> Disk<P> {
     /// records.
     fn step(
         &mut self,
-        node @ Node { protocol, me, .. }: &Node<P>,
+        node: &Node<P>,
         state: &mut Cow<'_, P::State>,
         (action, count): (Option<Action<P>>, usize),
         drops_copies: bool,
@@ -65,8 +79,23 @@ impl<P: Protocol + Clone> Disk<P> {
             Some(ActorModelAction::Timeout(_, timer)) => Some(Input::Timeout(timer)),
             _ => None,
         };
+        self.handle(node, state, (input, count), drops_copies, out);
+    }
+
+    /// Steps the process with `input`, or else ends a sync of `count` records.
+    fn handle(
+        &mut self,
+        node @ Node { protocol, me, .. }: &Node<P>,
+        state: &mut Cow<'_, P::State>,
+        (input, count): (Option<Input<P>>, usize),
+        drops_copies: bool,
+        out: &mut Out<Node<P>>,
+    ) {
         let mut disk = (self.synced.take()).unwrap_or_else(|| protocol.durable(state));
         let mut step = |state: P::State, input: Option<Input<P>>| -> Stepped<P> {
+            if let Some(Input::Start(recovered)) = &input {
+                disk.clone_from(recovered);
+            }
             let mut commands = node.commands(&mut disk, out);
             commands.drops_copies = drops_copies;
             let hold_back = std::mem::take(&mut self.hold_back);
@@ -102,6 +131,30 @@ pub fn buffered<P: Protocol + Clone>(
     out: &mut Out<Node<P>>,
 ) {
     disk.step(node, state, (Some(action), 1), true, out);
+    schedule_sync((node, lost), disk, state, out);
+}
+
+/// Starts a process of an exhaustive search from what is `saved`. A crash can lose the writes of
+/// this step, like those of any other.
+pub fn start_buffered<P: Protocol + Clone>(
+    (node, lost): (&Node<P>, LostWrites),
+    disk: &mut Disk<P>,
+    saved: &Option<<Node<P> as Actor>::Storage>,
+    out: &mut Out<Node<P>>,
+) -> P::State {
+    let mut state = Cow::Owned(node.protocol.initial(node.me));
+    disk.handle(node, &mut state, (Some(node.start(saved)), 0), true, out);
+    schedule_sync((node, lost), disk, &mut state, out);
+    state.into_owned()
+}
+
+/// Ends a step: syncs the writes that `lost` spares, and leaves the others to a random choice.
+fn schedule_sync<P: Protocol + Clone>(
+    (node, lost): (&Node<P>, LostWrites),
+    disk: &mut Disk<P>,
+    state: &mut Cow<'_, P::State>,
+    out: &mut Out<Node<P>>,
+) {
     if lost == LostWrites::Lazy && !out.iter().any(|it| matches!(it, Command::Send(..))) {
         while disk.hold_back.pending().any(|it| it.forced) {
             disk.step(node, state, (None, 1), true, out);

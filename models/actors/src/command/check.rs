@@ -1,6 +1,8 @@
 //! The command `check`, which prints a few lines for each model.
 
 use std::num::{NonZeroU16, NonZeroU64};
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use clap::Args;
@@ -35,6 +37,8 @@ struct Line<'a> {
     symmetry: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     rounds: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    disks: Option<&'a str>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     reductions: &'a [&'a str],
 }
@@ -46,6 +50,7 @@ pub fn print_json(report: &Report) {
         restrictions: &report.restrictions,
         symmetry: report.symmetry.as_deref(),
         rounds: report.rounds.as_deref(),
+        disks: report.disks,
         reductions: &report.reductions,
     });
 }
@@ -93,6 +98,9 @@ pub struct Search {
     /// Print the commands of the default run, one on each line, and run none
     #[arg(long, global = true)]
     pub list: bool,
+    /// Stops the search in place of Ctrl-C.
+    #[arg(skip)]
+    pub stop: Option<Arc<AtomicBool>>,
 }
 
 /// A model, and the names of the properties to check. `None` means all.
@@ -127,12 +135,36 @@ impl Search {
         }
     }
 
-    /// Takes the threads, the time and the memory from `other`.
+    /// The same flags, for a search that ends once `stop` is set.
+    pub fn stopping_at(self, stop: Arc<AtomicBool>) -> Self {
+        Self {
+            stop: Some(stop),
+            ..self
+        }
+    }
+
+    /// The flag at which a search ends.
+    pub fn interrupt(&self) -> &AtomicBool {
+        self.stop.as_deref().unwrap_or(&interrupt::FLAG)
+    }
+
+    /// Chooses the disks of a model for which the user has not. Stateright's engines are too slow
+    /// for disks that lose writes, or refuse them.
+    pub fn with_default_disks(&self, model: Model) -> Model {
+        if self.engine == EngineFlag::Quorate {
+            model.with_default_disks()
+        } else {
+            model
+        }
+    }
+
+    /// Takes the threads, the time, the memory and the interrupt from `other`.
     pub fn with_limits_of(self, other: &Self) -> Self {
         Self {
             threads: other.threads,
             time: other.time,
             memory: other.memory,
+            stop: other.stop.clone(),
             ..self
         }
     }
@@ -346,7 +378,7 @@ fn check(
     let mut settings = Settings::from(search.options());
     settings.report_phases(&note_phase);
     settings.options.progress = Some(&progress);
-    settings.options.interrupt = Some(&interrupt::FLAG);
+    settings.options.interrupt = Some(search.interrupt());
     settings.fails_fast = true;
     settings.confirms = search.engine.confirms();
     // By default, check only the property that the mutant should violate. Otherwise the search
@@ -462,6 +494,9 @@ pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
         if model.scenario().is_some_and(|(_, it)| !it.live) {
             detail("(--live checks liveness)");
         }
+    }
+    if let Some(disks) = report.disks {
+        item("assumption", disks);
     }
     for line in &report.restrictions {
         item("assumption", line);

@@ -33,6 +33,20 @@ struct Arguments {
     search: check::Search,
 }
 
+impl Arguments {
+    /// Like `from_arg_matches`, but with the default disks of `check`, which depend on other flags.
+    fn of(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let mut arguments = Self::from_arg_matches(matches)?;
+        if let Some(Command::Check { model, search }) = &mut arguments.command
+            && let Some((_, flags)) = matches.subcommand().and_then(|(_, it)| it.subcommand())
+            && flags.value_source("lost_writes") != Some(ValueSource::CommandLine)
+        {
+            *model = model.take().map(|it| search.with_default_disks(it));
+        }
+        Ok(arguments)
+    }
+}
+
 #[derive(Subcommand)]
 enum Command {
     /// Check one model in detail, or all four at several sizes (the default)
@@ -333,7 +347,7 @@ fn main() -> ExitCode {
     let matches = parser().try_get_matches();
     let matches = matches.unwrap_or_else(|error| with_better_tip(error).exit());
     note_unused_flags(&matches);
-    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let arguments = Arguments::of(&matches).unwrap_or_else(|error| error.exit());
     let outcome = match arguments.command {
         None => summary::run(&arguments.search),
         Some(Command::Check {

@@ -160,7 +160,7 @@ impl Job {
         let progress = |progress: &Progress| watch.report(progress);
         let mut options = search.options();
         options.progress = Some(&progress);
-        options.interrupt = Some(&interrupt::FLAG);
+        options.interrupt = Some(search.interrupt());
         // Ctrl-C may end the program while it shrinks the run, so the seed is printed first.
         let announce = |seed| eprintln!("Seed {seed} has found a violation.");
         let tally = self.simulation.run(&options, &announce);
@@ -199,6 +199,14 @@ impl Job {
         match &tally.violation {
             Some(report) => check::print_findings(&self.simulation.model, report, true),
             None => self.print_counts(tally),
+        }
+        for (disks, &walks) in &tally.disks {
+            let share = format!(
+                "{} of {} walks",
+                count(walks as usize),
+                count(tally.walks as usize)
+            );
+            item("assumption", &format!("{disks} ({share})"));
         }
         let speed = tally.steps as f64 / tally.seconds.max(1e-3);
         item(

@@ -6,7 +6,7 @@ use quorate::two_phase_commit::{self as tpc, Decision, Phase};
 use quorate::{multi_paxos, paxos, raft};
 
 pub use crate::adapter::Code;
-use crate::adapter::code::{Checkpoint, Retime, Tamper};
+use crate::adapter::code::{Amend, Checkpoint, Retime, Tamper};
 
 use crate::paxos::Paxos;
 use crate::service::{Replicated, Tagged, Versioned};
@@ -83,6 +83,15 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
     {
         let mut code = Self::default();
         code.bug.tamper = tamper;
+        code
+    }
+
+    fn amending(amend: Amend<P>) -> Self
+    where
+        Self: Default,
+    {
+        let mut code = Self::default();
+        code.bug.amend = amend;
         code
     }
 

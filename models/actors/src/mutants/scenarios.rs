@@ -6,12 +6,12 @@ use quorate::protocol::{Input, ProcessId, ProcessSet, Protocol};
 use quorate::raft::{OrMembership, Purpose};
 use quorate::replicated_log::{
     Applied, Batch, Chunk, Entry, Membership, Proposal, Request, SESSIONS_MAX, Sessions, Snapshot,
-    Stage,
+    Stage, Timer,
 };
 use quorate::{multi_paxos, raft};
 
 use super::wrong_rules::{self as wrong, wrong_rule};
-use super::{Code, Mutant};
+use super::{Code, Mutant, with_constant};
 use crate::service::{self, Log, Replicated, Versioned};
 use crate::sizes::scenarios as sizes;
 
@@ -188,6 +188,15 @@ fn compaction_counts_as_a_sync<L: Parts>(state: &mut L::State, input: &mut Input
     }
 }
 
+/// The timeout becomes a request without any effect, so the timer is not set again either.
+fn campaigns_once<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
+    if let Input::Timeout(Timer::Election) = input
+        && L::view(ProcessId(0), state).is_candidate
+    {
+        *input = Input::Submit(Request::Propose(Vec::new()));
+    }
+}
+
 /// The mutants that tamper with either log in the same way.
 fn shared<L: Parts>() -> Vec<Mutant<L, L::Rules>>
 where
@@ -208,6 +217,13 @@ where
                 "a leader drops the retry of an applied command, and sends no cached reply",
             )
             .at(sizes::LIVE_READS),
+        Code::tampering(campaigns_once::<L>)
+            .named(
+                "campaigns-once",
+                RESPONDS,
+                "a candidate whose election has failed never begins another",
+            )
+            .at(sizes::LIVE_ELECTION),
         Code::tampering(reopens_session::<L>)
             .named(
                 "reopens-evicted-sessions",
@@ -354,6 +370,13 @@ wrong_rule!(ReadsAloneWhileJoint for raft:
     }
 );
 
+wrong_rule!(SoleVoterDecides for raft:
+    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
+        membership.voters.len() == 1 && membership.voters.without(servers).is_empty()
+            || raft::Published.has_quorum(membership, purpose, servers)
+    }
+);
+
 /// After openraft#1828.
 const IDLES: &str =
     "an idle leader with a fully compacted log sends a lagging follower no snapshot";
@@ -477,6 +500,13 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
                 "the new voters replace the old ones in one step",
             )
             .at(sizes::REMOVAL),
+        Own::with_rules(&SoleVoterDecides)
+            .named(
+                "sole-voter-decides",
+                QUORUM,
+                "the only old voter commits a joint membership without the new voters",
+            )
+            .at(sizes::GROWTH),
         Own::with_rules(&wrong::StaysJoint)
             .named(
                 "stays-joint",
@@ -572,6 +602,13 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
                 "a server also discards the votes that its snapshot does not cover",
             )
             .at(sizes::SNAPSHOTS),
+        with_constant!(multi_paxos::Rules, fn forces_snapshot(bool) -> bool = false)
+            .named(
+                "sends-unsynced-snapshots",
+                "a candidate fetches only durable snapshots",
+                "an acceptor sends a candidate a snapshot that is not synced yet",
+            )
+            .at(sizes::FETCHED_SNAPSHOT),
         Own::with_rules(&wrong::AcceptsBelowPromise)
             .named(
                 "accepts-below-promise",

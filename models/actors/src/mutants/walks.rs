@@ -1,13 +1,16 @@
 //! The bugs that random walks can plant: those of the exhaustive checks, and some that need more
 //! servers or longer logs than those have.
 
-use quorate::protocol::{Input, ProcessSet};
+use quorate::protocol::{Input, ProcessSet, Protocol};
 use quorate::raft::{Configuration, Purpose};
-use quorate::replicated_log::Term;
+use quorate::replicated_log::{Membership, Stage, Term};
 use quorate::{multi_paxos, raft};
 
 use super::scenarios::{self, MultiPaxos, RESPONDS, Raft};
 use super::{Code, Mutant, timers, with_rule};
+
+const COUNTS_RESPONSES: &str = "CheckQuorum counts every response";
+const IGNORES_CHUNKS: &str = "CheckQuorum ignores the responses to a snapshot's chunks";
 
 pub fn all_of_raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
     itertools::concat([super::raft_on(), scenarios::raft(), raft()])
@@ -43,6 +46,30 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             RESPONDS,
             "CheckQuorum: one follower's responses keep a leader of five in office",
         ),
+        with_rule!(
+            raft::Rules,
+            fn has_quorum(&self, members: Membership, purpose: Purpose, set: ProcessSet) -> bool {
+                let is_enough =
+                    members.stage == Stage::CatchingUp && 2 * set.len() > members.voters.len();
+                purpose == Purpose::Reading && is_enough
+                    || raft::Published.has_quorum(members, purpose, set)
+            }
+        )
+        .named(
+            "learners-confirm-reads",
+            "only voters confirm a read",
+            "a learner counts towards the quorum of a read",
+        ),
+        Code::<Raft, _>::amending(|before, input, after| {
+            if let Input::Receive { message, .. } = input
+                && let raft::Message::Received { .. } = message
+                && let (raft::Role::Leader(old), raft::Role::Leader(new)) =
+                    (&before.role, &mut after.role)
+            {
+                new.heard = old.heard;
+            }
+        })
+        .named("ignores-chunk-responses", COUNTS_RESPONSES, IGNORES_CHUNKS),
     ]
 }
 
@@ -62,11 +89,27 @@ fn use_one_ballot(input: &mut Input<MultiPaxos>, choose: fn(Term, Term) -> Term)
     }
 }
 
+fn ignore_chunk_responses(
+    before: &<MultiPaxos as Protocol>::State,
+    input: &Input<MultiPaxos>,
+    after: &mut <MultiPaxos as Protocol>::State,
+) {
+    use multi_paxos::{Message, Role};
+    if let Input::Receive { message, .. } = input
+        && let Message::Received { .. } = message
+        && let (Role::Leader(old), Role::Leader(new)) = (&before.role, &mut after.role)
+    {
+        new.heard = old.heard;
+    }
+}
+
 pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
     vec![
         Code::<MultiPaxos, _>::tampering(|_, input| use_one_ballot(input, |first, _| first))
             .named("ranks-by-the-first-vote", "one value in each slot", "a candidate ranks all votes of a promise by the ballot of the first"),
         Code::<MultiPaxos, _>::tampering(|_, input| use_one_ballot(input, |_, last| last))
             .named("ranks-by-the-last-vote", "one value in each slot", "a candidate ranks all votes of a promise by the ballot of the last, as Raft ranks logs"),
+        Code::<MultiPaxos, _>::amending(ignore_chunk_responses)
+            .named("ignores-chunk-responses", COUNTS_RESPONSES, IGNORES_CHUNKS),
     ]
 }

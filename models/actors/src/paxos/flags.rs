@@ -1,6 +1,7 @@
 //! The flags of the model of Paxos.
 
 use clap::Parser;
+use quorate_actors::faults::{Disks, parse_disks};
 use quorate_actors::settings::PaxosSettings;
 use serde::Serialize;
 
@@ -20,6 +21,12 @@ pub struct Size {
     /// Let the learner ask for the chosen value even before stabilisation
     #[arg(long)]
     pub early_timers: bool,
+    /// Let a crash lose the writes that are not synced yet [default: lazy for `check` up to the
+    /// default size, without --mutant or --engine; otherwise none]
+    #[arg(long, value_name = "WHICH", num_args = 0..=1, default_missing_value = "all")]
+    #[arg(default_value = "none", value_parser = parse_disks(), hide_default_value = true)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lost_writes: Disks,
     /// Skip the safety checks after stabilisation
     #[arg(skip)]
     pub early_safety: bool,

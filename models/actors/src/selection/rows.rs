@@ -15,7 +15,7 @@ pub struct Row {
     pub flags: &'static str,
     /// How the model is checked.
     pub method: Method,
-    /// The approximate processor time, by which the default run orders its checks.
+    /// The approximate processor time, by which the default run orders and limits its checks.
     pub(super) seconds: f32,
 }
 
@@ -90,7 +90,13 @@ impl Row {
         let mut all = Model::all().into_iter();
         let model = all.find(|it| it.names().command == self.model);
         let model = model.expect("the row names a model").at(self.flags);
-        model.with_early_safety(self.has_early_safety())
+        let model = model.with_early_safety(self.has_early_safety());
+        match self.method {
+            Method::Search | Method::SafetySearch if model.disks().is_none() => {
+                model.with_default_disks()
+            }
+            _ => model,
+        }
     }
 
     /// The arguments of `cargo actors` that perform this check. They need no quotes in a shell.

@@ -124,7 +124,7 @@ fn apply_shared(matches: &ArgMatches, scenario: &mut Scenario) -> Result<(), Err
     let number = |id: &str| *matches.get_one::<u8>(id).expect("the flag has a default");
     scenario.servers = number("servers");
     scenario.early_heartbeats = matches.get_flag("early_timers");
-    scenario.lost_writes = matches.get_one("lost_writes").copied();
+    scenario.lost_writes = matches.get_one("lost_writes").copied().flatten();
     scenario.single_entries |= is_given(matches, "single_entries");
     scenario.settings = LogSettings::from_arg_matches(matches)?;
     scenario.settings.deployed = true;

@@ -33,9 +33,12 @@ pub struct Line {
 /// What every line assumes.
 pub const ASSUMPTIONS: &str = "Each ✓ is an exhaustive search, by our own checker unless it names \
     Stateright's. Safety holds under lost, repeated and reordered messages \
-    and restarts. For liveness, those faults end, terms and ballots become \
+    and restarts. Disks are atomic unless a line says that they lose writes. \
+    For liveness, those faults end, terms and ballots become \
     unlimited, and messages take no time. Times are worst cases from then on, with \
     the default timeouts.";
+
+const LOSES_WRITES: &str = "Both hold even if a crash loses the writes that are not synced yet.";
 
 const fn search(model: &'static str, flags: &'static str, seconds: f32) -> Row {
     Row::new(model, flags, Method::Search, seconds)
@@ -57,8 +60,8 @@ const fn sample(model: &'static str, line: usize, seconds: f32) -> Row {
     Row::new(model, "", Method::Sample(line), seconds)
 }
 
-const TWO_PHASE_COMMIT: Row = search("2pc", "", 2.0);
-const PAXOS: Row = search("paxos", "", 2.0);
+const TWO_PHASE_COMMIT: Row = search("2pc", "", 6.0);
+const PAXOS: Row = search("paxos", "", 5.0);
 const RAFT: Row = raft("--commands=1", 9.0);
 const CONFIRMED_COMMIT: Row = stateright("2pc", "--participants=4", 1.3);
 const CONFIRMED_PAXOS: Row = stateright("paxos", "--proposers=2", 7.0);
@@ -79,11 +82,19 @@ impl Row {
         let mut others = Vec::new();
         for line in SECTIONS.iter().flat_map(|it| it.lines) {
             for row in line.rows.iter().filter(|it| !FIRST.contains(it)) {
-                let place = others.partition_point(|it: &Self| it.seconds <= row.seconds);
+                let place = others.partition_point(|it: &Self| it.rank() <= row.rank());
                 others.insert(place, *row);
             }
         }
         [&FIRST[..], &others].concat()
+    }
+
+    /// Walks find most of their bugs with their first seeds, so they count as cheap.
+    fn rank(&self) -> f32 {
+        match self.method {
+            Method::Walks => 1.0,
+            _ => self.seconds,
+        }
     }
 }
 
@@ -102,6 +113,14 @@ pub const SECTIONS: &[Section] = &[
                 mark: '✓',
                 text: "Liveness: every prepared participant decides within {time}.",
                 rows: &[TWO_PHASE_COMMIT],
+            },
+            Line {
+                mark: '✓',
+                text: LOSES_WRITES,
+                rows: &[
+                    TWO_PHASE_COMMIT,
+                    search("2pc", sizes::TWO_PARTICIPANTS, 0.1),
+                ],
             },
             Line {
                 mark: '!',
@@ -127,6 +146,11 @@ pub const SECTIONS: &[Section] = &[
             Line {
                 mark: '✓',
                 text: "Liveness: a proposal is decided within {time}, even with an acceptor down.",
+                rows: &[PAXOS],
+            },
+            Line {
+                mark: '✓',
+                text: LOSES_WRITES,
                 rows: &[PAXOS],
             },
             Line {
@@ -225,10 +249,12 @@ pub const SECTIONS: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "Liveness: after faults without an election, a client is served in {time}.",
+                text: "Liveness: after faults and at most 1 election, a client is served in {time}.",
                 rows: &[
                     raft(scenarios::LIVE_READS, 1.0),
                     multi_paxos(scenarios::LIVE_READS, 1.8),
+                    raft(scenarios::LIVE_ELECTION, 3.0),
+                    multi_paxos(scenarios::LIVE_ELECTION, 6.0),
                     raft(scenarios::LIVE_SNAPSHOTS, 0.6),
                     multi_paxos(scenarios::LIVE_SNAPSHOTS, 0.8),
                     raft(scenarios::LIVE_TRANSFER, 0.4),
@@ -262,12 +288,17 @@ pub const SECTIONS: &[Section] = &[
                     raft(sizes::ONE_DEPLOYED_TERM, 1.4),
                     raft(sizes::LOST_WRITES, 1.7),
                     multi_paxos(sizes::LOST_VOTES, 1.9),
+                    multi_paxos(sizes::LOST_COMMITS, 0.2),
+                    raft(scenarios::LOST_SNAPSHOT, 1.5),
+                    multi_paxos(scenarios::LOST_SNAPSHOT_AFTER_READ, 4.0),
+                    multi_paxos(scenarios::FETCHED_SNAPSHOT, 0.4),
                     raft(sizes::DEAF, 0.5),
                     multi_paxos(sizes::DEAF_BALLOT, 0.1),
                     raft(scenarios::MEMBERSHIP, 0.6),
                     raft(scenarios::MEMBERSHIP_WITH_CLIENT, 7.5),
                     raft(scenarios::REMOVAL, 0.1),
                     raft(scenarios::LIVE_MEMBERSHIP, 2.3),
+                    raft(scenarios::GROWTH, 2.0),
                 ],
             },
             Line {
@@ -283,8 +314,8 @@ pub const SECTIONS: &[Section] = &[
                 mark: '≈',
                 text: "Random runs, which are no proof, pass with more servers and slow links.",
                 rows: &[
-                    Row::new("raft", "", Method::Walks, 1.0),
-                    Row::new("multi-paxos", "", Method::Walks, 1.0),
+                    Row::new("raft", "", Method::Walks, 6.5),
+                    Row::new("multi-paxos", "", Method::Walks, 6.5),
                     sample("2pc", 0, 0.3),
                     sample("paxos", 0, 0.5),
                     sample("raft", 0, 2.0),

@@ -28,6 +28,8 @@ pub struct Tally {
     pub witnesses: BTreeMap<&'static str, u64>,
     /// The liveness properties that should hold.
     pub goals: BTreeMap<&'static str, Goal>,
+    /// For each assumption about disks, the number of walks that have made it.
+    pub disks: BTreeMap<&'static str, u64>,
     /// The first seed that has left a goal unreached, if each walk has its own report.
     pub unreached_seed: Option<u64>,
     /// The report of the last walk, if that has found an unexpected violation.
@@ -67,6 +69,9 @@ impl Tally {
         self.progress.generated = self.steps;
         self.progress.unique += report.states.unique;
         self.progress.depth = self.progress.depth.max(report.states.depth);
+        if let Some(disks) = report.disks {
+            *self.disks.entry(disks).or_default() += walks;
+        }
         let walked = report.walked.take().unwrap_or_default();
         for (name, count) in walked.counts {
             if name == OPERATIONS {

@@ -1,5 +1,6 @@
 //! The invariants of each log, with the predicates of that log's own model.
 
+use quorate::protocol::ProcessId;
 use quorate::raft::OrMembership;
 use quorate::replicated_log::{self, Index, Term};
 use quorate_actors::{multi_paxos as paxos_model, raft as raft_model};
@@ -67,6 +68,9 @@ impl<M: Machine> LogInvariants for MultiPaxos<M> {
             .invariant("leaders recover all chosen slots", |it| {
                 it.each_pair(extent, recovers_chosen_slots)
             })
+            .invariant("a candidate fetches only durable snapshots", |it| {
+                it.each_pair(snapshots, keeps_fetched_snapshot)
+            })
     }
 }
 
@@ -109,4 +113,35 @@ fn recovers_chosen_slots(leader: &Option<Extent>, other: &Option<Extent>) -> boo
         return true;
     };
     leader.ballot < other.ballot || leader.proposed.is_none_or(|last| last >= other.commit)
+}
+
+#[derive(Debug, Hash, PartialEq)]
+struct Snapshots {
+    id: ProcessId,
+    /// The last slot of the server's own snapshot.
+    compacted: Index,
+    /// The sender and the last slot of the snapshot that a candidate has begun to fetch.
+    fetching: Option<(ProcessId, Index)>,
+}
+
+fn snapshots<M: Machine>(state: &State<MultiPaxos<M>>) -> Option<Snapshots> {
+    let server = state.server()?;
+    let installing = state.protocol()?.installing.as_ref();
+    let fetching = installing.filter(|_| server.is_candidate);
+    Some(Snapshots {
+        id: server.id,
+        compacted: server.compacted(),
+        fetching: fetching.map(|(sender, snapshot)| (*sender, snapshot.last.index)),
+    })
+}
+
+/// An acceptor that loses a snapshot in a crash may take another of the same slots. A machine may
+/// divide that one into other chunks, which the candidate would mix with those of the first. The
+/// model's machine never does, so no other property would notice.
+fn keeps_fetched_snapshot(candidate: &Option<Snapshots>, acceptor: &Option<Snapshots>) -> bool {
+    let (Some(candidate), Some(acceptor)) = (candidate, acceptor) else {
+        return true;
+    };
+    let fetching = candidate.fetching;
+    fetching.is_none_or(|(sender, last)| sender != acceptor.id || last <= acceptor.compacted)
 }

@@ -110,6 +110,8 @@ impl<M: Machine> Log for Raft<M> {
                 reads_begun: leader.round,
                 pending_reads: &leader.reads,
                 is_transferring: leader.transfer.is_some(),
+                heard: leader.heard,
+                unanswered: leader.unanswered,
             }),
             _ => None,
         };
@@ -189,6 +191,8 @@ impl<M: Machine> Log for MultiPaxos<M> {
                 reads_begun: leader.round,
                 pending_reads: &leader.reads,
                 is_transferring: leader.transfer.is_some(),
+                heard: leader.heard,
+                unanswered: leader.unanswered,
             }),
             _ => None,
         };

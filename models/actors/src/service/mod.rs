@@ -165,9 +165,13 @@ fn add_disks<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) -> C
     let Some(lost) = scenario.lost_writes else {
         return check;
     };
-    check.wrapped(move |actor: &Participant<L>, disk, state, action, out| {
-        actor.on_buffered(lost, disk, state, action, out);
-    })
+    check
+        .wrapped(move |actor: &Participant<L>, disk, state, action, out| {
+            actor.on_buffered(lost, disk, state, action, out);
+        })
+        .wrapped_start(lost.assumption(), move |actor, id, disk, saved, out| {
+            actor.start_buffered(id, lost, disk, saved, out)
+        })
 }
 
 /// Bounds the timeouts before stabilisation. `Server::admits` bounds the requests.

@@ -72,6 +72,21 @@ impl<L: Log> Actor for Participant<L> {
 }
 
 impl<L: Log> Participant<L> {
+    /// Starts an actor of a model in which a crash loses the servers' unsynced writes.
+    pub(super) fn start_buffered(
+        &self,
+        id: Id,
+        lost: LostWrites,
+        disk: &mut Disk<L>,
+        saved: &Option<Storage<L>>,
+        out: &mut Out<Self>,
+    ) -> State<L> {
+        match self {
+            Self::Server(server) => relay(out, |out| server.start_buffered(lost, disk, saved, out)),
+            Self::Client(_) | Self::Batcher(_) => self.on_start(id, saved, out),
+        }
+    }
+
     /// Takes a step of a model in which a crash loses the servers' unsynced writes.
     pub(super) fn on_buffered(
         &self,

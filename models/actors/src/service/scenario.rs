@@ -47,7 +47,7 @@ pub enum Name {
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Scenario {
-    /// The number of voters, from 3 to 9.
+    /// The number of voters, from 1 to 9.
     pub servers: u8,
     /// One script for each client. Its letters are `w` for a command, `r` for a query, and `o` for
     /// a new session under a new identity.
@@ -95,7 +95,7 @@ pub struct Scenario {
 #[non_exhaustive]
 #[expect(missing_docs, reason = "each message describes its variant")]
 pub enum ScenarioError {
-    #[error("a scenario needs 3 to 9 servers, not {0}")]
+    #[error("a scenario needs 1 to 9 servers, not {0}")]
     Servers(u8),
     #[error("`{setting}` names server {server}, but the servers are 1 to {last}")]
     UnknownServer {
@@ -129,6 +129,10 @@ pub enum ScenarioError {
     NoQuery,
     #[error("`batches` needs at least two clients with equal scripts, so that requests pair up")]
     Unpaired,
+    #[error("a walk needs 3 to 9 servers, not {0}")]
+    ServersOfWalk(u8),
+    #[error("server {0} is absent, so the first voters have no majority")]
+    AbsentFirstVoter(u8),
 }
 
 pub fn server_id(number: u8) -> ProcessId {
@@ -198,7 +202,7 @@ impl Scenario {
     }
 
     pub(super) fn validate(&self, can_change_members: bool) -> Result<(), ScenarioError> {
-        if !(3..=9).contains(&self.servers) {
+        if !(1..=9).contains(&self.servers) {
             return Err(ScenarioError::Servers(self.servers));
         }
         if self.changes_members() && !can_change_members {
@@ -209,7 +213,11 @@ impl Scenario {
             ("owners", self.owners.as_slice(), all),
             ("compacting", self.compacting.as_slice(), all),
             ("transfer-to", self.transfer_to.as_slice(), self.servers),
-            ("next-voters", self.next_voters.as_slice(), 2 * self.servers),
+            (
+                "next-voters",
+                self.next_voters.as_slice(),
+                2 * self.servers.max(2),
+            ),
             ("absent", self.absent.as_slice(), self.servers),
         ] {
             if let Some(&server) = named.iter().find(|it| !(1..=last).contains(*it)) {
@@ -230,6 +238,11 @@ impl Scenario {
             && (self.owners.contains(&absent) || self.compacting.contains(&absent))
         {
             return Err(ScenarioError::Absent(absent));
+        }
+        if let Some(absent) = self.absent
+            && !self.has_spare_voter()
+        {
+            return Err(ScenarioError::AbsentFirstVoter(absent));
         }
         if self.changes_members() && self.last_voters() == self.first_voters() {
             return Err(ScenarioError::SameVoters);
@@ -314,6 +327,16 @@ impl Scenario {
     /// The owner of the second term, unless that is the first leader again.
     pub(super) fn successor(&self) -> Option<u8> {
         self.owners.get(1).copied().filter(|it| *it != 1)
+    }
+
+    /// Whether the first voters have a quorum without one of them.
+    pub(super) fn has_spare_voter(&self) -> bool {
+        self.servers >= 3
+    }
+
+    /// Whether a second leader can be elected without the first.
+    pub(super) fn has_rivals(&self) -> bool {
+        self.successor().is_some() && self.has_spare_voter() && self.absent.is_none()
     }
 
     /// How often the scripts have a letter.

@@ -10,7 +10,7 @@ use quorate::protocol::ProcessId;
 use quorate::raft::OrMembership;
 use quorate::replicated_log::{self, Proposal, Refusal, Term};
 use quorate_actors::adapter::{self, Code, MessageOf, Node};
-use quorate_actors::faults::{Disk, LostWrites, buffered};
+use quorate_actors::faults::{Disk, LostWrites, buffered, start_buffered};
 use stateright::actor::{Actor, ActorModelAction, Command, Id, Out};
 
 use super::client::{PAUSE, addressee};
@@ -43,27 +43,12 @@ impl<L: Log> Actor for Server<L> {
     type Random = ();
 
     fn on_start(&self, id: Id, saved: &Option<Storage<L>>, out: &mut Out<Self>) -> State<L> {
-        if let Some(Storage::Server(disk)) = saved {
-            return self.restart(id, disk, out);
+        match saved {
+            Some(Storage::Server(disk)) => self.restart(disk, out, |saved, commands| {
+                self.node.on_start(id, saved, commands)
+            }),
+            _ => self.begin(out),
         }
-        if let Some(Storage::Behind(disk)) = saved {
-            self.note(Note::Event(Event::LostWrite), out);
-            out.save(Storage::Server(disk.clone()));
-            return self.restart(id, disk, out);
-        }
-        if self.scenario.absent.map(server_id) == Some(self.id) {
-            out.set_timer(Timer::Return, PAUSE..PAUSE);
-            return State::Absent;
-        }
-        if self.scenario.walk.is_some() && self.id == FIRST_LEADER {
-            chores::begin(&self.scenario, out);
-        }
-        // The server continues from the end of the prefix.
-        for (timer, range) in &self.start.timers {
-            self.set_timer(&self.start.state, *timer, range.clone(), out);
-        }
-        out.save(Storage::Server(self.start.disk.clone()));
-        State::Server(self.id, self.start.state.clone())
     }
 
     fn on_msg(
@@ -79,8 +64,7 @@ impl<L: Log> Actor for Server<L> {
 
     fn on_timeout(&self, id: Id, state: &mut Cow<State<L>>, timer: &Timer, out: &mut Out<Self>) {
         if *timer == Timer::Return {
-            out.save(Storage::Server(self.start.disk.clone()));
-            *state = Cow::Owned(self.restart(id, &self.start.disk, out));
+            *state = Cow::Owned(self.on_start(id, &self.save_first_disk(out), out));
             return;
         }
         self.on_atomic(state, Action::Timeout(id, *timer), out);
@@ -112,12 +96,63 @@ impl<L: Log> Server<L> {
         servers
     }
 
-    fn restart(&self, id: Id, disk: &L::Durable, out: &mut Out<Self>) -> State<L> {
-        let disk = Some(disk.clone());
+    /// The server continues from the end of the prefix, unless it is absent.
+    fn begin(&self, out: &mut Out<Self>) -> State<L> {
+        if self.scenario.absent.map(server_id) == Some(self.id) {
+            out.set_timer(Timer::Return, PAUSE..PAUSE);
+            return State::Absent;
+        }
+        if self.scenario.walk.is_some() && self.id == FIRST_LEADER {
+            chores::begin(&self.scenario, out);
+        }
+        for (timer, range) in &self.start.timers {
+            self.set_timer(&self.start.state, *timer, range.clone(), out);
+        }
+        self.save_first_disk(out);
+        State::Server(self.id, self.start.state.clone())
+    }
+
+    /// Saves and returns the disk at the end of the prefix.
+    fn save_first_disk(&self, out: &mut Out<Self>) -> Option<Storage<L>> {
+        let storage = Storage::Server(self.start.disk.clone());
+        out.save(storage.clone());
+        Some(storage)
+    }
+
+    fn restart(
+        &self,
+        disk: &L::Durable,
+        out: &mut Out<Self>,
+        start: impl FnOnce(&Option<L::Durable>, &mut Out<Node<L>>) -> L::State,
+    ) -> State<L> {
         let restarted = self.run(&self.start.state, out, |own, commands| {
-            *own = Cow::Owned(self.node.on_start(id, &disk, commands));
+            *own = Cow::Owned(start(&Some(disk.clone()), commands));
         });
         restarted.expect("the handler replaces the state")
+    }
+
+    /// Takes a start whose writes stay in `disk` until a random choice syncs them.
+    pub(super) fn start_buffered(
+        &self,
+        lost: LostWrites,
+        disk: &mut Disk<L>,
+        saved: &Option<Storage<L>>,
+        out: &mut Out<Self>,
+    ) -> State<L> {
+        let Some(Storage::Server(recovered) | Storage::Behind(recovered)) = saved else {
+            return self.begin(out);
+        };
+        if let Some(Storage::Behind(_)) = saved {
+            self.note(Note::Event(Event::LostWrite), out);
+            out.save(Storage::Server(recovered.clone()));
+        }
+        let state = self.restart(recovered, out, |saved, commands| {
+            start_buffered((&self.node, lost), disk, saved, commands)
+        });
+        if let Some(synced) = disk.synced() {
+            out.save(Storage::Behind(synced.clone()));
+        }
+        state
     }
 
     fn on_atomic(&self, state: &mut Cow<State<L>>, action: Action<L>, out: &mut Out<Self>) {
@@ -139,6 +174,10 @@ impl<L: Log> Server<L> {
         action: Action<L>,
         out: &mut Out<Self>,
     ) {
+        if let Action::Timeout(_, Timer::Return) = action {
+            *state = Cow::Owned(self.start_buffered(lost, disk, &self.save_first_disk(out), out));
+            return;
+        }
         let was_synced = disk.synced().is_none();
         self.step(state, action, out, |own, action, commands| {
             buffered((&self.node, lost), disk, own, action, commands);

@@ -44,8 +44,7 @@ fn some_server<L: Log>(
 
 fn reads<L: Log>(mut check: Check<L>, scenario: &Scenario) -> Check<L> {
     // Both situations need a quorum that excludes one of the leaders.
-    let has_rivals = scenario.successor().is_some() && scenario.absent.is_none();
-    if !has_rivals || scenario.count('r') > scenario.reads.into() {
+    if !scenario.has_rivals() || scenario.count('r') > scenario.reads.into() {
         return check;
     }
     if scenario.writes_before_a_read() >= 1 {
@@ -135,7 +134,7 @@ fn repeats_an_inherited_command<M: Machine>(server: &View<'_, M>) -> bool {
 
 fn eviction<L: Log>(mut check: Check<L>, scenario: &Scenario) -> Check<L> {
     let uses_new_session = scenario.scripts.iter().any(|it| it.contains("ow"));
-    if uses_new_session && scenario.successor().is_some() && scenario.absent.is_none() {
+    if uses_new_session && scenario.has_rivals() {
         let name = "a new leader gets a command before it has applied its session";
         check = some_server(check, name, Box::new(lacks_a_commands_session));
     }
@@ -166,7 +165,8 @@ fn lacks_a_commands_session<M: Machine>(server: &View<'_, M>) -> bool {
 
 fn snapshots<L: Log>(mut check: Check<L>, scenario: &Scenario, prefix: Index) -> Check<L> {
     let writes = scenario.count('w');
-    if scenario.compacting.contains(&1) && (writes > 0 || scenario.changes_members()) {
+    let may_outrun = scenario.compacting.contains(&1) && scenario.has_spare_voter();
+    if may_outrun && (writes > 0 || scenario.changes_members()) {
         let name = "a leader compacts entries that a follower has not acknowledged";
         let outruns =
             move |it: &View<'_, L::Machine>| it.compacted() > prefix && outruns_a_follower(it);
@@ -179,7 +179,7 @@ fn snapshots<L: Log>(mut check: Check<L>, scenario: &Scenario, prefix: Index) ->
     // A newer snapshot on a server that never compacts can only have come from a peer.
     let passive = (1..=scenario.servers).rfind(|it| !scenario.compacting.contains(it));
     if let Some(passive) = passive.map(server_id)
-        && scenario.compacting.contains(&1)
+        && may_outrun
         && scenario.absent.is_none()
         && entries > 1 + usize::from(scenario.tail)
     {
@@ -197,7 +197,7 @@ fn snapshots<L: Log>(mut check: Check<L>, scenario: &Scenario, prefix: Index) ->
         check = some_server(check, name, Box::new(commits_before_compacting));
     }
     // Without a third server, only a restart ends the first leader's term, and loses its snapshot.
-    let may_change_term = scenario.absent.is_none() || scenario.compacting != [1];
+    let may_change_term = scenario.has_rivals() || scenario.compacting != [1];
     if scenario.successor().is_some() && may_change_term {
         let name = "a server changes its term before it compacts";
         check = some_server(check, name, Box::new(changes_term_before_compacting));

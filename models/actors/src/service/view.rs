@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 
 use derive_where::derive_where;
-use quorate::protocol::{PerProcess, ProcessId};
+use quorate::protocol::{PerProcess, ProcessId, ProcessSet};
 use quorate::raft::OrMembership;
 use quorate::replicated_log::{
     Applied, Chunk, Index, Membership, PendingReads, Position, Progress, Snapshot, Stage,
@@ -38,6 +38,10 @@ pub struct Leader<'a, M: Machine> {
     pub reads_begun: u64,
     pub pending_reads: &'a VecDeque<PendingReads<Replicated<M>>>,
     pub is_transferring: bool,
+    /// The followers that CheckQuorum has noted as responding.
+    pub heard: ProcessSet,
+    /// The number of consecutive heartbeats without responses from a quorum.
+    pub unanswered: u16,
 }
 
 impl<M: Machine> View<'_, M> {

@@ -1,6 +1,7 @@
 //! The flags of the model of two-phase commit.
 
 use clap::Parser;
+use quorate_actors::faults::{Disks, parse_disks};
 use quorate_actors::settings::CommitSettings;
 use serde::Serialize;
 
@@ -20,6 +21,12 @@ pub struct Size {
     /// Let a participant in doubt ask its peers too
     #[arg(long)]
     pub cooperative: bool,
+    /// Let a crash lose the writes that are not synced yet [default: lazy for `check` up to the
+    /// default size, without --mutant or --engine; otherwise none]
+    #[arg(long, value_name = "WHICH", num_args = 0..=1, default_missing_value = "all")]
+    #[arg(default_value = "none", value_parser = parse_disks(), hide_default_value = true)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lost_writes: Disks,
     /// Check safety only before stabilisation
     #[arg(skip)]
     pub early_safety: bool,

@@ -454,10 +454,35 @@ where
         mut self,
         step: impl Fn(&A, &mut T, &mut Cow<A::State>, Action<A>, &mut Out<A>) + Send + Sync + 'static,
     ) -> Self {
+        self.model_mut().disks = "a crash can lose writes that are not synced yet";
         self.model_mut().wrapper = Some(Arc::new(move |actor, hidden, state, action, out| {
             let mut own = hidden.as_ref().map_or_else(T::default, ErasedState::cloned);
             step(actor, &mut own, state, action, out);
             *hidden = (own != T::default()).then(|| ErasedState::new(own));
+        }));
+        self
+    }
+
+    /// Lets `start` take the place of `on_start` in a [`wrapped`](Self::wrapped) model, and set the
+    /// first value of the same `T`. `disks` is the clause with which reports say which writes a
+    /// crash loses.
+    ///
+    /// This method is public for `quorate-actors`, and may change in any release.
+    #[doc(hidden)]
+    pub fn wrapped_start<T: Clone + Debug + Default + Hash + PartialEq + Send + Sync + 'static>(
+        mut self,
+        disks: &'static str,
+        start: impl Fn(&A, Id, &mut T, &Option<A::Storage>, &mut Out<A>) -> A::State
+        + Send
+        + Sync
+        + 'static,
+    ) -> Self {
+        self.model_mut().disks = disks;
+        self.model_mut().starter = Some(Arc::new(move |actor, id, hidden, storage, out| {
+            let mut own = T::default();
+            let state = start(actor, id, &mut own, storage, out);
+            *hidden = (own != T::default()).then(|| ErasedState::new(own));
+            state
         }));
         self
     }

@@ -61,6 +61,8 @@ impl Explanation<'_> {
             }
         }
         self.explain_phases(report);
+        let actors = self.check.actors.as_ref();
+        report.disks = actors.and_then(|it| it.model.assumed_disks());
         self.blame(&mut report.check);
         self.list_unchecked(report);
         self.suggest_durations(&mut report.check);

@@ -86,9 +86,9 @@ fn sample_selected(
     sampler.refusal().map_or(Ok(report), Err)
 }
 
-fn limits(choices: &Choices, settings: &Sampling) -> Settings<'static> {
+fn limits<'a>(choices: &Choices, settings: &'a Sampling) -> Settings<'a> {
     let mut limits = Settings::default();
-    limits.options.interrupt = Some(&interrupt::FLAG);
+    limits.options.interrupt = Some(settings.interrupt.as_deref().unwrap_or(&interrupt::FLAG));
     limits.options.time_max = settings.time.map(|it| Duration::from_secs(it.get()));
     limits.options.threads =
         (settings.threads).map_or(limits.options.threads, |it| it.get().into());
@@ -112,6 +112,7 @@ fn empty_report(check: &Check, sampler: &Sampled, settings: &Sampling) -> Sample
             .map(|it| it.as_nanos() as f64 / 1e6),
         horizon: Some(settings.horizon),
         observations: observations.collect(),
+        disks: check.phases().and_then(|it| it.assumed_disks()),
         unmeasured: liveness.map(|it| it.name).collect(),
         ..SampleReport::default()
     }

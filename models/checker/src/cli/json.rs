@@ -79,6 +79,8 @@ struct Check<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     timing: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    disks: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     walks: Option<Counts<'a>>,
     #[serde(flatten)]
     seeds: Option<Seeds>,
@@ -129,6 +131,7 @@ fn titled<'a>(presentation: &Presentation, report: &'a Report, seeds: Option<See
         restrictions: &report.restrictions,
         reductions: &report.reductions,
         timing: report.timing,
+        disks: report.disks,
         rounds: report.rounds.as_deref(),
         symmetry: report.symmetry.as_deref(),
         walks: report.walked.as_ref().map(Counts::of),

@@ -104,6 +104,9 @@ impl<'a> Printer<'a> {
                 report.restrictions.join("; ")
             ));
         }
+        if let Some(disks) = report.disks {
+            paragraph(&format!("Assumption: {disks}."));
+        }
         report.timing.into_iter().for_each(paragraph);
         (report.rounds.iter()).for_each(|it| paragraph(&format!("Rounds: {it}.")));
         (report.symmetry.iter()).for_each(|it| paragraph(&format!("Symmetry: {it}.")));

@@ -156,6 +156,10 @@ pub fn print_sample(report: &SampleReport, has_runs: bool) {
         ("Not measured", report.unmeasured.join("; ")),
         ("Not checked", report.unchecked.join("; ")),
         ("Timers that never fired", report.never_fired.join("; ")),
+        (
+            "Assumed for restarts",
+            report.disks.unwrap_or_default().to_owned(),
+        ),
     ] {
         if !list.is_empty() {
             paragraph(&format!("{label}: {list}"));

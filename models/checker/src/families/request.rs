@@ -95,6 +95,8 @@ pub struct Report {
     /// The user can restrict an actor model, for example by bounding its states. These notes say
     /// which steps each restriction removed, and which timers never fired.
     pub restrictions: Vec<String>,
+    /// An actor model's assumption about the writes that a crash loses. `None` if no actor restarts.
+    pub disks: Option<&'static str>,
     /// An actor model's assumption about message delays.
     pub timing: Option<&'static str>,
     /// A note on how the search used symmetry between actors, or why it used none.
@@ -267,6 +269,7 @@ impl From<CheckReport> for Report {
             restrictions: Vec::new(),
             symmetry: None,
             rounds: None,
+            disks: None,
             timing: None,
             reductions: Vec::new(),
             growth: Vec::new(),

@@ -1,9 +1,9 @@
 //! Performs one check of the default run. It parses the command that `--list` prints, so that this
 //! command repeats the check exactly.
 
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use clap::FromArgMatches;
 use quorate_actors::selection::{INSTANCE, Model, Row, Tally};
 use quorate_checker::SampleReport;
 use quorate_checker::cli::count;
@@ -21,6 +21,8 @@ pub struct Finished {
     pub outcome: Outcome,
     /// Whether a limit or a violation has ended the check early.
     pub has_stopped: bool,
+    /// Whether the check is undecided because the watchdog has stopped it.
+    pub is_abandoned: bool,
     pub elapsed: Duration,
     pub result: Found,
 }
@@ -39,7 +41,7 @@ impl Finished {
         let words = std::iter::once("").chain(command.split(' '));
         let matches = parser().try_get_matches_from(words);
         let matches = matches.map_err(|error| error.to_string())?;
-        let arguments = Arguments::from_arg_matches(&matches).map_err(|error| error.to_string())?;
+        let arguments = Arguments::of(&matches).map_err(|error| error.to_string())?;
         let result = match arguments.command {
             Some(Command::Check {
                 model: Some(model),
@@ -57,6 +59,7 @@ impl Finished {
                 sync_ms,
             }) => {
                 (flags.sampling.threads, flags.sampling.time) = (limits.threads, limits.time);
+                flags.sampling.interrupt.clone_from(&limits.stop);
                 let report = model.sample(&flags.sampling, Duration::from_millis(sync_ms.into()));
                 Found::Sample(Box::new(report.map_err(|error| error.0)?))
             }
@@ -71,7 +74,18 @@ impl Finished {
             }
             _ => unreachable!("`{command}` is no check"),
         };
-        Ok(Self::of(*row, result, begun.elapsed()))
+        let mut finished = Self::of(*row, result, begun.elapsed());
+        if finished.outcome == Outcome::NotExhausted && limits.interrupt().load(Ordering::Relaxed) {
+            finished.abandon();
+        }
+        Ok(finished)
+    }
+
+    fn abandon(&mut self) {
+        self.is_abandoned = true;
+        if let Found::Search(_, report) = &mut self.result {
+            report.check.stopped = Some("because another check has failed".to_owned());
+        }
     }
 
     fn of(row: Row, result: Found, elapsed: Duration) -> Self {
@@ -85,6 +99,7 @@ impl Finished {
             row,
             outcome,
             has_stopped,
+            is_abandoned: false,
             elapsed,
             result,
         }

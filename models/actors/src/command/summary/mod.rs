@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use console::style;
 use quorate_actors::selection::summary::ASSUMPTIONS;
-use quorate_actors::selection::{Model, Row};
+use quorate_actors::selection::{Model, Pace, Row};
 use quorate_checker::cli::{Format, as_finished, interrupt, paragraph, print, print_between};
 use quorate_checker::report::Outcome;
 
@@ -12,16 +12,21 @@ use super::check::{self, Search};
 
 mod finished;
 mod printer;
+mod watchdog;
 
 use finished::Finished;
 use printer::Printer;
+use watchdog::Watchdog;
 
 /// The most checks that run at a time. Each needs its own memory.
 const LANES_MAX: usize = 4;
 
 pub fn run(search: &Search) -> Result<Outcome, String> {
     if search.is_special() {
-        return check::run(&Model::all(), search);
+        return check::run(
+            &Model::all().map(|it| search.with_default_disks(it)),
+            search,
+        );
     }
     if search.format == Format::Json && (search.verbose || search.list) {
         return Err("--verbose and --list print text: omit --format".to_owned());
@@ -44,9 +49,12 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     } else {
         search.options().threads.min(LANES_MAX)
     };
-    run_rows(&usual, lanes, search, &mut printer)?;
-    printer.begin_deep_checks();
-    run_rows(&deep, 1, search, &mut printer)?;
+    let watchdog = Watchdog::new(Pace::new(&usual, lanes));
+    watchdog.during(|| {
+        run_rows(&usual, lanes, search, &watchdog, &mut printer)?;
+        printer.begin_deep_checks();
+        run_rows(&deep, 1, search, &watchdog, &mut printer)
+    })?;
     let (outcome, has_stopped) = printer.finish();
     if outcome == Outcome::AsExpected && search.format == Format::Table && !interrupt::is_set() {
         paragraph(ASSUMPTIONS);
@@ -70,6 +78,7 @@ fn run_rows(
     rows: &[Row],
     lanes: usize,
     search: &Search,
+    watchdog: &Watchdog,
     printer: &mut Printer<'_>,
 ) -> Result<(), String> {
     let shared = search.sharing_threads(lanes);
@@ -77,7 +86,10 @@ fn run_rows(
         if interrupt::is_set() {
             return Ok(None);
         }
-        Finished::run(&rows[index], &shared).map(Some)
+        let row = &rows[index];
+        let finished = Finished::run(row, &shared.clone().stopping_at(watchdog.begin(row)))?;
+        watchdog.end(&finished);
+        Ok(Some(finished))
     };
     let mut result = Ok(());
     as_finished(rows.len(), lanes, run, |_, finished| match finished {

@@ -57,7 +57,9 @@ impl<'a> Printer<'a> {
             self.finished.push(finished);
             return self.print_json_so_far();
         }
-        if finished.outcome != Outcome::AsExpected {
+        if finished.is_abandoned {
+            // `finish` lists these checks together.
+        } else if finished.outcome != Outcome::AsExpected {
             self.print_failure(&finished);
         } else if self.lists_checks {
             self.print_check(&finished);
@@ -80,10 +82,25 @@ impl<'a> Printer<'a> {
     pub fn finish(mut self) -> (Outcome, bool) {
         if self.search.format == Format::Table {
             self.print_summary_so_far();
+            self.print_abandoned();
         }
         let outcome = self.finished.iter().map(|it| it.outcome).max();
         let has_stopped = self.finished.iter().any(|it| it.has_stopped);
         (outcome.unwrap_or(Outcome::NotExhausted), has_stopped)
+    }
+
+    fn print_abandoned(&self) {
+        let abandoned = Vec::from_iter(self.finished.iter().filter(|it| it.is_abandoned));
+        if abandoned.is_empty() {
+            return;
+        }
+        paragraph(
+            "A bug can make a check endless, so the run keeps to its usual time after a failure. \
+             It did not finish these checks:",
+        );
+        for finished in abandoned {
+            print(&format!("  {}", command_of(&finished.row, self.search)));
+        }
     }
 
     fn result_of(&self, row: &Row) -> Option<&Finished> {
@@ -142,6 +159,8 @@ impl<'a> Printer<'a> {
         {
             if let Found::Search(_, report) = &finished.result {
                 check::print_json(report);
+            } else if finished.is_abandoned {
+                eprintln!("`{}` did not finish.", command_of(row, self.search));
             } else if finished.outcome != Outcome::AsExpected {
                 eprintln!("`{}` did not pass.", command_of(row, self.search));
             }

@@ -50,6 +50,9 @@ pub fn draw(
     let mut scenario = Scenario::named(Name::Retries);
     let servers = servers.unwrap_or(one_of(random, [3, 3, 5]));
     scenario.servers = servers;
+    if servers < 3 {
+        return Err(ScenarioError::ServersOfWalk(servers));
+    }
     scenario.validate(can_change_members)?;
     scenario.scripts = (0..CLIENTS)
         .map(|_| one_of(random, SCRIPTS).to_owned())

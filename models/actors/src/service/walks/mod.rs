@@ -6,6 +6,7 @@
 //! | `conditions`, `drawn` | draw the size, the limits and the faults from a seed |
 //! | `chores` | lets servers compact their logs, transfer leadership and change the members |
 //! | `events` | shows that each feature takes effect |
+//! | `responses` | checks which responses a leader counts |
 //! | `recent`, `order` | keep the recent history, and check linearizability in linear time |
 
 use quorate_actors::adapter::Code;
@@ -19,6 +20,7 @@ mod drawn;
 pub mod events;
 mod order;
 pub mod recent;
+mod responses;
 
 use events::Event;
 use recent::Recent;
@@ -42,7 +44,7 @@ pub fn for_walks<L: LogInvariants<Machine = Versioned>>(
     let scenario = drawn::draw(seed, servers, L::CHANGES_MEMBERS)?;
     let workload = Workload::new((1..=u8::MAX).collect(), vec![()]);
     let (check, _) = super::with_invariants::<L, Recent<L>>(&scenario, &workload, code)?;
-    let mut check = check
+    let mut check = responses::add_properties(check, &scenario)
         .ignore_network()
         .counting(OPERATIONS, |history| history.operations);
     for (event, name) in Event::NAMES {

@@ -46,6 +46,10 @@ pub struct SampleReport {
     pub unchecked: Vec<String>,
     /// The timers that were set, but fired in no timed run.
     pub never_fired: Vec<String>,
+    /// The assumption about the writes that a crash loses. Actors restart only in the walk with
+    /// which [`Beginning::Faults`] begins a run. `None` if no actor can restart.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disks: Option<&'static str>,
     #[serde(skip)]
     pub(crate) recording: Recording,
 }

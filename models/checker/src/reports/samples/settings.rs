@@ -2,6 +2,8 @@
 
 use std::num::{NonZeroU16, NonZeroU64};
 use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use clap::{Args, Command, FromArgMatches};
@@ -56,6 +58,11 @@ pub struct Sampling {
     /// Stop after this time
     #[arg(long, global = true, value_name = "SECONDS")]
     pub time: Option<NonZeroU64>,
+    /// Stops the sampling in place of Ctrl-C. This field is public for `quorate-actors`, and may
+    /// change in any release.
+    #[arg(skip)]
+    #[doc(hidden)]
+    pub interrupt: Option<Arc<AtomicBool>>,
 }
 
 impl Sampling {

@@ -11,12 +11,12 @@ use stateright::actor::{ActorModel, ActorModelState, Id, Out};
 use super::renaming::erased_renaming;
 use super::scopes::Scopes;
 use super::values::{
-    Revealed, erased_state, map_envelope, revealed_action, stepped, with_revealed,
+    Revealed, erased_commands, erased_state, map_envelope, revealed_action, stepped, with_revealed,
 };
 use super::{Action, ActorsState, ErasedActor, ErasedActors, State, Synchrony, erased_model};
 use crate::properties::{Condition, Fairness, Property};
 use crate::search::actors::model::scopes::Clause;
-use crate::search::actors::model::types::{CheckableActor, History, Host, Wrapper};
+use crate::search::actors::model::types::{CheckableActor, History, Host, Starter, Wrapper};
 use crate::search::actors::model::{self, Liveness, OnRunning, PartialSynchrony, Running};
 use crate::search::erased::{ErasedState, Key};
 use crate::search::model_stepper::Representative;
@@ -135,13 +135,30 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> PartialS
         let wrapper = self.wrapper.clone().map(|wrapper| -> Wrapper<ErasedActor> {
             let model = Arc::clone(&self.model);
             Arc::new(move |actor, hidden, state, action, out| {
-                let (actor, action) = (&model.actors[actor.1], revealed_action::<A>(&action));
+                let (actor, action) = (&model.actors[actor.index], revealed_action::<A>(&action));
                 stepped(state, out, |state, out| {
                     wrapper(actor, hidden, state, action, out)
                 });
             })
         });
-        let mut new = Synchrony::new(Arc::new(erased_model(&self.model, wrapper)));
+        let starter = self.starter.clone().map(|starter| -> Starter<ErasedActor> {
+            let model = Arc::clone(&self.model);
+            Arc::new(move |actor, id, hidden, storage, out| {
+                let storage = storage.as_ref().map(ErasedState::cloned);
+                let mut commands = Out::new();
+                let state = starter(
+                    &model.actors[actor.index],
+                    id,
+                    hidden,
+                    &storage,
+                    &mut commands,
+                );
+                erased_commands(commands, out);
+                ErasedState::new(state)
+            })
+        });
+        let mut new = Synchrony::new(Arc::new(erased_model(&self.model, wrapper, starter)));
+        new.disks = self.disks;
         for it in &self.own {
             new.own.push(by_clauses(self.erased_property(it), scopes));
         }
@@ -173,7 +190,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> PartialS
         if let Some(host) = self.host.clone() {
             let model = Arc::clone(&self.model);
             new.host = Some(Arc::new(move |it| {
-                Box::new(ErasedHost(host(&model.actors[it.1])))
+                Box::new(ErasedHost(host(&model.actors[it.index])))
             }));
         }
         new.liveness = self.liveness.iter().cloned().map(erased_liveness).collect();

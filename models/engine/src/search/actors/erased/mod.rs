@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState, Envelope, Id, Out};
 
-use super::model::types::{self, CheckableActor, History, Wrapper};
+use super::model::types::{self, CheckableActor, History, Starter, Wrapper};
 use super::model::{self, PartialSynchrony};
 use crate::search::erased::{ErasedState, Key};
 
@@ -113,17 +113,22 @@ impl<A: CheckableActor, C: Send + Sync, H: History + 'static> Handlers for Actor
 }
 
 /// The actor with this index in a typed model. It also serves as the erased model's `cfg`.
-pub struct ErasedActor(Arc<dyn Handlers>, usize, Option<Wrapper<Self>>);
+pub struct ErasedActor {
+    handlers: Arc<dyn Handlers>,
+    index: usize,
+    wrapper: Option<Wrapper<Self>>,
+    starter: Option<Starter<Self>>,
+}
 
 impl ErasedActor {
     /// Whether a wrapper, such as a disk that loses writes, takes the actor's steps.
     pub fn is_wrapped(&self) -> bool {
-        self.2.is_some()
+        self.wrapper.is_some()
     }
 
     fn handle(&self, id: Id, state: &mut Cow<ErasedState>, input: Input<'_>, out: &mut Out<Self>) {
-        let Some(wrapper) = &self.2 else {
-            return self.0.handle(id, state, input, out);
+        let Some(wrapper) = &self.wrapper else {
+            return self.handlers.handle(id, state, input, out);
         };
         let action = match input {
             Input::Message(src, msg) => {
@@ -154,7 +159,12 @@ impl Actor for ErasedActor {
     type Storage = ErasedState;
 
     fn on_start(&self, id: Id, storage: &Option<ErasedState>, out: &mut Out<Self>) -> ErasedState {
-        self.0.start(id, storage.as_ref(), out)
+        let Some(starter) = &self.starter else {
+            return self.handlers.start(id, storage.as_ref(), out);
+        };
+        let mut hidden = None;
+        let state = starter(self, id, &mut hidden, storage, out);
+        state.with_hidden(hidden)
     }
 
     fn on_msg(&self, id: Id, state: &mut Cow<ErasedState>, src: Id, msg: Key, out: &mut Out<Self>) {
@@ -170,7 +180,7 @@ impl Actor for ErasedActor {
     }
 
     fn name(&self) -> String {
-        self.0.name(self.1)
+        self.handlers.name(self.index)
     }
 }
 
@@ -183,8 +193,14 @@ pub fn split(state: &ActorsState) -> (Vec<&dyn Any>, &dyn Any) {
 fn erased_model<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     model: &Arc<ActorModel<A, C, H>>,
     wrapper: Option<Wrapper<ErasedActor>>,
+    starter: Option<Starter<ErasedActor>>,
 ) -> ErasedActors {
-    let actor = |index| ErasedActor(Arc::clone(model) as _, index, wrapper.clone());
+    let actor = |index| ErasedActor {
+        handlers: Arc::clone(model) as _,
+        index,
+        wrapper: wrapper.clone(),
+        starter: starter.clone(),
+    };
     ActorModel {
         actors: (0..model.actors.len()).map(actor).collect(),
         cfg: actor(0),
@@ -193,8 +209,8 @@ fn erased_model<A: CheckableActor, C: Send + Sync + 'static, H: History + 'stati
         lossy_network: model.lossy_network,
         max_crashes: model.max_crashes,
         properties: Vec::new(),
-        record_msg_in: |cfg, history, it| cfg.0.record(true, history, it),
-        record_msg_out: |cfg, history, it| cfg.0.record(false, history, it),
-        within_boundary: |cfg, state| cfg.0.is_within(state),
+        record_msg_in: |cfg, history, it| cfg.handlers.record(true, history, it),
+        record_msg_out: |cfg, history, it| cfg.handlers.record(false, history, it),
+        within_boundary: |cfg, state| cfg.handlers.is_within(state),
     }
 }

@@ -44,7 +44,10 @@ use renaming::Renaming;
 use restrictions::Tally;
 pub use restrictions::{Mark, Restrictions, kind};
 pub use timed::{SetTimers, waits};
-use types::{Action, CheckableActor, History, Host, Wrapper};
+use types::{Action, CheckableActor, History, Host, Starter, Wrapper};
+
+/// Stateright carries out all commands of a step at once.
+const ATOMIC_DISKS: &str = "disks are atomic, so a crash loses no write";
 
 pub type OnValue<T> = Arc<dyn Fn(&T) -> bool + Send + Sync>;
 pub type IsObsolete<A> =
@@ -101,6 +104,11 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     pub host: Option<NewHost<A>>,
     #[doc(hidden)]
     pub wrapper: Option<Wrapper<A>>,
+    #[doc(hidden)]
+    pub starter: Option<Starter<A>>,
+    /// Which writes a crash loses, as a clause for reports.
+    #[doc(hidden)]
+    pub disks: &'static str,
     /// The actors that receive no message after stabilisation.
     #[doc(hidden)]
     pub deaf: Vec<Id>,
@@ -254,6 +262,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             is_timed_from_start: false,
             host: None,
             wrapper: None,
+            starter: None,
+            disks: ATOMIC_DISKS,
             deaf: Vec::new(),
             omits_drops: false,
         }
@@ -330,6 +340,13 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     pub fn has_unused_crashes(&self) -> bool {
         let mut tolerated = self.liveness.iter().flat_map(|it| &it.down);
         self.is_timed_from_start && self.model.max_crashes > 0 && tolerated.all(Vec::is_empty)
+    }
+
+    /// The assumption about disks, unless no actor ever restarts.
+    #[doc(hidden)]
+    pub fn assumed_disks(&self) -> Option<&'static str> {
+        let restarts = self.model.max_crashes > 0 && !self.is_timed_from_start;
+        restarts.then_some(self.disks)
     }
 
     pub(super) fn is_lossy(&self) -> bool {

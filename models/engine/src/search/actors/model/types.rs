@@ -6,7 +6,7 @@ use std::hash::Hash;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stateright::actor::{Actor, ActorModelAction, Out};
+use stateright::actor::{Actor, ActorModelAction, Id, Out};
 
 use crate::search::erased::ErasedState;
 
@@ -45,6 +45,19 @@ pub type Action<A> = ActorModelAction<<A as Actor>::Msg, <A as Actor>::Timer, <A
 /// which properties cannot see and a crash erases. The key of a random choice is not passed.
 pub type Wrapper<A> = Arc<
     dyn Fn(&A, &mut Option<ErasedState>, &mut Cow<<A as Actor>::State>, Action<A>, &mut Out<A>)
+        + Send
+        + Sync,
+>;
+
+/// Starts an actor in place of `on_start`, and may give the [`Wrapper`] its first state.
+pub type Starter<A> = Arc<
+    dyn Fn(
+            &A,
+            Id,
+            &mut Option<ErasedState>,
+            &Option<<A as Actor>::Storage>,
+            &mut Out<A>,
+        ) -> <A as Actor>::State
         + Send
         + Sync,
 >;

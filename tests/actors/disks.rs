@@ -1,0 +1,110 @@
+//! Which writes a crash loses, and what reports say about that.
+
+use quorate::mutant::{Mutated, unforced};
+use quorate::protocol::ProcessId;
+use quorate::two_phase_commit::{Output, Record, Request, State, TwoPhaseCommit};
+use quorate_actors::ProtocolModel;
+use quorate_actors::faults::LostWrites;
+use quorate_test_support::Text;
+
+use crate::{exits_with, report};
+
+const ATOMIC: &str = "disks are atomic";
+const LAZY: &str = "a forced write is synced at once";
+const ALL: &str = "a crash loses every write that is not synced yet";
+
+#[test]
+fn small_checks_of_two_phase_commit_and_paxos_lose_writes_and_the_others_do_not() {
+    for (arguments, disks) in [
+        ("2pc --participants 1", LAZY),
+        ("paxos --acceptors 1", LAZY),
+        ("2pc --participants 1 --lost-writes none", ATOMIC),
+        ("2pc --participants 1 --lost-writes", ALL),
+        ("paxos --acceptors 1 --lost-writes all", ALL),
+        ("2pc --participants 1 --transactions 2", ATOMIC),
+        (
+            "2pc --participants 1 --transactions 2 --lost-writes lazy",
+            LAZY,
+        ),
+        ("paxos --acceptors 1 --proposers 3", ATOMIC),
+        ("paxos --acceptors 1 --engine stateright", ATOMIC),
+        (
+            "paxos --acceptors 1 --proposers 1 --engine stateright-bfs",
+            ATOMIC,
+        ),
+        ("raft --servers 1", ATOMIC),
+        ("raft --servers 1 --lost-writes none", ATOMIC),
+        (
+            "raft --scenario retries --servers 2 --lost-writes lazy",
+            LAZY,
+        ),
+    ] {
+        let (status, report) = report(arguments);
+        assert_eq!(status, 0, "{arguments}: {report}");
+        report["disks"].as_str().unwrap().assert_contains(disks);
+    }
+    let (_, planted) = report("paxos --mutant keeps-own-value");
+    planted["disks"].as_str().unwrap().assert_contains(ATOMIC);
+}
+
+#[test]
+fn each_command_prints_the_disks_that_it_assumed() {
+    for (command, disks) in [
+        (
+            "check 2pc --participants 1",
+            "a crash loses unsynced writes",
+        ),
+        ("check raft --servers 1", ATOMIC),
+        ("sample paxos --runs 2", ATOMIC),
+        ("sample paxos --runs 2 --lost-writes all", ALL),
+        ("simulate 2pc --seeds 2 --lost-writes all", ALL),
+        ("simulate raft --seeds 4 --steps 10", ATOMIC),
+    ] {
+        exits_with(0, command).assert_contains(disks);
+    }
+}
+
+/// Whether the coordinator never assigns an id twice, if it writes its epoch lazily or not.
+fn ids_are_unique(is_lazy: bool, lost: Option<LostWrites>) -> bool {
+    let mut protocol = Mutated::of(TwoPhaseCommit::new(1).unwrap());
+    if is_lazy {
+        protocol.effects =
+            Some(|_, _, effects| unforced(effects, |it| matches!(it, Record::Started { .. })));
+    }
+    let check = ProtocolModel::new(protocol)
+        .request(ProcessId(0), Request::Begin)
+        .admitting(|state, _| matches!(state, State::Coordinator(it) if it.begun == 0))
+        .check()
+        .always("the next id is new", |states, outputs| {
+            let State::Coordinator(own) = &*states[0] else {
+                unreachable!("process 0 is the coordinator");
+            };
+            !outputs.iter().any(|(_, output)| {
+                matches!(output, Output::Begun(id) if (id.epoch, id.number) > (own.epoch, own.begun))
+            })
+        })
+        .partial_synchrony()
+        .bound(|state| !matches!(state, State::Coordinator(it) if it.epoch > 2));
+    let check = match lost {
+        Some(lost) => lost.add_to(check),
+        None => check,
+    };
+    check.check().properties[0].holds.unwrap()
+}
+
+#[test]
+fn a_crash_loses_a_lazy_write_of_a_start() {
+    assert!(ids_are_unique(true, None));
+    for lost in [LostWrites::Lazy, LostWrites::All] {
+        assert!(ids_are_unique(false, Some(lost)));
+        assert!(!ids_are_unique(true, Some(lost)));
+    }
+}
+
+#[test]
+fn an_absent_server_returns_if_disks_lose_writes() {
+    let size = "--scenario reads --clients w --owners 1 --absent 3 --live";
+    for log in ["raft", "multi-paxos"] {
+        exits_with(0, &format!("check {log} {size} --lost-writes lazy"));
+    }
+}

@@ -1,0 +1,1 @@
+"""The parts of tools/mutants that measure the default run of `cargo actors`."""
