@@ -67,6 +67,7 @@ fn stateright_refuses_lost_writes_and_unbounded_terms() {
         Vec::from_iter(text.split_whitespace())
             .join(" ")
             .assert_contains(cause);
+        text.assert_lacks("smaller size");
     }
 }
 
@@ -78,4 +79,72 @@ fn a_test_confirms_a_model_with_one_call() {
     let comparison = report.properties.last().unwrap();
     assert_eq!(comparison.reason, ["569 states, if messages are ignored"]);
     assert!(report.unchecked.contains(&"nobody stays in doubt"));
+}
+
+/// For each row that confirms liveness, a bug that makes its goal late.
+const LATE: [(&str, &str, &str); 5] = [
+    ("2pc", "doubt", "presumes-nothing"),
+    ("paxos", "decision", "needs-all-acceptors"),
+    ("raft", "commit", "needs-all-servers"),
+    ("raft", "apply", "leaks-window"),
+    ("multi-paxos", "apply", "leaks-window"),
+];
+
+fn assert_that_stateright_finds_a_late_run_in_each(rows: Vec<Row>, count: usize) {
+    let mut checked = 0;
+    for row in rows {
+        let Method::StaterightLiveness(word) = row.method else {
+            continue;
+        };
+        let late = LATE.iter().find(|it| (it.0, it.1) == (row.model, word));
+        let mutant = late.map_or("slow-heartbeat", |it| it.2);
+        let text = exits_with(1, &format!("{} --mutant {mutant}", row.command()));
+        let (_, json) = report(&format!(
+            "{} --mutant {mutant}",
+            row.command().strip_prefix("check ").unwrap()
+        ));
+        text.assert_contains_all(&["    1. ", "the system stabilises", "and the deadline is"]);
+        json.to_string()
+            .assert_contains("both find a run that misses the deadline");
+        checked += 1;
+    }
+    assert_eq!(checked, count);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn stateright_finds_a_late_run_in_each_size_at_which_the_default_run_confirms_liveness() {
+    assert_that_stateright_finds_a_late_run_in_each(Row::default_run(), 4);
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn stateright_finds_a_late_run_in_each_size_at_which_the_deep_run_confirms_liveness() {
+    assert_that_stateright_finds_a_late_run_in_each(Row::deep(), 5);
+}
+
+#[test]
+fn the_flag_confirms_each_worst_case_and_names_what_it_cannot_confirm() {
+    let command = "check 2pc --participants 2 --engine stateright --confirm-liveness";
+    let text = exits_with(0, command);
+    Vec::from_iter(text.split_whitespace())
+        .join(" ")
+        .assert_contains_all(&[
+            "Stateright and Quorate find the same worst cases",
+            "“nobody stays in doubt”, both find a worst case of 4,000 ms",
+            "stays down”, Stateright has no opinion, because it has no deadline",
+            "Only Quorate checks that every exchange of messages ends",
+        ]);
+}
+
+#[test]
+fn the_flag_needs_staterights_engine_and_liveness() {
+    exits_with(2, "check 2pc --confirm-liveness").assert_contains("needs --engine stateright");
+    exits_with(
+        2,
+        "check 2pc --engine stateright --confirm-liveness --safety",
+    )
+    .assert_contains("omit --safety");
+    exits_with(2, "check 2pc --engine stateright --mutant presumes-nothing")
+        .assert_contains("add --confirm-liveness");
 }

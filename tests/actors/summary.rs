@@ -237,7 +237,10 @@ fn json_has_the_lines_of_the_table_and_begins_with_one_of_each_model() {
         expected.extend(names.map(|name| (name, format!("actors {flags}"))));
     }
     for row in [Row::default_run(), Row::deep()].concat() {
-        if row.method == Method::Stateright {
+        if matches!(
+            row.method,
+            Method::Stateright | Method::StaterightLiveness(_)
+        ) {
             let model = row.sized_model().names().report;
             expected.insert((model.to_owned(), format!("actors {}", row.flags)));
         }

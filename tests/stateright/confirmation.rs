@@ -14,13 +14,19 @@ use stateright::actor::{Actor, ActorModel, Id, Network, Out, model_timeout};
 
 use crate::scripted::{ANY, Do, On, Scripts, addressed, lossy, random, script};
 use crate::subsumption::{key, prefix};
-use crate::{panic_of, property};
+use crate::{panic_of, property, steps_to_violate};
 
 fn confirm(check: &dyn AnyModel, threads: usize) -> CheckReport {
     let mut settings = Settings::default();
     (settings.confirms, settings.options.threads) = (true, threads);
     let named = ("model", String::new(), ().into());
     check.check_with(named, Engine::StaterightBfs, &settings)
+}
+
+/// Whether this is a thread of Stateright's search.
+pub fn is_in_stateright() -> bool {
+    let thread = std::thread::current();
+    thread.name().is_some_and(|it| it.starts_with("checker-"))
 }
 
 fn compare_with_unreduced_search(seeds: std::ops::Range<u64>) {
@@ -33,10 +39,7 @@ fn compare_with_unreduced_search(seeds: std::ops::Range<u64>) {
         let noted = Arc::clone(&seen);
         let check = actors(random(seed)).always("noted", move |states, history| {
             // Our engine evaluates the property too, but on another thread.
-            if std::thread::current()
-                .name()
-                .is_some_and(|it| it.starts_with("checker-"))
-            {
+            if is_in_stateright() {
                 noted
                     .lock()
                     .unwrap()
@@ -162,6 +165,8 @@ fn a_model_that_the_reductions_do_not_suit_is_refused_with_the_cause() {
     );
     let limited = model().within_boundary(|_, state| state.network.len() < 3);
     assert_refused(&holding(limited), "`ModelCheck::bound`");
+    let always_up = model().within_boundary(|_, state| !state.crashed[0]);
+    assert_refused(&holding(always_up), "`ModelCheck::bound`");
     let reading = || model().property(Expectation::Always, "up", |_, it| !it.crashed[0]);
     assert_refused(&actors(reading()), "'up' may read");
     assert_refused(&actors(reading()).ignore_network(), "'up' may read");
@@ -180,6 +185,8 @@ impl Hash for Unhashed {
 #[derive(Clone)]
 enum Odd {
     CountsToThree,
+    /// Counts only to 1 on Stateright's threads, which stands for a bug in that search.
+    StopsForStateright,
     /// Answers each number with the next, up to this one.
     Echoes(u32),
     PanicsAt(u32),
@@ -193,14 +200,15 @@ impl Actor for Odd {
     type Random = ();
 
     fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> Unhashed {
-        if let Self::CountsToThree = self {
+        if let Self::CountsToThree | Self::StopsForStateright = self {
             out.set_timer((), model_timeout());
         }
         Unhashed(0)
     }
 
     fn on_timeout(&self, _: Id, count: &mut Cow<Unhashed>, (): &(), out: &mut Out<Self>) {
-        count.to_mut().0 = (count.0 + 1).min(3);
+        let stops = matches!(self, Self::StopsForStateright) && is_in_stateright();
+        count.to_mut().0 = (count.0 + 1).min(if stops { 1 } else { 3 });
         out.set_timer((), model_timeout());
     }
 
@@ -221,13 +229,36 @@ fn odd(actor: Odd, requests: &[u32]) -> ModelCheck<ActorModel<Odd>> {
 }
 
 #[test]
-fn the_comparison_fails_if_the_verdicts_agree_but_one_search_misses_states() {
-    let check = odd(Odd::CountsToThree, &[]);
-    assert_eq!(property(&confirm(&check, 1), "at most 3").holds, Some(true));
-    panic_of(|| check.assert_with_stateright()).assert_contains_all(&[
-        "reach the same states: violated",
-        "Stateright misses 2 of the 4 states that Quorate reaches",
-    ]);
+fn stateright_tells_states_apart_even_if_their_hashes_are_equal() {
+    let report = odd(Odd::CountsToThree, &[]).assert_with_stateright();
+    property(&report, SAME_STATES).reason[0].assert_contains("4 states");
+    let check = odd(Odd::CountsToThree, &[]).always("below 3", |it, ()| it[0].0 < 3);
+    assert_eq!(
+        steps_to_violate(property(&confirm(&check, 1), "below 3")),
+        3
+    );
+}
+
+#[test]
+fn a_disagreement_fails_the_check_and_keeps_the_counterexample_of_either_search() {
+    let check = odd(Odd::StopsForStateright, &[]).always("below 3", |it, ()| it[0].0 < 3);
+    let report = confirm(&check, 1);
+    assert_eq!(steps_to_violate(property(&report, "below 3")), 3);
+    assert_eq!(property(&report, "at most 3").holds, None);
+    let comparison = property(&report, SAME_STATES);
+    assert_eq!(comparison.holds, Some(false));
+    comparison.reason[0].assert_contains("Stateright misses 2 of the 4 states that Quorate");
+}
+
+#[test]
+fn a_violation_ends_the_search_early_only_once_every_property_is_decided() {
+    let check = odd(Odd::CountsToThree, &[])
+        .always("below 1", |it, ()| it[0].0 < 1)
+        .always("below 3", |it, ()| it[0].0 < 3)
+        .stop_early(true);
+    let report = confirm(&check, 1);
+    let verdicts = ["below 1", "below 3", "at most 3"].map(|it| property(&report, it).holds);
+    assert_eq!(verdicts, [Some(false), Some(false), Some(true)]);
 }
 
 #[test]

@@ -19,7 +19,8 @@ use program::phased;
 
 /// These start a check, or only say where its output goes.
 const NO_DECLARATIONS: &str = "new erased actors main main_with_args check assert_properties sample \
-    for_stateright assert_with_stateright hosted wrapped counting --help --plot --explore --address";
+    for_stateright assert_with_stateright assert_liveness_with_stateright hosted wrapped \
+    wrapped_start counting --help --plot --explore --address";
 
 /// Reads a file of the repository at run time, so that an edit needs no build.
 fn read(file: &str) -> &'static str {

@@ -5,12 +5,15 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use quorate_checker::report::{CheckReport, PropertyReport};
 
 mod actors;
+mod advice;
 mod any_rounds;
 mod builder;
 mod command_line;
 mod confirmation;
+mod confirmed_liveness;
 mod deaf;
 mod declarations;
+mod duplicates;
 mod durations;
 mod durations_random;
 mod early_stop;

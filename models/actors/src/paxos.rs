@@ -76,6 +76,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     let names = names(&model.actors);
     let proposers = 0..usize::from(size.proposers);
     let acceptors = proposers.end..proposers.end + usize::from(size.acceptors);
+    let can_lose_all_proposers = model.max_crashes >= proposers.len();
 
     let mut check = ModelCheck::erased(model)
         .stop_early(true)
@@ -129,6 +130,15 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
                 .tolerating(minority(size), acceptors.clone()),
         )
         .liveness(survives.within_without_delays(deadline(size)));
+    if can_lose_all_proposers {
+        check = check.liveness(
+            Liveness::eventually_always("a chosen value is learned", move |running| {
+                is_learned_if_chosen(size, running)
+            })
+            .tolerating_together(proposers)
+            .within_without_delays(deadline(size)),
+        );
+    }
     if !size.early_safety {
         check = check.safety_after_stabilisation();
     }
@@ -229,4 +239,20 @@ fn is_decided(running: &Running<'_, Node<Paxos>>) -> bool {
     };
     let mut proposers = running.iter().filter_map(|(_, state)| proposer(state));
     proposers.all(|it| it.campaign.is_none() || it.progress == Progress::Decided { value: *value })
+}
+
+/// If a majority has voted in one ballot, the learner knows a value. That needs no proposer, because
+/// the learner can ask the acceptors for their votes (§2.3).
+fn is_learned_if_chosen(size: Size, running: &Running<'_, Node<Paxos>>) -> bool {
+    let mut ballots = Vec::new();
+    for (_, state) in running {
+        match state {
+            State::Learner(Learner::Learned(_)) => return true,
+            State::Acceptor(it) => ballots.extend(it.accepted.map(|(ballot, _)| ballot)),
+            State::Learner(_) | State::Proposer(_) => {}
+        }
+    }
+    let majority = usize::from(size.acceptors) / 2 + 1;
+    let votes = |ballot| ballots.iter().filter(|it| *it == ballot).count();
+    ballots.iter().all(|ballot| votes(ballot) < majority)
 }

@@ -7,6 +7,8 @@ pub const TWO_PARTICIPANTS: &str = "--participants=2";
 pub const TWO_TRANSACTIONS: &str = "--participants=2 --transactions=2";
 pub const THREE_TRANSACTIONS: &str = "--participants=1 --transactions=3 --restarts=0";
 pub const COOPERATIVE: &str = "--participants=2 --transactions=2 --cooperative";
+/// A proposer gets a promise for its earlier ballot.
+pub const TWO_BALLOTS: &str = "--acceptors=2 --ballots=2";
 pub const THREE_PROPOSERS: &str = "--proposers=3";
 
 // Raft
@@ -76,6 +78,20 @@ pub const DEEP_MULTI_PAXOS: Deep = Deep {
 
 /// The size of Raft at which `--deep` runs Stateright's checker.
 pub const TWO_TERMS: &str = "--terms=2 --commands=0";
+
+/// The smallest sizes at which a server of a log may stay down.
+pub const EMPTY_TERM: &str = "--terms=1 --commands=0";
+pub const EMPTY_BALLOT: &str = "--ballots=1 --commands=0";
+
+/// The models and sizes at which `--deep` lets Stateright's checker confirm liveness, each with a
+/// word of the property's name.
+pub const DEEP_LIVENESS: [(&str, &str, &str); 5] = [
+    ("2pc", "--participants=5", "doubt"),
+    ("paxos", "--proposers=2", "decision"),
+    ("raft", "--deployed --terms=1 --commands=0", "commit"),
+    ("raft", EMPTY_TERM, "apply"),
+    ("multi-paxos", EMPTY_BALLOT, "apply"),
+];
 
 /// The sizes of the scenarios with clients. Both logs run each, except that only Raft has
 /// `membership`.

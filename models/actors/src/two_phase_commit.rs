@@ -103,6 +103,11 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
     if size.transactions > 1 && size.lost_writes != Some(LostWrites::All) {
         check = check.every_change("a participant in doubt remembers", remembers_its_votes);
     }
+    if size.transactions > 1 {
+        check = check.witness("a participant forgets an outcome", |it| {
+            it.some_actor(has_forgotten, |has, _| *has)
+        });
+    }
     let mut check = check
         .stop_early(true)
         .actor_names(names)
@@ -149,6 +154,16 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
             .tolerating(1, [COORDINATOR.index()])
             .expected_to_fail(),
         );
+    if size.cooperative {
+        check = check.liveness(
+            Liveness::eventually_always(
+                "a participant blocks only if all do",
+                blocks_only_with_all,
+            )
+            .tolerating(1, [COORDINATOR.index()])
+            .within_without_delays(deadline),
+        );
+    }
     if !size.early_safety {
         check = check.safety_after_stabilisation();
     }
@@ -250,6 +265,15 @@ fn remembers_its_votes(before: &State, after: &State) -> bool {
     })
 }
 
+/// Whether a participant has raised its watermark, and keeps no outcome below it.
+fn has_forgotten(state: &State) -> bool {
+    let State::Participant(it) = state else {
+        return false;
+    };
+    let mut older = it.statuses.range(..it.watermark);
+    it.watermark != TransactionId::default() && !older.any(|(_, status)| status.is_finished())
+}
+
 fn all_voted_yes(size: Size, history: &History, transaction: TransactionId) -> bool {
     let votes = history.voted_yes.iter().filter(|it| it.0 == transaction);
     votes.count() == usize::from(size.participants)
@@ -266,6 +290,19 @@ fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
         }
         State::Coordinator(_) => true,
     })
+}
+
+/// Cooperative termination: a participant stays in doubt only if all its peers are in doubt too.
+fn blocks_only_with_all(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
+    let mut in_doubt = running.iter().filter_map(|(_, state)| match state {
+        State::Participant(it) => {
+            let mut statuses = it.statuses.clone();
+            statuses.retain(|_, status| matches!(status, Status::Prepared { .. }));
+            Some(statuses.into_keys().collect_vec())
+        }
+        State::Coordinator(_) => None,
+    });
+    in_doubt.all_equal()
 }
 
 fn coordinator_is_idle(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {

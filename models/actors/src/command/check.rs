@@ -9,11 +9,13 @@ use clap::Args;
 use console::style;
 use itertools::Itertools;
 use quorate_actors::selection::{INSTANCE, Method, Model, Row};
-use quorate_checker::cli::engine::EngineFlag;
+use quorate_checker::cli::engine::{CONFIRM_LIVENESS, EngineFlag};
 use quorate_checker::cli::{
     Format, Watch, interrupt, json, named_by, paragraph, print, search_line, wrap,
 };
-use quorate_checker::report::{CheckReport, Outcome, PropertyReport, SAME_STATES, WorstCase};
+use quorate_checker::report::{
+    CheckReport, Outcome, PropertyReport, SAME_STATES, SAME_WORST_CASES, WorstCase,
+};
 use quorate_checker::request::Report;
 use quorate_checker::{Options, Progress, Settings};
 use serde::Serialize;
@@ -62,6 +64,8 @@ pub struct Search {
     /// The checker that searches the model
     #[arg(long, global = true, value_enum, default_value = "quorate")]
     engine: EngineFlag,
+    #[arg(long, global = true, help = CONFIRM_LIVENESS)]
+    confirm_liveness: bool,
     /// `full` skips no state, and suits only small models
     #[arg(long, global = true, default_value = "subsumption", value_parser = ["subsumption", "full"])]
     search: String,
@@ -195,6 +199,7 @@ impl Search {
     pub fn is_special(&self) -> bool {
         self.selects()
             || self.worst_run
+            || self.confirm_liveness
             || self.engine != EngineFlag::Quorate
             || self.search == "full"
     }
@@ -206,11 +211,18 @@ impl Search {
     fn checkable(&self, model: &Model) -> Result<Vec<&'static str>, String> {
         let check = model.check().map_err(|error| error.0)?;
         let all = check.exhibit(None).claims().into_iter();
-        let allowed = all.filter(|it| match self.engine {
-            EngineFlag::Quorate => !self.safety || kind(it.kind) != "liveness",
-            _ => ["always", "sometimes"].contains(&it.kind),
-        });
+        let allowed = all.filter(|it| self.can_check(it.kind));
         Ok(allowed.map(|it| it.name).collect())
+    }
+
+    /// Whether this search checks the properties with this temporal operator.
+    fn can_check(&self, operator: &str) -> bool {
+        let is_own = self.engine == EngineFlag::Quorate;
+        if kind(operator) == "liveness" {
+            !self.safety && (is_own || self.confirm_liveness)
+        } else {
+            is_own || ["always", "sometimes"].contains(&operator)
+        }
     }
 
     /// Applies `--safety` and `--property`, and drops the models that have no property left.
@@ -241,6 +253,11 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
     if search.worst_run && (search.format == Format::Json || search.engine != EngineFlag::Quorate) {
         return Err("--worst-run needs the default --format and --engine".to_owned());
     }
+    if search.confirm_liveness
+        && let Some(why) = search.engine.refusal_of_liveness(search.safety)
+    {
+        return Err(why.to_owned());
+    }
     let flags = [
         (search.deep, "--deep extends"),
         (search.verbose, "--verbose describes"),
@@ -266,7 +283,7 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
         }
         let report = check(model, properties.as_deref(), search)?;
         interrupt::note(report.outcome());
-        has_stopped |= report.stopped.is_some();
+        has_stopped |= is_cut_short(&report);
         outcome = outcome.max(report.outcome());
         match search.format {
             Format::Json => print_json(&report),
@@ -281,6 +298,14 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
         }
     }
     Ok(conclude(search, ASSUMPTIONS, outcome, has_stopped))
+}
+
+/// Whether the search ended early. A refusal does not count, because no limit would change it.
+pub fn is_cut_short(report: &Report) -> bool {
+    match report.outcome() {
+        Outcome::NotExhausted => report.has_reached_limit(),
+        _ => report.stopped.is_some(),
+    }
 }
 
 pub fn print_heading(model: &Model) {
@@ -348,11 +373,16 @@ fn check(
     if let Some(mutant) = mutant
         .as_ref()
         .filter(|_| search.engine != EngineFlag::Quorate)
-        && (check.exhibit(None).claims().iter())
-            .any(|it| it.name == mutant.breaks && it.kind != "always")
+        && let Some(broken) = (check.exhibit(None).claims().iter())
+            .find(|it| it.name == mutant.breaks && !search.can_check(it.kind))
     {
+        let remedy = if search.engine.confirms() && kind(broken.kind) == "liveness" {
+            "add --confirm-liveness, or omit --engine"
+        } else {
+            "omit --engine"
+        };
         return Err(format!(
-            "Stateright's engines cannot check '{}': omit --engine",
+            "Stateright's engines cannot check '{}': {remedy}",
             mutant.breaks
         ));
     }
@@ -381,6 +411,7 @@ fn check(
     settings.options.interrupt = Some(search.interrupt());
     settings.fails_fast = true;
     settings.confirms = search.engine.confirms();
+    settings.confirms_liveness = search.confirm_liveness;
     // By default, check only the property that the mutant should violate. Otherwise the search
     // could stop at another violation first.
     let target = mutant.map(|it| [it.breaks]);
@@ -466,8 +497,10 @@ pub fn print_findings(model: &Model, report: &Report, is_alone: bool) {
             print_verdict(model, report, alike[0], &names, is_alone);
         }
     }
-    if let Some(comparison) = report.properties.iter().find(|it| it.name == SAME_STATES) {
-        print_comparison(comparison);
+    for property in &report.properties {
+        if [SAME_STATES, SAME_WORST_CASES].contains(&property.name) {
+            print_comparison(property);
+        }
     }
     if let Some(panic) = &report.panic {
         paragraph(&format!("  The model panicked: {}", panic.message));

@@ -23,6 +23,13 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
             "a proposer adopts the vote of the lowest ballot",
         )
         .at(sizes::THREE_PROPOSERS),
+        with_constant!(paxos::Rules, fn counts_promise(Option<Ballot>, Ballot) -> bool = true)
+            .named(
+                "counts-old-promises",
+                "agreement",
+                "a proposer counts a promise for its earlier ballot",
+            )
+            .at(sizes::TWO_BALLOTS),
     ]
 }
 

@@ -266,6 +266,13 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
             "a participant that forgets finished transactions also forgets older ones in doubt",
         )
         .at(crate::sizes::THREE_TRANSACTIONS),
+        with_constant!(tpc::Rules, fn answer_peer(tpc::Standing) -> Option<Decision> = None)
+            .named(
+                "ignores-its-peers",
+                "a participant blocks only if all do",
+                "a participant does not answer a peer in doubt",
+            )
+            .at(crate::sizes::COOPERATIVE),
     ];
     all.extend(timers::two_phase_commit());
     all
@@ -317,6 +324,19 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
             "needs-all-acceptors",
             DECIDES,
             "a quorum needs every acceptor",
+        ),
+        // An acceptor has no timers, so it ignores this input.
+        Code::<Paxos, _>::tampering(|state, input| {
+            if let (paxos::State::Acceptor(_), Input::Receive { message, .. }) = (state, &input)
+                && *message == Message::Inquire
+            {
+                *input = Input::Timeout(paxos::Timer::Inquire);
+            }
+        })
+        .named(
+            "ignores-inquiries",
+            "a chosen value is learned",
+            "an acceptor does not repeat its vote for a learner that asks",
         ),
     ];
     all.extend(larger::paxos());

@@ -29,6 +29,8 @@ pub enum Method {
     SafetySearch,
     /// Stateright's search checks the invariants, and is compared with Quorate's.
     Stateright,
+    /// Stateright's search confirms the worst case of the liveness property whose name has this word.
+    StaterightLiveness(&'static str),
     /// Random runs with delays must meet the deadline of the model's sampled line with this index.
     Sample(usize),
     /// Long random walks check every property.
@@ -61,6 +63,14 @@ impl Row {
     pub fn deep() -> Vec<Self> {
         let mut rows = Self::of_ci();
         rows.push(Self::new("raft", sizes::TWO_TERMS, Method::Stateright, 0.0));
+        for (model, flags, word) in sizes::DEEP_LIVENESS {
+            rows.push(Self::new(
+                model,
+                flags,
+                Method::StaterightLiveness(word),
+                0.0,
+            ));
+        }
         rows.extend(Self::searches("raft", sizes::DEEP_RAFT.nightly));
         rows.extend(Self::searches(
             "multi-paxos",
@@ -111,6 +121,9 @@ impl Row {
             Method::Search => format!("check {model} {flags} {early}"),
             Method::SafetySearch => format!("check {model} {flags} --safety {early}"),
             Method::Stateright => format!("check {model} {flags} --engine=stateright"),
+            Method::StaterightLiveness(word) => format!(
+                "check {model} {flags} --engine=stateright --confirm-liveness --property={word}"
+            ),
             Method::Sample(index) => {
                 let line = self.sized_model().sampled_lines().remove(index);
                 format!("sample {model} {} {}", line.size, line.flags())

@@ -56,6 +56,15 @@ const fn stateright(model: &'static str, flags: &'static str, seconds: f32) -> R
     Row::new(model, flags, Method::Stateright, seconds)
 }
 
+const fn liveness(
+    model: &'static str,
+    flags: &'static str,
+    word: &'static str,
+    seconds: f32,
+) -> Row {
+    Row::new(model, flags, Method::StaterightLiveness(word), seconds)
+}
+
 const fn sample(model: &'static str, line: usize, seconds: f32) -> Row {
     Row::new(model, "", Method::Sample(line), seconds)
 }
@@ -129,8 +138,12 @@ pub const SECTIONS: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "Stateright's checker confirms agreement and validity with 4 participants.",
-                rows: &[CONFIRMED_COMMIT],
+                text: "Stateright's checker confirms agreement and validity with 4 participants, \
+                       and liveness with 3.",
+                rows: &[
+                    CONFIRMED_COMMIT,
+                    liveness("2pc", "--participants=3", "doubt", 0.5),
+                ],
             },
         ],
     },
@@ -155,8 +168,11 @@ pub const SECTIONS: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "Stateright's checker confirms safety at the same size.",
-                rows: &[CONFIRMED_PAXOS],
+                text: "Stateright's checker confirms safety, and with 1 proposer also liveness.",
+                rows: &[
+                    CONFIRMED_PAXOS,
+                    liveness("paxos", "--proposers=1", "decision", 0.7),
+                ],
             },
         ],
     },
@@ -177,8 +193,11 @@ pub const SECTIONS: &[Section] = &[
             Line {
                 mark: '✓',
                 text: "Stateright's checker confirms Election Safety, Log Matching and State \
-                       Machine Safety with 1 term.",
-                rows: &[stateright("raft", "--terms=1", 4.3)],
+                       Machine Safety with 1 term, and that a leader is elected in time.",
+                rows: &[
+                    stateright("raft", "--terms=1", 4.3),
+                    liveness("raft", sizes::EMPTY_TERM, "commit", 3.0),
+                ],
             },
         ],
     },
@@ -199,12 +218,11 @@ pub const SECTIONS: &[Section] = &[
             Line {
                 mark: '✓',
                 text: "Stateright's checker confirms safety without the options, with 2 \
-                       ballots, 2 commands and 1 slot.",
-                rows: &[stateright(
-                    "multi-paxos",
-                    "--ballots=2 --commands=2 --slots=1",
-                    2.6,
-                )],
+                       ballots, 2 commands and 1 slot, and that a leader is elected in time.",
+                rows: &[
+                    stateright("multi-paxos", "--ballots=2 --commands=2 --slots=1", 2.6),
+                    liveness("multi-paxos", sizes::EMPTY_BALLOT, "commit", 3.0),
+                ],
             },
         ],
     },
@@ -273,6 +291,7 @@ pub const SECTIONS: &[Section] = &[
                        servers, but no command; Multi-Paxos with 5 ballots, but 1 slot.",
                 rows: &[
                     Row::new("paxos", sizes::THREE_PROPOSERS, Method::SafetySearch, 6.3),
+                    Row::new("paxos", sizes::TWO_BALLOTS, Method::SafetySearch, 0.5),
                     raft(sizes::FOUR_TERMS, 4.4),
                     raft(sizes::FIVE_SERVERS, 1.7),
                     raft(sizes::HEARTBEATS, 2.2),

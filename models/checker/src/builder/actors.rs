@@ -148,6 +148,9 @@ where
     ///
     /// `describe` receives the actors that the property sees at the end of the run. If the run ends
     /// in a cycle, it receives the cycle's states, the last one first, until it returns a line.
+    ///
+    /// If `describe` panics, the report has that panic in place of the lines. If no property has
+    /// this name, the check prints a note.
     pub fn describe_violation(
         mut self,
         name: &'static str,

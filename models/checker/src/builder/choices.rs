@@ -79,6 +79,7 @@ impl Choices {
     ///
     /// If the model lacks a deselected property.
     pub fn deselect(&self, check: &mut Check) {
+        check.note_stray_descriptions();
         let properties = &mut check.claimed.properties;
         for name in &self.deselected {
             let is_known = *name == LATE_SAFETY || properties.iter().any(|it| it.name == *name);

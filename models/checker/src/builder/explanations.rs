@@ -4,13 +4,12 @@ use itertools::Itertools;
 use quorate_engine::check::{Check, Checked, Coverage, Kind, LATE_SAFETY, Method};
 
 use super::choices::Choices;
-use super::settling;
-use crate::cli::layout::counted;
+use super::{opinions, settling};
 use crate::families::request::Report;
 use crate::properties::{DETERMINISTIC, End, SYMMETRIC, Strength};
 use crate::reports::actors::{self, ActorView};
 use crate::reports::ending::Stop;
-use crate::reports::report::{CheckReport, PropertyReport, SAME_STATES, WorstCase, is_liveness};
+use crate::reports::report::{CheckReport, PropertyReport, WorstCase, is_liveness};
 use crate::search::Settings;
 use crate::search::erased::ErasedModel;
 
@@ -34,8 +33,6 @@ const INSTANT: &str =
     "After stabilisation, messages take no time: they all arrive before the next timeout.";
 const DECLARED: &str = "the properties and the boundary ignore the network (declared, and compared \
                         on an empty and a full one)";
-const DISAGREEMENT: &str = "Either a checker has a bug, or the model is not deterministic, or its \
-                            `Hash` ignores a part of a state or a message.";
 
 pub struct Explanation<'a> {
     pub check: &'a Check,
@@ -49,12 +46,15 @@ pub struct Explanation<'a> {
 impl Explanation<'_> {
     pub fn add_to(&self, report: &mut Report) {
         report.walked.clone_from(&self.checked.facts.walked);
+        let refused = self.checked.facts.refused.iter().map(|it| it.name);
+        let reasons = self.checked.reasons.iter().map(|it| it.0);
+        report.refused = refused.chain(reasons).collect();
         self.explain_end(report);
         let why_undecided = self.why_undecided(report);
         self.explain(&mut report.check, why_undecided);
         self.explain_liveness(report);
         self.explain_reductions(report);
-        self.explain_comparison(report);
+        opinions::add_to(report, &self.checked.facts);
         for it in &mut report.check.properties {
             if let Some((_, why)) = self.checked.reasons.iter().find(|own| own.0 == it.name) {
                 it.reason = vec![(*why).to_owned()];
@@ -362,28 +362,6 @@ impl Explanation<'_> {
                     deadline: settled.deadline,
                     run,
                 }));
-        }
-    }
-
-    /// Adds the verdict on whether Stateright and our engine agree.
-    fn explain_comparison(&self, report: &mut Report) {
-        let facts = &self.checked.facts;
-        report.reductions.clone_from(&facts.reductions);
-        let Some(comparison) = &facts.comparison else {
-            return;
-        };
-        let mut reason = comparison.differences.clone();
-        if reason.is_empty() {
-            let states = counted(comparison.tuples, "state");
-            reason.push(format!("{states}, if messages are ignored"));
-        } else {
-            reason.push(DISAGREEMENT.to_owned());
-        }
-        report.symmetry =
-            (facts.symmetry.as_ref()).map(|it| format!("only in Quorate's search; {it}"));
-        report.check.note_reduction(SAME_STATES, reason);
-        if let Some(verdict) = report.check.properties.last_mut() {
-            verdict.holds = Some(comparison.differences.is_empty());
         }
     }
 

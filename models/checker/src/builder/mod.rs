@@ -12,6 +12,7 @@ use quorate_engine::check::{Actors, Declaration};
 use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState};
 use stateright::{Model, Representative};
 
+use crate::cli::program::Confirmed;
 use crate::families::check::Runner;
 use crate::families::request::{Report, Request};
 use crate::properties::{Checkable, Condition, Fairness, Property, Strength};
@@ -25,6 +26,7 @@ mod choices;
 mod collector;
 mod deadlock;
 mod explanations;
+mod opinions;
 mod rounds;
 mod runner;
 mod sampler;
@@ -410,7 +412,22 @@ impl<M: Checkable> ModelCheck<M> {
     #[track_caller]
     pub fn assert_with_stateright(mut self) -> CheckReport {
         self.choices.fails_fast = *self.choices.flags.stop_early.get_or_insert(true);
-        self.erase().assert_with_stateright()
+        self.erase().assert_with_stateright(Confirmed::Safety)
+    }
+
+    /// Like [`assert_with_stateright`](Self::assert_with_stateright), but Stateright's checker also
+    /// confirms the worst case of each [`Liveness`](crate::Liveness) property, as
+    /// `--engine stateright --confirm-liveness` does. That can take fifteen times as long.
+    ///
+    /// The model also needs a lossy network and [`with_durations`](Self::with_durations).
+    ///
+    /// # Panics
+    ///
+    /// Also if the checkers find different worst cases, or if a wait has no upper limit.
+    #[track_caller]
+    pub fn assert_liveness_with_stateright(mut self) -> CheckReport {
+        self.choices.fails_fast = *self.choices.flags.stop_early.get_or_insert(true);
+        self.erase().assert_with_stateright(Confirmed::Liveness)
     }
 
     fn erase(&self) -> Erased {

@@ -10,7 +10,7 @@ use super::choices::{Choices, Flags};
 use super::explanations::Explanation;
 use super::sampler::sample;
 use crate::cli::AddedCommand;
-use crate::cli::program::Program;
+use crate::cli::program::{Confirmed, Program};
 use crate::cli::sample::SampleCommand;
 use crate::families::check::Runner;
 use crate::families::request::{Report, Request, foreign, run};
@@ -54,8 +54,8 @@ impl Erased {
     }
 
     #[track_caller]
-    pub fn assert_with_stateright(self) -> CheckReport {
-        self.program().assert_with_stateright()
+    pub fn assert_with_stateright(self, confirmed: Confirmed) -> CheckReport {
+        self.program().assert_with_stateright(confirmed)
     }
 
     fn program(self) -> Program<Flags> {

@@ -46,7 +46,9 @@ impl Undecided<'_> {
         if report.is_complete() {
             // The advice below is to raise one of the model's bounds, so skip it if the model has
             // no numeric parameter. The text under each verdict already says what to do.
-            if !(report.parameters.as_object().into_iter().flatten()).any(|it| it.1.is_number()) {
+            if report.explains_undecided()
+                || !(report.parameters.as_object().into_iter().flatten()).any(|it| it.1.is_number())
+            {
                 return;
             }
             return paragraph(&format!(
@@ -54,6 +56,10 @@ impl Undecided<'_> {
                  A higher bound may decide it: `{} check {} --help` lists the bounds.",
                 self.line.name, report.model
             ));
+        }
+        // A refusal has its own reason, which no limit and no size would change.
+        if !report.has_reached_limit() {
+            return;
         }
         let growth = growth(report.states.unique, report.seconds, self.samples);
         paragraph(&format!("\nThe search{name} {growth}"));

@@ -12,8 +12,8 @@ use super::engine::EngineFlag;
 use super::line::{CommandLine, Format};
 use super::shard::Shard;
 use super::syntax::{
-    ALLOWED_HOSTS, DEEP, FAIL_FAST, LIVENESS, SEARCH, SHARD, STATERIGHT, STATES_MAX,
-    STATES_MAX_FLAG, SWARM, command, has_flag, is_refused, search_flags,
+    ALLOWED_HOSTS, CONFIRM_LIVENESS, DEEP, FAIL_FAST, LIVENESS, SEARCH, SHARD, STATERIGHT,
+    STATES_MAX, STATES_MAX_FLAG, SWARM, command, has_flag, is_refused, search_flags,
 };
 use crate::families::assumptions::{FlagList, for_liveness};
 use crate::families::entry::{Entry, Subject, find};
@@ -115,6 +115,10 @@ pub fn wants_liveness(check: &ArgMatches) -> bool {
     is_set(check, LIVENESS)
 }
 
+pub fn confirms_liveness(check: &ArgMatches) -> bool {
+    is_set(check, CONFIRM_LIVENESS)
+}
+
 pub fn wants_only_safety(check: &ArgMatches) -> bool {
     is_set(check, "only-safety")
 }
@@ -132,6 +136,12 @@ pub fn searches_alone(matches: &ArgMatches) -> bool {
 
 /// Rejects `--deep`, `--search` and the state limit if the command or engine does not support them.
 pub fn refuse_misplaced(matches: &ArgMatches) -> Result<(), UsageError> {
+    if let Some(("check", check)) = matches.subcommand()
+        && confirms_liveness(check)
+        && let Some(why) = engine(check).refusal_of_liveness(wants_only_safety(check))
+    {
+        return Err(UsageError(why.to_owned()));
+    }
     let has_own_search = match matches.subcommand() {
         Some(("simulate", _)) => true,
         Some(("check", check)) => engine(check) != EngineFlag::Quorate,

@@ -6,6 +6,10 @@ use clap::ValueEnum;
 
 use crate::reports::report::Engine;
 
+/// The help of `--confirm-liveness`.
+pub const CONFIRM_LIVENESS: &str =
+    "With --engine stateright, also confirm the worst case of each liveness property";
+
 /// An [`Engine`], or Stateright's search with reductions. That released enum cannot gain a variant.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, ValueEnum)]
 #[non_exhaustive]
@@ -35,5 +39,16 @@ impl EngineFlag {
     /// The value of `Settings::confirms`.
     pub fn confirms(self) -> bool {
         self == Self::Stateright
+    }
+
+    /// Why `--confirm-liveness` does not go with this engine or with `--safety`, if it does not.
+    pub fn refusal_of_liveness(self, is_only_safety: bool) -> Option<&'static str> {
+        if !self.confirms() {
+            Some("--confirm-liveness needs --engine stateright")
+        } else if is_only_safety {
+            Some("--confirm-liveness checks liveness: omit --safety")
+        } else {
+            None
+        }
     }
 }

@@ -120,10 +120,10 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
                 return Err(UsageError("--safety excludes --liveness".to_owned()));
             }
             let plan = Plan::of_command(line, check)?.in_tier(matches)?;
-            session.check(
-                &plan.with_properties(&arguments::properties(check), only_safety, engine)?,
-                engine,
-            )
+            let wanted = arguments::properties(check);
+            let confirms_liveness = arguments::confirms_liveness(check);
+            let plan = plan.with_properties(&wanted, only_safety, engine, confirms_liveness)?;
+            session.check(&plan, engine)
         }
         Some(("list", list)) => {
             let model = list.get_one::<String>("model");

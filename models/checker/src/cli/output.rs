@@ -286,7 +286,9 @@ impl<'a> Printer<'a> {
         }
         let has_failed = report.outcome() == Outcome::NotAsExpected;
         print_seeds(seeds, has_failed);
-        if !has_failed {
+        if !has_failed && report.states.unique == 0 {
+            paragraph("Nothing was checked, because no initial state is within the boundary.");
+        } else if !has_failed {
             let passed =
                 "No walk found an unexpected violation, which proves nothing: use `check`.";
             paragraph(walked::given_up(report).as_deref().unwrap_or(passed));

@@ -180,6 +180,7 @@ impl<'a> Plan<'a> {
         wanted: &[&str],
         only_safety: bool,
         engine: Engine,
+        confirms_liveness: bool,
     ) -> Result<Self, UsageError> {
         if wanted.is_empty() && !only_safety {
             return Ok(self);
@@ -187,7 +188,7 @@ impl<'a> Plan<'a> {
         let known = self
             .instances
             .iter()
-            .map(|planned| planned.checkable(only_safety, engine));
+            .map(|planned| planned.checkable(only_safety, engine, confirms_liveness));
         let known: Vec<Vec<NameAndTitle>> = known.try_collect()?;
         let all: Vec<NameAndTitle> = known.iter().flatten().copied().unique().collect();
         if all.is_empty() && only_safety {
@@ -230,14 +231,17 @@ impl Planned<'_> {
         &self,
         only_safety: bool,
         engine: Engine,
+        confirms_liveness: bool,
     ) -> Result<Vec<NameAndTitle>, UsageError> {
         let opened = (self.entry).open(Subject::Instance(&self.instance), &self.flags)?;
         let presentation = self.entry.presentation();
         let known = opened.exhibit.claims().into_iter();
         let known = known.filter(|shown| {
-            engine == Engine::Quorate
-                && !(only_safety && crate::reports::report::is_liveness(shown.kind))
-                || ["always", "sometimes"].contains(&shown.kind)
+            if crate::reports::report::is_liveness(shown.kind) {
+                !only_safety && (engine == Engine::Quorate || confirms_liveness)
+            } else {
+                engine == Engine::Quorate || ["always", "sometimes"].contains(&shown.kind)
+            }
         });
         let names = known.map(|shown| shown.name);
         Ok(names.map(|name| (name, presentation.title(name))).collect())
@@ -278,7 +282,7 @@ pub fn matching(text: &str, known: &[NameAndTitle]) -> Result<Vec<&'static str>,
         };
         UsageError(format!(
             "this run has no property '{text}' to select; {hint}\n\
-             --symmetry or --rounds skips liveness. Stateright's engines check only state properties.\n\
+             --symmetry or --rounds skips liveness. Without --confirm-liveness, Stateright's engines check only state properties.\n\
              The checks of reductions cannot be selected."
         ))
     })

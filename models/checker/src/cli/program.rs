@@ -32,6 +32,14 @@ const SUMMARY: &str = "check every reachable state";
 /// Makes the model for some parameters, or says why they are invalid.
 pub type Build<P> = Box<dyn Fn(&P) -> Result<Box<dyn AnyModel>, String> + Sync>;
 
+/// What Stateright's checker confirms in a test.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub(crate) enum Confirmed {
+    Safety,
+    /// Safety and liveness.
+    Liveness,
+}
+
 /// A command-line program that checks one model. Each field of the parameters `P` is a flag.
 pub struct Program<P> {
     /// The model's name. The default is the program's file name.
@@ -85,11 +93,11 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     /// If the parameters are invalid.
     #[track_caller]
     pub fn check(&self) -> CheckReport {
-        self.checked(EngineFlag::Quorate).check
+        self.checked(None).check
     }
 
     #[track_caller]
-    fn checked(&self, engine: EngineFlag) -> Report {
+    fn checked(&self, confirmed: Option<Confirmed>) -> Report {
         let model = match (self.build)(&self.parameters) {
             Ok(model) => model,
             Err(why) => panic!("{why}"),
@@ -97,7 +105,12 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
         let named = named(self.name(), &self.instance(), &self.parameters);
         let mut settings = Settings::default();
         settings.search = Search::Automatic;
+        let engine = match confirmed {
+            Some(_) => EngineFlag::Stateright,
+            None => EngineFlag::Quorate,
+        };
         settings.confirms = engine.confirms();
+        settings.confirms_liveness = confirmed == Some(Confirmed::Liveness);
         model.report(named, engine.engine(), &settings)
     }
 
@@ -108,14 +121,14 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     /// If the check does not pass. The message has the counterexamples.
     #[track_caller]
     pub fn assert_properties(&self) -> CheckReport {
-        passed(self.checked(EngineFlag::Quorate))
+        passed(self.checked(None))
     }
 
     /// Like [`assert_properties`](Self::assert_properties), with `--engine stateright`. The caller
-    /// has asked only for invariants and witnesses, so other properties may stay unchecked.
+    /// has asked only for what Stateright confirms, so other properties may stay unchecked.
     #[track_caller]
-    pub(crate) fn assert_with_stateright(&self) -> CheckReport {
-        let mut report = self.checked(EngineFlag::Stateright);
+    pub(crate) fn assert_with_stateright(&self, confirmed: Confirmed) -> CheckReport {
+        let mut report = self.checked(Some(confirmed));
         report.excused.clone_from(&report.check.unchecked);
         passed(report)
     }

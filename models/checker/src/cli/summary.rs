@@ -240,6 +240,15 @@ fn trouble(reports: &[Report]) -> Option<String> {
     (!text.is_empty()).then_some(text)
 }
 
+/// The end of the line of totals. It is empty if no two states could collide.
+pub fn collision_risk(chance: f64) -> String {
+    if chance > 0.0 {
+        format!(", collision risk {chance:.0e}")
+    } else {
+        String::new()
+    }
+}
+
 /// Prints the totals and the overall result. `walked` is the outcome of the random walks.
 pub fn totals(
     reports: &[Report],
@@ -252,8 +261,9 @@ pub fn totals(
     let verdicts = reports.iter().map(|report| report.properties.len()).sum();
     // Omit the tenths of a second for a long run, so that the line fits in 80 columns.
     let decimals = usize::from(elapsed.as_secs() < 99);
+    let risk = collision_risk(chance);
     paragraph(&format!(
-        "{}, {}, {}, {:.decimals$} s, collision risk {chance:.0e}.",
+        "{}, {}, {}, {:.decimals$} s{risk}.",
         counted(reports.len(), "instance"),
         counted(verdicts, "verdict"),
         counted(states(reports), "state"),

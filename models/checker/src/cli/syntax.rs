@@ -7,7 +7,7 @@ use clap::builder::{EnumValueParser, PossibleValue, PossibleValuesParser};
 use clap::{Arg, ArgAction, Command, value_parser};
 use clap_complete::Shell;
 
-use super::engine::EngineFlag;
+use super::engine::{self, EngineFlag};
 use super::line::{CommandLine, Format};
 use super::model_help::with_parameters;
 use super::shard::Shard;
@@ -29,6 +29,7 @@ pub const STATES_MAX: &str = "states-of-search";
 pub const STATES_MAX_FLAG: &str = "stop-at-states";
 pub const SEARCH: &str = "kind-of-search";
 pub const LIVENESS: &str = "with-liveness";
+pub const CONFIRM_LIVENESS: &str = "stateright-on-liveness";
 pub const SHARD: &str = "shard-of-run";
 pub const ALLOWED_HOSTS: &str = "allowed-hosts";
 pub const STATERIGHT: &str = "stateright-page";
@@ -237,12 +238,19 @@ fn check(line: &CommandLine) -> Command {
         .long("safety")
         .help("Check only safety properties and witnesses")
         .action(ArgAction::SetTrue);
-    let flags = [
+    let mut flags = vec![
         liveness_argument(),
         safety,
         property_argument(),
         engine_argument(),
     ];
+    let confirm_liveness = Arg::new(CONFIRM_LIVENESS)
+        .long("confirm-liveness")
+        .help(engine::CONFIRM_LIVENESS)
+        .action(ArgAction::SetTrue);
+    if !is_taken(line, &confirm_liveness) {
+        flags.push(confirm_liveness);
+    }
     with_checked_models(line, check.args(&flags), &flags)
 }
 

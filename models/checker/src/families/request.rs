@@ -113,6 +113,8 @@ pub struct Report {
     pub walked: Option<Walked>,
     /// The unchecked demands that do not fail an assertion.
     pub(crate) excused: Vec<&'static str>,
+    /// The properties that are undecided for a cause which their verdicts name.
+    pub(crate) refused: Vec<&'static str>,
     /// The length of the counterexample to the property that a mutant must violate.
     steps: Option<usize>,
     walks_taken: Option<u64>,
@@ -171,6 +173,22 @@ impl Report {
     /// deeper while its frontier did not grow.
     pub fn has_grown(&self) -> bool {
         self.stop == Some(Stop::Growth)
+    }
+
+    /// Whether the search stopped at a limit, which a smaller model or a higher limit may avoid.
+    #[doc(hidden)]
+    pub fn has_reached_limit(&self) -> bool {
+        match self.stop {
+            Some(Stop::Search(end)) => matches!(end, End::Memory | End::Time | End::Interrupted),
+            Some(stop) => matches!(stop, Stop::States | Stop::Growth),
+            None => self.stopped.is_some(),
+        }
+    }
+
+    /// Whether the verdict of each undecided property names the cause.
+    pub(crate) fn explains_undecided(&self) -> bool {
+        let mut undecided = self.properties.iter().filter(|it| it.holds.is_none());
+        !self.refused.is_empty() && undecided.all(|it| self.refused.contains(&it.name))
     }
 
     /// Whether some run violates a property unexpectedly, or makes the model panic. A failed
@@ -274,6 +292,7 @@ impl From<CheckReport> for Report {
             reductions: Vec::new(),
             growth: Vec::new(),
             excused: Vec::new(),
+            refused: Vec::new(),
             steps: None,
             walked: None,
             walks_taken: None,

@@ -2,13 +2,13 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use quorate_engine::check::{is_witness, treatment};
 use serde::Serialize;
 use stateright::Model;
 
-use crate::properties::validate::{
-    OUTLOOK_MAX, Outlook, Treated, outlook, steps, treated, validate,
-};
+use crate::properties::validate::{OUTLOOK_MAX, Outlook, Treated, outlook, steps};
 use crate::properties::{Claimed, Condition, Formula, OnStep, Property, Run, Strength};
+use crate::search::erased::ErasedModel;
 
 /// The status of a property at one state of a run.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
@@ -52,15 +52,12 @@ impl Here {
 
 /// The status of each property at each state of `run`, indexed as `[state][property]`. State 0 is
 /// the initial state.
-pub fn along<M>(claimed: &Claimed<M>, run: &Run<M>) -> Vec<Vec<Here>>
-where
-    M: Model<State: PartialEq, Action: Clone>,
-{
+pub fn along(claimed: &Claimed<ErasedModel>, run: &Run<ErasedModel>) -> Vec<Vec<Here>> {
     let of_claims = claimed.properties.iter().map(|claim| {
         let mut along = of_claim(&claimed.model, claim, run);
         if let Some(begins) = run.cycle
             && let Some(reason) = never(&claim.condition)
-            && validate(&claimed.model, claim, &claimed.fairness, run).is_ok()
+            && is_witness(claimed.parts(), claim, run)
         {
             for here in &mut along[begins..] {
                 *here = Here::new(Standing::Violated, reason);
@@ -236,15 +233,11 @@ pub struct Kept {
 }
 
 /// Evaluates each fairness assumption on an infinite run. The result is empty for a finite run.
-pub fn kept<M>(claimed: &Claimed<M>, run: &Run<M>) -> Vec<Kept>
-where
-    M: Model<State: PartialEq, Action: Clone>,
-{
-    let Some(begins) = run.cycle else {
+pub fn kept(claimed: &Claimed<ErasedModel>, run: &Run<ErasedModel>) -> Vec<Kept> {
+    if run.cycle.is_none() {
         return Vec::new();
-    };
-    let cycle: Vec<&M::State> = run.states().skip(begins).collect();
-    let treated = treated(&claimed.model, &claimed.fairness, &cycle);
+    }
+    let treated = treatment(claimed.parts(), run);
     let assumed = claimed.fairness.iter().zip(treated);
     let kept = assumed.map(|(assumption, treated)| Kept {
         name: assumption.name,

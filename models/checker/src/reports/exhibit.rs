@@ -6,13 +6,14 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
+use quorate_engine::check::is_witness;
 use serde::Serialize;
 use stateright::Model;
 
 use super::address::{Leads, NoSuchRun, RunNumbers, numbered};
 use super::claims::{Here, Kept, along, kept};
 use super::shown::{Colours, Intervention, Panel, Scene, ShownAction, Shows};
-use crate::properties::validate::{steps, validate};
+use crate::properties::validate::steps;
 use crate::properties::{
     Answer, Checkable, Claimed, End, Exploration, Fairness, Property, Run, class_of,
 };
@@ -329,12 +330,11 @@ impl Exhibit {
     /// property named `property`.
     #[doc(hidden)]
     pub fn confirms(&self, property: &str, address: &str) -> bool {
-        let (model, properties, fairness) = self.claimed.parts();
+        let parts @ (model, properties, _) = self.claimed.parts();
         let run = RunNumbers::of_address(address).and_then(|numbers| numbers.follow(model).ok());
         let property = properties.iter().find(|it| it.name == property);
         (property.zip(run)).is_some_and(|(it, run)| {
-            self.typed.is_overdue(run.last(), it.name)
-                || validate(model, it, fairness, &run).is_ok()
+            self.typed.is_overdue(run.last(), it.name) || is_witness(parts, it, &run)
         })
     }
 

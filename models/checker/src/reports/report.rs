@@ -20,6 +20,9 @@ const TO_BOUND: &str = "This run uses up a bound of the model before it reaches 
 /// The name of the verdict that `--engine stateright` adds to a report, of the kind "reduction".
 pub const SAME_STATES: &str = "Stateright and Quorate reach the same states";
 
+/// The name of the verdict that `--confirm-liveness` adds.
+pub const SAME_WORST_CASES: &str = "Stateright and Quorate find the same worst cases";
+
 /// Whether a [`PropertyReport::kind`] denotes a liveness property.
 pub(crate) fn is_liveness(kind: &str) -> bool {
     [

@@ -13,6 +13,7 @@ use derive_where::derive_where;
 use stateright::Model;
 use stateright::actor::{ActorModelAction, ActorModelState};
 
+use super::duplicates::FIRST_COPIES;
 use super::verdicts::note;
 use crate::properties::{Checkable, Fairness, Strength};
 use crate::search::FingerprintBits::Bits64;
@@ -60,7 +61,7 @@ impl<M: Checkable> Actors<M> {
 
     /// Returns the default fairness assumptions, which are documented at `ModelCheck`.
     pub fn fairness(&self, model: &M) -> Vec<Fairness<M>> {
-        let mut deliveries = match probed(|| self.is_ordered(model)) {
+        let mut deliveries = match probed(|| self.has_network(model, "Ordered")) {
             true => Fairness::weak("delivery on each link", |_, action: &M::Action| {
                 link(action)
             }),
@@ -73,6 +74,8 @@ impl<M: Checkable> Actors<M> {
             .unwrap_or_else(|| probed(|| self.is_lossy(model)))
         {
             deliveries.strength = Strength::Strong;
+        } else if probed(|| self.has_network(model, "UnorderedDuplicating")) {
+            deliveries.name = FIRST_COPIES;
         }
         vec![
             deliveries,
@@ -94,10 +97,12 @@ impl<M: Checkable> Actors<M> {
         })
     }
 
-    fn is_ordered(&self, model: &M) -> bool {
+    /// Whether the model's network is this variant of `Network`.
+    fn has_network(&self, model: &M, variant: &str) -> bool {
         // The `ActorModelState`'s own fields have the least indentation.
         let text = |it: &M::State| format!("{:#?}", (self.state)(it));
-        (model.init_states().iter()).any(|it| text(it).contains("\n    network: Ordered("))
+        let field = format!("\n    network: {variant}(");
+        (model.init_states().iter()).any(|it| text(it).contains(&field))
     }
 
     /// Detects a lossy network. Finds the first state with a message in flight, and checks whether

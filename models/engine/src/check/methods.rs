@@ -5,6 +5,7 @@
 
 use stateright::Model;
 
+use super::duplicates::{HIDES_SENDS, check_again};
 use super::{Check, Kind, Task, selected};
 use crate::properties::validate::steps;
 use crate::properties::{Exploration, Parts, Property, Run};
@@ -148,7 +149,13 @@ impl Method {
                     }
                 });
             }
-            Self::Full => (check.full)(task),
+            Self::Full => {
+                let mut found = (check.full)(task);
+                for name in check_again(check.claimed.parts(), &mut found, settings) {
+                    facts.refuse(name, HIDES_SENDS.to_owned(), false);
+                }
+                found
+            }
             Self::Stateright(search) if settings.confirms => return Ok(task.confirm(search)),
             Self::Stateright(search) => check_erased(model, &properties, search, settings),
             Self::Walks(walks) if check.actors.is_some() => return task.walk_actors(walks),
@@ -225,10 +232,9 @@ impl Task<'_> {
     /// Runs Stateright's search with reductions. A model that they do not suit is left undecided.
     #[inline]
     fn confirm(&self, search: StaterightSearch) -> Reduced<ErasedModel> {
-        let result = self.on_actors(&|(model, properties, _)| {
+        let result = self.on_actors(&|parts| {
             confirm(
-                model,
-                properties,
+                parts,
                 &self.check.scopes,
                 self.settings,
                 &|model, properties, settings| check_erased(model, properties, search, settings),

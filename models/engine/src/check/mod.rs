@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `declaration` | collects the typed model and its properties, and erases them into a [`Check`] |
 //! | `methods` | chooses a search, says what it covers, and runs it |
+//! | `duplicates` | checks a pass of liveness again, without the duplicates of messages |
 //! | `earlier` | keeps the runs that an abandoned search has found |
 //! | `verdicts` | turns the search's result into the final verdicts |
 //!
@@ -19,9 +20,11 @@ use crate::search::Settings;
 use crate::search::actors::erased::{Split, State, Synchrony, split};
 use crate::search::actors::{DELIVERIES_END, Scopes};
 use crate::search::erased::{ErasedModel, ErasedState, revealed_exploration};
+use crate::search::panics::described;
 use crate::search::stateright_engine::StaterightSearch;
 
 mod declaration;
+mod duplicates;
 mod earlier;
 mod fairness;
 mod methods;
@@ -31,6 +34,7 @@ mod symmetry;
 mod verdicts;
 
 pub use declaration::Declaration;
+pub use duplicates::{is_witness, treatment};
 use earlier::Earlier;
 pub use fairness::Actors;
 pub use methods::{Coverage, Method, NO_ACTORS, NO_PROTOCOL};
@@ -178,7 +182,21 @@ impl Check {
         let all = states.into_iter().enumerate();
         let seen = Vec::from_iter(all.filter(|(actor, _)| !is_hidden(*actor)));
         let own = self.scopes.descriptions.iter().filter(|it| it.0 == name);
-        own.flat_map(|(_, describe)| describe(&seen)).collect()
+        own.flat_map(|(_, describe)| described("describe_violation", || describe(&seen)))
+            .collect()
+    }
+
+    /// Warns of each description whose name belongs to no property.
+    pub fn note_stray_descriptions(&self) {
+        let known = Vec::from_iter(self.claimed.properties.iter().map(|it| it.name));
+        for (name, _) in &self.scopes.descriptions {
+            if !known.contains(name) && *name != DELIVERIES_END {
+                verdicts::note(&format!(
+                    "`describe_violation` has no effect, because no property is named {name:?}. \
+                     The properties are {known:?}."
+                ));
+            }
+        }
     }
 
     fn split<'a>(&self, state: &'a ErasedState) -> Option<Split<'a>> {
@@ -266,7 +284,7 @@ impl Check {
         }
         let mut model = self.claimed.model.clone();
         if let Some(phases) = self.phases() {
-            let stabilises = method.stabilises()
+            let stabilises = (method.stabilises() || settings.confirms_liveness)
                 && (liveness.is_some() || names.iter().any(|it| phases.throughout.contains(it)));
             // A walk needs the drops, which keep its network small.
             let hides_network = !is_symmetric

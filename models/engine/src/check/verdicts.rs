@@ -44,7 +44,7 @@ pub(super) fn conclude(task: &Task<'_>, method: Method, result: Reduced<ErasedMo
     checked.omit_deliveries_end();
     checked.apply_coverage(task);
     checked.excuse_vacuity(task);
-    if method.is_own_search() {
+    if method.is_own_search() || task.settings.confirms && !checked.found.is_refused() {
         checked.apply_stop(task);
     }
     if method.is_own_search() || checked.facts.comparison.is_some() {
@@ -169,7 +169,7 @@ impl Checked {
             let found = phases.restrictions();
             (removes_all, self.restrictions) = (found.remove_all, found.lines);
             vacuous.push((found.tolerate_nobody, NOBODY_DOWN));
-            if self.facts.tuples.is_none() {
+            if self.facts.tuples.is_none() && self.method.is_own_search() {
                 vacuous.extend([(found.lack_crashes, NO_CRASH), (found.never_due, NEVER_DUE)]);
             }
         }

@@ -329,7 +329,7 @@ impl<M: Model> Exploration<M> {
     /// An upper bound on the probability of a fingerprint collision, which could hide states.
     pub fn collision_chance(&self) -> f64 {
         let states = self.progress.unique as f64;
-        let pairs = states * (states - 1.0) / 2.0;
+        let pairs = states * (states - 1.0).max(0.0) / 2.0;
         (pairs / 2_f64.powi(self.fingerprint_bits as i32)).min(1.0)
     }
 }

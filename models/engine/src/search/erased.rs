@@ -376,18 +376,24 @@ pub fn walk_erased(
     take_walks(model, properties, walks, ErasedAction::kind, settings)
 }
 
+fn erased_action<M: Checkable>(action: &M::Action) -> ErasedAction {
+    Erased(Arc::new(action.clone()))
+}
+
+pub(crate) fn erased_run<M: Checkable>(run: &Run<M>) -> Run<ErasedModel> {
+    let steps = run.steps.iter();
+    let steps = steps.map(|it| (erased_action::<M>(&it.0), ErasedState::new(it.1.clone())));
+    Run {
+        initial: ErasedState::new(run.initial.clone()),
+        steps: steps.collect(),
+        cycle: run.cycle,
+    }
+}
+
 pub fn erased_exploration<M: Checkable>(found: Exploration<M>) -> Exploration<ErasedModel> {
-    let action = |it: &M::Action| -> ErasedAction { Erased(Arc::new(it.clone())) };
-    let run = |it: &Run<M>| Run {
-        initial: ErasedState::new(it.initial.clone()),
-        steps: Vec::from_iter(
-            it.steps
-                .iter()
-                .map(|it| (action(&it.0), ErasedState::new(it.1.clone()))),
-        ),
-        cycle: it.cycle,
-    };
-    found.map(&erased_property, &run, &|it| Some(action(it)))
+    found.map(&erased_property, &erased_run, &|it| {
+        Some(erased_action::<M>(it))
+    })
 }
 
 /// Downcasts the result of a search for `properties`.

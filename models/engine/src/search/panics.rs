@@ -6,7 +6,7 @@
 
 use std::any::Any;
 use std::collections::BTreeMap;
-use std::panic::{PanicHookInfo, set_hook, take_hook};
+use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, set_hook, take_hook};
 use std::path::Path;
 use std::sync::{Mutex, Once};
 
@@ -82,4 +82,13 @@ pub(crate) fn raise_if_own(message: &str) {
     if let Some(description) = describe_if_own(message) {
         panic!("{description}");
     }
+}
+
+/// The lines of a user's description. A panic of `method`'s closure becomes a line, so that the
+/// counterexample is not lost.
+pub(crate) fn described(method: &str, describe: impl FnOnce() -> Vec<String>) -> Vec<String> {
+    catch_unwind(AssertUnwindSafe(describe)).unwrap_or_else(|panic| {
+        let message = panic_message(&*panic);
+        vec![format!("The closure of `{method}` panicked: {message}")]
+    })
 }

@@ -84,6 +84,9 @@ pub struct Settings<'a> {
     /// search. This is `--engine stateright`.
     #[doc(hidden)]
     pub confirms: bool,
+    /// If true, [`Self::confirms`] extends to liveness. This is `--confirm-liveness`.
+    #[doc(hidden)]
+    pub confirms_liveness: bool,
     /// If true, a fallback from subsumption to the full search is explained on standard error.
     #[doc(hidden)]
     pub explains_search: bool,
@@ -231,6 +234,7 @@ impl<'a> From<Options<'a>> for Settings<'a> {
             decides_within_boundary: false,
             search: Search::default(),
             confirms: false,
+            confirms_liveness: false,
             explains_search: false,
             states_max: usize::MAX,
             exceeds_states_max: None,

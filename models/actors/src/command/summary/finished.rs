@@ -90,7 +90,7 @@ impl Finished {
 
     fn of(row: Row, result: Found, elapsed: Duration) -> Self {
         let (outcome, has_stopped) = match &result {
-            Found::Search(_, report) => (report.outcome(), report.stopped.is_some()),
+            Found::Search(_, report) => (report.outcome(), check::is_cut_short(report)),
             Found::Sample(report) => (report.outcome(), report.stopped.is_some()),
             Found::Walks(job, tally) if is_cut_short(job, tally) => (Outcome::NotExhausted, true),
             Found::Walks(job, tally) => (tally.outcome(job.demand), false),

@@ -175,10 +175,11 @@ fn totals(merged: &Merged) {
             let states = states.fold(0_usize, |sum, states| sum.saturating_add(states.unique));
             let chance = reports().fold(0.0, |sum, report| sum + report.collision_chance);
             format!(
-                "{}, {}, {}, collision risk {chance:.0e}",
+                "{}, {}, {}{}",
                 header.work.counted(done),
                 counted(verdicts, "verdict"),
                 counted(states, "state"),
+                crate::cli::summary::collision_risk(chance),
             )
         }
         Work::Mutants => header.work.counted(done),

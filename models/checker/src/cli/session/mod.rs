@@ -97,6 +97,7 @@ impl<'a> Session<'a> {
         settings.search = search;
         let check = self.matches.subcommand_matches("check");
         settings.confirms = check.is_some_and(|it| arguments::engine(it).confirms());
+        settings.confirms_liveness = check.is_some_and(arguments::confirms_liveness);
         settings.explains_search = search != Search::Automatic;
         settings.caches_properties = self.caches_properties;
         settings.fails_fast = self.fails_fast;

@@ -90,13 +90,16 @@ impl Session<'_> {
                     Format::Table => printer.simulated(&report, seeds()),
                 }
                 // Random walks never cover every state, so `NotExhausted` normally counts as a
-                // success. The exceptions are a simulation that had no property to check, and one
-                // in which a walk gave up on a goal.
+                // success. The exceptions are a simulation that had no property or no state to check,
+                // and one in which a walk gave up on a goal.
                 let has_given_up = report.walked.as_ref().is_some_and(|it| it.given_up > 0);
                 let is_empty = report.properties.is_empty() && report.unchecked.is_empty();
                 Ok(match report.outcome() {
                     Outcome::NotExhausted if is_empty && !arguments::wants_swarm(flags) => {
                         eprintln!("{NOTHING_CHECKED}");
+                        Outcome::NotExhausted
+                    }
+                    Outcome::AsExpected | Outcome::NotExhausted if report.states.unique == 0 => {
                         Outcome::NotExhausted
                     }
                     Outcome::NotExhausted if !has_given_up => Outcome::AsExpected,

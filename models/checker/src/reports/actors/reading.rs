@@ -118,9 +118,9 @@ pub enum Action {
     /// The system stabilises, so faults end. The fields are:
     ///
     /// - the actors that stay down;
-    /// - whether the messages in flight are lost;
+    /// - which messages in flight are lost;
     /// - the name of a liveness property, if that property starts its own client at this moment.
-    Stabilise(Vec<usize>, bool, Option<&'static str>),
+    Stabilise(Vec<usize>, Removed, Option<&'static str>),
     /// Time passes.
     Wait,
 }
@@ -407,4 +407,13 @@ impl ReadRun {
 pub(super) fn actor_name(names: &[String], id: usize) -> String {
     let name = names.get(id).cloned();
     name.unwrap_or_else(|| format!("actor {id}"))
+}
+
+/// The messages that stabilisation takes out of the network.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Removed {
+    Nothing,
+    /// The messages that have already arrived.
+    Duplicates,
+    All,
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use stateright::Model;
 
 use super::ActorView;
-use super::reading::{Action, Reader, State, Text};
+use super::reading::{Action, Reader, Removed, State, Text};
 use crate::properties::{Condition, Property, Run};
 use crate::reports::exhibit::{Exhibit, Found};
 use crate::reports::report::RunReport;
@@ -72,7 +72,12 @@ impl Recording {
                     .expiries
                     .push((Text::read(timer), [*expiry; 2]));
             }
-            let stabilises = Action::Stabilise(Vec::new(), state.in_flight.is_empty(), None);
+            let removed = if state.in_flight.is_empty() {
+                Removed::All
+            } else {
+                Removed::Nothing
+            };
+            let stabilises = Action::Stabilise(Vec::new(), removed, None);
             (
                 it.time,
                 it.action.as_deref().map_or(stabilises, Action::read),

@@ -7,7 +7,7 @@ use quorate_engine::check::Check;
 use stateright::{Model, Path};
 
 use super::diagram::sequence;
-use super::reading::{Action, Actor, Envelope, ReadRun, Reader, State, Text, actor_name};
+use super::reading::{Action, Actor, Envelope, ReadRun, Reader, Removed, State, Text, actor_name};
 use crate::properties::{Checkable, Run};
 use crate::reports::changes::changed_fields;
 use crate::reports::report::{RunReport, StepReport};
@@ -110,13 +110,18 @@ impl ActorView<ErasedModel> {
                     PhasedAction::Stabilise {
                         down,
                         loses_messages,
+                        omits_duplicates,
                         client,
                         ..
-                    } => Action::Stabilise(
-                        down.iter().copied().map_into().collect(),
-                        *loses_messages,
-                        *client,
-                    ),
+                    } => {
+                        let removed = match (loses_messages, omits_duplicates) {
+                            (true, _) => Removed::All,
+                            (false, true) => Removed::Duplicates,
+                            (false, false) => Removed::Nothing,
+                        };
+                        let down = down.iter().copied().map_into().collect();
+                        Action::Stabilise(down, removed, *client)
+                    }
                     _ => Action::Wait,
                 },
                 time: |model, state, action| {
@@ -199,8 +204,12 @@ impl Narrator {
             Action::Recover(id) => format!("{} recovers", name(id)),
             Action::Choose(id, key, option) => format!("{} chooses {option} for {key}", name(id)),
             Action::Wait => "time passes".to_owned(),
-            Action::Stabilise(down, loses_messages, client) => {
-                let lost = loses_messages.then(|| "all messages in flight are lost".to_owned());
+            Action::Stabilise(down, removed, client) => {
+                let lost = match removed {
+                    Removed::Nothing => None,
+                    Removed::Duplicates => Some("no message arrives again".to_owned()),
+                    Removed::All => Some("all messages in flight are lost".to_owned()),
+                };
                 let down = down.iter().map(|id| format!("{} stays down", name(id)));
                 std::iter::once("the system stabilises".to_owned())
                     .chain(lost)

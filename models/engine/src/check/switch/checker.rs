@@ -297,7 +297,7 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
     fn assert_discovery(&self, name: &'static str, actions: Vec<M::Action>) {
         let found = self.assert_any_discovery(name).into_actions();
         let judge = Judge {
-            model: self.model(),
+            model: &self.declaration.model,
             property: &self.verdict(name).1.property,
             fairness: &self.declaration.assumptions(),
             trusts_hash: self.trusts_hash,

@@ -1,14 +1,19 @@
 //! Offers the full search through the interface of Stateright's `CheckerBuilder`.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use stateright::{Expectation, HasDiscoveries, Model};
 
 use super::declaration::Declaration;
+use super::duplicates::{FIRST_COPIES, HIDES_SENDS, check_again};
 use super::verdicts::{note, note_initial_goal};
 use crate::properties::{Checkable, Condition, Exploration, Fairness, Progress, Property};
+use crate::search::erased::{
+    ErasedModel, erased_exploration, erased_fairness, revealed_exploration,
+};
 use crate::search::identities::Comparison;
 use crate::search::model_stepper::explore_model;
 use crate::search::{Listener, Settings};
@@ -203,6 +208,9 @@ impl<M: Checkable> QuorateBuilder<M> {
         settings.comparison = self.comparison;
         (settings.decides_within_boundary, settings.ends_at_boundary) = (true, true);
         let parts = (&*own.model, &own.properties[..], &fairness[..]);
+        let conclude = |found: Exploration<M>, settings: &Settings<'_>| {
+            self.with_optional_duplicates(found, &fairness, settings)
+        };
         if self.comparison == Comparison::Sampled {
             let mut first = settings.clone();
             first.doubts_hash = Some(&interrupts.ends_sampled);
@@ -211,7 +219,7 @@ impl<M: Checkable> QuorateBuilder<M> {
             let doubts_hash = interrupts.ends_sampled.load(Ordering::SeqCst)
                 && !interrupts.is_dropped.load(Ordering::SeqCst);
             if !doubts_hash {
-                return found;
+                return conclude(found, &settings);
             }
             note(
                 "hashes do not tell this model's states apart, so the search starts again and \
@@ -221,6 +229,25 @@ impl<M: Checkable> QuorateBuilder<M> {
             settings.comparison = Comparison::Always;
             settings.options.time_max = self.timeout.map(|it| it.saturating_sub(start.elapsed()));
         }
-        explore_model(parts, None, &settings)
+        conclude(explore_model(parts, None, &settings), &settings)
+    }
+
+    /// Withdraws each pass of a liveness property that relies on a duplicate of a message.
+    fn with_optional_duplicates(
+        &self,
+        found: Exploration<M>,
+        fairness: &[Fairness<M>],
+        settings: &Settings<'_>,
+    ) -> Exploration<M> {
+        if fairness.iter().all(|it| it.name != FIRST_COPIES) {
+            return found;
+        }
+        let model = ErasedModel::new(Arc::clone(&self.declaration.model));
+        let fairness = Vec::from_iter(fairness.iter().map(erased_fairness));
+        let mut found = erased_exploration(found);
+        for name in check_again((&model, &[], &fairness), &mut found, settings) {
+            note(&format!("{name:?} is undecided. {HIDES_SENDS}"));
+        }
+        revealed_exploration(found, &self.declaration.properties)
     }
 }

@@ -2,13 +2,16 @@
 
 use std::cell::Cell;
 use std::collections::{HashSet, VecDeque};
+use std::sync::Arc;
 
 use stateright::{Model, Path};
 
+use crate::check::is_witness;
 use crate::properties::validate::validate_up_to;
 use crate::properties::{Checkable, Fairness, Formula, Property, Run};
 use crate::search::FingerprintBits::Bits64;
 use crate::search::distinct::Distinct;
+use crate::search::erased::{ErasedModel, erased_fairness, erased_property, erased_run};
 use crate::search::fingerprint::fingerprint;
 
 /// A model that takes the steps of one run, once.
@@ -50,7 +53,7 @@ pub(super) fn path<M: Checkable>(run: &Run<M>) -> Path<M::State, M::Action> {
 
 /// Decides whether a list of actions is a discovery of one property.
 pub(super) struct Judge<'a, M: Model> {
-    pub model: &'a M,
+    pub model: &'a Arc<M>,
     pub property: &'a Property<M>,
     pub fairness: &'a [Fairness<M>],
     pub trusts_hash: bool,
@@ -61,7 +64,7 @@ pub(super) struct Judge<'a, M: Model> {
 impl<M: Checkable> Judge<'_, M> {
     /// Whether a run from `initial` with these actions is a discovery, as it is or with any cycle.
     pub fn accepts(&self, initial: M::State, actions: &[M::Action]) -> bool {
-        let Some(path) = Path::from_actions(self.model, initial.clone(), actions) else {
+        let Some(path) = Path::from_actions(&**self.model, initial.clone(), actions) else {
             return false;
         };
         let mut run = Run::<M>::of(initial);
@@ -80,7 +83,15 @@ impl<M: Checkable> Judge<'_, M> {
             true => fingerprint(one, Bits64) == fingerprint(other, Bits64),
             false => one == other,
         };
-        validate_up_to(self.model, self.property, self.fairness, run, &is_same).is_ok()
+        validate_up_to(&**self.model, self.property, self.fairness, run, &is_same).is_ok()
+            || self.is_valid_without_duplicates(run)
+    }
+
+    fn is_valid_without_duplicates(&self, run: &Run<M>) -> bool {
+        let model = ErasedModel::new(Arc::clone(self.model));
+        let fairness = Vec::from_iter(self.fairness.iter().map(erased_fairness));
+        let property = erased_property(self.property);
+        is_witness((&model, &[], &fairness), &property, &erased_run(run))
     }
 
     /// Whether no run from `start` reaches the goal, a bound or the boundary.

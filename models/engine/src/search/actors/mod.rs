@@ -16,7 +16,7 @@
 //! | `sampling` | simulates random runs with message delays |
 //! | `verdicts` | replays each example or counterexample in the `model` |
 //! | `plan`, `phases`, `reduced` | choose how to check each property, and search both phases |
-//! | `confirmation` | repeats the search before stabilisation with Stateright's own checker |
+//! | `confirmation` | repeats the search of safety or liveness with Stateright's own checker |
 //! | `full` | visits every state, as a fallback if the reductions do not apply |
 //!
 //! # Terms
@@ -51,7 +51,7 @@ mod stable;
 mod verdicts;
 mod walks;
 
-pub use confirmation::{Comparison, confirm};
+pub use confirmation::{Agreement, Comparison, Opinion, confirm};
 pub use erased::{Renumbering, RoundHints, Scopes};
 pub use full::{explore_actors, explore_timed};
 pub use model::per_round::PerRound;

@@ -6,7 +6,7 @@ use foldhash::quality::FixedState;
 
 use super::tuple::Tuple;
 use crate::properties::{Answer, Exploration};
-use crate::search::actors::erased::{ActorsState, Synchrony};
+use crate::search::actors::erased::Synchrony;
 
 /// The result of comparing two exhaustive searches.
 #[derive(Clone, Debug)]
@@ -20,12 +20,8 @@ pub struct Comparison {
 /// The result of one search.
 pub struct Side<'a> {
     pub checker: &'static str,
-    pub tuples: HashSet<Tuple, FixedState>,
+    pub tuples: HashSet<&'a Tuple, FixedState>,
     pub found: &'a Exploration<Synchrony>,
-}
-
-pub fn tuples_of(states: &[ActorsState]) -> HashSet<Tuple, FixedState> {
-    states.iter().map(Tuple::of).collect()
 }
 
 pub fn compare(stateright: &Side<'_>, quorate: &Side<'_>) -> Comparison {

@@ -6,28 +6,38 @@
 //!
 //! Stateright's search trusts the hint `spent`, and our engine verifies it. If the hint is wrong,
 //! both search again without it. A counterexample needs no hint, because `runs` replays it.
+//!
+//! If the user asks for it, `liveness` then confirms the liveness properties.
+
+use std::time::Instant;
 
 use stateright::Model;
 use stateright::actor::Network;
 
-use super::Declined;
 use super::erased::{Scopes, Synchrony};
 use super::reduced::reduce;
 use super::verdicts::conclusions::{Facts, Reduced};
-use crate::properties::{Property, Verdict};
+use super::{DELIVERIES_END, Declined};
+use crate::properties::{Answer, Parts, Property, Verdict};
 use crate::search::Settings;
 use crate::search::as_stateright::PROPERTIES_MAX;
 
 mod comparison;
+mod liveness;
 mod model;
+mod numbering;
 mod runs;
 mod search;
 mod tuple;
 
 pub use comparison::Comparison;
-use comparison::{Side, compare, tuples_of};
+use comparison::{Side, compare};
+pub use liveness::{Agreement, Opinion};
 use model::RULES;
 use search::{BreadthFirst, Search};
+use tuple::Tuple;
+
+const DISAGREES: &str = "Neither checker finds a run for it, but they reach different states.";
 
 struct Confirmation<'a> {
     /// The invariants and the witnesses.
@@ -37,19 +47,19 @@ struct Confirmation<'a> {
     breadth_first: &'a BreadthFirst<'a>,
 }
 
-/// Checks the invariants and the witnesses among `properties`, before stabilisation.
+/// Checks the invariants and the witnesses among `properties`, before stabilisation. With
+/// [`Settings::confirms_liveness`], also checks each `Liveness` property.
 ///
 /// # Errors
 ///
 /// If the reductions do not apply to the model.
 pub fn confirm(
-    model: &Synchrony,
-    properties: &[Property<Synchrony>],
+    (model, all, fairness): Parts<'_, Synchrony>,
     scopes: &Scopes,
     settings: &Settings<'_>,
     breadth_first: &BreadthFirst<'_>,
 ) -> Result<Reduced<Synchrony>, Declined> {
-    let mut properties = properties.to_vec();
+    let mut properties = all.to_vec();
     properties.retain(|it| it.condition.is_of_states());
     let confirmation = Confirmation {
         properties,
@@ -60,15 +70,23 @@ pub fn confirm(
     confirmation.check_conditions(model)?;
     let mut model = model.clone();
     model.throughout.clear();
-    match confirmation.search_twice(&model) {
+    let mut result = match confirmation.search_twice(&model.stabilising(false)) {
         Err(Declined(why)) if !model.obsolete.is_empty() => {
             model.forget_marks();
-            let result = confirmation.search_twice(&model.keeping_obsolete())?;
+            model = model.keeping_obsolete();
+            let result = confirmation.search_twice(&model.stabilising(false))?;
             eprintln!("note: `spent` is not used, because {why}");
-            Ok(result)
+            result
         }
-        result => result,
+        result => result?,
+    };
+    if settings.confirms_liveness {
+        let is_declared = |name: &str| model.liveness.iter().any(|it| it.name == name);
+        let mut goals = all.to_vec();
+        goals.retain(|it| is_declared(it.name) || it.name == DELIVERIES_END);
+        confirmation.add_liveness((&model, &goals, fairness), &mut result);
     }
+    Ok(result)
 }
 
 impl Confirmation<'_> {
@@ -90,6 +108,8 @@ impl Confirmation<'_> {
             )
         } else if self.properties.len() >= PROPERTIES_MAX {
             format!("it takes fewer than {PROPERTIES_MAX} invariants and witnesses")
+        } else if self.settings.confirms_liveness && model.liveness.is_empty() {
+            "it has no `Liveness` property to confirm".to_owned()
         } else if model.init_states().is_empty() {
             "the initial state is outside the boundary".to_owned()
         } else {
@@ -100,7 +120,7 @@ impl Confirmation<'_> {
 
     /// Searches with Stateright. If that search is exhaustive, repeats it with our engine.
     fn search_twice(&self, model: &Synchrony) -> Result<Reduced<Synchrony>, Declined> {
-        let search = Search::new(model, self.settings);
+        let search = Search::new(model, self.settings, None);
         let mut found = search.run(&self.properties, self.breadth_first)?;
         let mut facts = Facts {
             reductions: RULES.to_vec(),
@@ -109,33 +129,81 @@ impl Confirmation<'_> {
         if model.obsolete.is_empty() {
             facts.reductions.remove(2);
         }
+        let mut is_proof = false;
         if found.exhausted() {
-            let ours = self.search_with_quorate(model)?;
+            let mut ours = self.search_with_quorate(model)?;
             found.end = ours.exploration.end;
+            found.progress.elapsed += ours.exploration.progress.elapsed;
             if found.exhausted() {
+                let their_tuples = search.reduced.take_tuples();
+                let our_tuples = Vec::from_iter(ours.facts.reached.iter().map(Tuple::of));
                 let stateright = Side {
                     checker: "Stateright",
-                    tuples: search.reduced.take_tuples(),
+                    tuples: their_tuples.iter().map(|it| &**it).collect(),
                     found: &found,
                 };
                 let quorate = Side {
                     checker: "Quorate",
-                    tuples: tuples_of(&ours.facts.reached),
+                    tuples: our_tuples.iter().collect(),
                     found: &ours.exploration,
                 };
-                facts.comparison = Some(compare(&stateright, &quorate));
+                let comparison = compare(&stateright, &quorate);
+                is_proof = comparison.differences.is_empty();
+                facts.comparison = Some(comparison);
                 facts.symmetry = ours.facts.symmetry;
             }
-            found.progress.elapsed += ours.exploration.progress.elapsed;
+            // A run has been replayed, so it counts whichever checker has found it.
+            for (theirs, ours) in found
+                .verdicts
+                .iter_mut()
+                .zip(&mut ours.exploration.verdicts)
+            {
+                theirs.witness = theirs.witness.take().or(ours.witness.take());
+            }
         }
-        let is_exhausted = found.exhausted();
         for it in &mut found.verdicts {
-            *it = Verdict::new(it.property.clone(), it.witness.take(), is_exhausted);
+            *it = Verdict::new(it.property.clone(), it.witness.take(), is_proof);
+            if it.answer == Answer::Undecided && facts.comparison.is_some() {
+                facts.refuse(it.property.name, DISAGREES.to_owned(), false);
+            }
         }
         Ok(Reduced {
             exploration: found,
             facts,
         })
+    }
+
+    /// Adds the verdicts on the liveness properties in `parts`. They are undecided unless the search
+    /// of safety was exhaustive.
+    fn add_liveness(&self, parts: Parts<'_, Synchrony>, result: &mut Reduced<Synchrony>) {
+        let Reduced { exploration, facts } = result;
+        if exploration.exhausted() && !parts.1.is_empty() {
+            let start = Instant::now();
+            let confirmed =
+                liveness::confirm(parts, self.scopes, self.settings, self.breadth_first);
+            exploration.progress.elapsed += start.elapsed();
+            match confirmed {
+                Ok(own) => {
+                    exploration.end = own.exploration.end;
+                    exploration.verdicts.extend(own.exploration.verdicts);
+                    facts.settled = own.facts.settled;
+                    facts.late = own.facts.late;
+                    facts.opinions = own.facts.opinions;
+                    facts.refused.extend(own.facts.refused);
+                    return;
+                }
+                Err(Declined(why)) => {
+                    let why = format!("Stateright cannot confirm liveness, because {why}.");
+                    for property in parts.1.iter().filter(|it| it.name != DELIVERIES_END) {
+                        facts.refuse(property.name, why.clone(), false);
+                    }
+                }
+            }
+        }
+        for property in parts.1 {
+            let undecided = Verdict::new(property.clone(), None, false);
+            exploration.verdicts.push(undecided);
+        }
     }
 
     /// Runs the search by subsumption to its end. Rounds and merging are off, because they do not

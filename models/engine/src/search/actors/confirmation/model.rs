@@ -9,7 +9,7 @@
 //! because Stateright calls them again to rebuild a counterexample.
 
 use std::collections::{HashMap, HashSet};
-use std::hash::{BuildHasher, Hash, Hasher};
+use std::hash::{Hash, Hasher};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock};
@@ -18,6 +18,7 @@ use foldhash::quality::FixedState;
 use stateright::Model;
 use stateright::actor::{ActorModelAction, Envelope, Network};
 
+use super::numbering::{Numbered, Numbering};
 use super::tuple::{Tuple, has_same_tuple};
 use crate::search::actors::erased::{Action, ActorsState, State, Synchrony};
 use crate::search::distinct::lock;
@@ -37,24 +38,35 @@ pub const RULES: [&str; 5] = [
 /// verdict then says why.
 const SENDING_STEPS_MAX: usize = 4096;
 
+const HAS_BOUNDARY: &str =
+    "`within_boundary` may read the network or the crashes: use `ModelCheck::bound` instead";
+
+/// Sees each step with the states before and after it, even if a bound disables the step.
+pub type Observer = Box<dyn Fn(&ActorsState, &Action, &ActorsState) + Send + Sync>;
+
 /// The model that Stateright searches.
 pub struct ReducedModel {
     declared: Synchrony,
+    observer: Option<Observer>,
+    tuples: Numbering<Tuple>,
+    envelopes: Numbering<Envelope<Key>>,
     /// For each tuple, the largest sets of messages with which the search has reached it.
-    reached: Mutex<HashMap<Tuple, Vec<Messages>, FixedState>>,
+    reached: Mutex<HashMap<Numbered<Tuple>, Vec<Messages>, FixedState>>,
     /// Once this is set, the search admits no further state.
     pub is_stopped: AtomicBool,
     /// Why the rules do not apply to the model, if the search has found a reason.
     pub refusal: OnceLock<String>,
 }
 
-/// The sorted hashes of the messages in flight.
-type Messages = Vec<u64>;
+/// The sorted numbers of the messages in flight.
+type Messages = Vec<usize>;
 
 #[derive(Clone, Debug)]
 pub struct ReducedState {
     /// The state before rule 4, in which the properties are evaluated.
     pub state: State,
+    tuple: Numbered<Tuple>,
+    messages: Messages,
     /// This is computed only for the states that rule 5 keeps, because it is expensive.
     saturated: OnceLock<Saturated>,
 }
@@ -71,30 +83,37 @@ pub struct Saturated {
     pub panic: Option<(Action, String)>,
 }
 
-fn messages(actors: &ActorsState) -> Messages {
-    let in_flight = actors.network.iter_deliverable();
-    let mut hashes = Vec::from_iter(in_flight.map(|it| FixedState::default().hash_one(it)));
-    hashes.sort_unstable();
-    hashes
-}
-
 fn is_subset(fewer: &Messages, more: &Messages) -> bool {
     fewer.len() <= more.len() && fewer.iter().all(|it| more.binary_search(it).is_ok())
 }
 
 impl ReducedModel {
-    pub fn new(declared: Synchrony) -> Self {
+    pub fn new(declared: Synchrony, observer: Option<Observer>) -> Self {
         Self {
             declared,
+            observer,
+            tuples: Numbering::default(),
+            envelopes: Numbering::default(),
             reached: Mutex::default(),
             is_stopped: AtomicBool::new(false),
             refusal: OnceLock::new(),
         }
     }
 
-    /// Removes and returns the tuples that the search has reached.
-    pub fn take_tuples(&self) -> HashSet<Tuple, FixedState> {
-        lock(&self.reached).drain().map(|it| it.0).collect()
+    /// Removes and returns the tuples that the search has reached, the nearest first.
+    pub fn take_tuples(&self) -> Vec<Numbered<Tuple>> {
+        let mut tuples = Vec::from_iter(lock(&self.reached).drain().map(|it| it.0));
+        tuples.sort_unstable();
+        tuples
+    }
+
+    fn messages(&self, actors: &ActorsState) -> Messages {
+        let mut numbers = Messages::new();
+        for envelope in actors.network.iter_deliverable() {
+            numbers.push(self.envelopes.number(envelope.to_cloned_msg()).number);
+        }
+        numbers.sort_unstable();
+        numbers
     }
 
     fn refuse(&self, why: String) {
@@ -120,7 +139,13 @@ impl ReducedModel {
         let mut next = model.next_state(actors, action.clone())?;
         // Rule 2.
         if let ActorModelAction::Crash(id) = action {
+            if !Model::within_boundary(&**model, &next) {
+                self.refuse(HAS_BOUNDARY.to_owned());
+            }
             next = model.next_state(&next, ActorModelAction::Recover(*id))?;
+        }
+        if let Some(observer) = &self.observer {
+            observer(actors, action, &next);
         }
         let mut states = next.actor_states.iter();
         states
@@ -147,8 +172,11 @@ impl ReducedModel {
     }
 
     fn reduced(&self, actors: ActorsState) -> ReducedState {
+        let actors = self.tidied(actors);
         ReducedState {
-            state: Synchrony::unstable(self.tidied(actors)),
+            tuple: self.tuples.number(Tuple::of(&actors)),
+            messages: self.messages(&actors),
+            state: Synchrony::unstable(actors),
             saturated: OnceLock::new(),
         }
     }
@@ -206,10 +234,10 @@ impl ReducedModel {
         }
     }
 
-    fn is_covered(&self, tuple: &Tuple, own: &Messages) -> bool {
+    fn is_covered(&self, state: &ReducedState) -> bool {
         let reached = lock(&self.reached);
-        let mut earlier = reached.get(tuple).into_iter().flatten();
-        earlier.any(|theirs| is_subset(own, theirs))
+        let mut earlier = reached.get(&state.tuple).into_iter().flatten();
+        earlier.any(|theirs| is_subset(&state.messages, theirs))
     }
 }
 
@@ -233,10 +261,7 @@ impl Model for ReducedModel {
 
     /// Rule 5. Stateright asks this once for each successor, and queues those that pass.
     fn within_boundary(&self, state: &ReducedState) -> bool {
-        let tuple = Tuple::of(&state.state.actors);
-        if self.is_stopped.load(Ordering::Relaxed)
-            || self.is_covered(&tuple, &messages(&state.state.actors))
-        {
+        if self.is_stopped.load(Ordering::Relaxed) || self.is_covered(state) {
             return false;
         }
         let Saturated { actors, panic, .. } = self.saturated(state);
@@ -244,12 +269,11 @@ impl Model for ReducedModel {
             self.is_stopped.store(true, Ordering::Relaxed);
         }
         if !Model::within_boundary(&*self.declared.model, actors) {
-            let why = "`within_boundary` may read the network: use `ModelCheck::bound` instead";
-            self.refuse(why.to_owned());
+            self.refuse(HAS_BOUNDARY.to_owned());
             return false;
         }
-        let (own, mut reached) = (messages(actors), lock(&self.reached));
-        let earlier = reached.entry(tuple).or_default();
+        let (own, mut reached) = (self.messages(actors), lock(&self.reached));
+        let earlier = reached.entry(state.tuple.clone()).or_default();
         earlier.retain(|theirs| !is_subset(theirs, &own));
         earlier.push(own);
         true
@@ -258,8 +282,8 @@ impl Model for ReducedModel {
 
 impl Hash for ReducedState {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        Tuple::of(&self.state.actors).hash(hasher);
-        messages(&self.state.actors).hash(hasher);
+        self.tuple.hash(hasher);
+        self.messages.hash(hasher);
     }
 }
 

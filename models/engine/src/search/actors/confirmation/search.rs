@@ -1,10 +1,10 @@
 //! Runs Stateright's search on the reduced model, and states its result for the declared one.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Instant;
 
-use super::model::{ReducedModel, ReducedState};
+use super::model::{Observer, ReducedModel, ReducedState};
 use super::runs;
 use crate::properties::{Condition, End, Exploration, Panic, Property, Run, Verdict};
 use crate::search::Settings;
@@ -28,10 +28,14 @@ pub struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    pub fn new(declared: &'a Synchrony, settings: &'a Settings<'a>) -> Self {
+    pub fn new(
+        declared: &'a Synchrony,
+        settings: &'a Settings<'a>,
+        observer: Option<Observer>,
+    ) -> Self {
         Self {
             declared,
-            reduced: Arc::new(ReducedModel::new(declared.clone())),
+            reduced: Arc::new(ReducedModel::new(declared.clone(), observer)),
             settings,
         }
     }
@@ -41,13 +45,16 @@ impl<'a> Search<'a> {
         properties: &[Property<Synchrony>],
         breadth_first: &BreadthFirst<'_>,
     ) -> Result<Exploration<Synchrony>, Declined> {
-        let mut adapted = Vec::from_iter(properties.iter().map(|it| self.adapted(it)));
+        // Without a bug, the search goes on to the comparison even if every property has a run.
+        let stops_when_decided = self.settings.stops_when_decided
+            && !self.settings.confirms_liveness
+            && properties.iter().any(run_shows_bug);
+        let open = stops_when_decided.then(|| Arc::new(AtomicUsize::new(properties.len())));
+        let mut adapted =
+            Vec::from_iter(properties.iter().map(|it| self.adapted(it, open.clone())));
         adapted.push(self.no_panic());
-        let mut settings = self.settings.clone();
-        let spent = settings.started.unwrap_or_else(Instant::now).elapsed();
-        settings.options.time_max = settings.options.time_max.map(|it| it.saturating_sub(spent));
         let model = ErasedModel::new(Arc::clone(&self.reduced));
-        let theirs = breadth_first(&model, &adapted, &settings);
+        let theirs = breadth_first(&model, &adapted, &remaining(self.settings));
         if let Some(why) = self.reduced.refusal.get() {
             return Err(Declined::new(why));
         }
@@ -82,10 +89,15 @@ impl<'a> Search<'a> {
 
     /// Converts a property for the reduced model. It reports only its first example or
     /// counterexample, because Stateright would replace that by each later, longer one.
-    fn adapted(&self, property: &Property<Synchrony>) -> Property<ErasedModel> {
+    ///
+    /// `open` counts the properties that have no run yet, if the search ends once all have one.
+    fn adapted(
+        &self,
+        property: &Property<Synchrony>,
+        open: Option<Arc<AtomicUsize>>,
+    ) -> Property<ErasedModel> {
         let is_example = property.condition.witness_is_example();
-        let is_bug = property.expected != is_example;
-        let ends_search = is_bug && (self.settings.fails_fast || self.settings.stops_when_decided)
+        let ends_search = run_shows_bug(property) && self.settings.fails_fast
             || self.settings.options.stop_at == Some(property.name);
         let (condition, declared) = (property.condition.clone(), self.declared.clone());
         let (reduced, has_run) = (Arc::clone(&self.reduced), AtomicBool::new(false));
@@ -93,7 +105,8 @@ impl<'a> Search<'a> {
             let state = &state.revealed::<ReducedState>().state;
             let is_first =
                 condition.is_shown_by(&declared, state) && !has_run.swap(true, Ordering::Relaxed);
-            if is_first && ends_search {
+            let is_last = |open: &AtomicUsize| open.fetch_sub(1, Ordering::Relaxed) == 1;
+            if is_first && (ends_search || open.as_deref().is_some_and(is_last)) {
                 reduced.is_stopped.store(true, Ordering::Relaxed);
             }
             is_first
@@ -150,6 +163,21 @@ impl<'a> Search<'a> {
     }
 }
 
-fn path_for<'a>(found: &'a Exploration<ErasedModel>, name: &str) -> Option<&'a Run<ErasedModel>> {
+fn run_shows_bug(property: &Property<Synchrony>) -> bool {
+    property.expected != property.condition.witness_is_example()
+}
+
+/// The settings for a further search, whose time limit is what the earlier searches have left.
+pub fn remaining<'a>(settings: &Settings<'a>) -> Settings<'a> {
+    let mut settings = settings.clone();
+    let spent = settings.started.unwrap_or_else(Instant::now).elapsed();
+    settings.options.time_max = settings.options.time_max.map(|it| it.saturating_sub(spent));
+    settings
+}
+
+pub fn path_for<'a>(
+    found: &'a Exploration<ErasedModel>,
+    name: &str,
+) -> Option<&'a Run<ErasedModel>> {
     found.verdict(name)?.witness.as_ref()
 }

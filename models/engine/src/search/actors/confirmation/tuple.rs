@@ -11,18 +11,18 @@ use crate::search::short::Short;
 /// Stateright's own hash of a state does not suit, because it does not say which actor has a timer.
 #[derive(Debug, Hash, PartialEq)]
 pub struct Tuple {
-    actors: Vec<Actor>,
+    pub actors: Vec<Actor>,
     history: ErasedState,
 }
 
 impl Eq for Tuple {}
 
 #[derive(Debug, Hash, PartialEq)]
-struct Actor {
-    state: ErasedState,
+pub struct Actor {
+    pub state: ErasedState,
     timers: Vec<Key>,
     storage: Option<ErasedState>,
-    choices: Vec<(String, Vec<Key>)>,
+    pub choices: Vec<(String, Vec<Key>)>,
 }
 
 impl Tuple {

@@ -214,3 +214,25 @@ fn erased_model<A: CheckableActor, C: Send + Sync + 'static, H: History + 'stati
         within_boundary: |cfg, state| cfg.handlers.is_within(state),
     }
 }
+
+/// A copy of `model` in which a wrapper takes the steps of every actor.
+pub fn wrapped(
+    model: &ErasedActors,
+    wrapper: &Wrapper<ErasedActor>,
+    starter: &Starter<ErasedActor>,
+) -> ErasedActors {
+    let wrapped = |actor: &ErasedActor| ErasedActor {
+        handlers: Arc::clone(&actor.handlers),
+        index: actor.index,
+        wrapper: Some(Arc::clone(wrapper)),
+        starter: Some(Arc::clone(starter)),
+    };
+    ActorModel {
+        actors: model.actors.iter().map(wrapped).collect(),
+        cfg: wrapped(&model.cfg),
+        init_history: model.init_history.clone(),
+        init_network: model.init_network.clone(),
+        properties: Vec::new(),
+        ..*model
+    }
+}

@@ -12,6 +12,7 @@ use crate::search::actors::model::PartialSynchrony;
 use crate::search::actors::model::scopes::{Clause, Reader, Round};
 use crate::search::actors::model::types::{CheckableActor, History};
 use crate::search::erased::ErasedState;
+use crate::search::panics::described;
 
 /// The user's hints for searching one round (term or ballot) at a time. See
 /// `ModelCheck::rounds`.
@@ -89,7 +90,7 @@ impl Scopes {
         });
         let mut lines: Vec<String> = lines.collect();
         if let Some(describe) = &self.describe_history {
-            lines.extend(describe(history));
+            lines.extend(described("describe_history", || describe(history)));
         }
         lines
     }

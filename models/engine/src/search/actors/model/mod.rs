@@ -18,9 +18,11 @@ use stateright::{Model, Path};
 
 use crate::properties::{Fairness, Property};
 use crate::search::distinct::lock;
+use crate::search::erased::Key;
 use crate::search::short::Short;
 
 mod clocks;
+mod duplicates;
 mod liveness;
 pub mod network;
 pub mod per_round;
@@ -139,6 +141,9 @@ pub struct Phased<S, T> {
     /// A liveness property can add a client that sends requests after stabilisation. If such a
     /// client is running, this is the name of the property that added it.
     client: Option<&'static str>,
+    /// On a duplicating network that loses nothing, the envelopes that have arrived since they were
+    /// last sent. Stabilisation need not deliver them again.
+    arrived: BTreeSet<Key>,
     /// Tracks the time left on each timer. `None` if the model's timers have no durations.
     pub(super) clocks: Option<Box<Clocks<T>>>,
 }
@@ -178,6 +183,9 @@ pub enum PhasedAction<T> {
         down: Vec<Id>,
         /// If true, all messages in flight are lost. If false, each is delivered once.
         loses_messages: bool,
+        /// If true, the messages that have already arrived are not delivered again. Only a
+        /// duplicating network that loses nothing needs this choice.
+        omits_duplicates: bool,
         /// A liveness property can add a [client](Liveness::with_client) that sends requests after
         /// stabilisation. If such a client starts now, this is the name of its property.
         client: Option<&'static str>,
@@ -203,10 +211,12 @@ impl<T> PhasedAction<T> {
             Self::Stabilise {
                 ref down,
                 loses_messages,
+                omits_duplicates,
                 client,
             } => PhasedAction::Stabilise {
                 down: down.clone(),
                 loses_messages,
+                omits_duplicates,
                 client,
             },
             Self::Timed { after, ref action } => PhasedAction::Timed {
@@ -387,6 +397,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             fired: BTreeSet::new(),
             pending: Vec::new(),
             client: None,
+            arrived: BTreeSet::new(),
             clocks: None,
         }
     }
@@ -407,12 +418,19 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             self.is_lossy() && !self.is_timed_from_start && state.actors.network.len() > 0;
         for client in clients.unique().filter(|_| self.stabilises) {
             lock(&self.tally.downs).insert(down.clone());
-            for loses_messages in [false, true].into_iter().filter(|it| may_lose || !it) {
-                actions.push(PhasedAction::Stabilise {
+            let stabilise =
+                |loses_messages: bool, omits_duplicates: bool| PhasedAction::Stabilise {
                     down: down.clone(),
                     loses_messages,
+                    omits_duplicates,
                     client,
-                });
+                };
+            actions.push(stabilise(false, false));
+            if may_lose {
+                actions.push(stabilise(true, false));
+            }
+            if state.has_duplicates() {
+                actions.push(stabilise(false, true));
             }
         }
     }
@@ -455,6 +473,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     /// Ends the faults, and starts the time.
     pub(super) fn stabilise(&self, state: &mut State<A, H>, loses_messages: bool) {
         (state.is_stable, state.has_history) = (true, self.keeps_history());
+        state.arrived.clear();
         (state.clocks.iter_mut())
             .for_each(|it| it.stabilise(self.is_timed_from_start, self.liveness.len()));
         state.actors.network = match &state.actors.network {
@@ -567,6 +586,7 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
             },
             fired: state.fired.clone(),
             pending: Vec::new(),
+            arrived: state.arrived.clone(),
             clocks: state.clocks.clone(),
             ..*state
         };
@@ -574,14 +594,19 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
             PhasedAction::Stabilise {
                 client,
                 loses_messages,
+                omits_duplicates,
                 ..
             } => {
+                if omits_duplicates {
+                    Self::omit_duplicates(&mut next);
+                }
                 self.stabilise(&mut next, loses_messages);
                 self.start_client(&mut next, client);
             }
             PhasedAction::Actors(action) if !state.is_stable => {
                 (next.clocks.iter_mut())
                     .for_each(|it| self.note_timers(it, (&state.actors, &action, &next.actors)));
+                self.note_arrivals_of_step(state, &action, &mut next);
             }
             PhasedAction::Actors(action) => {
                 // Timers without durations take turns in rounds, and each timer fires at most once

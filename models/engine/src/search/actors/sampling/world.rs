@@ -181,6 +181,9 @@ impl<'a> World<'a> {
     fn stabilise(&mut self) {
         let loses_messages =
             self.trial.from == Beginning::Faults && self.model.is_lossy() && self.random.bool();
+        if self.state.has_duplicates() && self.random.bool() {
+            Synchrony::omit_duplicates(&mut self.state);
+        }
         self.model.stabilise(&mut self.state, loses_messages);
         let network = &self.state.actors.network;
         let mut sent = in_flight(network);

@@ -3,17 +3,22 @@
 
 use std::time::Duration;
 
+use itertools::Itertools;
+
 use super::findings::{Finding, Within};
 use super::walked::Walked;
 use crate::properties::validate::{Treated, steps, treated, validate};
 use crate::properties::{
     Answer, Condition, End, Exploration, Memory, Parts, Progress, Property, Run, Verdict,
 };
-use crate::search::actors::erased::{ActorsState, Synchrony};
-use crate::search::actors::model::DELIVERIES_END;
-use crate::search::actors::{Comparison, Declined};
+use crate::search::actors::erased::{ActorsState, State, Synchrony};
+use crate::search::actors::model::{DELIVERIES_END, PhasedAction};
+use crate::search::actors::{Comparison, Declined, Opinion};
 
 const NEEDS_LOSS: &str = "a run from an empty network violates it, but this network loses nothing";
+
+/// An endless run that loses no goal is shown with this many timeouts.
+const SHOWN_TIMEOUTS: usize = 12;
 
 /// The result of a search.
 pub struct Reduced<M: stateright::Model> {
@@ -51,6 +56,8 @@ pub struct Facts {
     pub reductions: Vec<&'static str>,
     /// Set if both Stateright and our engine have exhausted the model.
     pub comparison: Option<Comparison>,
+    /// Stateright's opinion on each liveness property that our engine has decided.
+    pub opinions: Vec<Opinion>,
     /// Describes the symmetry reduction, or says why it was not used.
     pub symmetry: Option<String>,
     /// Says how far the round-by-round search (`--rounds`) got, or why it was not used.
@@ -170,7 +177,7 @@ impl Conclusions<'_> {
                 self.facts.refuse(property.name, why, is_of_tuples);
             }
             Finding::Open(why, Some(run)) => {
-                verdict.witness = run;
+                verdict.witness = run.map(|run| self.shortened(property.name, run));
                 self.facts.refuse(property.name, why, false);
             }
             Finding::Witness(run) => {
@@ -180,6 +187,24 @@ impl Conclusions<'_> {
             }
         }
         Ok(verdict)
+    }
+
+    /// Cuts an endless run after the step that first loses the goal of the property `name`, or else
+    /// after a few timeouts.
+    fn shortened(&self, name: &str, mut run: Run<Synchrony>) -> Run<Synchrony> {
+        let model = self.parts.0;
+        let index = model.liveness.iter().position(|it| it.name == name);
+        let loses_goal = |(from, _, to): (&State, _, &State)| {
+            index.is_some_and(|it| {
+                from.is_stable() && !model.is_waiting(from, it) && model.is_waiting(to, it)
+            })
+        };
+        let loss = steps(&run).position(loses_goal).map(|at| at + 1);
+        let is_timeout = |step: &(_, _)| matches!(step.0, PhasedAction::Timed { .. });
+        let later_timeout = run.steps.iter().positions(is_timeout).nth(SHOWN_TIMEOUTS);
+        run.steps
+            .truncate(loss.or(later_timeout).unwrap_or(usize::MAX));
+        run
     }
 
     /// Whether a step property holds vacuously, because the model has no step to check.

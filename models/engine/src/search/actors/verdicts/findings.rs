@@ -8,6 +8,20 @@ pub const GROWS: &str = "After stabilisation, this run keeps reaching new states
                          higher --memory follows it further, unless it has more than 256 messages \
                          in flight:";
 
+/// The reasons for a run in which time passes, and which keeps reaching new states. Each advises
+/// what helps its kind of property.
+pub const GROWS_WITHOUT_DEADLINE: &str = "After stabilisation, this run keeps reaching new \
+    states, as it does if a term or a counter grows. Give the property a deadline with \
+    `Liveness::within`, so that a late run violates it. If the run does end, a higher --memory \
+    follows it further:";
+pub const GROWS_IN_TIME: &str = "After stabilisation, this run keeps reaching new states, as it \
+    does if a term or a counter grows, but it meets the deadline. `simulate` follows such runs. If \
+    the run does end, a higher --memory follows it further:";
+pub const GROWS_SAFELY: &str = "After stabilisation, this run keeps reaching new states, as it \
+    does if a term or a counter grows. To check safety only until then, omit \
+    `safety_after_stabilisation`, or add --early-safety to `cargo actors`. If the run does end, a \
+    higher --memory follows it further:";
+
 /// A step in the synchronous part of a run, as `(delay before the step, step)`. The delay is `Some`
 /// only if the step is a client request, or the expiry of a timer that has a duration.
 pub type TimedEvent = (Option<Ticks>, Event);

@@ -12,7 +12,12 @@ use crate::search::actors::model::{PhasedAction, waits};
 use crate::search::erased::Key;
 use crate::search::short::sort_short;
 
-fn take(model: &Synchrony, run: &mut Run<Synchrony>, action: PhasedAction<Action>) -> Option<()> {
+/// Appends `action`, which must be enabled.
+pub fn take(
+    model: &Synchrony,
+    run: &mut Run<Synchrony>,
+    action: PhasedAction<Action>,
+) -> Option<()> {
     let mut offered = Vec::new();
     model.actions(run.last(), &mut offered);
     let next = offered
@@ -24,12 +29,13 @@ fn take(model: &Synchrony, run: &mut Run<Synchrony>, action: PhasedAction<Action
 
 /// Appends the steps that crash the `down` actors, stabilise the network, and empty it.
 ///
-/// A lossy network is emptied by dropping its messages. A lossless network has to deliver them.
-/// Those deliveries can change the actors' states, so later steps may then fail to replay.
-fn stabilise(
+/// A lossy network is emptied by dropping its messages. A lossless network has to deliver those
+/// that have not arrived yet. That can change the actors' states, so later steps may then fail.
+pub fn stabilise(
     model: &Synchrony,
     run: &mut Run<Synchrony>,
-    Stabilised { down, client, .. }: &Stabilised,
+    down: &[usize],
+    client: Option<usize>,
 ) -> Option<()> {
     for actor in down {
         take(
@@ -41,6 +47,7 @@ fn stabilise(
     let stabilise = PhasedAction::Stabilise {
         down: down.iter().map(|actor| (*actor).into()).collect(),
         loses_messages: model.is_lossy() && run.last().actors.network.len() > 0,
+        omits_duplicates: run.last().has_duplicates(),
         client: client.map(|property| model.liveness[property].name),
     };
     take(model, run, stabilise)?;
@@ -62,7 +69,7 @@ fn stabilise(
 }
 
 /// Appends `action` after a delay of `ticks`, inserting `Wait` steps if needed.
-fn take_timed(
+pub fn take_timed(
     model: &Synchrony,
     run: &mut Run<Synchrony>,
     (mut ticks, action): (Ticks, Action),
@@ -183,6 +190,6 @@ pub fn run_of(ids @ IdModel { model, .. }: &IdModel, script: &Script) -> Option<
     let Some(stable) = &script.stable else {
         return Some(run);
     };
-    stabilise(model, &mut run, stable)?;
+    stabilise(model, &mut run, &stable.down, stable.client)?;
     continued(ids, run, stable)
 }

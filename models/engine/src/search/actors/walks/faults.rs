@@ -267,6 +267,8 @@ impl Faults {
         {
             return;
         }
+        let receiver = usize::from(queued.message.dst);
+        let before = (self.hashes[receiver], position.state.actors.history.clone());
         let is_taken = self.take(position, &delivery(queued.message.clone()));
         let duplicates = matches!(
             position.state.actors.network,
@@ -284,7 +286,14 @@ impl Faults {
             let until = self.turn + (1 << queued.refusals);
             return self.queue.delay(queued, until);
         }
-        if self.habits.duplicate.occurs(&mut self.random) {
+        let has_changed =
+            before.0 != self.hashes[receiver] || !before.1.is(&position.state.actors.history);
+        if let Some(repetition) = self.habits.repetition()
+            && has_changed
+            && repetition.occurs(&mut self.random)
+        {
+            self.queue.push(queued);
+        } else if self.habits.duplicate.occurs(&mut self.random) {
             self.delay(queued);
         } else {
             self.discard(queued.message);

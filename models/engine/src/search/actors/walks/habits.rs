@@ -40,7 +40,8 @@ pub struct Habits {
     pub leaves_messages: bool,
     /// Whether a lossy link drops messages once it holds many.
     pub limits_links: bool,
-    timers_seed: u64,
+    /// Decides the habits that have no field.
+    seed: u64,
 }
 
 pub fn one_of<T: Copy, const N: usize>(random: &mut Rng, options: [T; N]) -> T {
@@ -85,15 +86,21 @@ impl Habits {
             prefers_short_timers: random.u32(..4) > 0,
             leaves_messages: random.bool() && reads_network,
             limits_links: random.u32(..4) > 0,
-            timers_seed: random.u64(..),
+            seed: random.u64(..),
         }
+    }
+
+    /// The chance that a message which has changed its receiver arrives again at once. Some walks
+    /// thus deliver dozens of copies. `None` in the others.
+    pub fn repetition(&self) -> Option<Chance> {
+        self.seed.is_multiple_of(8).then_some(Chance(900))
     }
 
     /// The weight of a kind of timer, which is its enum variant. A kind that is turned off still
     /// fires if no other timer is pending.
     pub fn of_timer(&self, timer: &Key) -> u64 {
         let kind = Rng::with_seed(timer.kind() as u64).u64(..);
-        let random = &mut Rng::with_seed(kind ^ self.timers_seed);
+        let random = &mut Rng::with_seed(kind ^ self.seed);
         one_of(random, [1, 256, 256, 1024, 1024, 1024, 4096, 4096])
     }
 }

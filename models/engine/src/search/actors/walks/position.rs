@@ -181,6 +181,7 @@ impl<'a> Position<'a> {
         if let ActorModelAction::Recover(_) = action {
             actors.crashed[index] = false;
         }
+        model.note_arrivals(&mut self.state, (id, action), &reaction.out);
         Some(
             model
                 .apply(&mut self.state, (id, Some(action)), &reaction)

@@ -7,9 +7,9 @@ use crate::search::actors::stable::configurations::SHOWN_STEPS;
 use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::synchronous::{Mask, Node};
 
-/// If a run keeps reaching new states, the report shows only this many of the run's timeouts. This
-/// affects only how a run is shown.
-const SHOWN_SEGMENTS: usize = 12;
+/// If a run keeps reaching new states, the report shows at most this many of the run's timeouts.
+/// This affects only how a run is shown.
+const SHOWN_SEGMENTS: usize = 200;
 
 /// The function `grown` detects an infinite state space by adding up the sizes of the states on a
 /// path. It starts to measure sizes only once the path has more than this many states.  The first
@@ -36,6 +36,8 @@ pub enum Ending {
     Violated(Option<Steps>),
     /// A run keeps reaching new states.
     Grows(Steps),
+    /// A single exchange keeps reaching new states, so time stands still.
+    Floods(Steps),
     /// A run delivers messages in an endless cycle. Timers fire only when the network is empty, so
     /// no timer fires again.
     Cascade(Steps),
@@ -85,7 +87,7 @@ impl Walker<'_, '_> {
         Err(match cycle {
             Some(_) => Ending::Cascade(steps),
             None if witnessed != 0 => Ending::Unsafe(steps, witnessed),
-            None => Ending::Grows(steps),
+            None => Ending::Floods(steps),
         })
     }
 

@@ -31,7 +31,8 @@ use super::configurations::Configuration;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::plan::{Goal, Kind};
 use crate::search::actors::verdicts::findings::{
-    Finding, GROWS, Method, Origin, Stabilised, Within,
+    Finding, GROWS, GROWS_IN_TIME, GROWS_SAFELY, GROWS_WITHOUT_DEADLINE, Method, Origin,
+    Stabilised, Within,
 };
 use crate::search::synchronous::{Mask, Node};
 
@@ -289,11 +290,16 @@ impl Timed {
             return Finding::Absent(None);
         };
         let within = match (&it.ending, &it.worst) {
-            (Some((Ending::Grows(steps), start)), _) => {
-                return Finding::Open(
-                    GROWS.to_owned(),
-                    Some(script(context, &it.graph.goal, steps.clone(), start)),
-                );
+            (Some((ending @ (Ending::Grows(steps) | Ending::Floods(steps)), start)), _) => {
+                let goal = &it.graph.goal;
+                let why = match (ending, method) {
+                    (Ending::Floods(_), _) | (_, Method::DeliveriesEnd) => GROWS,
+                    (_, Method::Liveness(_)) if goal.deadline.is_some() => GROWS_IN_TIME,
+                    (_, Method::Liveness(_)) => GROWS_WITHOUT_DEADLINE,
+                    _ => GROWS_SAFELY,
+                };
+                let run = script(context, goal, steps.clone(), start);
+                return Finding::Open(why.to_owned(), Some(run));
             }
             (Some((Ending::Violated(_) | Ending::NotReplayable, _)), _) => {
                 return Finding::Open(NO_TIMES.to_owned(), None);

@@ -1,0 +1,212 @@
+//! Stateright's second opinion on liveness.
+
+use std::collections::BTreeSet;
+
+use quorate_checker::check::AnyModel;
+use quorate_checker::report::{Engine, Outcome, SAME_WORST_CASES};
+use quorate_checker::request::Report;
+use quorate_checker::{Liveness, ModelCheck, PartialSynchrony, Running, Search, Settings, actors};
+use quorate_test_support::Text;
+use stateright::actor::LossyNetwork;
+
+use crate::confirmation::is_in_stateright;
+use crate::durations::{GOAL, answer_of, milliseconds, report_of};
+use crate::durations_random::random_model;
+use crate::integer_clocks::Answer;
+use crate::scripted::Do::*;
+use crate::scripted::On::*;
+use crate::scripted::{ANY, Scripted, Scripts, addressed, lossy, script};
+use crate::{panic_of, property};
+
+type Check = ModelCheck<PartialSynchrony<Scripted, (), BTreeSet<u8>>>;
+
+fn confirm(check: &Check) -> Report {
+    let mut settings = Settings::default();
+    (settings.confirms, settings.confirms_liveness) = (true, true);
+    settings.options.threads = 1;
+    let named = ("model", String::new(), serde_json::json!({}));
+    check.report(named, Engine::StaterightBfs, &settings)
+}
+
+fn comparison(report: &Report) -> String {
+    property(report, SAME_WORST_CASES).reason.concat()
+}
+
+fn timed(model: Scripts) -> Check {
+    actors(model).partial_synchrony().with_durations()
+}
+
+fn reaches(state: u32) -> Liveness<Scripted> {
+    Liveness::eventually_always(GOAL, move |running| *running[0].1 == state)
+}
+
+/// It needs a timeout of 100 to 150 ms, and then one of 20 to 35 ms, which the first tick does not
+/// divide. No timer fires before stabilisation.
+fn job() -> Check {
+    let worker = script(&[
+        (0, Start, &[SetFor(0, 100, 150)]),
+        (0, Timer(0), &[Become(1), SetFor(0, 20, 35)]),
+        (1, Timer(0), &[Become(2)]),
+    ]);
+    timed(lossy([worker])).postpone("timers", |_| true)
+}
+
+#[test]
+fn one_call_confirms_the_worst_case_and_the_released_call_still_omits_liveness() {
+    let report = job().liveness(reaches(2)).assert_liveness_with_stateright();
+    property(&report, SAME_WORST_CASES).reason[0].assert_contains("worst case of 185 ms");
+    let report = job().liveness(reaches(2)).assert_with_stateright();
+    assert_eq!(report.unchecked, [GOAL]);
+}
+
+#[test]
+fn a_late_run_of_stateright_is_printed_from_the_initial_state() {
+    // Only a timer that was set before stabilisation can be the slow one.
+    let worker = script(&[
+        (0, Start, &[SetFor(0, 10, 10)]),
+        (0, Message(7), &[SetFor(0, 50, 90)]),
+        (0, Timer(0), &[Become(2)]),
+    ]);
+    let model = lossy([worker, script(&[(0, Start, &[Send(0, 7)])])]);
+    let check = timed(model).liveness(reaches(2).within(milliseconds(80)));
+    let report = confirm(&check);
+    comparison(&report).assert_contains("both find a run that misses the deadline of 80 ms");
+    let run = property(&report, GOAL).counterexample.as_ref().unwrap();
+    run.steps[0].action.assert_contains("receives 7");
+    run.steps[1].action.assert_contains("stabilises");
+    panic_of(|| check.assert_liveness_with_stateright()).assert_contains("deadline is 80 ms");
+}
+
+#[test]
+fn a_run_that_runs_out_of_timers_misses_its_deadline() {
+    let report = confirm(&job().liveness(reaches(3).within(milliseconds(500))));
+    comparison(&report).assert_contains("both find a run that misses");
+}
+
+/// A goal that is state `theirs` in Stateright's search, and state `ours` in Quorate's.
+fn disputed(ours: u32, theirs: u32) -> Liveness<Scripted> {
+    Liveness::eventually_always(GOAL, move |running| {
+        *running[0].1 >= if is_in_stateright() { theirs } else { ours }
+    })
+}
+
+#[test]
+fn the_check_fails_unless_both_checkers_find_the_same_worst_case() {
+    for (liveness, difference) in [
+        (disputed(1, 2), "150 ms, but Stateright finds a longer wait"),
+        (
+            disputed(2, 1),
+            "185 ms, but Stateright finds only shorter waits",
+        ),
+        (
+            disputed(3, 2).within(milliseconds(500)),
+            "Stateright finds no run that misses",
+        ),
+    ] {
+        let report = confirm(&job().liveness(liveness));
+        assert_eq!(report.outcome(), Outcome::NotAsExpected);
+        assert_ne!(property(&report, GOAL).holds, Some(true));
+        comparison(&report).assert_contains(difference);
+    }
+}
+
+#[test]
+fn what_stateright_cannot_confirm_is_named() {
+    let report = confirm(&job().liveness(reaches(3)));
+    let verdict = property(&report, GOAL);
+    assert_eq!(verdict.holds, Some(false));
+    verdict
+        .reason
+        .concat()
+        .assert_contains("it has no deadline");
+
+    // It may leave state 0 after any number of timeouts.
+    let dawdler = script(&[
+        (ANY, Start, &[SetFor(0, 1, 1)]),
+        (0, Timer(0), &[Choose(0, 1), SetFor(0, 1, 1)]),
+        (0, Random(1), &[Become(1)]),
+        (1, Timer(0), &[Become(2)]),
+    ]);
+    let avoids = Liveness::eventually_always(GOAL, |it: &Running<'_, Scripted>| *it[0].1 != 1);
+    let worker = || script(&[(0, Start, &[SetFor(0, 1, 1)]), (0, Timer(0), &[Become(1)])]);
+    let lossless = lossy([worker()]).lossy_network(LossyNetwork::No);
+    let aimless = actors(lossy([worker()])).always("true", |_, _| true);
+    let untimed = actors(lossy([worker()])).partial_synchrony();
+    for (check, cause) in [
+        (timed(lossy([dawdler])).liveness(avoids), "no upper limit"),
+        (timed(lossless).liveness(reaches(1)), "loses messages"),
+        (untimed.liveness(reaches(1)), "with_durations"),
+        (aimless.partial_synchrony(), "no `Liveness` property"),
+    ] {
+        let report = confirm(&check);
+        assert_eq!(report.outcome(), Outcome::NotExhausted, "{cause}");
+        report.properties[0].reason.concat().assert_contains(cause);
+    }
+}
+
+/// Returns our engine's answer, after Stateright has confirmed it.
+fn confirmed_answer(seed: u64, tuples_max: usize) -> Option<Answer> {
+    let mut random = fastrand::Rng::with_seed(seed);
+    let (model, level) = (random_model(&mut random), random.u32(1..5));
+    let [
+        has_trigger,
+        is_ordered,
+        has_client,
+        has_down,
+        is_deaf,
+        has_due,
+    ] = [0; 6].map(|_| random.u8(..3) == 0);
+    let early = random.u8(..3);
+    let sum = |running: &Running<'_, Scripted>| running.iter().map(|it| *it.1).sum::<u32>();
+    let goal = move |running: &Running<'_, Scripted>| sum(running) >= level;
+    let mut liveness = if has_trigger {
+        Liveness::leads_to(GOAL, move |running| sum(running) + 2 >= level, goal)
+    } else {
+        Liveness::eventually_always(GOAL, goal)
+    };
+    if has_client {
+        liveness = liveness.with_client(milliseconds(3), [0, 2].map(|it| addressed(3, it, 1)));
+    }
+    if has_down {
+        liveness = liveness.tolerating(1, [2]);
+    }
+    let mut check = timed(model.max_crashes(has_down.into()))
+        .postpone("some timers", move |timer| *timer + 1 != early)
+        .liveness(liveness.within(milliseconds(12)));
+    if is_ordered {
+        check = check.ordered_links();
+    }
+    if is_deaf {
+        check = check.deaf(1);
+    }
+    if has_due {
+        check = check.due(|running, id, _| usize::from(id) != 0 || *running[1].1 != 1);
+    }
+    let alone = report_of(&check, Search::Automatic);
+    alone.tuples().filter(|it| *it <= tuples_max)?;
+    let answer = answer_of(&alone, GOAL).ok()?;
+    let report = confirm(&check);
+    assert_eq!(answer_of(&report, GOAL), Ok(answer), "seed {seed}");
+    let verdict = property(&report, SAME_WORST_CASES);
+    assert_eq!(verdict.holds, Some(true), "seed {seed}: {verdict:?}");
+    Some(answer)
+}
+
+#[test]
+fn both_checkers_agree_on_random_models_with_timers() {
+    let answers = BTreeSet::from_iter((0..40).filter_map(|seed| confirmed_answer(seed, 10)));
+    assert!(
+        answers.contains(&Answer::Violated) && answers.len() >= 3,
+        "{answers:?}"
+    );
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn both_checkers_agree_on_many_random_models_with_timers() {
+    let answers = BTreeSet::from_iter((40..1500).filter_map(|seed| confirmed_answer(seed, 60)));
+    assert!(
+        answers.contains(&Answer::NeverDue) && answers.len() >= 10,
+        "{answers:?}"
+    );
+}
