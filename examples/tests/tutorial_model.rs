@@ -45,6 +45,7 @@ fn the_finished_model_passes_with_the_timeout_that_a_node_uses() {
     assert_eq!(status, 0, "{printed}");
     printed.assert_contains_all(&[
         "acknowledged numbers survive",
+        "before and after stabilisation",
         "Assumption: a crash loses every write that is not synced yet.",
         "all nodes agree: holds\n  within 100 ms",
     ]);

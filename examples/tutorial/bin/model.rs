@@ -17,6 +17,7 @@ pub fn model(protocol: HighWater) -> Check<HighWater, Outputs<HighWater>> {
         .sometimes("a number is acknowledged", |_, outputs| !outputs.is_empty())
         .partial_synchrony()
         .with_durations()
+        .safety_after_stabilisation()
         .with_liveness(|liveness| {
             liveness.eventually_always("all nodes agree", |nodes| {
                 nodes.iter().all(|(_, node)| node.mark == nodes[0].1.mark)

@@ -256,7 +256,7 @@ where
     ///
     /// | | before stabilisation | after it |
     /// | --- | --- | --- |
-    /// | messages | as the model's network allows | each is delivered once |
+    /// | messages | as the model's network allows | each is delivered once; a duplicate may be omitted |
     /// | crashes | as `max_crashes` allows | none; see [`Liveness::tolerating`] |
     /// | timers | fire at any time | fire only while no message or random choice is pending |
     /// | `bound`, `within_boundary` | apply | are ignored |

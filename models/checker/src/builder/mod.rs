@@ -102,8 +102,9 @@ pub fn assert_properties<M: Checkable>(model: M) -> CheckReport {
 /// | recoveries | actor | weak |
 /// | random choices | actor and `choose_random` key | weak |
 ///
-/// Drops and crashes never have to happen, but they may repeat forever. Actions are told apart by
-/// `==`. A model that wraps an `ActorModel` needs [`actor_state`](Self::actor_state).
+/// Drops and crashes never have to happen, but they may repeat forever. The same is true of
+/// duplicates: a message that has arrived is due again only once it is sent again. Actions are told
+/// apart by `==`. A model that wraps an `ActorModel` needs [`actor_state`](Self::actor_state).
 ///
 /// ```
 /// use quorate_checker::ModelCheck;
