@@ -48,6 +48,12 @@ fn small_checks_of_two_phase_commit_and_paxos_lose_writes_and_the_others_do_not(
 }
 
 #[test]
+fn a_sample_from_the_start_needs_no_goal_that_only_faults_make_false() {
+    exits_with(0, "sample paxos --from start --runs 5");
+    exits_with(0, "sample 2pc --cooperative --from start --runs 5");
+}
+
+#[test]
 fn each_command_prints_the_disks_that_it_assumed() {
     for (command, disks) in [
         (

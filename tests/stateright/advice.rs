@@ -38,8 +38,8 @@ fn a_growing_run_is_shown_until_it_loses_the_goal_and_a_deadline_decides_it() {
     let verdict = property(&report, GOAL);
     assert_eq!(verdict.holds, None);
     verdict.reason[0].assert_contains("Give the property a deadline");
-    verdict.reason.concat().assert_contains("  20. ");
-    verdict.reason.concat().assert_lacks("  21. ");
+    verdict.reason.concat().assert_contains("20. at 190 ms");
+    verdict.reason.concat().assert_lacks("21. at");
     assert_eq!(property(&report, "safe").holds, Some(true));
 
     let report = growing()

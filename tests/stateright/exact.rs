@@ -28,8 +28,10 @@ where
             (it.holds, finite.map(|run| run.steps.len()))
         });
         let verdicts: Vec<_> = verdicts.collect();
-        // Strengths may differ: only the typed call knows that a network without messages is lossy.
-        let fairness: Vec<_> = report.fairness.iter().map(|it| it.name).collect();
+        // Only the typed call knows that a network without messages is lossy. The strengths may
+        // therefore differ, and so may the remark on duplicates that follows a comma.
+        let fairness = report.fairness.iter();
+        let fairness: Vec<_> = fairness.map(|it| it.name.split(',').next()).collect();
         format!("{:?}", (report.states, &report.stopped, fairness, verdicts))
     };
     let typed = actors(model.clone()).stop_early(false).check();

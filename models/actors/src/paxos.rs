@@ -50,6 +50,7 @@ pub type Paxos = quorate::paxos::Paxos<char, &'static dyn Rules>;
 const LEARNERS: usize = 1;
 
 const DECIDES: &str = "a proposed value leads to a decision";
+pub(crate) const LEARNED: &str = "a chosen value is learned";
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>, (), Chosen> {
@@ -66,8 +67,17 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
         .actors(nodes)
         .init_network(network)
         .lossy_network(LossyNetwork::Yes)
-        .max_crashes((minority(size) + usize::from(size.proposers) - 1).max(1))
+        .max_crashes(crashes_max(size))
         .record_msg_out(record)
+}
+
+fn crashes_max(size: Size) -> usize {
+    (minority(size) + usize::from(size.proposers) - 1).max(1)
+}
+
+/// Whether the model has the property [`LEARNED`], for which all proposers stay down.
+pub(crate) fn can_lose_all_proposers(size: Size) -> bool {
+    crashes_max(size) >= usize::from(size.proposers)
 }
 
 /// The model with its properties and bounds.
@@ -76,7 +86,6 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     let names = names(&model.actors);
     let proposers = 0..usize::from(size.proposers);
     let acceptors = proposers.end..proposers.end + usize::from(size.acceptors);
-    let can_lose_all_proposers = model.max_crashes >= proposers.len();
 
     let mut check = ModelCheck::erased(model)
         .stop_early(true)
@@ -130,9 +139,9 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
                 .tolerating(minority(size), acceptors.clone()),
         )
         .liveness(survives.within_without_delays(deadline(size)));
-    if can_lose_all_proposers {
+    if can_lose_all_proposers(size) {
         check = check.liveness(
-            Liveness::eventually_always("a chosen value is learned", move |running| {
+            Liveness::eventually_always(LEARNED, move |running| {
                 is_learned_if_chosen(size, running)
             })
             .tolerating_together(proposers)

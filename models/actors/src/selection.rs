@@ -473,20 +473,25 @@ impl Model {
                 "choose either --lost-writes or --sync-ms".to_owned(),
             ));
         }
+        // Two goals are skipped, because they are false only after particular faults. A sample
+        // that met none of those would be undecided.
         match self {
-            Self::TwoPhaseCommit(flags) => sample(
-                two_phase_commit::check(
-                    flags.size,
-                    self.code(mutants::two_phase_commit(), delays::two_phase_commit())?,
-                ),
-                settings,
-                sync,
-            ),
-            Self::Paxos(flags) => sample(
-                paxos::check(flags.size, self.code(mutants::paxos(), delays::paxos())?),
-                settings,
-                sync,
-            ),
+            Self::TwoPhaseCommit(flags) => {
+                let code = self.code(mutants::two_phase_commit(), delays::two_phase_commit())?;
+                let mut check = two_phase_commit::check(flags.size, code);
+                if flags.size.cooperative {
+                    check = check.skip([two_phase_commit::BLOCKS_WITH_ALL]);
+                }
+                sample(check, settings, sync)
+            }
+            Self::Paxos(flags) => {
+                let code = self.code(mutants::paxos(), delays::paxos())?;
+                let mut check = paxos::check(flags.size, code);
+                if paxos::can_lose_all_proposers(flags.size) {
+                    check = check.skip([paxos::LEARNED]);
+                }
+                sample(check, settings, sync)
+            }
             Self::Raft(Flags { size, .. }) => {
                 let check = raft::check(*size, self.code(mutants::raft(), delays::raft())?);
                 sample(

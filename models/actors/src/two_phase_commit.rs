@@ -52,6 +52,9 @@ pub type TwoPhaseCommit = quorate::two_phase_commit::TwoPhaseCommit<&'static dyn
 /// The coordinator's epoch until its first restart.
 const FIRST_EPOCH: u64 = 1;
 
+/// The property of cooperative termination.
+pub(crate) const BLOCKS_WITH_ALL: &str = "a participant blocks only if all do";
+
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(
     size: Size,
@@ -156,12 +159,9 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
         );
     if size.cooperative {
         check = check.liveness(
-            Liveness::eventually_always(
-                "a participant blocks only if all do",
-                blocks_only_with_all,
-            )
-            .tolerating(1, [COORDINATOR.index()])
-            .within_without_delays(deadline),
+            Liveness::eventually_always(BLOCKS_WITH_ALL, blocks_only_with_all)
+                .tolerating(1, [COORDINATOR.index()])
+                .within_without_delays(deadline),
         );
     }
     if !size.early_safety {

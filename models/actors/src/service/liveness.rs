@@ -25,13 +25,11 @@ pub fn add_goals<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) 
     let mut goals = vec![Liveness::eventually_always(CATCHES_UP, move |running| {
         stable_leader(running, &own).is_ok()
     })];
-    let mut names = vec![CATCHES_UP];
     if !scenario.scripts.is_empty() {
         goals.insert(
             0,
             Liveness::eventually_always(RESPONDS, clients_are_finished),
         );
-        names.insert(0, RESPONDS);
     }
 
     // Endless retries could hide a response that is never sent. A stable leader therefore gets a
@@ -57,7 +55,7 @@ pub fn add_goals<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) 
         );
     }
     if !scenario.live {
-        return check.skip(names).merging();
+        return check.skip(goal_names(scenario)).merging();
     }
     if scenario.orders_links() {
         return check.ordered_links();
@@ -69,12 +67,20 @@ pub fn add_goals<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) 
     check.safety_after_stabilisation()
 }
 
+fn goal_names(scenario: &Scenario) -> Vec<&'static str> {
+    if scenario.scripts.is_empty() {
+        vec![CATCHES_UP]
+    } else {
+        vec![RESPONDS, CATCHES_UP]
+    }
+}
+
 /// Makes a counterexample say which part of a goal is false.
 pub fn describe_goals<L: Log, H: Record<L>>(
     mut check: ModelCheck<Model<L, H>>,
     scenario: &Scenario,
 ) -> ModelCheck<Model<L, H>> {
-    for name in [RESPONDS, CATCHES_UP] {
+    for name in goal_names(scenario) {
         let own = scenario.clone();
         check = check.describe_violation(name, move |running| describe_wait(running, &own));
     }

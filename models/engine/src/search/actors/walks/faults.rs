@@ -54,6 +54,8 @@ pub struct Faults {
     roles: Vec<isize>,
     /// The actions that complete the last choice.
     forced: VecDeque<Action>,
+    /// The delivery that is being repeated, and the number of copies that may still follow.
+    copies: Option<(Action, usize)>,
     /// The actor that has last sent a message. A leader is the most likely one.
     last_sender: usize,
     turn: usize,
@@ -86,6 +88,7 @@ impl Faults {
             cut: Cut::default(),
             roles: states.iter().map(|own| own.kind()).collect(),
             forced: VecDeque::new(),
+            copies: None,
             last_sender: 0,
             turn: 0,
             steps: 0,
@@ -113,7 +116,9 @@ impl Faults {
     /// Takes at most one step.
     pub fn turn(&mut self, position: &mut Position<'_>) -> Turn {
         let before = position.actions.len();
-        if let Some(action) = self.forced.pop_front() {
+        if let Some(action) = self.next_copy(position) {
+            self.take(position, &action);
+        } else if let Some(action) = self.forced.pop_front() {
             self.take(position, &action);
         } else if self.steps >= self.steps_max
             || self.turn - self.last_discovery >= STALE * RENEWALS_MAX
@@ -267,8 +272,6 @@ impl Faults {
         {
             return;
         }
-        let receiver = usize::from(queued.message.dst);
-        let before = (self.hashes[receiver], position.state.actors.history.clone());
         let is_taken = self.take(position, &delivery(queued.message.clone()));
         let duplicates = matches!(
             position.state.actors.network,
@@ -286,18 +289,25 @@ impl Faults {
             let until = self.turn + (1 << queued.refusals);
             return self.queue.delay(queued, until);
         }
-        let has_changed =
-            before.0 != self.hashes[receiver] || !before.1.is(&position.state.actors.history);
-        if let Some(repetition) = self.habits.repetition()
-            && has_changed
-            && repetition.occurs(&mut self.random)
-        {
-            self.queue.push(queued);
-        } else if self.habits.duplicate.occurs(&mut self.random) {
+        if is_taken && let Some(count) = self.habits.copies(self.turn) {
+            self.copies = Some((delivery(queued.message.clone()), count));
+        }
+        if self.habits.duplicate.occurs(&mut self.random) {
             self.delay(queued);
         } else {
             self.discard(queued.message);
         }
+    }
+
+    /// The next copy of the last message, unless it would leave its receiver and the history as
+    /// they are.
+    fn next_copy(&mut self, position: &mut Position<'_>) -> Option<Action> {
+        let (action, count) = self.copies.take()?;
+        if count == 0 || self.steps >= self.steps_max || !position.is_changed_by(&action) {
+            return None;
+        }
+        self.copies = Some((action.clone(), count - 1));
+        Some(action)
     }
 
     fn delay(&mut self, queued: Queued) {

@@ -90,10 +90,13 @@ impl Habits {
         }
     }
 
-    /// The chance that a message which has changed its receiver arrives again at once. Some walks
-    /// thus deliver dozens of copies. `None` in the others.
-    pub fn repetition(&self) -> Option<Chance> {
-        self.seed.is_multiple_of(8).then_some(Chance(900))
+    /// How many copies may follow the message of this turn at once. `None` in most walks.
+    pub fn copies(&self, turn: usize) -> Option<usize> {
+        if !self.seed.is_multiple_of(8) {
+            return None;
+        }
+        let random = &mut Rng::with_seed(self.seed ^ turn as u64);
+        Some(one_of(random, [0, 1, 2, 3, 6, 12, 24, 48]))
     }
 
     /// The weight of a kind of timer, which is its enum variant. A kind that is turned off still

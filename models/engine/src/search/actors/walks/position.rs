@@ -85,6 +85,21 @@ impl<'a> Position<'a> {
         sent
     }
 
+    /// Whether a step would change the state of an actor or the history.
+    pub fn is_changed_by(&mut self, action: &Action) -> bool {
+        let mut trial = Self {
+            state: self.state.clone(),
+            actions: Vec::new(),
+            trying: None,
+            ..*self
+        };
+        self.trying = Some(action.clone());
+        let is_taken = trial.is_enabled(action) && trial.apply(action).is_some();
+        self.trying = None;
+        let (old, new) = (&self.state.actors, &trial.state.actors);
+        is_taken && (old.actor_states != new.actor_states || old.history != new.history)
+    }
+
     /// Whether `Model::actions` lists the action.
     fn is_enabled(&self, action: &Action) -> bool {
         let actors = &self.state.actors;

@@ -104,10 +104,13 @@ pub fn confirm(
     if !model.is_lossy() {
         return Err(Declined::new("it needs a network that loses messages"));
     }
+    // The search by rounds checks only safety.
+    let mut scopes = scopes.clone();
+    scopes.rounds = None;
     let Reduced {
         mut exploration,
         facts,
-    } = explore_tuples(parts, scopes, (settings, None))?;
+    } = explore_tuples(parts, &scopes, (settings, None))?;
     let names = properties.iter().map(|it| it.name).collect();
     let mut confirmation = Confirmation {
         conclusions: Conclusions { parts, facts },
