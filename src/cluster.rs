@@ -227,10 +227,13 @@ impl<P: Protocol> Cluster<P> {
         self.step(process, Input::Timeout(timer));
     }
 
-    /// Delivers a message, which need not be in flight. It is dropped if the receiver is down.
+    /// Delivers a message, which need not be in flight. It is dropped if the receiver is down, or
+    /// does not exist.
     pub fn deliver(&mut self, envelope: Envelope<P::Message>) {
         let Envelope { from, to, message } = envelope;
-        self.step(to, Input::Receive { from, message });
+        if to.index() < self.processes.len() {
+            self.step(to, Input::Receive { from, message });
+        }
     }
 
     /// Delivers the oldest message in flight. Returns `false` if there is none.

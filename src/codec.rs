@@ -27,16 +27,13 @@ pub const CHUNK_BYTES_MAX: usize = 3 << 30;
 #[non_exhaustive]
 #[expect(missing_docs, reason = "the text of each error explains it")]
 pub enum Error {
-    #[error("postcard cannot encode a value of `{name}` ({why}): it does not support `flatten`")]
+    #[error("postcard cannot encode a value of `{name}` ({why}){}", encoding_cause(.why))]
     NotEncoded { name: &'static str, why: String },
-    #[error(
-        "postcard cannot decode a value of `{name}` ({why}): it does not support \
-         `skip_serializing_if`, `untagged` or `tag`, and both sides need the same type"
-    )]
+    #[error("postcard cannot decode a value of `{name}` ({why}): {}", decoding_cause(.why))]
     NotDecoded { name: &'static str, why: String },
     #[error(
-        "a value of `{name}` is different after postcard has encoded and decoded it: look for a \
-         skipped field"
+        "a value of `{name}` is different after postcard has encoded and decoded it: its \
+         encoding loses something, such as a skipped field"
     )]
     Changed { name: &'static str },
     #[error("a value of `{name}` has {bytes} bytes, but the limit is {max}")]
@@ -52,6 +49,44 @@ pub enum Error {
          look for an omitted field"
     )]
     RestoredDifferently { name: &'static str },
+    #[error(
+        "a value of `{name}` is not equal to itself, so no copy of it can be verified. That happens \
+         if it contains a NaN: compare floats by their bits"
+    )]
+    Irreflexive { name: &'static str },
+}
+
+impl Error {
+    /// Corrects an error which says that a copy of `value` differs from it, if `value` differs even
+    /// from itself. This may change in any release.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unless_irreflexive<T: PartialEq>(self, value: &T) -> Self {
+        if value.eq(value) {
+            return self;
+        }
+        let name = type_name::<T>();
+        Self::Irreflexive { name }
+    }
+}
+
+/// The end of a sentence that explains postcard's error `why`, if the cause is known.
+fn encoding_cause(why: &str) -> &'static str {
+    if why == postcard::Error::SerializeSeqLengthUnknown.to_string() {
+        return ": it needs the length of each map and sequence, so it does not support `flatten`";
+    }
+    ""
+}
+
+fn decoding_cause(why: &str) -> &'static str {
+    if why == postcard::Error::WontImplement.to_string() {
+        "it does not support `untagged`, `tag` or `flatten`"
+    } else if why == postcard::Error::SerdeDeCustom.to_string() {
+        "its `Deserialize` rejects the bytes, as it does for an unknown variant"
+    } else {
+        "the bytes do not fit the type, as happens with `skip_serializing_if`, or if the two sides \
+         have different types"
+    }
 }
 
 /// The encoded size of a value in bytes, or 0 if it cannot be encoded. This does not allocate.
@@ -107,7 +142,7 @@ pub fn encode_checked<T: Serialize + DeserializeOwned + PartialEq>(
     let bytes = encode(value, max)?;
     if decode::<T>(&bytes)? != *value {
         let name = type_name::<T>();
-        return Err(Error::Changed { name });
+        return Err(Error::Changed { name }.unless_irreflexive(value));
     }
     Ok(bytes)
 }

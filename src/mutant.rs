@@ -10,7 +10,7 @@ use core::fmt::{self, Debug};
 
 use crate::codec;
 use crate::protocol::{
-    Effect, EffectList, Effects, Input, ProcessId, Protocol, RecordOf, TimerKind,
+    Effect, EffectList, Effects, Input, LogEvent, ProcessId, Protocol, RecordOf, TimerKind,
 };
 use crate::timing::Durations;
 
@@ -145,6 +145,14 @@ impl<P: Protocol> Protocol for Mutated<P> {
 
     fn default_timeout(&self, state: &P::State, timer: &P::Timer) -> Option<Durations> {
         self.protocol.default_timeout(state, timer)
+    }
+
+    fn claims_leadership(&self, message: &P::Message) -> bool {
+        self.protocol.claims_leadership(message)
+    }
+
+    fn log_event(output: &P::Output) -> Option<LogEvent> {
+        P::log_event(output)
     }
 }
 

@@ -206,6 +206,33 @@ pub trait Protocol {
         let _ = (state, timer);
         None
     }
+
+    /// Whether a node may drop `message` to turn away from its sender: it comes from a leader or a
+    /// candidate, and Pre-Vote keeps a minority from disturbing the others. This may change in any
+    /// release.
+    #[doc(hidden)]
+    fn claims_leadership(&self, message: &Self::Message) -> bool {
+        let _ = message;
+        false
+    }
+
+    /// What an output of a replicated log tells its node. This may change in any release.
+    #[doc(hidden)]
+    fn log_event(output: &Self::Output) -> Option<LogEvent> {
+        let _ = output;
+        None
+    }
+}
+
+/// The result of [`Protocol::log_event`]. This may change in any release.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub enum LogEvent {
+    /// The server has committed an entry.
+    Committed,
+    /// The state machine cannot restore a snapshot that the server has received.
+    RejectedSnapshot,
 }
 
 /// The contents of a disk, obtained by applying its records in order. The default is an empty disk.
@@ -355,7 +382,8 @@ pub enum Effect<P: Protocol + ?Sized> {
     /// Deliver [`Input::Durable`] once all records written so far are durable. The number is a
     /// position of the protocol's choice, such as a log index, and is passed back unchanged.
     ReportDurable(u64),
-    /// Send a message. It may be lost, duplicated or reordered.
+    /// Send a message. It may be lost, duplicated or reordered. A process may send itself a message,
+    /// which arrives in a later step. A message to a process that does not exist is lost.
     Send {
         /// The receiver.
         to: ProcessId,

@@ -54,6 +54,7 @@
 //! A node runs the same protocol code that `quorate-actors` checks, with the same
 //! [`Driver`](quorate::protocol::Driver).
 
+mod advice;
 mod alert;
 mod backoff;
 mod compatibility;

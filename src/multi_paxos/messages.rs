@@ -126,6 +126,29 @@ impl<M: StateMachine> Message<M> {
         *ballot
     }
 
+    /// Whether a leader or a candidate has sent this message. The others are responses.
+    pub(super) fn is_request(&self) -> bool {
+        match self {
+            Self::Prepare { .. }
+            | Self::Accept { .. }
+            | Self::Commit { .. }
+            | Self::Install { .. }
+            | Self::RequestPreVote { .. }
+            | Self::RequestPreVoteHolding { .. }
+            | Self::PrepareHolding { .. }
+            | Self::Learn { .. }
+            | Self::TimeoutNow { .. } => true,
+            Self::Promise { .. }
+            | Self::Compacted { .. }
+            | Self::Accepted { .. }
+            | Self::Missing { .. }
+            | Self::Rejected { .. }
+            | Self::Received { .. }
+            | Self::PreVote { .. }
+            | Self::Promising { .. } => false,
+        }
+    }
+
     /// Returns a small substitute for this message, or `None` if this kind of message is always
     /// small. The substitute keeps the receiver from timing out, and changes no log.
     ///

@@ -55,7 +55,7 @@ use derive_where::derive_where;
 
 use crate::codec;
 use crate::protocol::{
-    Effects, Input, ProcessId, ProcessSet, Protocol, Step, TimerKind, with_timers,
+    Effects, Input, LogEvent, ProcessId, ProcessSet, Protocol, Step, TimerKind, with_timers,
 };
 use crate::replicated_log::{
     self, ConfigurationError, Limits, Refusal, Request, StateMachine, Timer, number, server_ids,
@@ -342,6 +342,17 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
 
     fn default_timeout(&self, state: &State<M>, timer: &Timer) -> Option<Durations> {
         Some(LogTimeouts::default().deployed().range(state, timer))
+    }
+
+    fn claims_leadership(&self, message: &Message<M>) -> bool {
+        self.has_pre_vote && message.is_request()
+    }
+
+    fn log_event(output: &Output<M>) -> Option<LogEvent> {
+        match output {
+            Output::Chosen { .. } => Some(LogEvent::Committed),
+            Output::Common(output) => output.event(),
+        }
     }
 
     fn durable(&self, state: &State<M>) -> Durable<M> {

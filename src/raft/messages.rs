@@ -158,6 +158,25 @@ impl<M: StateMachine> Message<M> {
         }
     }
 
+    /// Whether a leader or a candidate has sent this message. The others are responses.
+    pub(super) fn is_request(&self) -> bool {
+        match self {
+            Self::RequestVote { .. }
+            | Self::AppendEntries { .. }
+            | Self::Commit { .. }
+            | Self::InstallSnapshot { .. }
+            | Self::RequestPreVote { .. }
+            | Self::TimeoutNow { .. }
+            | Self::RequestVoteInTransfer { .. } => true,
+            Self::Vote { .. }
+            | Self::Appended { .. }
+            | Self::NotAppended { .. }
+            | Self::Received { .. }
+            | Self::PreVote { .. }
+            | Self::StaleTerm { .. } => false,
+        }
+    }
+
     /// Returns a small substitute for this message, or `None` if this kind of message is always
     /// small. The substitute acts as a heartbeat, and changes no log.
     ///

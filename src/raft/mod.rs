@@ -60,7 +60,7 @@ use derive_where::derive_where;
 
 use crate::codec;
 use crate::protocol::{
-    Effects, Input, ProcessId, ProcessSet, Protocol, Step, TimerKind, with_timers,
+    Effects, Input, LogEvent, ProcessId, ProcessSet, Protocol, Step, TimerKind, with_timers,
 };
 use crate::replicated_log::server_ids;
 use crate::timing::{Durations, LogTimeouts, Timeouts};
@@ -445,6 +445,14 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
 
     fn default_timeout(&self, state: &State<M>, timer: &Timer) -> Option<Durations> {
         Some(LogTimeouts::default().deployed().range(state, timer))
+    }
+
+    fn claims_leadership(&self, message: &Message<M>) -> bool {
+        self.extensions.pre_vote && message.is_request()
+    }
+
+    fn log_event(output: &Output<M>) -> Option<LogEvent> {
+        output.event()
     }
 
     fn durable(&self, state: &State<M>) -> Durable<M> {

@@ -51,7 +51,8 @@ impl<M: StateMachine> Request<M> {
             (Self::Compact, None) | (Self::TakeSnapshot, _) => {
                 if read_back(&applied.chunks())?.machine != applied.machine {
                     let name = type_name::<M>();
-                    return Err(Error::RestoredDifferently { name });
+                    let error = Error::RestoredDifferently { name };
+                    return Err(error.unless_irreflexive(&applied.machine));
                 }
                 Ok(())
             }

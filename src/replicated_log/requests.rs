@@ -6,7 +6,7 @@ use derive_where::derive_where;
 use serde::{Deserialize, Serialize};
 
 use super::{Index, Origin, Position, Proposal, StateMachine, Term, Ticket};
-use crate::protocol::{Permute, ProcessId};
+use crate::protocol::{LogEvent, Permute, ProcessId};
 
 /// A request from the application to a server.
 #[derive_where(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
@@ -95,6 +95,17 @@ pub enum Output<M: StateMachine> {
         /// The position of the last entry that the snapshot covers.
         last: Position,
     },
+}
+
+impl<M: StateMachine> Output<M> {
+    /// Implements `Protocol::log_event`.
+    pub(crate) fn event(&self) -> Option<LogEvent> {
+        match self {
+            Self::Committed { .. } => Some(LogEvent::Committed),
+            Self::Malformed { .. } => Some(LogEvent::RejectedSnapshot),
+            _ => None,
+        }
+    }
 }
 
 /// Why a server rejects a request.

@@ -414,6 +414,31 @@ fn a_file_that_is_none_of_a_cluster_is_refused() {
 }
 
 #[test]
+fn names_in_a_cluster_file_and_in_flags_may_have_any_letter_case() {
+    let cluster = Cluster::made(&["--protocol", "Raft"]);
+    cluster.edit("\"raft\"", "\"RAFT\"");
+    cluster.edit("\"primary\"", "\"Primary\"");
+    cluster.edit("\"synchronous\"", "\"SYNCHRONOUS\"");
+    cluster.edit("\"registers\"", "\"Registers\"");
+    let mut running = cluster.run();
+    cluster.prints(0, ["put", "key", "value"]);
+    cluster.prints(0, ["status", "--format", "JSON"]);
+    running.stop();
+
+    let get = || {
+        let mut command = quorate(["get", "key", "--config"]);
+        command.arg(cluster.file());
+        command
+    };
+    // The mode is accepted, so the client goes on to its certificate.
+    let text = fs::read_to_string(cluster.file()).unwrap();
+    fs::write(cluster.file(), format!("{text}\n[tls]\nmode = 'REQUIRE'")).unwrap();
+    fails(get(), ".pem");
+    cluster.edit("\"RAFT\"", "\"RUFT\"");
+    fails(get(), "expected one of `raft`");
+}
+
+#[test]
 fn an_error_of_a_cluster_file_names_the_line() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("cluster.toml");

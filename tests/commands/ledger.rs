@@ -189,6 +189,15 @@ async fn balances(client: &Client) -> (i64, i64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn concurrent_deposits_into_one_account_all_succeed() {
+    let nodes = Nodes::start("two-phase-commit").await;
+    let client = nodes.client(PATIENCE);
+    let deposits = (0..20).map(|_| client.transfer(vec![change("alice", 1)]));
+    futures_util::future::try_join_all(deposits).await.unwrap();
+    assert_eq!(client.balance("alice").await, Ok(20));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_payment_moves_money_and_one_of_too_much_does_not() {
     for protocol in ["two-phase-commit", "three-phase-commit"] {
         let nodes = Nodes::start(protocol).await;

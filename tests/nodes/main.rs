@@ -5,6 +5,7 @@ mod backup;
 mod blobs;
 mod checkpoints;
 mod client;
+mod conformance;
 mod connections;
 mod drive;
 mod failed_syncs;

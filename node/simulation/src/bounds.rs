@@ -21,6 +21,8 @@ const FORWARDING: Duration = Duration::from_secs(10);
 const BACK_OFF_MAX: u32 = 16;
 /// The same for Raft.
 const RAFT_BACK_OFF_MAX: u32 = 4;
+/// The election timeouts that a recovery may take on fast links, where votes seldom split.
+const FEW_ELECTIONS: u32 = 5;
 /// The accepted probability that split votes exceed a bound.
 const BAD_LUCK: f64 = 1e-6;
 
@@ -143,6 +145,16 @@ impl Bounds<'_> {
         };
         let outage = 2 * self.reconnection() + protocol + self.catching_up();
         outage + self.detour(outage.min(LOG_TURN * 8)) * 2 + OVERLOAD_PAUSE + self.discovery()
+    }
+
+    /// The time until a cluster with fast links and disks serves after any faults. `election` is the
+    /// longest election timeout that a node's back-off has reached.
+    pub(crate) fn prompt_recovery(&self, election: Duration) -> Duration {
+        self.reconnection()
+            + election * FEW_ELECTIONS
+            + LOG_TURN
+            + self.discovery()
+            + self.request()
     }
 
     /// The time until the nodes have finished all work of clients that have gone.

@@ -117,7 +117,7 @@ async fn choose(subject: &impl Subject, target: Target, rng: &mut Rng) -> Option
 }
 
 /// Returns `None` if the fault is skipped, because the cluster does not promise to survive it.
-async fn inject(
+pub(crate) async fn inject(
     subject: &impl Subject,
     fault: &Fault,
     node: Rc<Node>,

@@ -13,6 +13,7 @@
 //! ```
 
 mod bounds;
+mod bursts;
 mod cluster;
 mod drills;
 mod durability;
@@ -56,7 +57,7 @@ pub mod harness {
     pub use crate::injection::{
         add_client_latency, add_latency, count_dials, inject_faults, isolate, stall, throttle,
     };
-    pub use crate::plan::directed_plan;
+    pub use crate::plan::{directed_plan, fast_plan};
     pub use crate::raft::{MemberBoot, restart_with_stale_votes, scenario as raft};
     pub use crate::scenarios::run_with;
     pub use crate::state_machine::MachineCluster;

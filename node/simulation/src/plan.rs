@@ -125,6 +125,15 @@ pub fn directed_plan() -> Plan {
     plan
 }
 
+/// The plan of a seed, but with fast links and disks.
+pub fn fast_plan(seed: u64, protocol: Protocol) -> Plan {
+    let mut plan = Plan::new(seed, protocol);
+    plan.settings.time_of_byte = Duration::ZERO;
+    plan.settings.round_trip = Duration::ZERO;
+    plan.settings.sync_time = Duration::ZERO;
+    plan
+}
+
 fn draw_faults(rng: &mut Rng, protocol: Protocol, mix: &Mix, period: Duration) -> Vec<Fault> {
     let has_leader = matches!(protocol, Protocol::Raft | Protocol::MultiPaxos);
     let leader = if has_leader {

@@ -6,24 +6,32 @@
 use std::cell::Cell;
 use std::path::Path;
 use std::rc::Rc;
+use std::time::Duration;
 
+use fastrand::Rng;
 use futures_util::future::join;
+use quorate_node::environment::timeout;
 use quorate_node::state_machine::{self, Error, Leadership, ProcessId, StateMachine};
 use quorate_node::storage::{self, Disks, Identity, Store};
 use tokio::sync::watch;
 
-use crate::cluster::{Boot, CLUSTER, Cluster, Exit, Running};
+use crate::bounds::Bounds;
+use crate::bursts::inject_burst;
+use crate::cluster::{Boot, CLUSTER, Cluster, Exit, POLL, Running};
 use crate::events::Event;
 use crate::faults::Kind;
 use crate::injection::{Subject, inject_all};
 use crate::plan::Plan;
 use crate::protocol::Protocol;
 use crate::world::disk::DIRECTORY;
+use crate::world::inspection::levels;
 use crate::world::machine::{Machine, visit};
 use crate::world::{pipe, triggers};
 
 /// The service's own disk reserve, in bytes. Faults fill a disk relative to it.
 const RESERVE: u64 = 256 << 20;
+/// The name of the level that shows a node's back-off.
+const BACK_OFF: &str = "milliseconds of the election timeout";
 
 /// The simulated nodes that replicate `M`.
 #[derive(Clone)]
@@ -91,6 +99,32 @@ impl<M: StateMachine> MachineCluster<M> {
     /// Injects the plan's faults. All have ended when this returns.
     pub async fn inject_faults(&self) {
         inject_all(self).await;
+    }
+
+    /// Injects a random burst of faults. Returns it in words, once it has ended.
+    pub async fn inject_burst(&self) -> String {
+        inject_burst(self, &mut Rng::with_seed(fastrand::u64(..))).await
+    }
+
+    /// The time within which the cluster must serve from now on, if its links and disks are fast.
+    /// `election` is its election timeout without back-off.
+    pub async fn recovery_bound(&self, election: Duration) -> Duration {
+        let mut reached = election;
+        for node in self.nodes.nodes() {
+            // A node that is still down will start without back-off.
+            let Ok(Some(levels)) = timeout(POLL, levels(node.id)).await else {
+                continue;
+            };
+            for level in levels.excess().filter(|it| it.name == BACK_OFF) {
+                reached = reached.max(Duration::from_millis(level.amount));
+            }
+        }
+        let bounds = Bounds {
+            protocol: self.nodes.plan.protocol,
+            settings: &self.nodes.plan.settings,
+            backlog: (0, 0),
+        };
+        bounds.prompt_recovery(reached)
     }
 
     /// `Cluster::create` would put all stores on one disk, but a simulated disk has one directory.

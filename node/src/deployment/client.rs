@@ -18,7 +18,7 @@ use crate::environment::{deadline_in, elapsed, now};
 use crate::pending::FULL;
 use crate::tls::{Files, Tls};
 use crate::transport::{Address, CallError, Calls, TransportSettings};
-use crate::values;
+use crate::{advice, values};
 
 /// A client of a [`Deployment`]. Threads may share it.
 #[derive_where(Debug)]
@@ -119,14 +119,14 @@ impl<P: Protocol> Client<P> {
         let failure = |error| Error::Request {
             node,
             address: address.clone(),
-            error,
+            error: advice::call_error_for_library(error),
         };
         // A node closes the whole connection if it cannot decode a request, and names no cause.
         let frame_max = TransportSettings::default().frame_max;
-        values::check_sendable(request, frame_max)
+        let request = values::encode_sendable(request, frame_max)
             .map_err(|error| failure(CallError::not_done(error)))?;
         let error = loop {
-            match self.calls.ask(node, request, deadline).await {
+            match self.calls.ask_encoded(node, &request, deadline).await {
                 Ok(Answer::Output(output)) => match values::check_stable(&output) {
                     Ok(()) => return Ok(output),
                     Err(error) => break CallError::new(true, error),

@@ -8,7 +8,7 @@ use quorate::protocol::ProcessId;
 use thiserror::Error;
 
 use crate::transport::{self, Address, CallError, NotAnAddress};
-use crate::{panics, runtime, storage, tls};
+use crate::{advice, panics, runtime, storage, tls};
 
 /// An error in configuring a deployment, running a node, or sending a request.
 #[derive(Debug, Error)]
@@ -47,7 +47,7 @@ pub enum Error {
     )]
     NoStore(PathBuf),
     /// A store cannot be created or opened.
-    #[error("{}: {error}", .directory.display())]
+    #[error("{}: {}", .directory.display(), advice::for_library(.error))]
     Store {
         /// The store's directory.
         directory: PathBuf,

@@ -11,6 +11,7 @@ use tokio_util::sync::CancellationToken;
 use super::service::Service;
 use super::{Deployment, Error, PROTOCOL, address_of, event_loop};
 use crate::environment::thread_builder;
+use crate::panics;
 use crate::runtime::{self, Readiness, Site};
 use crate::tls::{Files, Mode, Tls};
 use crate::transport::bind;
@@ -34,6 +35,7 @@ impl Server {
         me: ProcessId,
         directory: &Path,
     ) -> Result<Self, Error> {
+        panics::warn_if_aborting();
         let addresses = &deployment.addresses;
         let address = address_of(addresses, me)?.clone();
         let stores = deployment.stores(directory);

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 
-use quorate::protocol::Protocol;
+use quorate::protocol::{Data, Protocol};
 use quorate::timing::FALLBACK_TIMEOUT;
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +12,7 @@ use super::Deployment;
 use crate::environment::{elapsed, now};
 use crate::runtime::{self, SlowSteps, draw};
 use crate::tls::ClientRole;
-use crate::transport::{Caller, Outbox, Rejections, Request, Wire};
+use crate::transport::{Caller, Error, Outbox, Request, Unusable, Wire};
 use crate::{panics, values};
 
 /// A node's response to a client.
@@ -40,9 +40,7 @@ pub(super) struct Service<P: Protocol> {
     /// The shortest election timeout so far, if the protocol has any.
     election: Option<Duration>,
     slow_steps: SlowSteps,
-    rejections: Arc<Rejections>,
-    /// When the oldest pending request arrived, as of the previous iteration of the event loop.
-    oldest: Option<Instant>,
+    unusable: Arc<Unusable>,
 }
 
 impl<P: Protocol> Service<P> {
@@ -54,8 +52,7 @@ impl<P: Protocol> Service<P> {
             on_recovery: Some(on_recovery),
             election: None,
             slow_steps: SlowSteps::default(),
-            rejections: Arc::default(),
-            oldest: None,
+            unusable: Arc::default(),
         }
     }
 
@@ -70,13 +67,21 @@ impl<P: Protocol> Service<P> {
     }
 }
 
+fn respond(caller: &Caller, output: &impl Data) {
+    if let Ok(Err(error)) = panics::catch(|| values::check_complete(output)) {
+        caller.report_unsendable(&error);
+    } else if caller.try_answer(Answer::Output(output)).is_err() {
+        caller.notify_unsent(&Error::Full);
+    }
+}
+
 impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
     type Request = Request<P::Request>;
 
     fn wire(&self) -> Wire<P::Message> {
         let mut wire = Wire::default();
         wire.features.application = Some(self.deployment.version.clone());
-        wire.features.rejections = Some(Arc::clone(&self.rejections));
+        wire.features.unusable = Some(Arc::clone(&self.unusable));
         wire
     }
 
@@ -119,7 +124,7 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
         self.pending.retain(|call| {
             let is_answered = (self.deployment.answers)(&call.request, &output);
             if is_answered {
-                call.caller.answer(Answer::Output(&output));
+                respond(&call.caller, &output);
             }
             !is_answered
         });
@@ -132,11 +137,6 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
     }
 
     fn turned(&mut self, _: &P::State) {
-        let oldest = self.pending.front().map(|call| call.since);
-        if oldest.is_none() || oldest != self.oldest {
-            self.rejections.on_progress();
-        }
-        self.oldest = oldest;
         if let Some(on_recovery) = self.on_recovery.take() {
             // Sending fails only if the thread that started the node has ended.
             let _ = on_recovery.send(());
@@ -163,7 +163,7 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
             && protocol.timer_kind(state, timer).campaigns()
         {
             self.election = Some(duration);
-            self.rejections.set_election_timeout(duration);
+            self.unusable.set_election_timeout(duration);
         }
         duration
     }

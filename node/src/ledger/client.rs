@@ -6,14 +6,21 @@ use std::time::Duration;
 use super::service::{ACCOUNT_MAX, Answer, CHANGES_MAX, Operation, Status};
 use crate::backoff::{Backoff, has_time};
 use crate::compiled::Compiled;
-use crate::environment::deadline_in;
+use crate::environment::{deadline_in, sleep};
 use crate::pending::{DISK_NEARLY_FULL, FULL};
 use crate::storage::DiskDelay;
 use crate::tls::Tls;
-use crate::transport::{Address, CallError, Calls, NoAnswer};
+use crate::transport::{Address, CallError, Calls};
 use quorate::atomic_commit::{COORDINATOR, Decision};
 use quorate::ledger::{Amount, Change, Obstacle, shard_of};
 use quorate::protocol::ProcessId;
+
+/// The bounds of the random pause after a transfer has found an account locked. It doubles each time.
+const LOCK_PAUSE_MIN: Duration = Duration::from_millis(1);
+const LOCK_PAUSE_MAX: Duration = Duration::from_millis(64);
+/// Such a transfer is retried only if this much time remains. A later attempt might time out, and
+/// turn a known outcome into an unknown one.
+const LOCK_RETRY_TIME: Duration = Duration::from_millis(250);
 
 /// A client of a ledger.
 #[derive(Debug)]
@@ -53,8 +60,8 @@ impl Client {
         shard_of(account, self.calls.count().saturating_sub(1))
     }
 
-    /// Applies all changes atomically. The client does not retry a transfer that the coordinator
-    /// may have begun.
+    /// Applies all changes atomically. The client retries a transfer that was aborted because an
+    /// account was locked, but never one whose outcome is unknown.
     ///
     /// # Errors
     ///
@@ -69,13 +76,20 @@ impl Client {
             let deadline = deadline_in(self.patience);
             let operation = Operation::Transfer(changes);
             let mut backoff = Backoff::until(deadline);
+            let mut lock_pause = LOCK_PAUSE_MIN;
             let answer = loop {
                 match self.calls.ask(COORDINATOR, &operation, deadline).await {
                     Ok(Answer::Full) if has_time(deadline) => backoff.pause(true).await,
+                    Ok(Answer::Finished {
+                        decision: Decision::Abort,
+                        obstacle: Some(Obstacle::Locked { .. }),
+                        ..
+                    }) if deadline_in(LOCK_RETRY_TIME) < deadline => {
+                        sleep(lock_pause.mul_f64(fastrand::f64())).await;
+                        lock_pause = LOCK_PAUSE_MAX.min(2 * lock_pause);
+                    }
                     Ok(answer) => break answer,
-                    Err(why @ NoAnswer::NotConnected(_))
-                        if has_time(deadline) && !why.is_denied() =>
-                    {
+                    Err(why) if has_time(deadline) && !why.is_unknown() && !why.is_denied() => {
                         backoff.pause(why.is_overload()).await;
                     }
                     Err(why) => return Err(why.into()),

@@ -81,6 +81,11 @@ impl<V: Values> Client<V> {
         self
     }
 
+    pub(crate) fn with_reserve(mut self) -> Self {
+        self.router.calls = self.router.calls.with_reserve();
+        self
+    }
+
     pub(crate) fn members(&self) -> Vec<(ProcessId, Address)> {
         self.router.members()
     }

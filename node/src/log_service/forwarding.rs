@@ -11,7 +11,7 @@ use quorate::timing::transmission;
 use tokio::sync::Semaphore;
 
 use super::extension::Call;
-use super::waiting::naming_only;
+use super::waiting::{naming_only, refusal_if_unsent};
 use super::{Operation, OperationOf, Refusal, Values};
 use crate::environment::{Milestone, Tunable, deadline_in, reach, spawn};
 use crate::tls::Tls;
@@ -65,6 +65,7 @@ impl<V: Values> Forwarder<V> {
             Operation::Execute { command, .. } => TIMEOUT + 2 * transmission(codec::size(command)),
             _ => TIMEOUT,
         };
+        let if_unsent = refusal_if_unsent(&operation, leader);
         let call = Call::Operation(operation);
         spawn(async move {
             // Send a versioned request, so that the receiver does not forward it again. Use the
@@ -75,7 +76,10 @@ impl<V: Values> Forwarder<V> {
                 true => Err(Refusal::Deposed { leader: None }),
                 false => Err(Refusal::NotLeader { leader: None }),
             });
-            caller.answer(response.map_err(|refusal| naming_only(listed, refusal)));
+            let response = response.map_err(|refusal| naming_only(listed, refusal));
+            if caller.try_answer(response).is_err() {
+                caller.answer(Err::<(), _>(naming_only(listed, if_unsent)));
+            }
             drop(slot);
         });
     }

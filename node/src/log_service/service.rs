@@ -9,7 +9,7 @@ use super::metrics::Metrics;
 use super::space::Space;
 use super::status::Observations;
 use super::transfers::Transfers;
-use super::waiting::{Purpose, Waiting, WaitingClient};
+use super::waiting::{Purpose, Waiting, WaitingClient, refusal_if_unsent};
 use super::{
     Answer, Extras, KeyValueSettings, Log, Machine, Operation, OperationOf, RecordOf, Refusal, View,
 };
@@ -17,10 +17,10 @@ use crate::environment::Levels;
 use crate::runtime::draw;
 use crate::storage::DiskSpace;
 use crate::tls::Principal;
-use crate::transport::{Caller, Rejections, Wire};
+use crate::transport::{Caller, Unusable, Wire};
 use crate::window::{ACCEPTED, Arrival, Window, count_shed};
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::replicated_log::{self as log, Index, Origin, Output, Request, Term, Timer};
+use quorate::replicated_log::{self as log, Origin, Output, Request, Term, Timer};
 use quorate::timing::LogTimeouts;
 
 /// A node's service for the machine `M`, on either log.
@@ -39,19 +39,11 @@ pub(crate) struct LogService<M: Machine> {
     transfers: Transfers,
     observations: Observations,
     metrics: Metrics,
-    /// Set if peers may be unable to decode a command, because it is a user's.
-    rejections: Option<Arc<Rejections>>,
-    /// The commit index after the previous iteration of the event loop.
-    commit: Index,
 }
 
 impl<M: Machine> LogService<M> {
     /// Creates a service with no pending requests.
     pub(crate) fn new(me: ProcessId, settings: KeyValueSettings, extras: M::Extras) -> Self {
-        let rejections = M::IS_USERS.then(Arc::<Rejections>::default);
-        if let Some(rejections) = &rejections {
-            rejections.set_election_timeout(settings.election);
-        }
         Self {
             me,
             compaction: Compaction::new(settings.snapshot_bytes, M::IS_USERS),
@@ -65,8 +57,6 @@ impl<M: Machine> LogService<M> {
             transfers: Transfers::default(),
             observations: Observations::default(),
             metrics: Metrics::new(),
-            rejections,
-            commit: 0,
         }
     }
 
@@ -89,7 +79,9 @@ impl<M: Machine> LogService<M> {
         known: Option<ProcessSet>,
     ) {
         let arrival = Arrival::beside(self.waiting.count());
-        let waiting = WaitingClient::new(caller, known, arrival, self.metrics.latency.clone());
+        let if_unsent = refusal_if_unsent(&operation, self.me);
+        let latency = self.metrics.latency.clone();
+        let waiting = WaitingClient::new(caller, known, if_unsent, arrival, latency);
         match operation {
             Operation::Open { client } => {
                 if !self.sheds(&waiting) {
@@ -246,11 +238,6 @@ impl<M: Machine> LogService<M> {
         if let Some(successor) = self.space.update(state) {
             self.transfers.hand_over(successor);
         }
-        let is_stuck = leads.is_some() && state.commit == self.commit && state.commit < state.last;
-        self.commit = state.commit;
-        if !is_stuck && let Some(rejections) = &self.rejections {
-            rejections.on_progress();
-        }
         self.waiting.forget_past_commands(state.last);
         self.extras.turned(state);
     }
@@ -311,7 +298,11 @@ impl<M: Machine> LogService<M> {
         let mut wire = L::wire();
         wire.features.neighbours = Some(Arc::clone(&self.space.neighbours));
         wire.features.application = self.extras.version();
-        wire.features.rejections = self.rejections.clone();
+        if M::IS_USERS {
+            let unusable = Unusable::default();
+            unusable.set_election_timeout(self.settings.election);
+            wire.features.unusable = Some(Arc::new(unusable));
+        }
         wire
     }
 
@@ -352,7 +343,8 @@ impl<M: Machine> LogService<M> {
     pub(crate) fn arrived<L: Log<M>>(&mut self, log: &L, from: ProcessId, message: &L::Message) {
         self.space.on_message(from);
         if let Some(has_forgotten) = log.has_forgotten(from, message) {
-            self.observations.on_response(from, has_forgotten);
+            self.observations
+                .on_response(from, has_forgotten, M::IS_USERS);
         }
     }
 

@@ -6,12 +6,17 @@ use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::timing::LATENCY_MAX;
 
 use super::{KeyValueSettings, Machine, Role, Status, View};
+use crate::advice;
 use crate::storage::DiskSpace;
 
 /// The number of consecutive rejections after which the leader reports that a follower has lost
 /// data. A rejection counts only if the follower had acknowledged the entries. One rejection is not
 /// enough, because it may be a delayed message from an earlier connection.
 const REJECTIONS: u32 = 3;
+
+const FORGETFUL: &str = "a follower has lost entries that it had acknowledged: its disk is an \
+                         older copy. Stop the follower, because it could help elect a leader that \
+                         lacks these entries. With Raft, then run `quorate member replace`";
 
 #[derive(Debug, Default)]
 pub(super) struct Observations {
@@ -20,19 +25,14 @@ pub(super) struct Observations {
 }
 
 impl Observations {
-    pub(super) fn on_response(&mut self, from: ProcessId, has_forgotten: bool) {
+    pub(super) fn on_response(&mut self, from: ProcessId, has_forgotten: bool, is_users: bool) {
         if !has_forgotten {
             self.rejections.remove(&from);
         } else {
             let count = self.rejections.entry(from).or_default();
             *count += 1;
             if *count == REJECTIONS {
-                tracing::error!(
-                    node = from.0,
-                    "a follower has lost entries that it had acknowledged: its disk is an older \
-                     copy. Stop the follower, because it could help elect a leader that lacks \
-                     these entries. With Raft, then run `quorate member replace`"
-                );
+                tracing::error!(node = from.0, "{}", advice::for_node(is_users, FORGETFUL));
             }
         }
     }

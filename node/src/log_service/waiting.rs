@@ -8,9 +8,9 @@ use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{ClientId, Index, Origin, Proposal, Request, StateMachine, Ticket};
 use serde::Serialize;
 
-use super::{Answer, Refusal, Status};
+use super::{Answer, Operation, Refusal, Status};
 use crate::environment::elapsed;
-use crate::transport::Caller;
+use crate::transport::{Caller, NoRoom};
 use crate::window::Arrival;
 
 /// The reason why a client waits for the server's output.
@@ -30,6 +30,8 @@ pub(crate) struct WaitingClient {
     /// The nodes that the response may name, because the client knows their addresses. `None` means
     /// all nodes.
     known: Option<ProcessSet>,
+    /// Replaces a long response for which the client's outbox has no room.
+    if_unsent: Refusal,
     pub(super) purpose: Purpose,
     pub(super) arrival: Arrival,
     latency: Histogram,
@@ -39,12 +41,14 @@ impl WaitingClient {
     pub(super) fn new(
         caller: Caller,
         known: Option<ProcessSet>,
+        if_unsent: Refusal,
         arrival: Arrival,
         latency: Histogram,
     ) -> Self {
         Self {
             caller,
             known,
+            if_unsent,
             purpose: Purpose::Reply,
             arrival,
             latency,
@@ -53,8 +57,10 @@ impl WaitingClient {
 
     /// Sends a response that names no node.
     pub(crate) fn respond(&self, response: impl Serialize) {
-        self.latency.record(elapsed(self.arrival.since));
-        self.caller.answer(response);
+        match self.caller.try_answer(response) {
+            Ok(()) => self.latency.record(elapsed(self.arrival.since)),
+            Err(NoRoom) => self.refuse(self.if_unsent.clone()),
+        }
     }
 
     pub(super) fn answer(&self, answer: Answer<impl Serialize>) {
@@ -78,7 +84,19 @@ impl WaitingClient {
         if let Some(known) = self.known {
             refusal = naming_only(known, refusal);
         }
-        self.respond(Err::<(), _>(refusal));
+        self.latency.record(elapsed(self.arrival.since));
+        self.caller.answer(Err::<(), _>(refusal));
+    }
+}
+
+/// The refusal that makes a client of any release send an operation to `leader` again. A command has
+/// been applied by then, so its refusal must leave the outcome open. Its session has the reply.
+pub(super) fn refusal_if_unsent<C, Q>(operation: &Operation<C, Q>, leader: ProcessId) -> Refusal {
+    match operation {
+        Operation::Execute { .. } => Refusal::Deposed {
+            leader: Some(leader),
+        },
+        _ => Refusal::Full,
     }
 }
 

@@ -168,7 +168,11 @@ impl<P: Protocol> Process<P> {
 
     /// Steps the process with each timer that has expired by now.
     pub fn fire(&mut self, now: Instant, host: &mut impl Host<P>) {
-        while let Some(timer) = self.timers.fired(now) {
+        // The limit ends the loop even if a timer of no duration sets itself again.
+        for _ in 0..self.timers.count() {
+            let Some(timer) = self.timers.fired(now) else {
+                break;
+            };
             self.step(Input::Timeout(timer), now, host);
         }
     }
@@ -213,6 +217,10 @@ impl<P: Protocol> Process<P> {
     /// The records that have not been passed to the log yet.
     pub(super) fn unwritten(&self) -> impl Iterator<Item = &RecordOf<P>> {
         self.driver.pending().skip(self.given)
+    }
+
+    pub(super) fn protocol(&self) -> &P {
+        &self.protocol
     }
 
     pub(super) fn timer_count(&self) -> usize {

@@ -1,8 +1,10 @@
 //! Connects a node's process to the network, the client service and the trace.
 
+use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use quorate::protocol::{Effect, Input, ProcessId, Protocol};
+use tokio::sync::mpsc::Sender;
 
 use super::{Host, Inspection, Service, Trace};
 use crate::environment::now;
@@ -11,6 +13,8 @@ use crate::transport::{Transport, Urgency, Wire};
 /// How long a message [may be deferred](Service::may_wait) so that it can share a packet with the
 /// next one. The protocol sees only a network delay, which the models already allow for.
 const LINGER: Duration = Duration::from_millis(5);
+/// Further messages of a process to itself are lost, like those for a peer that does not keep up.
+const OWN_MESSAGES_MAX: usize = 1 << 20;
 
 /// A transport, and the deadlines of its deferred messages.
 pub(super) struct Network {
@@ -59,10 +63,50 @@ pub(super) struct Surroundings<M, S> {
     pub(super) wire: Wire<M>,
     pub(super) service: S,
     pub(super) trace: Option<Trace>,
+    /// The messages that the process has sent to itself, until the inbox has room for them.
+    pub(super) own_messages: VecDeque<M>,
+}
+
+impl<M, S> Surroundings<M, S> {
+    /// Whether the node currently [turns away](crate::transport::Unusable) from this message.
+    pub(super) fn ignores<P: Protocol<Message = M>>(
+        &self,
+        protocol: &P,
+        from: ProcessId,
+        message: &M,
+    ) -> bool {
+        let Some(unusable) = &self.wire.features.unusable else {
+            return false;
+        };
+        protocol.claims_leadership(message) && !unusable.admits(from)
+    }
+
+    /// Passes the process's messages to its own inbox. Those that do not fit wait for the next turn,
+    /// which the full inbox causes.
+    pub(super) fn deliver_own_messages(&mut self, inbox: &Sender<(ProcessId, M)>) {
+        while let Some(message) = self.own_messages.pop_front() {
+            match inbox.try_reserve() {
+                Ok(place) => place.send((self.me, message)),
+                Err(_) => return self.own_messages.push_front(message),
+            }
+        }
+    }
+
+    fn send_to_self(&mut self, message: M) {
+        if self.own_messages.len() < OWN_MESSAGES_MAX {
+            self.own_messages.push_back(message);
+        } else {
+            let why = "it sends itself messages faster than it handles them";
+            self.network.transport.report_unsendable(self.me, &why);
+        }
+    }
 }
 
 impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<P::Message, S> {
     fn send(&mut self, to: ProcessId, message: P::Message) {
+        if to == self.me {
+            return self.send_to_self(message);
+        }
         let message = match self.wire.without_additions {
             Some(convert) if !self.network.transport.has_additions(to) => convert(message),
             _ => Some(message),
@@ -80,6 +124,11 @@ impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<P::Message, S> {
     }
 
     fn emit(&mut self, output: P::Output) {
+        if let Some(unusable) = &self.wire.features.unusable
+            && let Some(event) = P::log_event(&output)
+        {
+            unusable.on_event(event);
+        }
         self.service.tell(output);
     }
 

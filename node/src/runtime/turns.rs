@@ -1,9 +1,10 @@
 //! A node's event loop. One iteration of it is a *turn*.
 
+use std::collections::VecDeque;
 use std::task::Context;
 use std::time::Instant;
 
-use tokio::sync::mpsc::{self, Receiver, UnboundedSender};
+use tokio::sync::mpsc::{self, Receiver, Sender, UnboundedSender};
 use tokio_util::sync::CancellationToken;
 
 use super::log::{Checkpoint, DiskLog, Prepared};
@@ -48,7 +49,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
     let (to_messages, messages) = mpsc::channel(node.settings.inbox_max);
     let (to_requests, requests) = mpsc::channel(node.settings.inbox_max);
     let inboxes = Inboxes {
-        messages: to_messages,
+        messages: to_messages.clone(),
         requests: to_requests,
     };
     let wire = node.service.wire();
@@ -73,6 +74,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
         wire,
         service: node.service,
         trace: node.trace,
+        own_messages: VecDeque::new(),
     };
     let now = now();
     let mut process = Process::start(node.protocol, node.me, durable, now, &mut surroundings);
@@ -106,6 +108,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
         surroundings,
         writer: Writer::new(node.store, BATCHES_MAX.get()),
         to_written,
+        to_messages,
         batch_records: 0,
         batches: 0,
         writer_bytes: 0,
@@ -135,6 +138,7 @@ struct Turns<P: Protocol, S> {
     peers: Option<Peers>,
     writer: Writer,
     to_written: UnboundedSender<Written>,
+    to_messages: Sender<(ProcessId, P::Message)>,
     /// The number of records in the next batch.
     batch_records: usize,
     /// The number of batches passed to the writer so far.
@@ -252,6 +256,10 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             reach(Milestone::BacklogFull);
         }
         for (from, message) in received.drain(..) {
+            if host.ignores(self.process.protocol(), from, &message) {
+                self.metrics.messages_ignored.increment(1);
+                continue;
+            }
             let Some(message) = host.service.screen(message) else {
                 self.metrics.messages_ignored.increment(1);
                 continue;
@@ -286,6 +294,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
     /// Writes the buffered records if they are due, notifies the service that the iteration has
     /// ended, and starts any background work that the service requests.
     fn end_turn(&mut self) -> Result<(), Error> {
+        self.surroundings.deliver_own_messages(&self.to_messages);
         if self.is_time_to_write() {
             self.give()?;
         }

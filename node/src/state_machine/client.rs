@@ -19,7 +19,7 @@ use crate::locks::lock;
 use crate::log_service::{self, Encoded, Overview, Session, Status};
 use crate::network_error::UNRELATED_STORES;
 use crate::transport::CallError;
-use crate::values;
+use crate::{advice, values};
 
 /// The maximum number of sessions that one client opens. More would not raise its throughput.
 const SESSIONS_MAX: usize = 1 << 10;
@@ -92,8 +92,9 @@ impl Shared {
         }
     }
 
-    /// Extends the cause of a failure if the nodes cannot form a cluster.
+    /// Rewords the advice of a failure, and extends its cause if the nodes cannot form a cluster.
     fn explain(&self, error: CallError) -> CallError {
+        let error = advice::call_error_for_library(error);
         let Some([one, other]) = self.inner.nodes_with_unrelated_stores() else {
             return error;
         };
@@ -180,7 +181,8 @@ impl<M: StateMachine> Client<M> {
     ///
     /// If the node does not respond in time.
     pub async fn status(&self, node: ProcessId) -> Result<Status, CallError> {
-        self.shared.inner.status(node).await
+        let result = self.shared.inner.status(node).await;
+        result.map_err(|error| self.shared.explain(error))
     }
 
     /// Transfers the leadership to `to`, or else to any follower, and returns the new leader.
@@ -189,7 +191,8 @@ impl<M: StateMachine> Client<M> {
     ///
     /// If the transfer fails, or no node responds in time.
     pub async fn transfer_leadership(&self, to: Option<ProcessId>) -> Result<ProcessId, CallError> {
-        self.shared.inner.transfer_leadership(to).await
+        let result = self.shared.inner.transfer_leadership(to).await;
+        result.map_err(|error| self.shared.explain(error))
     }
 
     /// The leader of a Raft cluster, and its view of the members.
@@ -226,6 +229,7 @@ impl<M: StateMachine> Client<M> {
     /// If the change is refused, or is not committed in time. Repeating it is safe.
     pub async fn change(&self, change: Change) -> Result<ProcessId, CallError> {
         self.shared.check_has_roster()?;
-        self.shared.inner.change(change).await
+        let result = self.shared.inner.change(change).await;
+        result.map_err(|error| self.shared.explain(error))
     }
 }

@@ -64,9 +64,13 @@ pub(super) struct Decoding<M> {
 type Reply = Result<Bytes, String>;
 
 /// Sessions replicate the error, so it must not depend on the build, as a type's name does.
-fn encode_reply(reply: &impl Serialize) -> Reply {
+fn encode_reply(reply: &impl Data) -> Reply {
     match panics::catch(|| codec::encode(reply, VALUE_BYTES_MAX)) {
-        Ok(Ok(bytes)) => Ok(bytes.into()),
+        Ok(Ok(bytes)) => match panics::catch(|| values::check_complete(reply)) {
+            Ok(Err(error)) => Err(format!("the reply cannot be sent: {error}")),
+            // If decoding panics here, it need not panic in the client.
+            Ok(Ok(())) | Err(_) => Ok(bytes.into()),
+        },
         Ok(Err(codec::Error::TooLong { bytes, max, .. })) => Err(format!(
             "the reply has {bytes} bytes, but the limit is {max}"
         )),
@@ -84,7 +88,10 @@ fn checked_snapshot<M: StateMachine>(machine: &M) -> Result<Vec<M::Chunk>, Strin
     let name = std::any::type_name::<M>();
     match is_equal {
         Some(true) => Ok(chunks),
-        Some(false) => Err(codec::Error::RestoredDifferently { name }.to_string()),
+        Some(false) => {
+            let error = codec::Error::RestoredDifferently { name };
+            Err(error.unless_irreflexive(machine).to_string())
+        }
         None => Err(codec::Error::NotRestored { name }.to_string()),
     }
 }

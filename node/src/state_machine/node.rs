@@ -105,7 +105,7 @@ impl Drop for Thread {
 impl<M: StateMachine> Node<M> {
     pub(super) async fn start(run: Run, launch: Launch) -> Result<Self, Error> {
         let tls = launch.tls.clone();
-        let mut client = launch.settings.client(tls.clone());
+        let mut client = launch.settings.client(tls.clone()).with_reserve();
         let settings = launch.settings.clone();
         let peers = Arc::clone(&launch.peers);
         let (publisher, mut leadership) = watch::channel(Leadership::default());
@@ -129,7 +129,7 @@ impl<M: StateMachine> Node<M> {
     }
 
     /// A client for the node's own process, which works whether or not this node leads. With TLS,
-    /// it uses the node's certificate.
+    /// it uses the node's certificate. It is served even if other clients have taken all slots.
     pub fn client(&self) -> &Client<M> {
         &self.client
     }

@@ -24,6 +24,7 @@ use crate::runtime::{Readiness, Site};
 use crate::storage::{DiskSpace, Store};
 use crate::tls::{Files, Mode, Tls};
 use crate::transport::{Peers, listen};
+use crate::{advice, panics};
 
 /// A node refuses commands while its disk has fewer free bytes.
 const DISK_RESERVE: u64 = 256 << 20;
@@ -85,6 +86,7 @@ pub(super) fn run_multi_paxos<M: StateMachine>(
 impl Launch {
     pub(super) fn new(settings: Settings, me: ProcessId, root: PathBuf) -> Result<Self, Error> {
         settings.check()?;
+        panics::warn_if_aborting();
         let mut tls = None;
         if let Some(certificates) = &settings.certificates {
             let data = settings.stores(&root).directory(me);
@@ -222,7 +224,7 @@ impl Launch {
             StartError::OtherSize { first, listed } => format!(
                 "the cluster was created with {first} addresses, not {listed}: list only those"
             ),
-            other => other.to_string(),
+            other => advice::for_library(other),
         };
         Error::NotAdmitted { node: self.me, why }
     }

@@ -74,23 +74,44 @@ impl Caller {
         Self::new(&self.client, DENIAL).answer((self.number, format!("{REJECTED}{why}")));
     }
 
-    /// Sends the response. It is dropped if the client has disconnected or its outbox is full.
+    /// Sends the response. It is dropped if the client has disconnected, or if it is long and the
+    /// client's outbox is full.
     pub fn answer(&self, answer: impl Serialize) {
-        let number = self.number;
-        if let Err(error) = self.client.put(&Response { number, answer }) {
-            self.on_unsent(&error);
+        if self.try_answer(answer).is_err() {
+            tracing::debug!("a client's outbox has no room for a response");
         }
     }
 
-    fn on_unsent(&self, error: &Error) {
-        if !matches!(error, Error::TooLong { .. } | Error::NotEncoded(_)) {
-            return tracing::debug!(%error, "cannot send a response to a client");
+    /// Like [`Caller::answer`], but lets the service tell the client that it has dropped the response.
+    pub(crate) fn try_answer(&self, answer: impl Serialize) -> Result<(), NoRoom> {
+        let number = self.number;
+        match self.client.put_response(&Response { number, answer }) {
+            Ok(()) => {}
+            Err(Error::Full) => return Err(NoRoom),
+            Err(error @ (Error::TooLong { .. } | Error::NotEncoded(_))) => {
+                self.report_unsendable(&error);
+            }
+            Err(error) => tracing::debug!(%error, "cannot send a response to a client"),
         }
-        alert(format_args!("cannot send a response to a client: {error}"));
+        Ok(())
+    }
+
+    /// Tells the operator and the client about a response that no retry can deliver.
+    pub(crate) fn report_unsendable(&self, why: &dyn Display) {
+        alert(format_args!("cannot send a response to a client: {why}"));
+        self.notify_unsent(why);
+    }
+
+    /// Tells the client that its response will not come.
+    pub(crate) fn notify_unsent(&self, why: &dyn Display) {
         // If even this notice cannot be sent, the client times out.
-        let _ = self.client.put(&Response {
+        let _ = self.client.put_response(&Response {
             number: DENIAL,
-            answer: (self.number | UNSENDABLE, error.to_string()),
+            answer: (self.number | UNSENDABLE, why.to_string()),
         });
     }
 }
+
+/// A response was dropped, because the client's outbox is full.
+#[derive(Debug)]
+pub(crate) struct NoRoom;

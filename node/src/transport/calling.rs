@@ -118,13 +118,28 @@ impl<A> Calling<A> {
     }
 
     pub(crate) fn send(self: &Arc<Self>, query: impl Serialize) -> Result<Sent<A>, NoAnswer> {
+        self.send_with(&|number| {
+            let query = &query;
+            (self.outbox).put_with(&Request { number, query }, Urgency::Now, None)
+        })
+    }
+
+    pub(super) fn send_encoded(self: &Arc<Self>, query: &[u8]) -> Result<Sent<A>, NoAnswer> {
+        self.send_with(&|number| self.outbox.put_encoded(number, query))
+    }
+
+    /// `put` queues the request with the given number, and returns its size.
+    fn send_with(
+        self: &Arc<Self>,
+        put: &dyn Fn(u64) -> Result<usize, Error>,
+    ) -> Result<Sent<A>, NoAnswer> {
         let number = self.numbers.fetch_add(1, Ordering::Relaxed);
         let (sender, receiver) = oneshot::channel();
         match lock(&self.waiting).as_mut() {
             Some(waiting) => drop(waiting.by_number.insert(number, sender)),
             None => return Err(NoAnswer::NotConnected(Error::Closed.into())),
         }
-        match (self.outbox).put_with(&Request { number, query }, Urgency::Now, None) {
+        match put(number) {
             Ok(bytes) => Ok(Sent {
                 connection: Arc::clone(self),
                 number,
@@ -185,8 +200,8 @@ impl<A> Sent<A> {
     }
 
     /// Whether the response has arrived, or nothing suggests that it is lost. A live connection
-    /// loses nothing, but a node drops a response while its outbox is full. The response to a later
-    /// request may be a sign of that.
+    /// loses nothing, but a node before 0.1.7 drops a response without notice while its outbox is
+    /// full. The response to a later request may be a sign of that.
     pub(crate) fn is_worth_awaiting(&self) -> bool {
         if !self.receiver.is_empty() {
             return true;

@@ -7,6 +7,7 @@ use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared, WeakShared};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use tokio::runtime;
 use tokio::time::Instant;
 
 use super::calling::Calling;
@@ -19,8 +20,8 @@ use crate::version::Version;
 use quorate::protocol::ProcessId;
 use quorate::roster::Disks;
 
-/// A client's connections, one for each node. They are opened on demand, and shared by concurrent
-/// requests.
+/// A client's connections, one for each node and tokio runtime. They are opened on demand, and shared
+/// by concurrent requests.
 #[derive(Debug)]
 pub struct Calls<A> {
     hello: Hello,
@@ -34,10 +35,27 @@ pub struct Calls<A> {
     settings: TransportSettings,
     tls: Option<Tls>,
     version: Version,
-    connections: Mutex<HashMap<ProcessId, Arc<Calling<A>>>>,
+    /// Whether to connect as an operator if a node has no slot for a client.
+    uses_reserve: bool,
+    connections: Mutex<HashMap<Key, Arc<Calling<A>>>>,
     /// The pending attempt to connect to each node. Concurrent requests share it, so that they use
     /// only one of the node's connection slots.
-    dialling: Mutex<HashMap<ProcessId, WeakShared<Dial<A>>>>,
+    dialling: Mutex<HashMap<Key, WeakShared<Dial<A>>>>,
+}
+
+/// A connection works only while the runtime that has opened it is running, so runtimes share none.
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+struct Key {
+    node: ProcessId,
+    /// `None` in a simulation.
+    runtime: Option<runtime::Id>,
+}
+
+impl Key {
+    fn of(node: ProcessId) -> Self {
+        let runtime = runtime::Handle::try_current().ok().map(|it| it.id());
+        Self { node, runtime }
+    }
 }
 
 type Dial<A> = BoxFuture<'static, Result<Arc<Calling<A>>, Arc<Error>>>;
@@ -64,6 +82,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
             settings: TransportSettings::default(),
             tls: None,
             version: Version::default(),
+            uses_reserve: false,
             connections: Mutex::default(),
         }
     }
@@ -76,6 +95,14 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
 
     pub(crate) fn with_version(self, version: Version) -> Self {
         Self { version, ..self }
+    }
+
+    /// Lets a node's own program use the few slots of operators while the clients' are taken.
+    pub(crate) fn with_reserve(self) -> Self {
+        Self {
+            uses_reserve: true,
+            ..self
+        }
     }
 
     /// The id and address of each node.
@@ -137,11 +164,11 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
     /// Two connected nodes that expect different stores, and therefore refuse each other.
     pub(crate) fn nodes_with_unrelated_stores(&self) -> Option<[ProcessId; 2]> {
         let connections = lock(&self.connections);
-        let (first, its) = connections.iter().min_by_key(|(node, _)| **node)?;
+        let (first, its) = connections.iter().min_by_key(|(key, _)| key.node)?;
         let others = connections.iter();
         let unrelated =
             others.filter(|(_, other)| !roster_rules().trusts(&its.disks, &other.disks));
-        Some([*first, unrelated.map(|(node, _)| *node).min()?])
+        Some([first.node, unrelated.map(|(key, _)| key.node).min()?])
     }
 
     /// Opens an operator connection to a node at an explicit address.
@@ -191,6 +218,18 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         connection.ask(query, wait).await
     }
 
+    /// Like [`Calls::ask`], for a query that is encoded already.
+    pub(crate) async fn ask_encoded(
+        &self,
+        node: ProcessId,
+        query: &[u8],
+        deadline: Instant,
+    ) -> Result<A, NoAnswer> {
+        let mut wait = deadline.into();
+        let connection = self.connection(Speaker::Client, node, &mut wait).await?;
+        connection.send_encoded(query)?.response(wait).await
+    }
+
     /// Like [`Calls::ask`], but opens a separate operator connection, which does not count towards
     /// the node's limit on client connections. Use it for status requests.
     ///
@@ -212,33 +251,53 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
 
     /// The connection to a node, if there is one.
     fn known(&self, node: ProcessId) -> Option<Arc<Calling<A>>> {
+        let key = Key::of(node);
         let mut connections = lock(&self.connections);
-        let known = connections.get(&node)?;
+        let known = connections.get(&key)?;
         // A stalled connection must close, because it may hold the node's last slot.
         if known.is_stalled() {
-            connections.remove(&node);
+            connections.remove(&key);
             return None;
         }
         known.is_up().then(|| Arc::clone(known))
     }
 
     async fn connect(&self, node: ProcessId) -> Result<Arc<Calling<A>>, Arc<Error>> {
-        let calling = self.shared_dial(node).await?;
-        lock(&self.connections).insert(node, Arc::clone(&calling));
+        let key = Key::of(node);
+        let calling = self.shared_dial(key).await?;
+        let mut connections = lock(&self.connections);
+        // A runtime that has ended never replaces its connection.
+        connections.retain(|other, it| other.node != node || it.is_up());
+        connections.insert(key, Arc::clone(&calling));
         Ok(calling)
     }
 
     /// Joins the pending attempt to connect to a node, or starts a new one.
-    fn shared_dial(&self, node: ProcessId) -> Shared<Dial<A>> {
+    fn shared_dial(&self, key: Key) -> Shared<Dial<A>> {
         let mut dialling = lock(&self.dialling);
-        let latest = dialling.get(&node).and_then(WeakShared::upgrade);
+        dialling.retain(|_, dial| dial.upgrade().is_some());
+        let latest = dialling.get(&key).and_then(WeakShared::upgrade);
         latest
             .filter(|dial| dial.peek().is_none())
             .unwrap_or_else(|| {
-                let dial = self.dial(node, Speaker::Client).shared();
-                dialling.extend(dial.downgrade().map(|dial| (node, dial)));
+                let dial = self.dial_as_client(key.node).shared();
+                dialling.extend(dial.downgrade().map(|dial| (key, dial)));
                 dial
             })
+    }
+
+    fn dial_as_client(&self, node: ProcessId) -> Dial<A> {
+        let as_client = self.dial(node, Speaker::Client);
+        if !self.uses_reserve {
+            return as_client;
+        }
+        let as_operator = self.dial(node, Speaker::Operator);
+        Box::pin(async move {
+            match as_client.await {
+                Err(error) if matches!(*error, Error::Refused { .. }) => as_operator.await,
+                dialled => dialled,
+            }
+        })
     }
 
     fn dial(&self, node: ProcessId, speaker: Speaker) -> Dial<A> {

@@ -15,9 +15,19 @@ pub(super) fn put(
     value: &impl Serialize,
     frame_max: usize,
 ) -> Result<(), Error> {
+    put_with_tail(bytes, value, &[], frame_max)
+}
+
+/// Like [`put`], but the frame continues with the encoded bytes `tail`.
+pub(super) fn put_with_tail(
+    bytes: &mut Vec<u8>,
+    value: &impl Serialize,
+    tail: &[u8],
+    frame_max: usize,
+) -> Result<(), Error> {
     let begin = bytes.len();
     bytes.extend([0; HEAD]);
-    let framed = encode_behind(bytes, begin + HEAD, value, frame_max);
+    let framed = encode_behind(bytes, begin + HEAD, value, tail, frame_max);
     match &framed {
         Ok(head) => bytes[begin..begin + HEAD].copy_from_slice(head),
         Err(_) => bytes.truncate(begin),
@@ -29,9 +39,11 @@ fn encode_behind(
     bytes: &mut Vec<u8>,
     begin: usize,
     value: &impl Serialize,
+    tail: &[u8],
     frame_max: usize,
 ) -> Result<[u8; HEAD], Error> {
     postcard::to_io(value, &mut *bytes).map_err(Error::NotEncoded)?;
+    bytes.extend_from_slice(tail);
     let length = bytes.len() - begin;
     match u32::try_from(length) {
         Ok(head) if length <= frame_max => Ok(head.to_le_bytes()),

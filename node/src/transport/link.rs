@@ -22,8 +22,6 @@ type Connected = Result<(Connection, Program), Error>;
 pub(super) struct Link {
     pub(super) hello: Hello,
     pub(super) peer: ProcessId,
-    /// All peers of the node, if the members are fixed.
-    pub(super) fixed_peers: Vec<ProcessId>,
     pub(super) checks: Checks,
     pub(super) outbox: Arc<Outbox>,
     pub(super) counters: Arc<Counters>,
@@ -50,7 +48,6 @@ impl Link {
         let peer = self.peer.0;
         let mut wait = self.settings.redial_min;
         let mut told = String::new();
-        let rejections = self.checks.features.rejections.as_deref();
         loop {
             let error = match self.negotiate(address, member).await {
                 Ok((connection, program, additions)) => {
@@ -63,9 +60,6 @@ impl Link {
                         self.outbox.allow_long_frames();
                     }
                     self.outbox.open(has_additions);
-                    if let Some(rejections) = rejections {
-                        rejections.on_connected(self.peer);
-                    }
                     let error = tokio::select! {
                         biased;
                         never = rarely(self.share_disks(has_additions)) => match never {},
@@ -74,20 +68,12 @@ impl Link {
                     if elapsed(opened) >= self.settings.stall_timeout {
                         told.clear();
                     }
-                    if let Some(rejections) = rejections {
-                        rejections.on_closed(self.peer, elapsed(opened), &self.voting_peers());
-                    }
                     error
                 }
-                Err(error) => {
-                    if let Some(rejections) = rejections {
-                        rejections.on_unreachable(self.peer);
-                    }
-                    error
-                }
+                Err(error) => error,
             };
             let is_of_application = matches!(error, Error::OtherApplication { .. });
-            let error = error.to_string();
+            let error = self.checks.reworded(error);
             self.close();
             // Log only when the error changes, or a connection has lasted in between.
             if error != told {
@@ -101,14 +87,6 @@ impl Link {
             sleep(with_chance(wait)).await;
             wait = (wait * 2).min(self.settings.redial_max);
         }
-    }
-
-    fn voting_peers(&self) -> Vec<ProcessId> {
-        let Some(peers) = &self.checks.members else {
-            return self.fixed_peers.clone();
-        };
-        let voters = peers.roster().membership.voting();
-        voters.iter().filter(|voter| *voter != peers.me).collect()
     }
 
     /// Connects to the peer. Also returns its version of the wire extensions, if it has any.

@@ -55,6 +55,9 @@ const SHARES: usize = 4;
 /// A client that is silent for this many stall timeouts may lose its slot to a new connection.
 const SILENCES: Tunable = Tunable::new("stall timeouts of a silent client", 3, 3);
 
+const NOT_BOUND: &str = "cannot listen on this node's new address: start the node there, or \
+                         correct the address with `quorate member set-address`";
+
 /// Whether a message that is still arriving keeps its sender alive. It needs half the slowest
 /// supported rate, after one second for TCP's slow start. A slower leader would block a majority
 /// that could serve without it.
@@ -95,7 +98,7 @@ pub async fn listen(address: &Address, allows_remote: bool) -> Result<Listener, 
 
 /// Waits until the node's address differs from `bound`, and binds the new address. Retries until
 /// that succeeds.
-async fn bind_when_moved(peers: &Peers, bound: &Address) -> (Listener, Address) {
+async fn bind_when_moved(checks: &Checks, peers: &Peers, bound: &Address) -> (Listener, Address) {
     let mut reported = None;
     loop {
         let address = peers.until_moved_from(bound).await;
@@ -104,8 +107,8 @@ async fn bind_when_moved(peers: &Peers, bound: &Address) -> (Listener, Address) 
             Err(error) if reported.as_ref() != Some(&address) => tracing::error!(
                 %address,
                 %error,
-                "cannot listen on this node's new address: start the node there, or correct the \
-                 address with `quorate member set-address`"
+                "{}",
+                checks.reworded(NOT_BOUND)
             ),
             Err(_) => {}
         }
@@ -169,7 +172,7 @@ impl Reception {
         loop {
             (listener, address) = tokio::select! {
                 biased;
-                moved = bind_when_moved(peers, &address) => moved,
+                moved = bind_when_moved(&self.checks, peers, &address) => moved,
                 () = self.receive_at(&listener) => return,
             };
             tracing::info!(%address, "listening on the new address");
@@ -266,6 +269,7 @@ impl Reception {
     /// Counts and logs a refused connection. Above the rate limit, it logs at debug level.
     fn refuse(&self, from: SocketAddr, error: &Error) {
         count(&self.counters.refused);
+        let error = self.checks.reworded(error);
         match self.refusals.allows() {
             Some(unlogged) => tracing::warn!(%from, %error, unlogged, "connection rejected"),
             None => tracing::debug!(%from, %error, "connection rejected"),
@@ -565,13 +569,18 @@ impl Reception {
     fn deliver(&self, from: ProcessId, frame: &[u8]) -> Result<Delivery<'_>, Error> {
         self.inboxes
             .deliver_message(from, frame)
-            .inspect_err(|error| {
-                self.alert_user(format_args!(
-                "cannot decode a message from node {} ({error}): if that node runs a later version \
-                 of the application, upgrade this one",
-                from.0
-            ));
-            })
+            .inspect_err(|error| self.on_undecodable(from, error))
+    }
+
+    fn on_undecodable(&self, from: ProcessId, error: &Error) {
+        self.alert_user(format_args!(
+            "cannot decode a message from node {} ({error}): if that node runs a later version of \
+             the application, upgrade this one",
+            from.0
+        ));
+        if let Some(unusable) = &self.checks.features.unusable {
+            unusable.on_undecodable_frame(from);
+        }
     }
 
     /// Reports a mistake in a user's program or its operation, at most once per second.

@@ -55,6 +55,7 @@
 //! [postcard]: https://docs.rs/postcard
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::ops::Deref;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Weak};
@@ -68,6 +69,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use quorate::protocol::{ProcessId, ProcessSet};
 
+use crate::advice;
 use crate::alert::alert;
 use crate::environment::{Levels, spawn_until};
 use crate::locks::lock;
@@ -95,11 +97,11 @@ mod neighbours;
 mod outbox;
 mod peers;
 mod receipts;
-mod rejections;
 mod repeats;
 mod room;
 mod slots;
 mod stream;
+mod unusable;
 mod wire;
 
 pub use crate::compatibility::VERSION;
@@ -108,6 +110,7 @@ pub use crate::environment::{Accept, Listener};
 pub use crate::network_error::Error;
 pub use agreement::Agreement;
 pub use call_error::{CallError, NoAnswer};
+pub(crate) use caller::NoRoom;
 pub use caller::{Caller, Request, Response};
 pub(crate) use calling::Sent;
 pub use calls::Calls;
@@ -125,7 +128,7 @@ pub(crate) use outbox::Urgency;
 pub use peers::Peers;
 pub(crate) use peers::Program;
 pub use quorate::roster::{Address, Member, NotAnAddress, Roster};
-pub(crate) use rejections::Rejections;
+pub(crate) use unusable::Unusable;
 pub(crate) use wire::Features;
 pub use wire::Wire;
 
@@ -255,6 +258,13 @@ pub(crate) struct Checks {
     pub(crate) stall: Stall,
 }
 
+impl Checks {
+    /// The text, with advice that suits the node's operator.
+    fn reworded(&self, text: impl Display) -> String {
+        advice::for_node(self.features.application.is_some(), text)
+    }
+}
+
 fn count(counter: &AtomicU64) {
     counter.fetch_add(1, Ordering::Relaxed);
 }
@@ -267,7 +277,6 @@ pub struct Transport {
     reception: Weak<listener::Reception>,
     /// Limits the log lines about messages that no retry can deliver.
     unsendable: Limit,
-    rejections: Option<Arc<Rejections>>,
     _running: DropGuard,
 }
 
@@ -325,7 +334,6 @@ impl Transport {
             let link = link::Link {
                 hello: hello.clone(),
                 peer,
-                fixed_peers: fixed.keys().copied().collect(),
                 checks: checks.clone(),
                 outbox,
                 counters: Arc::clone(&counters),
@@ -370,7 +378,6 @@ impl Transport {
             counters,
             reception: Arc::downgrade(&reception),
             unsendable: Limit::default(),
-            rejections: checks.features.rejections.clone(),
             _running: stop.drop_guard(),
         }
     }
@@ -395,14 +402,24 @@ impl Transport {
         urgency: Urgency,
         position: Option<u64>,
     ) {
-        if self.rejections.as_ref().is_some_and(|it| it.is_silent()) {
-            return count(&self.counters.dropped);
+        match self.outboxes.get(&to) {
+            Some(outbox) => {
+                let put = outbox.put_with(message, urgency, position);
+                self.count_message(to, put.map(drop));
+            }
+            None => self.report_unsendable(to, &"there is no such peer"),
         }
-        let outbox = self.outboxes.get(&to);
-        let put = outbox.map_or(Err(Error::Closed), |it| {
-            it.put_with(message, urgency, position).map(drop)
-        });
-        self.count_message(to, put);
+    }
+
+    /// Counts and reports a message that is dropped because of the protocol's own mistake.
+    pub(crate) fn report_unsendable(&self, to: ProcessId, why: &dyn Display) {
+        count(&self.counters.dropped);
+        if self.unsendable.allows().is_some() {
+            alert(format_args!(
+                "cannot send a message to node {}: {why}",
+                to.0
+            ));
+        }
     }
 
     fn count_message(&self, to: ProcessId, put: Result<(), Error>) {
@@ -411,12 +428,7 @@ impl Transport {
             // Do not log this, because the link already logs that the peer is disconnected.
             Err(Error::Closed) => {}
             Err(error @ (Error::TooLong { .. } | Error::NotEncoded(_))) => {
-                if self.unsendable.allows().is_some() {
-                    alert(format_args!(
-                        "cannot send a message to node {}: {error}",
-                        to.0
-                    ));
-                }
+                return self.report_unsendable(to, &error);
             }
             Err(error) => tracing::debug!(peer = to.0, %error, "message dropped"),
         }

@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
+use quorate::codec;
 use serde::Serialize;
 use tokio::sync::{Notify, OwnedSemaphorePermit};
 use twox_hash::XxHash3_64;
@@ -17,6 +18,11 @@ use crate::tls::Principal;
 /// The buffer capacity that an idle outbox keeps, in bytes. An outbox for a client keeps only
 /// [`FREE`].
 const CAPACITY_MAX: Tunable = Tunable::new("bytes in an idle outbox", 0, 1 << 20);
+
+/// A full outbox still accepts a response of this many bytes, such as a refusal.
+const SHORT_BYTES: usize = 256;
+/// The most bytes of such responses. A client that needs more is not reading.
+const OVERFLOW_BYTES_MAX: usize = 1 << 20;
 
 /// A client connection's permits: one for the overall limit and, with TLS, one for the limit per
 /// identity.
@@ -42,6 +48,8 @@ pub struct Outbox {
 #[derive(Debug)]
 struct Queue {
     frames: Vec<u8>,
+    /// The bytes of `frames` that were accepted while the queue was full.
+    overflow: usize,
     is_open: bool,
     /// Whether any of the frames must be sent now.
     is_due: bool,
@@ -123,6 +131,7 @@ impl Outbox {
     fn closed(settings: &TransportSettings) -> Self {
         let waiting = Queue {
             frames: Vec::new(),
+            overflow: 0,
             is_open: false,
             is_due: false,
             has_additions: false,
@@ -233,7 +242,27 @@ impl Outbox {
         position: Option<u64>,
     ) -> Result<usize, Error> {
         let encode = |frames: &mut Vec<u8>, max: usize| frame::put(frames, message, max);
-        self.append(&encode, urgency, position)
+        self.append(&encode, urgency, position, None)
+    }
+
+    /// Queues the request `number`, whose query is encoded already. Returns the size of its frame.
+    pub(super) fn put_encoded(&self, number: u64, query: &[u8]) -> Result<usize, Error> {
+        let encode = |frames: &mut Vec<u8>, max| frame::put_with_tail(frames, &number, query, max);
+        self.append(&encode, Urgency::Now, None, None)
+    }
+
+    /// Like [`Outbox::put`], but a full queue still accepts a short response. A client would
+    /// otherwise wait in vain, even for a refusal.
+    pub(super) fn put_response(&self, response: &impl Serialize) -> Result<(), Error> {
+        let encode = |frames: &mut Vec<u8>, max: usize| frame::put(frames, response, max);
+        let put = match self.append(&encode, Urgency::Now, None, None) {
+            Err(Error::Full) => match codec::size(response) {
+                bytes @ ..=SHORT_BYTES => self.append(&encode, Urgency::Now, None, Some(bytes)),
+                _ => Err(Error::Full),
+            },
+            put => put,
+        };
+        put.map(drop)
     }
 
     /// Queues a control frame. A full outbox still accepts every control frame except an echo. A
@@ -252,18 +281,23 @@ impl Outbox {
         (self.lock().repeats.iter_mut()).for_each(|it| it.on_echo(mark));
     }
 
+    /// `overflow` is the size of a frame that a full queue should accept.
     fn append(
         &self,
         encode: &Encode<'_>,
         urgency: Urgency,
         position: Option<u64>,
+        overflow: Option<usize>,
     ) -> Result<usize, Error> {
         let mut waiting = self.lock();
         if !waiting.is_open {
             return Err(Error::Closed);
         }
         if waiting.frames.len() >= self.bytes_max {
-            return Err(Error::Full);
+            match overflow {
+                Some(bytes) if waiting.overflow < OVERFLOW_BYTES_MAX => waiting.overflow += bytes,
+                _ => return Err(Error::Full),
+            }
         }
         let before = waiting.frames.capacity();
         let begin = waiting.frames.len();
@@ -316,6 +350,7 @@ impl Outbox {
         let any_waits = std::mem::take(&mut waiting.is_due) && !waiting.frames.is_empty();
         if any_waits {
             std::mem::swap(&mut waiting.frames, bytes);
+            waiting.overflow = 0;
             waiting.is_marked = false;
         }
         any_waits

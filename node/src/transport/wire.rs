@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use derive_where::derive_where;
 
-use super::{Neighbours, Rejections};
+use super::{Neighbours, Unusable};
 use crate::version::Version;
 
 /// Decodes the first bytes of a partly received message into a short keep-alive message, which
@@ -33,8 +33,8 @@ pub(crate) struct Features {
     /// Set if the messages carry a user's values. Both sides then compare their versions. Messages
     /// between peers may exceed `frame_max`, because no protocol can split such a value.
     pub(crate) application: Option<Version>,
-    /// Set if a peer may be unable to decode a message, because it has a user's values.
-    pub(crate) rejections: Option<Arc<Rejections>>,
+    /// Set if the node may be unable to use a message, because it has a user's values.
+    pub(crate) unusable: Option<Arc<Unusable>>,
     pub(crate) neighbours: Option<Arc<Neighbours>>,
 }
 

@@ -1,5 +1,7 @@
-//! Counts how deeply a value is nested. Each struct or enum is one level.
+//! Counts how deeply a value is nested, and notes the fields that its encoding omits. Each struct or
+//! enum is one level.
 
+use std::cell::Cell;
 use std::fmt::Display;
 
 use serde::ser::{self, Serialize, Serializer};
@@ -7,34 +9,51 @@ use thiserror::Error;
 
 use super::stack::Stack;
 
-/// Whether the value has more than `levels` levels, or `stack` does not suffice to count them.
-pub(super) fn exceeds(value: &impl Serialize, levels: usize, stack: Stack) -> bool {
-    matches!(value.serialize(Left { levels, stack }), Err(Stop::TooDeep))
+/// What postcard's bytes do not say about a value.
+#[derive(Clone, Copy, Default, Eq, PartialEq)]
+pub(super) struct Shape {
+    /// A field that `skip_serializing_if` has omitted. Serde does not report those with `skip`.
+    pub(super) omitted: Option<Name>,
+    /// A digest of the numbers of fields in all tuple structs and tuple variants, or 0 if there are
+    /// none. Only that number shows that such a field is omitted.
+    pub(super) tuple_lengths: u64,
+}
+
+/// Fails if the value has more than `levels` levels, or `stack` does not suffice to count them.
+pub(super) fn measure(value: &impl Serialize, levels: usize, stack: Stack) -> Result<Shape, Stop> {
+    let shape = &Cell::default();
+    value.serialize(Left {
+        levels,
+        stack,
+        shape,
+    })?;
+    Ok(shape.get())
 }
 
 /// A serializer that writes nothing. It holds what the current part of the value may still use.
 #[derive(Clone, Copy)]
-struct Left {
+struct Left<'a> {
     levels: usize,
     stack: Stack,
+    shape: &'a Cell<Shape>,
 }
 
 #[derive(Debug, Error)]
-enum Stop {
+pub(super) enum Stop {
     #[error("the value is nested too deeply")]
     TooDeep,
-    /// The codec will meet the same error, and report it.
-    #[error("the value cannot be encoded")]
-    NotEncoded,
+    /// The value's own error, whose text postcard would discard.
+    #[error("{0}")]
+    NotEncoded(String),
 }
 
 impl ser::Error for Stop {
-    fn custom<T: Display>(_: T) -> Self {
-        Self::NotEncoded
+    fn custom<T: Display>(why: T) -> Self {
+        Self::NotEncoded(why.to_string())
     }
 }
 
-impl Left {
+impl Left<'_> {
     /// Enters an option, a tuple or a collection, which is no level.
     #[inline]
     fn enter(self) -> Result<Self, Stop> {
@@ -50,6 +69,21 @@ impl Left {
         let levels = self.levels.checked_sub(1).ok_or(Stop::TooDeep)?;
         Self { levels, ..self }.enter()
     }
+
+    /// Enters a tuple struct or a tuple variant with this many fields.
+    #[inline]
+    fn descend_into_tuple(self, length: usize) -> Result<Self, Stop> {
+        let mut shape = self.shape.get();
+        let earlier = shape.tuple_lengths.wrapping_mul(0x100_0000_01b3);
+        shape.tuple_lengths = earlier.wrapping_add(length as u64 + 1);
+        self.shape.set(shape);
+        self.descend()
+    }
+
+    fn note_omitted(self, field: Name) {
+        let omitted = Some(field);
+        self.shape.update(|shape| Shape { omitted, ..shape });
+    }
 }
 
 type Name = &'static str;
@@ -63,7 +97,7 @@ macro_rules! ignore_scalars {
     )+};
 }
 
-impl Serializer for Left {
+impl Serializer for Left<'_> {
     type Ok = ();
     type Error = Stop;
     type SerializeSeq = Self;
@@ -143,12 +177,18 @@ impl Serializer for Left {
         self.enter()
     }
 
-    fn serialize_tuple_struct(self, _: Name, _: usize) -> Result<Self, Stop> {
-        self.descend()
+    fn serialize_tuple_struct(self, _: Name, length: usize) -> Result<Self, Stop> {
+        self.descend_into_tuple(length)
     }
 
-    fn serialize_tuple_variant(self, _: Name, _: u32, _: Name, _: usize) -> Result<Self, Stop> {
-        self.descend()
+    fn serialize_tuple_variant(
+        self,
+        _: Name,
+        _: u32,
+        _: Name,
+        length: usize,
+    ) -> Result<Self, Stop> {
+        self.descend_into_tuple(length)
     }
 
     fn serialize_map(self, _: Option<usize>) -> Result<Self, Stop> {
@@ -166,14 +206,19 @@ impl Serializer for Left {
 
 /// Implements one of serde's traits for the parts of a compound value.
 macro_rules! visit_parts {
-    ($compound:ident: $($method:ident($($name:ty)?)),+) => {
-        impl ser::$compound for Left {
+    ($compound:ident: $($method:ident($($name:ty)?)),+ $(; $skip:ident)?) => {
+        impl ser::$compound for Left<'_> {
             type Ok = ();
             type Error = Stop;
 
             $(fn $method<T: Serialize + ?Sized>(&mut self, $(_: $name,)? part: &T) -> Result<(), Stop> {
                 part.serialize(*self)
             })+
+
+            $(fn $skip(&mut self, field: Name) -> Result<(), Stop> {
+                self.note_omitted(field);
+                Ok(())
+            })?
 
             fn end(self) -> Result<(), Stop> {
                 Ok(())
@@ -187,5 +232,5 @@ visit_parts!(SerializeTuple: serialize_element());
 visit_parts!(SerializeTupleStruct: serialize_field());
 visit_parts!(SerializeTupleVariant: serialize_field());
 visit_parts!(SerializeMap: serialize_key(), serialize_value());
-visit_parts!(SerializeStruct: serialize_field(Name));
-visit_parts!(SerializeStructVariant: serialize_field(Name));
+visit_parts!(SerializeStruct: serialize_field(Name); skip_field);
+visit_parts!(SerializeStructVariant: serialize_field(Name); skip_field);

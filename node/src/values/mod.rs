@@ -15,6 +15,7 @@ use serde::de::DeserializeOwned;
 use thiserror::Error;
 
 use crate::environment::{STACK_BYTES, on_large_stack};
+use levels::{Shape, Stop};
 use stack::Stack;
 
 /// The maximum number of structs and enums that may enclose each other in a value.
@@ -29,6 +30,14 @@ pub(crate) enum Error {
          come last"
     )]
     Unstable { name: &'static str },
+    // Sessions replicate these two texts, so they must not depend on the build, as a type's name does.
+    #[error("its field `{field}` is omitted, but postcard does not support `skip_serializing_if`")]
+    Omits { field: &'static str },
+    #[error(
+        "postcard decodes it as another value, as happens with `skip_serializing_if`, or with a \
+         skipped variant that does not come last"
+    )]
+    Reshaped,
     #[error(transparent)]
     Codec(#[from] codec::Error),
 }
@@ -61,9 +70,29 @@ fn with_enough_stack<T: Send>(
 }
 
 impl Allowance {
-    fn check(self, value: &impl Data) -> Result<(), Error> {
-        if levels::exceeds(value, self.levels, Stack::of(self.stack_bytes)) {
-            return Err(Error::TooDeep);
+    fn check<T: Data>(self, value: &T) -> Result<Shape, Error> {
+        match levels::measure(value, self.levels, Stack::of(self.stack_bytes)) {
+            Ok(shape) => Ok(shape),
+            Err(Stop::TooDeep) => Err(Error::TooDeep),
+            Err(Stop::NotEncoded(why)) => {
+                let name = std::any::type_name::<T>();
+                Err(codec::Error::NotEncoded { name, why }.into())
+            }
+        }
+    }
+
+    fn check_complete<T: Data>(self, value: &T) -> Result<(), Error> {
+        let shape = self.check(value)?;
+        if let Some(field) = shape.omitted {
+            return Err(Error::Omits { field });
+        }
+        if shape.tuple_lengths == 0 {
+            return Ok(());
+        }
+        let bytes = codec::encode(value, usize::MAX)?;
+        let decoded = self.decode::<T>(&bytes)?;
+        if self.check(&decoded)? != shape || codec::size(&decoded) != bytes.len() {
+            return Err(Error::Reshaped);
         }
         Ok(())
     }
@@ -96,7 +125,17 @@ impl Allowance {
 }
 
 pub(crate) fn check_depth(value: &impl Data) -> Result<(), Error> {
-    with_enough_stack(|allowance| allowance.check(value))
+    with_enough_stack(|allowance| allowance.check(value).map(drop))
+}
+
+/// Checks that the encoding of a value omits no field that its receiver expects. The receiver cannot
+/// notice that, because the bytes may decode as another value. Any other flaw passes, and is
+/// reported by the side that meets it.
+pub(crate) fn check_complete(value: &impl Data) -> Result<(), Error> {
+    match with_enough_stack(|allowance| allowance.check_complete(value)) {
+        Err(error @ (Error::Omits { .. } | Error::Reshaped)) => Err(error),
+        _ => Ok(()),
+    }
 }
 
 pub(crate) fn decode<T: Data>(bytes: &[u8]) -> Result<T, Error> {
@@ -120,18 +159,23 @@ pub(crate) fn encode_exactly<T: Data>(value: &T, max: usize) -> Result<Vec<u8>, 
         let bytes = codec::encode(value, max)?;
         if allowance.decode::<T>(&bytes)? != *value {
             let name = std::any::type_name::<T>();
-            return Err(codec::Error::Changed { name }.into());
+            return Err(codec::Error::Changed { name }
+                .unless_irreflexive(value)
+                .into());
         }
         Ok(bytes)
     })
 }
 
-/// Checks that a value can be sent in `max` bytes, and that its receiver gets a
-/// [stable](check_stable) value.
-pub(crate) fn check_sendable<T: Data>(value: &T, max: usize) -> Result<(), Error> {
+/// Encodes a value into at most `max` bytes, and checks that its receiver gets a
+/// [complete](check_complete) and [stable](check_stable) value.
+pub(crate) fn encode_sendable<T: Data>(value: &T, max: usize) -> Result<Vec<u8>, Error> {
     with_enough_stack(|allowance| {
         allowance.check(value)?;
-        allowance.check_stable(&allowance.decode::<T>(&codec::encode(value, max)?)?)
+        let bytes = codec::encode(value, max)?;
+        allowance.check_stable(&allowance.decode::<T>(&bytes)?)?;
+        allowance.check_complete(value)?;
+        Ok(bytes)
     })
 }
 

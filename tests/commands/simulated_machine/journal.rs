@@ -28,7 +28,7 @@ pub struct Append {
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Reply {
     pub journal: Vec<Id>,
-    /// The text of the command or query.
+    /// The text of the command or query. If that is a number, the echo has that many bytes instead.
     pub echo: String,
 }
 
@@ -45,9 +45,13 @@ impl StateMachine for Journal {
     }
 
     fn query(&self, text: &String) -> Reply {
+        let echo = match text.parse() {
+            Ok(bytes) => "x".repeat(bytes),
+            Err(_) => text.clone(),
+        };
         Reply {
             journal: self.0.clone(),
-            echo: text.clone(),
+            echo,
         }
     }
 

@@ -7,6 +7,7 @@ use quorate_simulation::{Event, Protocol, Violation};
 
 use scenario::{Bug, run};
 
+mod bursts;
 mod history;
 pub mod journal;
 mod scenario;
@@ -54,6 +55,30 @@ fn a_machine_with_large_values_is_linearizable_and_serves_after_faults() {
     for protocol in LOGS {
         check(protocol, 0..2, &[]);
     }
+}
+
+fn check_bursts(seeds: Range<u64>) {
+    let mut failures = Vec::new();
+    for protocol in LOGS {
+        for seed in seeds.clone() {
+            for why in bursts::run(seed, protocol).violations.into_values() {
+                failures.push(format!("{protocol:?}, seed {seed}: {why}"));
+            }
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn service_returns_within_a_few_election_timeouts_after_bursts_and_in_crowds() {
+    check_bursts(0..4);
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn many_seeds_of_bursts_and_crowds_pass() {
+    check_bursts(4..40);
 }
 
 #[test]

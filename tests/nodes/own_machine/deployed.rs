@@ -7,6 +7,7 @@ use quorate::multi_paxos::MultiPaxos;
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::Raft;
 use quorate::replicated_log::{ClientId, Limits, Origin, Output, Proposal, Request, Timer};
+use quorate::timing::LogTimeouts;
 use quorate_node::deployment::{Client, Deployment, Error, Server};
 use quorate_test_support::{eventually, free_addresses};
 use tempfile::TempDir;
@@ -20,17 +21,27 @@ pub trait Log:
     + 'static
 {
     fn of(servers: usize) -> Self;
+    /// Enables the options of Quorate's nodes.
+    fn with_options(self) -> Self;
 }
 
 impl Log for Raft<Jobs> {
     fn of(servers: usize) -> Self {
         Self::new(servers, Limits::default()).unwrap()
     }
+
+    fn with_options(self) -> Self {
+        self.deployed(&LogTimeouts::default())
+    }
 }
 
 impl Log for MultiPaxos<Jobs> {
     fn of(servers: usize) -> Self {
         Self::new(servers, Limits::default()).unwrap()
+    }
+
+    fn with_options(self) -> Self {
+        self.deployed(&LogTimeouts::default())
     }
 }
 
@@ -90,6 +101,11 @@ pub fn describe<P: Log>(nodes: u16) -> Deployment<P> {
 
 pub fn describe_at<P: Log>(addresses: &[String]) -> Deployment<P> {
     Deployment::new("jobs", P::of(addresses.len()), addresses, answers::<P>).unwrap()
+}
+
+pub fn describe_with_pre_vote<P: Log>(nodes: u16) -> Deployment<P> {
+    let protocol = P::of(nodes.into()).with_options();
+    Deployment::new("jobs", protocol, free_addresses(nodes), answers::<P>).unwrap()
 }
 
 /// Timers with this minimum election timeout.

@@ -1,6 +1,7 @@
 //! One machine with every fault of a user's code, because each machine compiles the nodes again.
 
 use std::hash::{Hash, Hasher};
+use std::path::PathBuf;
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -26,6 +27,8 @@ pub const OUT_OF_RANGE: usize = usize::MAX;
 pub const GRANT: usize = usize::MAX - 1;
 /// The query that takes 20 ms, and is counted in `slow_queries`.
 pub const SLOW: usize = usize::MAX - 2;
+/// The queries whose replies have a [`Sparse`] and a [`SparseTuple`].
+pub const OMITTING: [usize; 2] = [usize::MAX - 3, usize::MAX - 4];
 
 /// A fault of the machine's snapshots.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -36,6 +39,8 @@ pub enum Flaw {
     SnapshotPanics,
     OmitsCount,
     RejectedOnceRetired(Feature),
+    /// This node rejects them, and counts that in `rejected_snapshots`.
+    RejectedAt(u16),
 }
 
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -57,6 +62,40 @@ pub enum Command {
     Unfold(Folded),
     New(NewVariant),
     Fragile(Fragile),
+    Open(PathBuf),
+    Sparse(Sparse),
+}
+
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+pub struct Sparse {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    limit: Option<u8>,
+    count: u8,
+    items: Vec<u8>,
+}
+
+/// Postcard decodes this as `{Some(3), 7, [9]}`.
+pub fn sparse() -> Sparse {
+    Sparse {
+        limit: None,
+        count: 1,
+        items: vec![7, 1, 9],
+    }
+}
+
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+struct SparseTuple(
+    #[serde(skip_serializing_if = "Option::is_none")] Option<u8>,
+    u8,
+    Vec<u8>,
+);
+
+/// A part of a reply that the codec changes.
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+enum Oddity {
+    Verdict(Verdict),
+    Sparse(Sparse),
+    SparseTuple(SparseTuple),
 }
 
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -175,7 +214,7 @@ impl TryFrom<Feature> for Supported {
 pub struct Reply {
     pub count: u64,
     pub padding: String,
-    verdict: Option<Verdict>,
+    oddity: Option<Oddity>,
     /// A skipped field is lost, as its author intends.
     #[serde(skip)]
     is_local: bool,
@@ -221,12 +260,16 @@ impl StateMachine for Jobs {
         let mut reply = Reply {
             count: self.count,
             padding: String::new(),
-            verdict: None,
+            oddity: None,
             is_local: false,
         };
         match *bytes {
             OUT_OF_RANGE => panic!("the index is out of range"),
-            GRANT => reply.verdict = Some(Verdict::Granted),
+            GRANT => reply.oddity = Some(Oddity::Verdict(Verdict::Granted)),
+            query if query == OMITTING[0] => reply.oddity = Some(Oddity::Sparse(sparse())),
+            query if query == OMITTING[1] => {
+                reply.oddity = Some(Oddity::SparseTuple(SparseTuple(None, 1, vec![7, 1, 9])));
+            }
             SLOW => {
                 metrics::counter!("slow_queries").increment(1);
                 std::thread::sleep(Duration::from_millis(20));
@@ -249,6 +292,10 @@ impl StateMachine for Jobs {
         match flaw {
             Some(Flaw::Rejected) => None,
             Some(Flaw::RejectedOnceRetired(feature)) if feature.is_retired() => None,
+            Some(Flaw::RejectedAt(node)) if node_of_thread() == Some(node) => {
+                metrics::counter!("rejected_snapshots").increment(1);
+                None
+            }
             Some(Flaw::Panics) => panic!("a chunk is unexpected"),
             Some(Flaw::OmitsCount) => Some(Self { count: 0, flaw }),
             _ => Some(Self { count, flaw }),

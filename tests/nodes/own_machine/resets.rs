@@ -56,6 +56,6 @@ fn a_leader_that_commits_between_resets_of_its_connection_does_not_give_way() {
         }
     });
     if let Some(errors) = errors {
-        assert!(!errors.contains("leaves the leadership"), "{errors}");
+        assert!(!errors.contains("as a leader or a candidate"), "{errors}");
     }
 }

@@ -1,6 +1,6 @@
 //! No value of a user wedges a `state_machine::Cluster`, or makes it lose data.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use quorate::codec::{self, VALUE_BYTES_MAX};
 use quorate_node::state_machine::Leadership;
@@ -19,6 +19,8 @@ on_both_logs! {
     a_value_that_does_not_survive_the_codec_fails_only_its_own_request,
     start_fails_if_a_command_does_not_decode,
     start_fails_if_the_machine_rejects_its_snapshot,
+    #[ignore = "slow: .ci/run runs it"]
+    a_snapshot_that_a_follower_rejects_is_sent_again_only_after_a_pause,
     #[ignore = "slow: .ci/run runs it"]
     an_idle_cluster_keeps_its_leader,
     a_slow_apply_is_counted_and_causes_a_warning_that_names_the_setting,
@@ -131,6 +133,29 @@ fn start_fails_if_the_machine_rejects_its_snapshot(log: Log) {
     served.stop(0);
     feature.retire();
     assert_fails(served.start(0), "`StateMachine::restore`");
+}
+
+fn a_snapshot_that_a_follower_rejects_is_sent_again_only_after_a_pause(log: Log) {
+    in_own_process(&["`StateMachine::restore` rejects"], || {
+        let mut served = Served::new(log.of(3).snapshot_bytes(1000), 2);
+        served.execute(Command::SetFlaw(Some(Flaw::RejectedAt(2))));
+        served.execute(add(2000));
+        served.await_snapshot(0);
+        served.await_snapshot(1);
+        // A restart drops the entries that a leader keeps for lagging followers.
+        served.start(0).unwrap();
+        served.start(1).unwrap();
+        served.execute(add(1));
+        let began = Instant::now();
+        served.start(2).unwrap();
+        served.write_until(|| counted("rejected_snapshots") >= 2);
+        for _ in 0..200 {
+            served.execute(add(1));
+        }
+        // Each pause lasts 2.4 s. A change of the leader may add a few attempts.
+        let rejected = counted("rejected_snapshots");
+        assert!(rejected <= 8 + began.elapsed().as_secs(), "{rejected}");
+    });
 }
 
 fn an_idle_cluster_keeps_its_leader(log: Log) {

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use quorate::replicated_log::{Output, Request};
-use quorate_node::state_machine::CallError;
+use quorate_node::state_machine::{CallError, ProcessId};
 use quorate_test_support::eventually;
 
-use super::deployed::{self, Deployed, describe, propose, timers};
+use super::deployed::{self, Deployed, describe, describe_with_pre_vote, propose, timers};
 use super::jobs::{
-    Command, Feature, Folded, Fragile, GRANT, NewVariant, OUT_OF_RANGE, SLOW, add, assert_fails,
-    nested,
+    Command, Feature, Folded, Fragile, GRANT, NewVariant, OMITTING, OUT_OF_RANGE, SLOW, add,
+    assert_fails, nested, sparse,
 };
 use super::own_process::{counted, in_own_process};
 use super::served::{self, Log, Served};
@@ -26,6 +26,7 @@ served::on_both_logs! {
     a_command_beyond_the_limit_on_nesting_is_refused,
     a_store_with_a_command_beyond_the_limit_on_nesting_opens,
     a_reply_that_the_codec_turns_into_another_is_an_error,
+    a_reply_that_omits_a_field_is_an_error,
     #[ignore = "slow: .ci/run runs it"]
     a_leader_with_a_command_that_only_it_can_decode_gives_way,
     #[ignore = "slow: .ci/run runs it"]
@@ -38,6 +39,8 @@ deployed::on_both_logs! {
     a_deployment_refuses_a_request_beyond_the_limit_on_nesting,
     a_deployment_opens_a_store_with_a_command_beyond_the_limit_on_nesting,
     a_deployment_reports_a_reply_that_is_too_long_or_changed,
+    a_deployment_refuses_a_request_that_omits_a_field,
+    a_deployment_encodes_a_deep_request_without_its_callers_stack,
     #[ignore = "slow: .ci/run runs it"]
     a_deployed_leader_with_a_command_that_only_it_can_decode_gives_way,
 }
@@ -102,9 +105,19 @@ fn a_reply_that_the_codec_turns_into_another_is_an_error(log: Log) {
     served.run(served.client.query(&SLOW)).unwrap();
 }
 
+fn a_reply_that_omits_a_field_is_an_error(log: Log) {
+    let served = Served::new(log.of(1), 1);
+    for query in OMITTING {
+        let cause = "skip_serializing_if";
+        assert_fails(served.run(served.client.query(&query)), cause);
+        let command = Command::Fetch(query);
+        assert_fails(served.run(served.client.execute(&command)), cause);
+    }
+}
+
 const GIVES_WAY: [&str; 2] = [
     "cannot decode a message from node 0",
-    "leaves the leadership to the others",
+    "as a leader or a candidate",
 ];
 
 fn a_leader_with_a_command_that_only_it_can_decode_gives_way(log: Log) {
@@ -192,6 +205,8 @@ fn a_deployment_reports_a_reply_that_is_too_long_or_changed<P: deployed::Log>() 
     for (query, cause) in [
         (9_000_000, "cannot send its response"),
         (GRANT, "skipped variant"),
+        (OMITTING[0], "skip_serializing_if"),
+        (OMITTING[1], "skip_serializing_if"),
     ] {
         let request = propose(Some(cluster.open()), Command::Fetch(query));
         let error = cluster.submit(0, &request).unwrap_err().to_string();
@@ -200,17 +215,37 @@ fn a_deployment_reports_a_reply_that_is_too_long_or_changed<P: deployed::Log>() 
     }
 }
 
+fn a_deployment_refuses_a_request_that_omits_a_field<P: deployed::Log>() {
+    let cluster = Deployed::<P>::alone();
+    cluster.execute(add(1));
+    let request = propose(None, Command::Sparse(sparse()));
+    assert_fails(cluster.submit(0, &request), "skip_serializing_if");
+}
+
+fn a_deployment_encodes_a_deep_request_without_its_callers_stack<P: deployed::Log>() {
+    in_own_process(&[], || {
+        let cluster = Deployed::<P>::alone();
+        let (client, request) = (&cluster.client, propose(Some(cluster.open()), nested(3000)));
+        std::thread::scope(|scope| {
+            let caller = std::thread::Builder::new().stack_size(256 << 10);
+            let submit = || client.submit(ProcessId(0), &request).map(drop);
+            let caller = caller.spawn_scoped(scope, submit).unwrap();
+            caller.join().unwrap().unwrap();
+        });
+    });
+}
+
 fn a_deployed_leader_with_a_command_that_only_it_can_decode_gives_way<P: deployed::Log>() {
     in_own_process(&GIVES_WAY[1..], || {
-        let deployment = describe::<P>(3).timers(timers(300));
+        let deployment = describe_with_pre_vote::<P>(3).timers(timers(300));
         let cluster = Deployed::new(deployment.timeout(Duration::from_secs(1)), 3);
-        // Only a leader answers the query, and leaves the command unanswered.
+        // Only a leader answers the query, and accepts the command.
         eventually(|| {
             (0..3).any(|node| {
                 let request = propose(None, Command::New(NewVariant(node)));
                 let read = cluster.submit(node, &Request::Read(vec![(0, 0)]));
                 matches!(read, Ok(Output::Answered { .. }))
-                    && cluster.submit(node, &request).is_err()
+                    && !matches!(cluster.submit(node, &request), Ok(Output::Refused { .. }))
             })
         });
         assert!(matches!(

@@ -14,7 +14,8 @@ use quorate::protocol::ProcessId;
 use quorate_node::storage::{Disks, FixedSettings, Incarnation};
 use quorate_node::tls::{Mode, Tls};
 use quorate_node::transport::{Address, Roster, TransportSettings};
-use serde::{Deserialize, Serialize};
+use serde::de::{DeserializeOwned, IntoDeserializer};
+use serde::{Deserialize, Deserializer, Serialize};
 
 /// The default directory of the certificates, beside the cluster file.
 pub(crate) const TLS_DIRECTORY: &str = "tls";
@@ -26,7 +27,7 @@ pub(crate) struct Cluster {
     /// Its name, by which its nodes and clients know each other.
     pub(crate) name: String,
     /// The protocol that the nodes run.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "in_any_case")]
     pub(crate) protocol: Protocol,
     /// The address of each node, in the order of their numbers, which begin with 0.
     pub(crate) nodes: Vec<Address>,
@@ -141,6 +142,7 @@ impl Display for Protocol {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct TlsSettings {
+    #[serde(deserialize_with = "in_any_case")]
     pub(crate) mode: Mode,
     /// The certificates and keys, relative to the cluster file.
     pub(crate) directory: PathBuf,
@@ -305,14 +307,17 @@ pub(crate) struct ObjectSettings {
     /// The time after which a node resends what may have been lost, in milliseconds. T-connected: also the time that a node waits for node 0.
     pub(crate) resend_milliseconds: u64,
     /// Primary-backup: the nodes that answer reads.
+    #[serde(deserialize_with = "in_any_case")]
     pub(crate) reads: Reads,
     /// Primary-backup: the time at which a write is acknowledged.
+    #[serde(deserialize_with = "in_any_case")]
     pub(crate) replication: Replication,
     /// Quorum: the replicas that a read waits for.
     pub(crate) read_quorum: u16,
     /// Quorum: the replicas that a write waits for.
     pub(crate) write_quorum: u16,
     /// CRDT: the kind of objects.
+    #[serde(deserialize_with = "in_any_case")]
     pub(crate) kind: ObjectKind,
 }
 
@@ -520,6 +525,12 @@ impl Cluster {
         });
         written.with_context(|| format!("cannot write {}", file.display()))
     }
+}
+
+/// Reads the name of a variant, whatever its letter case.
+fn in_any_case<'de, D: Deserializer<'de>, T: DeserializeOwned>(file: D) -> Result<T, D::Error> {
+    let name = String::deserialize(file)?.to_ascii_lowercase();
+    T::deserialize(name.into_deserializer())
 }
 
 /// The spelling of a value on the command line and in the file.

@@ -382,9 +382,19 @@ fn seconds(text: &str) -> Result<Duration, String> {
 
 fn parser() -> clap::Command {
     Arguments::command()
+        .mut_subcommands(allow_any_case)
         .mut_subcommands(allow_boolean_values)
         .mut_subcommand("restore", |restore| restore.mut_args(hide_unless_of_keys))
         .mut_subcommand("recover", |recover| recover.mut_args(hide_unless_of_keys))
+}
+
+/// Lets each flag that has a list of names accept them in any letter case.
+fn allow_any_case(command: clap::Command) -> clap::Command {
+    let command = command.mut_subcommands(allow_any_case);
+    command.mut_args(|flag| {
+        let has_names = !flag.get_possible_values().is_empty();
+        flag.ignore_case(has_names)
+    })
 }
 
 /// Parses the command line, or exits with the help or a usage error.

@@ -17,7 +17,6 @@ use quorate_node::ledger::{self, Client, LedgerSettings, Status, Timed};
 use quorate_node::runtime::Assembly;
 use quorate_node::transport::CallError;
 use quorate_servers::Server;
-use tokio::time::{Instant, sleep};
 
 use super::{SERVES_WITHIN, Service, all_answer, disk};
 use crate::command_line::config::{Cluster, CommitSettings};
@@ -327,8 +326,6 @@ fn ask(
 const SHARED_PURSES: u64 = 1000;
 /// More money than a load can move.
 const FUNDS: i64 = 1 << 40;
-/// The longest pause before a transfer that found an account locked is retried.
-const RETRY_MILLISECONDS_MAX: u64 = 64;
 
 /// Measures transfers, and then overdrafts or reads of a balance. Each client has its own purse, so
 /// that transactions never conflict, unless the load is skewed.
@@ -371,9 +368,7 @@ async fn load_shared(bench: &Bench<'_>) -> Result<Vec<Sample>> {
     let (keys, owner) = (bench.workload.keys.unwrap_or(SHARED_PURSES), owners());
     let purse = |client: &Arc<Client>, number| Purse::new((owner(number), Arc::clone(client)));
     let deposit = async |client: &mut Arc<Client>, number| {
-        purse(client, number)
-            .transfer_when_unlocked(FUNDS, FUNDS)
-            .await
+        Ok(purse(client, number).transfer(FUNDS, FUNDS).await?)
     };
     for_each_key(&mut connect(&bench.bulk(keys)), keys, deposit).await?;
     // For each purse, the transfers that have started and those that have finished.
@@ -385,7 +380,7 @@ async fn load_shared(bench: &Bench<'_>) -> Result<Vec<Sample>> {
     let transfer = async |client: &mut Arc<Client>| {
         let (purse, [started, finished]) = any(client);
         started.update(|count| count + 1);
-        purse.transfer_when_unlocked(-1, 1).await?;
+        purse.transfer(-1, 1).await?;
         finished.update(|count| count + 1);
         Ok(())
     };
@@ -432,22 +427,6 @@ impl Purse {
         let accounts = self.accounts.iter().cloned().zip(by);
         let changes = accounts.map(|(account, by)| Change { account, by });
         self.client.transfer(changes.collect()).await
-    }
-
-    /// Like [`Purse::transfer`], but retries with exponential back-off after a lock conflict.
-    async fn transfer_when_unlocked(&self, first: i64, others: i64) -> Result<()> {
-        // The client reports an `Obstacle::Locked` only as text.
-        let is_conflict = |why: &str| why.contains(" is locked by transaction ");
-        let (deadline, mut pause_max) = (Instant::now() + PATIENCE, 1);
-        loop {
-            match self.transfer(first, others).await {
-                Err(CallError::NotDone { why })
-                    if is_conflict(&why) && Instant::now() < deadline => {}
-                result => return Ok(result?),
-            }
-            sleep(Duration::from_millis(fastrand::u64(..=pause_max))).await;
-            pause_max = (2 * pause_max).min(RETRY_MILLISECONDS_MAX);
-        }
     }
 
     /// Requests a transfer that must be declined for insufficient funds.
