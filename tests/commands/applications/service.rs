@@ -107,7 +107,19 @@ async fn each_fixture_of_the_service_is_refused_by_other_versions() {
 #[tokio::test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
 async fn a_service_of_a4e64bba_with_a_deeply_nested_command_is_upgraded_one_node_at_a_time() {
-    let program = build_old(&["a4e64bba", "tests/commands/applications/trees.rs"]);
+    // This is beyond today's limit.
+    upgrade_trees("a4e64bba", "3200").await;
+}
+
+#[tokio::test]
+#[ignore = "builds the released program from git history: .ci/nightly runs it"]
+async fn a_service_of_de798319_is_upgraded_one_node_at_a_time() {
+    upgrade_trees("de798319", "3000").await;
+}
+
+/// The release commits a tree with this many branches before the upgrade.
+async fn upgrade_trees(commit: &str, branches: &str) {
+    let program = build_old(&[commit, "tests/commands/applications/trees.rs"]);
     for log in LOGS {
         let (addresses, directory) = (free_addresses(3).join(","), directory());
         let data = directory.path().to_str().unwrap();
@@ -116,8 +128,7 @@ async fn a_service_of_a4e64bba_with_a_deeply_nested_command_is_upgraded_one_node
         succeeds(&mut old(&["create", data]));
         let serve = |node| Running::start_until(old(&["serve", data, node]), "serving");
         let old_nodes = ["0", "1", "2"].map(serve);
-        // This is beyond today's limit.
-        assert_eq!(plant_with_old_client("3200").trim(), "1");
+        assert_eq!(plant_with_old_client(branches).trim(), "1");
         let cluster = trees::describe(log, &addresses).snapshot_bytes(1000);
         let (client, mut new_nodes, mut count) = (cluster.client().unwrap(), Vec::new(), 1);
         for (node, mut old_node) in (0..).zip(old_nodes) {

@@ -327,9 +327,12 @@ impl Explanation<'_> {
                 let run = std::mem::take(&mut property.reason).into_iter().skip(1);
                 property.reason = std::iter::once(refusal.why.clone()).chain(run).collect();
                 if refusal.is_of_tuples {
-                    property
-                        .reason
-                        .push("--search full does not have this condition.".to_owned());
+                    let advice = if self.settings.confirms {
+                        "Quorate's engine with --search full does not have this condition."
+                    } else {
+                        "--search full does not have this condition."
+                    };
+                    property.reason.push(advice.to_owned());
                 }
             }
             if let Some((run, deadline)) = facts.late.iter().find(|it| it.0.name == property.name) {

@@ -144,12 +144,16 @@ impl Undecided<'_> {
             _ => return None,
         };
         let search = arguments::search(self.matches).to_possible_value()?;
-        let engine = self.report.engine.to_possible_value()?;
-        let kept = match (search.get_name(), engine.get_name()) {
+        let (_, check) = self.matches.subcommand()?;
+        let engine = arguments::engine(check).to_possible_value()?;
+        let mut kept = match (search.get_name(), engine.get_name()) {
             ("auto", "quorate") => String::new(),
             (search, "quorate") => format!(" --search {search}"),
             (_, engine) => format!(" --engine {engine}"),
         };
+        if arguments::confirms_liveness(check) {
+            kept.push_str(" --confirm-liveness");
+        }
         Some(self.command("check", &self.given(), &(flag + &kept)))
     }
 

@@ -193,7 +193,10 @@ impl Confirmation<'_> {
                     return;
                 }
                 Err(Declined(why)) => {
-                    let why = format!("Stateright cannot confirm liveness, because {why}.");
+                    let why = format!(
+                        "Stateright cannot confirm liveness, because {why}. Quorate's engine alone \
+                         may decide it, or print a run."
+                    );
                     for property in parts.1.iter().filter(|it| it.name != DELIVERIES_END) {
                         facts.refuse(property.name, why.clone(), false);
                     }
