@@ -4,8 +4,6 @@
 
 use std::fmt::Display;
 
-use crate::transport::CallError;
-
 /// Each phrase with its replacement, in the order in which they are applied.
 const PHRASES: [(&str, &str); 12] = [
     ("another --address", "another address"),
@@ -57,12 +55,6 @@ pub(crate) fn for_library(text: impl Display) -> String {
         parts.push(command.map_or(part, |it| it.1));
     }
     parts.join("`")
-}
-
-/// Applies [`for_library`] to the cause of an error.
-pub(crate) fn call_error_for_library(error: CallError) -> CallError {
-    let is_unknown = matches!(error, CallError::Unknown { .. });
-    CallError::new(is_unknown, for_library(error.why()))
 }
 
 /// Applies [`for_library`] if the node belongs to a user's own cluster.

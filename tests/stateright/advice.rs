@@ -76,9 +76,13 @@ fn main(variant: &str, arguments: Vec<&str>) -> ExitCode {
     if variant == "long" {
         // Stateright has a state for each pair of the clocks' values.
         let timers = [SetFor(0, 1, 60_000), SetFor(1, 1, 60_000)];
-        let waiter = script(&[(ANY, Start, &timers), (ANY, Timer(0), &[Increment])]);
+        let waiter = script(&[
+            (ANY, Start, &timers),
+            (ANY, Timer(0), &[Increment]),
+            (ANY, Timer(1), &timers[1..]),
+        ]);
         let check = actors(lossy([waiter])).partial_synchrony();
-        let goal = Liveness::eventually_always(GOAL, |it: &Running<'_, Scripted>| it[0].1 > 0);
+        let goal = Liveness::eventually_always(GOAL, |it: &Running<'_, Scripted>| *it[0].1 > 0);
         let check = check.with_durations().liveness(goal);
         return check.main_with_args(arguments);
     }
@@ -128,8 +132,8 @@ fn a_refusal_advises_nothing_but_its_cause() {
 #[test]
 fn the_command_with_a_higher_limit_still_confirms_liveness() {
     let flags = "--engine stateright --confirm-liveness";
-    output(&format!("long check {flags} --memory 20"), 3)
-        .assert_contains(&format!("--memory 40 {flags}"));
+    output(&format!("long check {flags} --time 1"), 3)
+        .assert_contains_all(&["Raise the limit", flags]);
 }
 
 #[test]

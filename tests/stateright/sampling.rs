@@ -378,7 +378,7 @@ fn a_seed_has_the_same_walk_and_the_same_times_on_every_platform() {
         .sample(&settings([1, 9], &[Beginning::Faults]))
         .unwrap()
         .distributions[0];
-    assert_eq!((it.runs, it.slowest_seed, it.stuck), (303, Some(5), 159));
+    assert_eq!((it.runs, it.slowest_seed, it.stuck), (294, Some(0), 155));
 }
 
 #[test]

@@ -20,11 +20,12 @@ const SYSTEM: [&str; 7] = [
     "checks",
 ];
 
-const NODE: [&str; 24] = [
+const NODE: [&str; 25] = [
     "compiled",
     "locks",
     "small_file",
     "environment",
+    "advice",
     "alert",
     "panics",
     "values",

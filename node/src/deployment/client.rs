@@ -18,7 +18,7 @@ use crate::environment::{deadline_in, elapsed, now};
 use crate::pending::FULL;
 use crate::tls::{Files, Tls};
 use crate::transport::{Address, CallError, Calls, TransportSettings};
-use crate::{advice, values};
+use crate::values;
 
 /// A client of a [`Deployment`]. Threads may share it.
 #[derive_where(Debug)]
@@ -116,10 +116,10 @@ impl<P: Protocol> Client<P> {
         let address = address_of(&self.addresses, node)?;
         let deadline = deadline_in(self.timeout);
         let mut backoff = Backoff::until(deadline);
-        let failure = |error| Error::Request {
+        let failure = |error: CallError| Error::Request {
             node,
             address: address.clone(),
-            error: advice::call_error_for_library(error),
+            error: error.for_library(),
         };
         // A node closes the whole connection if it cannot decode a request, and names no cause.
         let frame_max = TransportSettings::default().frame_max;

@@ -19,7 +19,7 @@ use crate::locks::lock;
 use crate::log_service::{self, Encoded, Overview, Session, Status};
 use crate::network_error::UNRELATED_STORES;
 use crate::transport::CallError;
-use crate::{advice, values};
+use crate::values;
 
 /// The maximum number of sessions that one client opens. More would not raise its throughput.
 const SESSIONS_MAX: usize = 1 << 10;
@@ -94,7 +94,7 @@ impl Shared {
 
     /// Rewords the advice of a failure, and extends its cause if the nodes cannot form a cluster.
     fn explain(&self, error: CallError) -> CallError {
-        let error = advice::call_error_for_library(error);
+        let error = error.for_library();
         let Some([one, other]) = self.inner.nodes_with_unrelated_stores() else {
             return error;
         };
@@ -124,9 +124,7 @@ fn encode(value: &impl Data) -> Result<Bytes, CallError> {
 }
 
 fn decode<T: Data>(reply: Result<Bytes, String>) -> Result<T, String> {
-    let reply = values::decode(&reply?).map_err(|error| error.to_string())?;
-    values::check_stable(&reply).map_err(|error| error.to_string())?;
-    Ok(reply)
+    values::decode_stable(&reply?).map_err(|error| error.to_string())
 }
 
 impl<M: StateMachine> Client<M> {

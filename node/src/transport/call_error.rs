@@ -6,6 +6,7 @@ use std::sync::Arc;
 use thiserror::Error;
 
 use super::Error;
+use crate::advice;
 use crate::backoff::Clue;
 use crate::compatibility::{DENIED, WRONG_STORE};
 
@@ -112,6 +113,12 @@ impl CallError {
 
     pub(crate) fn not_done(why: impl Display) -> Self {
         Self::new(false, why)
+    }
+
+    /// The same error, with advice for a user's own cluster.
+    pub(crate) fn for_library(self) -> Self {
+        let is_unknown = matches!(self, Self::Unknown { .. });
+        Self::new(is_unknown, advice::for_library(self.why()))
     }
 
     /// The error for a response that does not match the request. The outcome is unknown.

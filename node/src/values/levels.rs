@@ -1,33 +1,46 @@
-//! Counts how deeply a value is nested, and notes the fields that its encoding omits. Each struct or
+//! Counts how deeply a value is nested, and notes what its encoding does not show. Each struct or
 //! enum is one level.
 
-use std::cell::Cell;
+use std::cell::RefCell;
 use std::fmt::Display;
 
 use serde::ser::{self, Serialize, Serializer};
+use smallvec::SmallVec;
 use thiserror::Error;
 
 use super::stack::Stack;
 
+/// A variant, or a tuple struct or tuple variant with its number of fields.
+#[derive(Clone, Copy, Eq, Hash, PartialEq)]
+pub(super) struct Part {
+    variant: u32,
+    /// `None` stands for the variant itself, whatever its fields are.
+    tuple_fields: Option<usize>,
+    name: Name,
+}
+
 /// What postcard's bytes do not say about a value.
-#[derive(Clone, Copy, Default, Eq, PartialEq)]
+#[derive(Default)]
 pub(super) struct Shape {
     /// A field that `skip_serializing_if` has omitted. Serde does not report those with `skip`.
     pub(super) omitted: Option<Name>,
-    /// A digest of the numbers of fields in all tuple structs and tuple variants, or 0 if there are
-    /// none. Only that number shows that such a field is omitted.
-    pub(super) tuple_lengths: u64,
+    /// The distinct variants, in the order of their first occurrences.
+    pub(super) variants: SmallVec<[Part; 4]>,
+    /// The same for tuples. Only the number of its fields shows that a tuple omits one.
+    pub(super) tuples: SmallVec<[Part; 4]>,
+    /// The number of tuples, with repetitions.
+    pub(super) tuple_count: usize,
 }
 
 /// Fails if the value has more than `levels` levels, or `stack` does not suffice to count them.
 pub(super) fn measure(value: &impl Serialize, levels: usize, stack: Stack) -> Result<Shape, Stop> {
-    let shape = &Cell::default();
+    let shape = &RefCell::default();
     value.serialize(Left {
         levels,
         stack,
         shape,
     })?;
-    Ok(shape.get())
+    Ok(shape.take())
 }
 
 /// A serializer that writes nothing. It holds what the current part of the value may still use.
@@ -35,7 +48,7 @@ pub(super) fn measure(value: &impl Serialize, levels: usize, stack: Stack) -> Re
 struct Left<'a> {
     levels: usize,
     stack: Stack,
-    shape: &'a Cell<Shape>,
+    shape: &'a RefCell<Shape>,
 }
 
 #[derive(Debug, Error)]
@@ -70,19 +83,35 @@ impl Left<'_> {
         Self { levels, ..self }.enter()
     }
 
-    /// Enters a tuple struct or a tuple variant with this many fields.
-    #[inline]
-    fn descend_into_tuple(self, length: usize) -> Result<Self, Stop> {
-        let mut shape = self.shape.get();
-        let earlier = shape.tuple_lengths.wrapping_mul(0x100_0000_01b3);
-        shape.tuple_lengths = earlier.wrapping_add(length as u64 + 1);
-        self.shape.set(shape);
+    /// Enters a variant of the enum `name`.
+    fn descend_into_variant(self, name: Name, variant: u32) -> Result<Self, Stop> {
+        let part = Part {
+            variant,
+            tuple_fields: None,
+            name,
+        };
+        let variants = &mut self.shape.borrow_mut().variants;
+        if !variants.contains(&part) {
+            variants.push(part);
+        }
         self.descend()
     }
 
+    fn note_tuple(self, name: Name, variant: u32, fields: usize) {
+        let part = Part {
+            variant,
+            tuple_fields: Some(fields),
+            name,
+        };
+        let mut shape = self.shape.borrow_mut();
+        shape.tuple_count += 1;
+        if !shape.tuples.contains(&part) {
+            shape.tuples.push(part);
+        }
+    }
+
     fn note_omitted(self, field: Name) {
-        let omitted = Some(field);
-        self.shape.update(|shape| Shape { omitted, ..shape });
+        self.shape.borrow_mut().omitted = Some(field);
     }
 }
 
@@ -147,8 +176,8 @@ impl Serializer for Left<'_> {
         self.descend().map(drop)
     }
 
-    fn serialize_unit_variant(self, _: Name, _: u32, _: Name) -> Result<(), Stop> {
-        self.descend().map(drop)
+    fn serialize_unit_variant(self, name: Name, variant: u32, _: Name) -> Result<(), Stop> {
+        self.descend_into_variant(name, variant).map(drop)
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(
@@ -161,12 +190,12 @@ impl Serializer for Left<'_> {
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(
         self,
-        _: Name,
-        _: u32,
+        name: Name,
+        variant: u32,
         _: Name,
         value: &T,
     ) -> Result<(), Stop> {
-        value.serialize(self.descend()?)
+        value.serialize(self.descend_into_variant(name, variant)?)
     }
 
     fn serialize_seq(self, _: Option<usize>) -> Result<Self, Stop> {
@@ -177,18 +206,20 @@ impl Serializer for Left<'_> {
         self.enter()
     }
 
-    fn serialize_tuple_struct(self, _: Name, length: usize) -> Result<Self, Stop> {
-        self.descend_into_tuple(length)
+    fn serialize_tuple_struct(self, name: Name, fields: usize) -> Result<Self, Stop> {
+        self.note_tuple(name, 0, fields);
+        self.descend()
     }
 
     fn serialize_tuple_variant(
         self,
+        name: Name,
+        variant: u32,
         _: Name,
-        _: u32,
-        _: Name,
-        length: usize,
+        fields: usize,
     ) -> Result<Self, Stop> {
-        self.descend_into_tuple(length)
+        self.note_tuple(name, variant, fields);
+        self.descend_into_variant(name, variant)
     }
 
     fn serialize_map(self, _: Option<usize>) -> Result<Self, Stop> {
@@ -199,8 +230,14 @@ impl Serializer for Left<'_> {
         self.descend()
     }
 
-    fn serialize_struct_variant(self, _: Name, _: u32, _: Name, _: usize) -> Result<Self, Stop> {
-        self.descend()
+    fn serialize_struct_variant(
+        self,
+        name: Name,
+        variant: u32,
+        _: Name,
+        _: usize,
+    ) -> Result<Self, Stop> {
+        self.descend_into_variant(name, variant)
     }
 }
 

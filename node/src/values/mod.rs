@@ -8,6 +8,7 @@
 mod decoding;
 mod levels;
 mod stack;
+mod verified;
 
 use quorate::codec;
 use quorate::protocol::Data;
@@ -83,33 +84,66 @@ impl Allowance {
 
     fn check_complete<T: Data>(self, value: &T) -> Result<(), Error> {
         let shape = self.check(value)?;
-        if let Some(field) = shape.omitted {
-            return Err(Error::Omits { field });
-        }
-        if shape.tuple_lengths == 0 {
+        if shape.omitted.is_none() && verified::has_all::<T>(&shape.tuples) {
             return Ok(());
         }
         let bytes = codec::encode(value, usize::MAX)?;
-        let decoded = self.decode::<T>(&bytes)?;
-        if self.check(&decoded)? != shape || codec::size(&decoded) != bytes.len() {
+        let decoded = self.decode::<T>(&bytes);
+        if let Some(field) = shape.omitted {
+            // A field with `skip_deserializing` is not expected, so it may be omitted.
+            return match decoded {
+                Ok(decoded) if decoded == *value => Ok(()),
+                Err(Error::TooDeep) => Err(Error::TooDeep),
+                Ok(_) | Err(_) => Err(Error::Omits { field }),
+            };
+        }
+        let decoded = decoded?;
+        let other = self.check(&decoded)?;
+        let has_same_size = codec::size(&decoded) == bytes.len();
+        // A set may shrink, if its elements differ only in skipped fields.
+        let has_shrunk = other.tuple_count < shape.tuple_count;
+        let has_same_tuples = shape.tuples.iter().all(|it| other.tuples.contains(it));
+        if !has_same_tuples || !has_same_size && !has_shrunk {
             return Err(Error::Reshaped);
+        }
+        if has_same_size {
+            verified::add::<T>(&shape.tuples);
         }
         Ok(())
     }
 
     fn decode<T: Data>(self, bytes: &[u8]) -> Result<T, Error> {
-        let value = match decoding::take(bytes, Stack::of(self.stack_bytes)) {
-            None => return Err(Error::TooDeep),
-            Some(Ok((value, []))) => value,
-            // The stack has sufficed, so the codec can safely repeat the attempt and word the error.
-            Some(_) => codec::decode(bytes)?,
-        };
+        let value = self.decode_unchecked(bytes)?;
         self.check(&value)?;
         Ok(value)
     }
 
+    /// Guards the stack, but does not count levels.
+    fn decode_unchecked<T: Data>(self, bytes: &[u8]) -> Result<T, Error> {
+        match decoding::take(bytes, Stack::of(self.stack_bytes)) {
+            None => Err(Error::TooDeep),
+            Some(Ok((value, []))) => Ok(value),
+            // The stack has sufficed, so the codec can safely repeat the attempt and word the error.
+            Some(_) => Ok(codec::decode(bytes)?),
+        }
+    }
+
+    fn decode_stable<T: Data>(self, bytes: &[u8]) -> Result<T, Error> {
+        let value = self.decode_unchecked(bytes)?;
+        self.check_stable(&value)?;
+        Ok(value)
+    }
+
     fn check_stable<T: Data>(self, decoded: &T) -> Result<(), Error> {
-        self.check(decoded)?;
+        let variants = self.check(decoded)?.variants;
+        if !verified::has_all::<T>(&variants) {
+            self.repeat_round_trip(decoded)?;
+            verified::add::<T>(&variants);
+        }
+        Ok(())
+    }
+
+    fn repeat_round_trip<T: Data>(self, decoded: &T) -> Result<(), Error> {
         let unstable = || Error::Unstable {
             name: std::any::type_name::<T>(),
         };
@@ -140,6 +174,11 @@ pub(crate) fn check_complete(value: &impl Data) -> Result<(), Error> {
 
 pub(crate) fn decode<T: Data>(bytes: &[u8]) -> Result<T, Error> {
     with_enough_stack(|allowance| allowance.decode(bytes))
+}
+
+/// Decodes a value, and checks that it is [stable](check_stable).
+pub(crate) fn decode_stable<T: Data>(bytes: &[u8]) -> Result<T, Error> {
+    with_enough_stack(|allowance| allowance.decode_stable(bytes))
 }
 
 /// Decodes the beginning of `bytes`, and also returns the rest. Levels are not counted, so the
@@ -173,7 +212,7 @@ pub(crate) fn encode_sendable<T: Data>(value: &T, max: usize) -> Result<Vec<u8>,
     with_enough_stack(|allowance| {
         allowance.check(value)?;
         let bytes = codec::encode(value, max)?;
-        allowance.check_stable(&allowance.decode::<T>(&bytes)?)?;
+        allowance.decode_stable::<T>(&bytes)?;
         allowance.check_complete(value)?;
         Ok(bytes)
     })

@@ -29,6 +29,8 @@ pub const GRANT: usize = usize::MAX - 1;
 pub const SLOW: usize = usize::MAX - 2;
 /// The queries whose replies have a [`Sparse`] and a [`SparseTuple`].
 pub const OMITTING: [usize; 2] = [usize::MAX - 3, usize::MAX - 4];
+/// The query whose reply has a [`SparseTuple`] with all its fields.
+pub const WHOLE_TUPLE: usize = usize::MAX - 5;
 
 /// A fault of the machine's snapshots.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -269,6 +271,9 @@ impl StateMachine for Jobs {
             query if query == OMITTING[0] => reply.oddity = Some(Oddity::Sparse(sparse())),
             query if query == OMITTING[1] => {
                 reply.oddity = Some(Oddity::SparseTuple(SparseTuple(None, 1, vec![7, 1, 9])));
+            }
+            WHOLE_TUPLE => {
+                reply.oddity = Some(Oddity::SparseTuple(SparseTuple(Some(3), 7, vec![9])));
             }
             SLOW => {
                 metrics::counter!("slow_queries").increment(1);

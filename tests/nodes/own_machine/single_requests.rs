@@ -10,8 +10,8 @@ use quorate_test_support::eventually;
 
 use super::deployed::{self, Deployed, describe, describe_with_pre_vote, propose, timers};
 use super::jobs::{
-    Command, Feature, Folded, Fragile, GRANT, NewVariant, OMITTING, OUT_OF_RANGE, SLOW, add,
-    assert_fails, nested, sparse,
+    Command, Feature, Folded, Fragile, GRANT, NewVariant, OMITTING, OUT_OF_RANGE, SLOW,
+    WHOLE_TUPLE, add, assert_fails, nested, sparse,
 };
 use super::own_process::{counted, in_own_process};
 use super::served::{self, Log, Served};
@@ -107,6 +107,8 @@ fn a_reply_that_the_codec_turns_into_another_is_an_error(log: Log) {
 
 fn a_reply_that_omits_a_field_is_an_error(log: Log) {
     let served = Served::new(log.of(1), 1);
+    // A tuple that has arrived whole does not vouch for one that omits a field.
+    served.run(served.client.query(&WHOLE_TUPLE)).unwrap();
     for query in OMITTING {
         let cause = "skip_serializing_if";
         assert_fails(served.run(served.client.query(&query)), cause);

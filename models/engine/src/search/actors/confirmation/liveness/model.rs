@@ -23,6 +23,9 @@ use crate::search::actors::erased::{ErasedActor, Synchrony};
 use crate::search::actors::model::{Liveness, Running};
 use crate::search::erased::{ErasedState, Key};
 
+/// Calls one of an actor's handlers.
+type Handler<'a> = dyn Fn(&ErasedActor, &mut Cow<ErasedState>, &mut Out<ErasedActor>) + 'a;
+
 /// The runs after stabilisation to which one liveness property applies.
 pub struct StableModel {
     declared: Synchrony,
@@ -270,12 +273,7 @@ impl StableModel {
     }
 
     /// Runs a handler of the actor `id`, and carries out its commands.
-    fn handle(
-        &self,
-        state: &mut Stable,
-        id: Id,
-        handler: &dyn Fn(&ErasedActor, &mut Cow<ErasedState>, &mut Out<ErasedActor>),
-    ) {
+    fn handle(&self, state: &mut Stable, id: Id, handler: &Handler<'_>) {
         let at = usize::from(id);
         let old = state.actors[at].clone().expect("the actor is up");
         let (mut own, mut out) = (Cow::Borrowed(&*old), Out::new());
