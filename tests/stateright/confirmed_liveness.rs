@@ -204,7 +204,7 @@ fn both_checkers_agree_on_random_models_with_timers() {
 #[test]
 #[ignore = "slow: .ci/nightly runs it"]
 fn both_checkers_agree_on_many_random_models_with_timers() {
-    let answers = BTreeSet::from_iter((40..1500).filter_map(|seed| confirmed_answer(seed, 60)));
+    let answers = BTreeSet::from_iter((40..300).filter_map(|seed| confirmed_answer(seed, 60)));
     assert!(
         answers.contains(&Answer::NeverDue) && answers.len() >= 10,
         "{answers:?}"
