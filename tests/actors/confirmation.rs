@@ -103,7 +103,9 @@ fn assert_that_stateright_finds_a_late_run_in_each(rows: Vec<Row>, count: usize)
             "{} --mutant {mutant}",
             row.command().strip_prefix("check ").unwrap()
         ));
-        text.assert_contains_all(&["    1. ", "the system stabilises", "and the deadline is"]);
+        Vec::from_iter(text.split_whitespace())
+            .join(" ")
+            .assert_contains_all(&[" 1. ", "the system stabilises", "and the deadline is"]);
         json.to_string()
             .assert_contains("both find a run that misses the deadline");
         checked += 1;
