@@ -17,6 +17,7 @@ mod simulate;
 mod spawn;
 mod state_machine;
 mod summary;
+mod variants;
 
 /// A user's copy of the service compiles outside its package.
 #[path = "../../models/actors/src/service/mod.rs"]

@@ -56,10 +56,13 @@ fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can
                 .lines()
                 .filter_map(|it| it.strip_prefix(&line));
             let own = model.mutant_sizes().into_iter().filter(|it| it.1 == flags);
-            let all = Vec::from_iter(
+            let mut all = Vec::from_iter(
                 own.map(|it| it.0)
                     .chain(listed.flat_map(|it| it.split(' '))),
             );
+            if flags.contains("--broken-links") {
+                all.push("waits-for-every-server");
+            }
             assert!(!all.is_empty(), "{line}has no mutant");
             for mutant in all {
                 // A mutant alone would make the disks atomic.
@@ -96,12 +99,14 @@ fn each_mutant_is_detected_at_its_default_size_and_each_deep_line_can_fail() {
                 "{mutant}"
             );
         }
-        let mutant = if command == "raft" {
-            "votes-twice"
-        } else {
-            "skips-phase-1"
-        };
         for (_, flags, _) in model.lines(true).into_iter().skip(model.lines(false).len()) {
+            let mutant = if flags.contains("--broken-links") {
+                "waits-for-every-server"
+            } else if command == "raft" {
+                "votes-twice"
+            } else {
+                "skips-phase-1"
+            };
             assert!(
                 detects(&model.at(&format!("{flags} --mutant={mutant}"))),
                 "{flags}"
@@ -115,7 +120,7 @@ fn each_mutant_is_detected_at_its_default_size_and_each_deep_line_can_fail() {
 fn the_manual_has_the_output_of_the_default_run() {
     let printed = String::from_utf8(crate::command("").output().unwrap().stdout).unwrap();
     assert!(
-        printed.contains("Passed") && printed.lines().count() <= 40,
+        printed.contains("Passed") && printed.lines().count() <= 42,
         "{printed}"
     );
     assert!(

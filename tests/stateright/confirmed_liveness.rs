@@ -177,7 +177,11 @@ fn confirmed_answer(seed: u64, tuples_max: usize) -> Option<Answer> {
         check = check.ordered_links();
     }
     if is_deaf {
-        check = check.deaf(1);
+        check = match seed % 3 {
+            0 => check.deaf(1),
+            1 => check.broken_link(0, 1),
+            _ => check.broken_one_way(2, 1),
+        };
     }
     if has_due {
         check = check.due(|running, id, _| usize::from(id) != 0 || *running[1].1 != 1);

@@ -7,6 +7,7 @@ use quorate_checker::report::{CheckReport, PropertyReport};
 mod actors;
 mod advice;
 mod any_rounds;
+mod broken_links;
 mod builder;
 mod command_line;
 mod confirmation;

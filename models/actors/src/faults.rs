@@ -17,6 +17,10 @@ pub use crate::adapter::disk::LostWrites;
 pub use crate::adapter::disk::{Disk, buffered, start_buffered};
 use crate::adapter::{MessageOf, Node, disk};
 
+mod links;
+
+pub use links::BrokenLinks;
+
 /// The writes that a crash can lose. With `None`, disks are atomic.
 pub type Disks = Option<LostWrites>;
 
@@ -41,6 +45,11 @@ pub struct Faults {
     #[arg(long, value_name = "SERVER", value_parser = clap::value_parser!(u8).range(1..))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deaf: Option<u8>,
+    /// After stabilisation, these links deliver nothing: 1-2 is both directions between servers 1
+    /// and 2, and 1to2 is one direction; separate several with commas
+    #[arg(long, value_name = "LINKS")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub broken_links: Option<BrokenLinks>,
 }
 
 impl Faults {
@@ -48,7 +57,7 @@ impl Faults {
     ///
     /// # Panics
     ///
-    /// If the model lacks the deaf server.
+    /// If the model lacks a server that a fault names.
     pub fn add_to<P, H>(self, mut check: Check<P, H>) -> Check<P, H>
     where
         P: Protocol + Clone,
@@ -59,6 +68,13 @@ impl Faults {
     {
         if let Some(lost) = self.lost_writes {
             check = lost.add_to(check);
+        }
+        for link in self.broken_links.iter().flat_map(BrokenLinks::links) {
+            check = if link.is_mutual {
+                check.broken_link(link.from, link.to)
+            } else {
+                check.broken_one_way(link.from, link.to)
+            };
         }
         match self.deaf {
             Some(server) => check.deaf(usize::from(server) - 1),

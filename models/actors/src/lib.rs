@@ -43,7 +43,7 @@
 //! two-phase commit and Paxos, up to their default sizes.
 //!
 //! Raft and Multi-Paxos run as in their papers, unless `--deployed` adds the options of real
-//! nodes, such as Pre-Vote. [`faults`] adds lost writes, and a server that cannot receive.
+//! nodes, such as Pre-Vote. [`faults`] adds lost writes and broken links.
 //!
 //! [`raft`] and [`multi_paxos`] model only the log. [`service`] adds clients, reads, sessions,
 //! snapshots, transfers and membership changes. [`state_machine`] checks a machine of your own, and
@@ -59,6 +59,7 @@ pub mod adapter;
 pub mod faults;
 pub mod multi_paxos;
 pub mod mutants;
+pub mod office;
 pub mod paxos;
 mod protocol_model;
 pub mod raft;

@@ -37,6 +37,7 @@ use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, StateMachine, Timer};
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
+use quorate_actors::office::{Holder, Office};
 use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
@@ -55,6 +56,9 @@ type Server = paxos::State<Register>;
 
 const SETTLES: &str = "all running servers commit one leader's log";
 const APPLIES: &str = "all running servers apply a new command";
+// With broken links, the goals concern only the servers that the leader reaches in both directions.
+const KEEPS_OFFICE: &str = "a leader keeps its office";
+const REACHED_APPLY: &str = "the servers that a leader reaches apply a new command";
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(
@@ -69,10 +73,8 @@ pub fn model(
         ..Limits::default()
     };
     let protocol = paxos::MultiPaxos::new(size.servers.into(), limits);
-    let mut protocol = protocol.expect("there is a server").by_rules(code.rules);
-    if size.settings.deployed {
-        protocol = protocol.deployed(&size.settings.timeouts());
-    }
+    let protocol = protocol.expect("there is a server").by_rules(code.rules);
+    let protocol = size.settings.apply_to_multi_paxos(protocol);
     let owners = (0..size.servers.min(size.ballots).into()).map(ProcessId);
     let requests = owners.cycle().zip((1..=size.commands).map(propose));
     let nodes = code.planted(Node::all(&protocol, admits, size.settings));
@@ -114,22 +116,33 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
         });
     }
 
+    let [settles, applies] = match size.faults.broken_links {
+        None => [SETTLES, APPLIES],
+        Some(_) => [KEEPS_OFFICE, REACHED_APPLY],
+    };
+    for goal in [settles, applies] {
+        check = check.describe_violation(goal, move |running| {
+            office(size).describe(running, "ballot")
+        });
+    }
     let mut check = check
         .partial_synchrony()
         .resolution(size.settings.resolution())
         .bound(move |server| size.any_ballots || target_ballot(server, size) <= size.ballots.into())
         .liveness(
-            Liveness::eventually_always(SETTLES, is_settled)
+            Liveness::eventually_always(settles, move |running| is_settled(size, running))
                 .within_without_delays(deadline(size))
                 .tolerating(minority(size), 0..servers),
         )
         .liveness(
-            Liveness::eventually_always(APPLIES, move |running| has_applied(running, new_command))
-                .with_client(CLIENT_RETRY, new_requests)
-                .within_without_delays(
-                    deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
-                )
-                .tolerating(minority(size), 0..servers),
+            Liveness::eventually_always(applies, move |running| {
+                has_applied(size, running, new_command)
+            })
+            .with_client(CLIENT_RETRY, new_requests)
+            .within_without_delays(
+                deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
+            )
+            .tolerating(minority(size), 0..servers),
         );
     if servers >= 5 {
         // Assume FIFO links after stabilisation. Otherwise there are too many delivery orders.
@@ -145,7 +158,7 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
         check = check.bound(move |server| server.log.last() <= most.into());
         // A full log disables deliveries, which liveness depends on.
         check = check.skip(
-            [SETTLES, APPLIES]
+            [settles, applies]
                 .into_iter()
                 .filter(|_| !size.rounds && !size.any_ballots),
         );
@@ -263,28 +276,40 @@ fn has_adopted(server: &Server) -> bool {
 /// The time within which the servers must agree on a log after the network stabilises. It allows
 /// for one rejected ballot, one successful ballot, and a heartbeat that spreads the commit index.
 ///
-/// `--deployed` needs more time for two reasons. An old leader takes four election timeouts to step
-/// down, and the election timeout doubles after each failed ballot.
+/// With CheckQuorum, an old leader first takes four election timeouts to step down. With
+/// `--deployed`, the election timeout also doubles after each failed ballot.
 fn deadline(size: Size) -> Duration {
-    let timeouts = size.settings.timeouts();
-    let ballots = 2 * size.settings.election_max();
-    timeouts.heartbeat
-        + match size.settings.deployed {
-            true => 4 * timeouts.election + ballots * (1 << size.ballots.min(4)),
-            false => ballots,
-        }
+    let mut ballots = 2 * size.settings.election_max();
+    if size.settings.deployed {
+        ballots *= 1 << size.ballots.min(4);
+    }
+    size.settings.stepping_down() + ballots + size.settings.timeouts().heartbeat
 }
 
-/// True if there is a leader, and every running server has promised the leader's ballot and
-/// committed the leader's whole log. An empty log is acceptable, because the network may have lost
-/// all the client's requests.
-fn is_settled(running: &Running<'_, Node<MultiPaxos>>) -> bool {
-    let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
+fn office(size: Size) -> Office<Server> {
+    Office::new(size.servers, size.faults.broken_links, leads, |it| {
+        it.promised
+    })
+}
+
+/// True if the servers that a leader reaches have promised its ballot and committed its whole log.
+/// A new leader needs a promise from one of them, so this stays true only if the leader keeps its
+/// office. An empty log is acceptable, because the network may have lost all the client's requests.
+fn is_settled(size: Size, running: &Running<'_, Node<MultiPaxos>>) -> bool {
+    let Some(Holder {
+        leader, reached, ..
+    }) = office(size).holder(running)
+    else {
         return false;
     };
-    (running.iter()).all(|(_, it)| (it.promised, it.commit) == (leader.promised, leader.log.last()))
+    (reached.iter()).all(|(_, it)| (it.promised, it.commit) == (leader.promised, leader.log.last()))
 }
 
-fn has_applied(running: &Running<'_, Node<MultiPaxos>>, command: u8) -> bool {
-    (running.iter()).all(|(_, it)| it.applied.machine.0.contains(&command))
+fn has_applied(size: Size, running: &Running<'_, Node<MultiPaxos>>, command: u8) -> bool {
+    let has_it = |server: &Server| server.applied.machine.0.contains(&command);
+    if size.faults.broken_links.is_none() {
+        return running.iter().all(|(_, it)| has_it(it));
+    }
+    let holder = office(size).holder(running);
+    holder.is_some_and(|holder| holder.reached.iter().all(|(_, it)| has_it(it)))
 }

@@ -30,7 +30,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use itertools::{Itertools, iproduct};
-use quorate::paxos::{Learner, Output, Progress, Proposer, Quorums, Request, Rules, State, Timer};
+use quorate::paxos::{Learner, Output, Progress, Proposer, Request, Rules, State, Timer};
 use quorate::timing::PaxosTimeouts;
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
@@ -40,9 +40,11 @@ use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
 mod flags;
 mod hints;
+mod quorums;
 
 pub use flags::Size;
 use hints::with_hints;
+pub use quorums::QuorumSizes;
 
 /// The protocol that the nodes run, with letters as values.
 pub type Paxos = quorate::paxos::Paxos<char, &'static dyn Rules>;
@@ -50,12 +52,13 @@ pub type Paxos = quorate::paxos::Paxos<char, &'static dyn Rules>;
 const LEARNERS: usize = 1;
 
 const DECIDES: &str = "a proposed value leads to a decision";
+const SURVIVES: &str = "one running proposer is enough";
 pub(crate) const LEARNED: &str = "a chosen value is learned";
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>, (), Chosen> {
-    let quorums = Quorums::majorities(size.acceptors.into()).expect("there is an acceptor");
-    let protocol = Paxos::with_rules(size.proposers.into(), LEARNERS, quorums, code.rules)
+    let (quorums, rules) = quorums(size).configure(size.acceptors.into(), code.rules);
+    let protocol = Paxos::with_rules(size.proposers.into(), LEARNERS, quorums, rules)
         .expect("there is a proposer");
     let requests = protocol.proposers().zip(('A'..).map(Request::Propose));
     // The network duplicates client requests. `admits` could filter out the duplicates, but there
@@ -72,7 +75,7 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
 }
 
 fn crashes_max(size: Size) -> usize {
-    (minority(size) + usize::from(size.proposers) - 1).max(1)
+    (spare_acceptors(size) + usize::from(size.proposers) - 1).max(1)
 }
 
 /// Whether the model has the property [`LEARNED`], for which all proposers stay down.
@@ -108,12 +111,11 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
 
     // "A proposal leads to a decision" would be too strong here, because the only proposer with a
     // value may crash and stay down. Require a decision only if a running proposer has a value.
-    let mut survives =
-        Liveness::eventually_always("one running proposer is enough", is_decided_if_proposed);
-    let minorities = acceptors.clone().combinations(minority(size));
-    for (survivor, minority) in iproduct!(proposers.clone(), minorities) {
+    let mut survives = Liveness::eventually_always(SURVIVES, is_decided_if_proposed);
+    let spares = acceptors.clone().combinations(spare_acceptors(size));
+    for (survivor, spare) in iproduct!(proposers.clone(), spares) {
         let others = proposers.clone().filter(|it| *it != survivor);
-        let down = others.chain(minority).collect_vec();
+        let down = others.chain(spare).collect_vec();
         if !down.is_empty() {
             survives = survives.tolerating_together(down);
         }
@@ -136,7 +138,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
         .liveness(
             decides
                 .within_without_delays(deadline(size))
-                .tolerating(minority(size), acceptors.clone()),
+                .tolerating(spare_acceptors(size), acceptors.clone()),
         )
         .liveness(survives.within_without_delays(deadline(size)));
     if can_lose_all_proposers(size) {
@@ -147,6 +149,10 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
             .tolerating_together(proposers)
             .within_without_delays(deadline(size)),
         );
+    }
+    if size.proposers > 1 && !quorums(size).intersect(size.acceptors) {
+        // Two chosen values violate these goals too, but agreement shows that more clearly.
+        check = check.skip([DECIDES, SURVIVES]);
     }
     if !size.early_safety {
         check = check.safety_after_stabilisation();
@@ -174,8 +180,14 @@ fn record(_: &(), chosen: &Chosen, envelope: Envelope<&MessageOf<Paxos>>) -> Opt
     }
 }
 
-fn minority(size: Size) -> usize {
-    usize::from(size.acceptors - 1) / 2
+fn quorums(size: Size) -> QuorumSizes {
+    let majority = size.acceptors / 2 + 1;
+    size.quorums.unwrap_or(QuorumSizes::new(majority, majority))
+}
+
+/// How many acceptors may stay down, so that both phases still have a quorum.
+fn spare_acceptors(size: Size) -> usize {
+    usize::from(size.acceptors - quorums(size).largest())
 }
 
 fn proposer(state: &State<char>) -> Option<&Proposer<char>> {
@@ -250,7 +262,7 @@ fn is_decided(running: &Running<'_, Node<Paxos>>) -> bool {
     proposers.all(|it| it.campaign.is_none() || it.progress == Progress::Decided { value: *value })
 }
 
-/// If a majority has voted in one ballot, the learner knows a value. That needs no proposer, because
+/// If a quorum has voted in one ballot, the learner knows a value. That needs no proposer, because
 /// the learner can ask the acceptors for their votes (§2.3).
 fn is_learned_if_chosen(size: Size, running: &Running<'_, Node<Paxos>>) -> bool {
     let mut ballots = Vec::new();
@@ -261,7 +273,7 @@ fn is_learned_if_chosen(size: Size, running: &Running<'_, Node<Paxos>>) -> bool 
             State::Learner(_) | State::Proposer(_) => {}
         }
     }
-    let majority = usize::from(size.acceptors) / 2 + 1;
+    let quorum = usize::from(quorums(size).phase_2);
     let votes = |ballot| ballots.iter().filter(|it| *it == ballot).count();
-    ballots.iter().all(|ballot| votes(ballot) < majority)
+    ballots.iter().all(|ballot| votes(ballot) < quorum)
 }

@@ -38,6 +38,7 @@ use quorate::raft::{
 };
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
+use quorate_actors::office::{Holder, Office};
 use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, PerRound, Running};
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
@@ -56,6 +57,9 @@ type Server<M = Register> = raft::State<M>;
 
 const SETTLES: &str = "all running servers commit one leader's log";
 const APPLIES: &str = "all running servers apply a new command";
+// With broken links, the goals concern only the servers that the leader reaches in both directions.
+const KEEPS_OFFICE: &str = "a leader keeps its office";
+const REACHED_APPLY: &str = "the servers that a leader reaches apply a new command";
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, (), History> {
@@ -70,11 +74,10 @@ pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, 
         },
         ..Limits::default()
     };
-    let mut protocol =
-        Raft::with_rules(size.servers.into(), limits, code.rules).expect("there is a server");
-    if size.settings.deployed {
-        protocol = protocol.deployed(&size.settings.timeouts());
-    }
+    let protocol = Raft::with_rules(size.servers.into(), limits, code.rules);
+    let protocol = size
+        .settings
+        .apply_to_raft(protocol.expect("there is a server"));
     let requests = iproduct!(0..size.servers, 1..=size.commands)
         .map(|(server, command)| (ProcessId(server.into()), propose(command)));
     let nodes = code.planted(Node::all(&protocol, admits, size.settings));
@@ -126,22 +129,32 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         });
     }
 
+    let [settles, applies] = match size.faults.broken_links {
+        None => [SETTLES, APPLIES],
+        Some(_) => [KEEPS_OFFICE, REACHED_APPLY],
+    };
+    for goal in [settles, applies] {
+        check =
+            check.describe_violation(goal, move |running| office(size).describe(running, "term"));
+    }
     let mut check = check
         .partial_synchrony()
         .resolution(size.settings.resolution())
         .bound(move |server| size.any_terms || target_term(server) <= size.terms.into())
         .liveness(
-            Liveness::eventually_always(SETTLES, is_settled)
+            Liveness::eventually_always(settles, move |running| is_settled(size, running))
                 .within_without_delays(deadline(size))
                 .tolerating(minority(size), 0..servers),
         )
         .liveness(
-            Liveness::eventually_always(APPLIES, move |running| has_applied(running, new_command))
-                .with_client(CLIENT_RETRY, new_requests)
-                .within_without_delays(
-                    deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
-                )
-                .tolerating(minority(size), 0..servers),
+            Liveness::eventually_always(applies, move |running| {
+                has_applied(size, running, new_command)
+            })
+            .with_client(CLIENT_RETRY, new_requests)
+            .within_without_delays(
+                deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
+            )
+            .tolerating(minority(size), 0..servers),
         );
     if servers >= 5 {
         // With this many servers, the search cannot try every order of message delivery, so assume
@@ -158,7 +171,7 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         check = check.bound(move |server| server.log.last().index <= most.into());
         // A full log disables deliveries, which liveness depends on.
         check = check.skip(
-            [SETTLES, APPLIES]
+            [settles, applies]
                 .into_iter()
                 .filter(|_| !size.rounds && !size.any_terms),
         );
@@ -342,32 +355,40 @@ fn applied(server: &Server) -> Register {
 ///
 /// The server with the most up-to-date log may need three election timeouts to win. Its first
 /// election may fail because another server has a higher term. It may then vote for a rival, which
-/// restarts its timer. With `--deployed`, an old leader first takes four timeouts to step down, and
-/// each failed election doubles the timeouts. The limit allows one election timeout per server, and
-/// at least three.
+/// restarts its timer. With CheckQuorum, an old leader first takes four timeouts to step down. With
+/// `--deployed`, each failed election doubles the timeouts. The limit allows one election timeout per
+/// server, and at least three.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let back_off = 1 << timeouts.raft_doublings(size.terms.into());
     let longest = size.settings.election_max() * back_off;
-    let stepping_down = if size.settings.deployed {
-        4 * timeouts.election
-    } else {
-        Duration::ZERO
-    };
-    stepping_down + longest * size.servers.max(3).into()
+    size.settings.stepping_down() + longest * size.servers.max(3).into()
 }
 
-/// True if all running servers have the leader's term and log, and have committed the whole log.
-/// This goal does not require a client's command in the log, because every request may be lost.
-fn is_settled(running: &Running<'_, Node<Raft>>) -> bool {
-    let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
+fn office(size: Size) -> Office<Server> {
+    Office::new(size.servers, size.faults.broken_links, leads, |it| it.term)
+}
+
+/// True if the servers that a leader reaches have its term and log, and have committed the whole
+/// log. A new leader needs a vote from one of them, so this stays true only if the leader keeps its
+/// office. The goal does not require a client's command, because every request may be lost.
+fn is_settled(size: Size, running: &Running<'_, Node<Raft>>) -> bool {
+    let Some(Holder {
+        leader, reached, ..
+    }) = office(size).holder(running)
+    else {
         return false;
     };
-    running.iter().all(|(_, it)| {
+    reached.iter().all(|(_, it)| {
         (it.term, it.commit) == (leader.term, leader.log.last().index) && it.log == leader.log
     })
 }
 
-fn has_applied(running: &Running<'_, Node<Raft>>, command: u8) -> bool {
-    (running.iter()).all(|(_, it)| it.applied.machine.0.contains(&command))
+fn has_applied(size: Size, running: &Running<'_, Node<Raft>>, command: u8) -> bool {
+    let has_it = |server: &Server| server.applied.machine.0.contains(&command);
+    if size.faults.broken_links.is_none() {
+        return running.iter().all(|(_, it)| has_it(it));
+    }
+    let holder = office(size).holder(running);
+    holder.is_some_and(|holder| holder.reached.iter().all(|(_, it)| has_it(it)))
 }

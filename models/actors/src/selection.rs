@@ -117,13 +117,24 @@ fn options(settings: LogSettings, early_timers: bool, single_entries: bool) -> S
         (early_timers, ", heartbeats during faults"),
         (single_entries, ", 1 entry per message"),
         (settings.deployed, ", with the nodes' options"),
+        (settings.pre_vote && !settings.deployed, ", with Pre-Vote"),
+        (
+            settings.check_quorum && !settings.deployed,
+            ", with CheckQuorum",
+        ),
     ];
     all.iter().filter(|it| it.0).map(|it| it.1).collect()
 }
 
 fn faults(faults: Faults) -> String {
-    let deaf = (faults.deaf).map(|it| format!(", server {it} only sends"));
-    format!("{}{}", disks(faults.lost_writes), deaf.unwrap_or_default())
+    let mut words = disks(faults.lost_writes).to_owned();
+    if let Some(deaf) = faults.deaf {
+        words += &format!(", server {deaf} only sends");
+    }
+    if let Some(links) = faults.broken_links {
+        words += &format!(", {}", links.in_words());
+    }
+    words
 }
 
 fn disks(disks: Disks) -> &'static str {
@@ -131,6 +142,16 @@ fn disks(disks: Disks) -> &'static str {
         Some(LostWrites::All) => ", crashes lose unsynced writes",
         Some(LostWrites::Lazy) => ", lazy writes are lost",
         None => "",
+    }
+}
+
+fn quorums(size: &paxos::Size) -> String {
+    match size.quorums {
+        Some(sizes) => format!(
+            ", quorums of {} in phase 1 and {} in phase 2",
+            sizes.phase_1, sizes.phase_2
+        ),
+        None => String::new(),
     }
 }
 
@@ -270,10 +291,11 @@ impl Model {
                 words + disks(size.lost_writes)
             }
             Self::Paxos(Flags { size, .. }) => format!(
-                "{} with {} each, {}{}",
+                "{} with {} each, {}{}{}",
                 counted(size.proposers, "proposer"),
                 counted(size.ballots, "ballot"),
                 counted(size.acceptors, "acceptor"),
+                quorums(size),
                 disks(size.lost_writes),
             ),
             Self::Raft(Flags { size, .. }) => format!(
@@ -362,14 +384,22 @@ impl Model {
         }
     }
 
-    /// `", as in its paper"` if the model lacks options that the nodes use, and otherwise nothing.
+    /// `", as in its paper"` if the model has none of the options that the nodes use, and otherwise nothing.
     pub fn plain(&self) -> &'static str {
         match self.log() {
-            Some((_, settings, _)) if !settings.deployed && self.scenario().is_none() => {
+            Some((_, settings, _))
+                if options(settings, false, false).is_empty() && self.scenario().is_none() =>
+            {
                 ", as in its paper"
             }
             _ => "",
         }
+    }
+
+    /// Whether `--broken-links` is given.
+    pub fn has_broken_links(&self) -> bool {
+        let faults = self.log().map(|(_, _, faults)| faults);
+        faults.is_some_and(|it| it.broken_links.is_some())
     }
 
     /// Whether the liveness verdicts assume FIFO links.
@@ -399,6 +429,17 @@ impl Model {
             if faults.deaf.is_some() && servers < 3 {
                 return refuse("--deaf needs three servers, so that a majority hears");
             }
+            if faults
+                .broken_links
+                .is_some_and(|it| it.servers() > servers.into())
+            {
+                return refuse("--broken-links names a server that exceeds --servers");
+            }
+        }
+        if let Self::Paxos(Flags { size, .. }) = self
+            && size.quorums.is_some_and(|it| it.largest() > size.acceptors)
+        {
+            return Err(UsageError("--quorums exceeds --acceptors".to_owned()));
         }
         let name = self.mutant()?.map(|it| it.mutant);
         let chosen = mutants
@@ -519,7 +560,7 @@ impl Model {
         match self {
             _ if self.scenario().is_some() => self.bounds(),
             Self::TwoPhaseCommit(flags) => counted(flags.size.participants, "participant"),
-            Self::Paxos(flags) => counted(flags.size.acceptors, "acceptor"),
+            Self::Paxos(Flags { size, .. }) => counted(size.acceptors, "acceptor") + &quorums(size),
             Self::Raft(_) | Self::MultiPaxos(_) => {
                 let (servers, settings, own) = self.log().expect("it is a log");
                 counted(servers, "server") + &options(settings, false, false) + &faults(own)

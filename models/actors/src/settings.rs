@@ -4,7 +4,9 @@
 use std::time::Duration;
 
 use clap::Args;
-use quorate::replicated_log::Timer;
+use quorate::multi_paxos::{self, MultiPaxos};
+use quorate::raft::{self, Extensions, Raft};
+use quorate::replicated_log::{StateMachine, Timer};
 use quorate::timing::{CommitTimeouts, Durations, LogTimeouts, PaxosTimeouts, Timeouts};
 use serde::Serialize;
 
@@ -31,6 +33,14 @@ pub struct LogSettings {
     /// Use the options of real nodes, such as Pre-Vote, CheckQuorum and back-off
     #[arg(long)]
     pub deployed: bool,
+    /// Use Pre-Vote: a server asks whether it could win before it starts an election
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub pre_vote: bool,
+    /// Use CheckQuorum: a leader steps down if no majority responds to it
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub check_quorum: bool,
     /// The time between a leader's heartbeats
     #[arg(long, value_name = "MS", default_value_t = in_milliseconds(LogTimeouts::default().heartbeat))]
     pub heartbeat_milliseconds: u32,
@@ -52,6 +62,44 @@ impl LogSettings {
         match self.deployed {
             true => timeouts.deployed(),
             false => timeouts,
+        }
+    }
+
+    /// Enables the selected options of Raft.
+    pub fn apply_to_raft<M: StateMachine, R: raft::Rules>(self, raft: Raft<M, R>) -> Raft<M, R> {
+        if self.deployed {
+            return raft.deployed(&self.timeouts());
+        }
+        raft.with_extensions(Extensions {
+            pre_vote: self.pre_vote,
+            check_quorum: self.check_quorum.then(|| self.timeouts().check_quorum()),
+            ..Extensions::default()
+        })
+    }
+
+    /// Enables the selected options of Multi-Paxos.
+    pub fn apply_to_multi_paxos<M: StateMachine, R: multi_paxos::Rules>(
+        self,
+        mut paxos: MultiPaxos<M, R>,
+    ) -> MultiPaxos<M, R> {
+        if self.deployed {
+            return paxos.deployed(&self.timeouts());
+        }
+        if self.pre_vote {
+            paxos = paxos.with_pre_vote();
+        }
+        if self.check_quorum {
+            paxos = paxos.with_check_quorum(self.timeouts().check_quorum());
+        }
+        paxos
+    }
+
+    /// How long a leader stays in office without responses, or zero if it never steps down.
+    pub fn stepping_down(self) -> Duration {
+        if self.deployed || self.check_quorum {
+            4 * self.timeouts().election
+        } else {
+            Duration::ZERO
         }
     }
 

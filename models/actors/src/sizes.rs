@@ -11,11 +11,22 @@ pub const COOPERATIVE: &str = "--participants=2 --transactions=2 --cooperative";
 pub const TWO_BALLOTS: &str = "--acceptors=2 --ballots=2";
 pub const THREE_PROPOSERS: &str = "--proposers=3";
 
+/// A size with each single broken link among three servers.
+macro_rules! with_each_link {
+    ($size:literal) => {
+        with_each_link!($size: "1-2", "1-3", "2-3", "1to2", "2to1", "1to3", "3to1", "2to3", "3to2")
+    };
+    ($size:literal: $($link:literal),+) => {
+        [$(concat!($size, " --broken-links=", $link)),+]
+    };
+}
+
 // Raft
 
 pub const DEPLOYED: &str = "--deployed --commands=0";
 pub const ONE_DEPLOYED_TERM: &str = "--deployed --terms=1";
 pub const DEAF: &str = "--deployed --terms=1 --commands=0 --deaf=1";
+pub const BROKEN_LINKS: [&str; 9] = with_each_link!("--deployed --terms=1 --commands=0");
 pub const LOST_WRITES: &str = "--rounds --deployed --commands=0 --lost-writes=lazy";
 pub const HEARTBEATS: &str = "--rounds --entries=2 --early-timers";
 pub const FIVE_SERVERS: &str = "--rounds --servers=5 --commands=0 --entries=1";
@@ -24,6 +35,7 @@ pub const FOUR_TERMS: &str = "--rounds --terms=4 --commands=0 --entries=2 --sing
 // Multi-Paxos
 
 pub const DEAF_BALLOT: &str = "--deployed --ballots=1 --commands=0 --deaf=1";
+pub const BROKEN_BALLOTS: [&str; 9] = with_each_link!("--deployed --ballots=2 --commands=0");
 pub const TWO_SLOTS: &str = "--rounds --deployed";
 pub const LOST_VOTES: &str = "--rounds --deployed --commands=3 --slots=1 --lost-writes=lazy";
 /// A follower commits the votes that it shares with a new leader, and then crashes.
@@ -75,6 +87,9 @@ pub const DEEP_MULTI_PAXOS: Deep = Deep {
         "--rounds --ballots=5",
     ],
 };
+
+/// The sizes at which `--deep` checks both logs with their default terms or ballots.
+pub const DEEP_BROKEN_LINKS: [&str; 9] = with_each_link!("--deployed --commands=0");
 
 /// The size of Raft at which `--deep` runs Stateright's checker.
 pub const TWO_TERMS: &str = "--terms=2 --commands=0";

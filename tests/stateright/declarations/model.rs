@@ -28,7 +28,14 @@ impl Rewrite<Id> for History {
 }
 
 /// The words that change the model, instead of calling the builder.
-pub const VARIANTS: [&str; 5] = ["twins", "standby", "endless", "crashing", "colliding"];
+pub const VARIANTS: [&str; 6] = [
+    "twins",
+    "standby",
+    "beacon",
+    "endless",
+    "crashing",
+    "colliding",
+];
 
 /// Actor 0 reaches 3 only if its timers fire out of order, and actor 1 reaches 2 only if messages
 /// overtake each other. Actor 2 tosses a coin until it shows heads.
@@ -65,6 +72,10 @@ pub fn actors(words: &[&str]) -> Actors {
         ]);
         let backup = script(&[(0, Message(0), &[patience]), (0, Timer(0), &[Become(1)])]);
         model.actors = vec![primary, backup];
+    }
+    if words.contains(&"beacon") {
+        let beat = SetFor(0, 10, 10);
+        model.actors[0] = script(&[(0, Start, &[beat]), (0, Timer(0), &[Send(1, 0), beat])]);
     }
     if words.contains(&"crashing") {
         model = model.max_crashes(1);

@@ -110,6 +110,9 @@ fn after(check: Phased, call: &str) -> Phased {
         "with_liveness" => check.with_liveness(|it| it.eventually_always(GOAL, |_| false)),
         "all_run" => check
             .with_liveness(|it| it.eventually_always(GOAL, |all| all.len() == 3 && *all[0].1 != 0)),
+        "heard" => check.liveness(
+            Liveness::eventually_always(GOAL, |all| *all[1].1 != 0).within(milliseconds(100)),
+        ),
         "safety_after_stabilisation" => check.safety_after_stabilisation(),
         "timed_from_start" => check.timed_from_start(),
         "ordered_links" => check.ordered_links(),
@@ -117,6 +120,8 @@ fn after(check: Phased, call: &str) -> Phased {
         "resolution" => check.resolution(milliseconds(2)),
         "too_coarse" => check.resolution(milliseconds(3)),
         "due" => check.due(|_, id, _| id != 0.into()),
+        "broken_link" => check.broken_link(1, 0),
+        "broken_one_way" => check.broken_one_way(0, 1),
         "deaf" => check.deaf(1),
         "hide" => check.bound(|own| *own != 2),
         "bound" => check.bound(|own| *own != 3),
@@ -159,6 +164,8 @@ fn refuse(calls: &[&str]) -> ExitCode {
         with_durations,
         resolution,
         due,
+        broken_link,
+        broken_one_way,
         deaf,
         bound,
         postpone,

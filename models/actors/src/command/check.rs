@@ -590,6 +590,16 @@ fn print_verdict(
                 style(format!("{} check {}", super::name(), model.names().command)).dim()
             ));
         }
+        // These runs last for seconds, and most of their steps are heartbeats.
+        Some(run) if model.has_broken_links() && kind(property.kind) == "liveness" => {
+            for line in run.outline().iter().chain(&property.reason) {
+                paragraph(&format!("  {line}"));
+            }
+            paragraph(
+                "  Repeated steps, and messages that change no state, are left out. \
+                 --format json has every step.",
+            );
+        }
         Some(run) => {
             let lines = if is_expected {
                 run.actions()

@@ -313,6 +313,7 @@ fn note_unused_flags(matches: &ArgMatches) {
         "any_ballots",
         "lost_writes",
         "deaf",
+        "broken_links",
     ]
     .into_iter();
     for id in unused.chain(bounds.filter(|_| command == "spawn")) {

@@ -15,6 +15,7 @@ use crate::two_phase_commit::TwoPhaseCommit;
 pub(crate) mod delays;
 mod deployed;
 mod larger;
+mod links;
 pub(crate) mod scenarios;
 mod timers;
 pub(crate) mod walks;
@@ -423,6 +424,7 @@ fn raft_on<M: Forged>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
     all.extend(larger::raft());
     all.extend(timers::raft());
     all.extend(deployed::raft());
+    all.extend(links::raft());
     all
 }
 
@@ -502,5 +504,6 @@ fn multi_paxos_on<M: Forged>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_paxos::Rul
     all.extend(larger::multi_paxos());
     all.extend(timers::multi_paxos());
     all.extend(deployed::multi_paxos());
+    all.extend(links::multi_paxos());
     all
 }

@@ -5,6 +5,8 @@ use quorate_actors::faults::{Disks, parse_disks};
 use quorate_actors::settings::PaxosSettings;
 use serde::Serialize;
 
+use super::QuorumSizes;
+
 /// The size of the model.
 #[derive(Clone, Copy, Debug, Parser, Serialize)]
 #[non_exhaustive]
@@ -15,6 +17,10 @@ pub struct Size {
     /// Acceptors
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
     pub acceptors: u8,
+    /// The sizes of the quorums of phase 1 and phase 2, such as 3,2 [default: majorities]
+    #[arg(long, value_name = "ONE,TWO")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub quorums: Option<QuorumSizes>,
     /// Maximum number of ballots per proposer before stabilisation
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
     pub ballots: u8,

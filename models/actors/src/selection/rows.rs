@@ -76,6 +76,9 @@ impl Row {
             "multi-paxos",
             sizes::DEEP_MULTI_PAXOS.nightly,
         ));
+        for model in ["raft", "multi-paxos"] {
+            rows.extend(Self::searches(model, &sizes::DEEP_BROKEN_LINKS));
+        }
         for flags in sizes::scenarios::DEEP {
             rows.push(Self::new("raft", flags, Method::Search, 0.0));
             if !flags.contains("--scenario=membership") {

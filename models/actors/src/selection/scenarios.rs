@@ -13,7 +13,7 @@ use crate::service::{self, LogInvariants, Name, Scenario, Versioned, Workload};
 use crate::settings::LogSettings;
 
 /// The flags of the logs' own models that a scenario cannot honour, each with its advice.
-const REFUSED: [(&str, &str); 7] = [
+const REFUSED: [(&str, &str); 8] = [
     ("commands", "use --clients"),
     ("entries", "--clients and --copies bound its logs"),
     ("slots", "--clients and --copies bound its logs"),
@@ -21,6 +21,7 @@ const REFUSED: [(&str, &str); 7] = [
     ("any_terms", "use --terms"),
     ("any_ballots", "use --ballots"),
     ("deaf", "its servers only crash"),
+    ("broken_links", "its servers only crash"),
 ];
 
 #[derive(Args, Clone, Debug, Default)]

@@ -69,6 +69,16 @@ const fn sample(model: &'static str, line: usize, seconds: f32) -> Row {
     Row::new(model, "", Method::Sample(line), seconds)
 }
 
+const fn each_link(model: &'static str, sizes: [&'static str; 9]) -> [Row; 9] {
+    let mut rows = [search(model, "", 0.2); 9];
+    let mut index = 0;
+    while index < rows.len() {
+        rows[index].flags = sizes[index];
+        index += 1;
+    }
+    rows
+}
+
 const TWO_PHASE_COMMIT: Row = search("2pc", "", 6.0);
 const PAXOS: Row = search("paxos", "", 5.0);
 const RAFT: Row = raft("--commands=1", 9.0);
@@ -319,6 +329,16 @@ pub const SECTIONS: &[Section] = &[
                     raft(scenarios::LIVE_MEMBERSHIP, 2.3),
                     raft(scenarios::GROWTH, 2.0),
                 ],
+            },
+            Line {
+                mark: '✓',
+                text: "Raft with the options keeps a leader if any one link stays broken.",
+                rows: &each_link("raft", sizes::BROKEN_LINKS),
+            },
+            Line {
+                mark: '✓',
+                text: "So does Multi-Paxos.",
+                rows: &each_link("multi-paxos", sizes::BROKEN_BALLOTS),
             },
             Line {
                 mark: '✓',

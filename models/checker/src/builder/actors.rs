@@ -16,8 +16,8 @@ use stateright::actor::{ActorModel, ActorModelState, Id, Out};
 use super::ModelCheck;
 use crate::properties::{Claimed, Condition, Property};
 use crate::search::actors::{
-    Action, CheckableActor, Clause, Durations, Invariant, Liveness, LivenessOf, PartialSynchrony,
-    Renaming, Running, Witness, reader,
+    Action, BrokenLink, CheckableActor, Clause, Durations, Invariant, Liveness, LivenessOf,
+    PartialSynchrony, Renaming, Running, Witness, reader,
 };
 use crate::search::as_stateright::AsStateright;
 use crate::search::erased::ErasedState;
@@ -427,23 +427,54 @@ where
         self
     }
 
-    /// Makes `actor` keep running and sending after stabilisation, but receive no message.
+    /// Breaks the link between two actors: after stabilisation, it delivers nothing in either
+    /// direction. Both actors keep running, and liveness goals see both.
     ///
-    /// This fault takes the place of the actor's crash. Liveness goals do not see the actor. It
-    /// is one of the faults of each call of [`Liveness::tolerating`] or
-    /// [`Liveness::tolerating_together`] that names it. The other calls keep all their crashes.
+    /// This fault takes the place of a crash of either actor. It is one of the faults of each call
+    /// of [`Liveness::tolerating`] or [`Liveness::tolerating_together`] that names one of them.
+    /// Broken links that all end at the same actor count as one fault. If they exceed a call's
+    /// faults, the links stay broken, and that call adds no crash.
+    ///
+    /// # Panics
+    ///
+    /// If the model lacks one of the actors.
+    #[track_caller]
+    pub fn broken_link(self, one: impl Into<Id>, other: impl Into<Id>) -> Self {
+        self.breaking(BrokenLink::Between(one.into(), other.into()))
+    }
+
+    /// Like [`broken_link`](Self::broken_link), but only the messages of `from` to `to` are lost.
+    ///
+    /// # Panics
+    ///
+    /// If the model lacks one of the actors.
+    #[track_caller]
+    pub fn broken_one_way(self, from: impl Into<Id>, to: impl Into<Id>) -> Self {
+        let (from, to) = (from.into(), to.into());
+        self.breaking(BrokenLink::OneWay { from, to })
+    }
+
+    /// [Breaks](Self::broken_link) every link to `actor`, which keeps running and sending. This
+    /// fault takes the place of that actor's crash, so liveness goals do not see the actor.
     ///
     /// # Panics
     ///
     /// If the model has no such actor.
     #[track_caller]
-    pub fn deaf(mut self, actor: impl Into<Id>) -> Self {
-        let (id, count) = (actor.into(), self.check.model.actor_model().actors.len());
-        assert!(
-            usize::from(id) < count,
-            "{id:?} is deaf, but the model has only {count} actors"
-        );
-        self.model_mut().deaf.push(id);
+    pub fn deaf(self, actor: impl Into<Id>) -> Self {
+        self.breaking(BrokenLink::AllTo(actor.into()))
+    }
+
+    #[track_caller]
+    fn breaking(mut self, link: BrokenLink) -> Self {
+        let count = self.check.model.actor_model().actors.len();
+        for id in link.ends() {
+            assert!(
+                usize::from(id) < count,
+                "a broken link ends at {id:?}, but the model has only {count} actors"
+            );
+        }
+        self.model_mut().broken_links.push(link);
         self
     }
 

@@ -152,8 +152,8 @@ impl Choices {
                 check.phases().is_some_and(|it| it.has_unused_crashes()),
             ),
             (
-                "deaf actors",
-                check.phases().is_some_and(|it| !it.deaf.is_empty())
+                "broken links or deaf actors",
+                check.phases().is_some_and(|it| !it.broken_links.is_empty())
                     && method.is_some_and(|it| !it.stabilises() || matches!(it, Method::Rounds)),
             ),
             (

@@ -15,17 +15,23 @@ pub(super) fn repeated_steps(steps: &[(&String, &[String])], cycle: Option<usize
     if steps.len() <= WHOLE_MAX {
         return vec![false; steps.len()];
     }
+    let mut is_repeated = repetitions(steps, cycle);
+    for stretch in is_repeated.chunk_by_mut(|one, other| one == other) {
+        if stretch.len() < FOLDED_MIN {
+            stretch.fill(false);
+        }
+    }
+    is_repeated
+}
+
+/// Like [`repeated_steps`], but also for a short run, and for single steps.
+pub(super) fn repetitions(steps: &[(&String, &[String])], cycle: Option<usize>) -> Vec<bool> {
     let mut seen = HashSet::new();
     let mut is_repeated = Vec::new();
     for (index, &(action, events)) in steps.iter().enumerate() {
         let texts = std::iter::once(action).chain(events);
         let is_new = seen.insert(texts.map(|text| without_times(text)).collect_vec());
         is_repeated.push(!is_new && cycle != Some(index) && index + 1 < steps.len());
-    }
-    for stretch in is_repeated.chunk_by_mut(|one, other| one == other) {
-        if stretch.len() < FOLDED_MIN {
-            stretch.fill(false);
-        }
     }
     is_repeated
 }

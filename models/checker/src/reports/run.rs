@@ -6,7 +6,7 @@ use serde::Serialize;
 use stateright::Model;
 
 use super::changes::changed_fields;
-use super::folding::repeated_steps;
+use super::folding::{repeated_steps, repetitions};
 use super::words::words;
 use crate::properties::Run;
 use crate::properties::validate::steps;
@@ -14,6 +14,9 @@ use crate::properties::validate::steps;
 /// An event's text ends with this phrase if a message was lost because its link was full.
 #[doc(hidden)]
 pub const LINK_IS_FULL: &str = "the link is full";
+
+/// The middle of the event in which an actor gets a new state.
+pub(super) const BECOMES: &str = "'s state becomes ";
 
 /// A run with more steps than this shows only its first and its last [`SHOWN_OF_LONG`] steps.
 const STEPS_MAX: usize = 2000;
@@ -69,6 +72,28 @@ impl RunReport {
     pub fn narrated(&self) -> Vec<String> {
         let mut lines = self.lines(true);
         lines.extend(listed("Final state:", [self.final_state()]));
+        lines
+    }
+
+    /// A long run of actors in a few lines: its timeouts and faults, and the messages that change a
+    /// state. Lost messages, and steps that repeat earlier ones, are left out.
+    ///
+    /// This method is public for `quorate-actors`, and may change in any release.
+    #[doc(hidden)]
+    pub fn outline(&self) -> Vec<String> {
+        let texts = self.steps.iter().map(|it| (&it.action, &it.events[..]));
+        let is_repeated = repetitions(&Vec::from_iter(texts), self.cycle);
+        let mut lines = Vec::new();
+        for (at, step) in self.steps.iter().enumerate() {
+            if self.cycle == Some(at) {
+                lines.push("     The following steps repeat forever:".to_owned());
+            }
+            let changes_state = step.events.iter().any(|it| it.contains(BECOMES));
+            let is_message = step.action.contains(" from ");
+            if !is_repeated[at] && (changes_state || !is_message) {
+                lines.push(format!("{:>3}. {}", at + 1, step.action));
+            }
+        }
         lines
     }
 

@@ -354,15 +354,17 @@ pub(super) struct Reader<M: Model> {
     /// Returns `None` for an untimed action.
     pub time: fn(&M, &M::State, &M::Action) -> Option<Duration>,
     pub is_overdue: fn(&M, &M::State, &str) -> bool,
-    /// Whether the actor with this index receives nothing in this state.
-    pub is_deaf: fn(&M, &M::State, usize) -> bool,
+    /// Whether the link from the first actor to the second delivers nothing in this state.
+    pub is_broken: fn(&M, &M::State, usize, usize) -> bool,
 }
 
 impl<M: Model> Reader<M> {
-    /// Reads what `action` does in `state`. A delivery to a deaf actor is a loss.
+    /// Reads what `action` does in `state`. A delivery on a broken link is a loss.
     pub fn action_in(&self, model: &M, state: &M::State, action: &M::Action) -> Action {
         match (self.action)(action) {
-            Action::Deliver(envelope) if (self.is_deaf)(model, state, envelope.to) => {
+            Action::Deliver(envelope)
+                if (self.is_broken)(model, state, envelope.from, envelope.to) =>
+            {
                 Action::Drop(envelope)
             }
             other => other,

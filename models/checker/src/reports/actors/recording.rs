@@ -52,8 +52,8 @@ impl Recording {
             action: Clone::clone,
             time: |all, &(run, at), _| all.runs[run].moments[at + 1].0,
             is_overdue: |_, _, _| false,
-            // The sampler records no delivery to a deaf actor.
-            is_deaf: |_, _, _| false,
+            // The sampler records no delivery on a broken link.
+            is_broken: |_, _, _, _| false,
         };
         ActorView::with_reader(self.names.clone(), reader)
     }

@@ -11,6 +11,7 @@ use super::reading::{Action, Actor, Envelope, ReadRun, Reader, Removed, State, T
 use crate::properties::{Checkable, Run};
 use crate::reports::changes::changed_fields;
 use crate::reports::report::{RunReport, StepReport};
+use crate::reports::run::BECOMES;
 use crate::reports::shown::{
     ActionKind, Colours, Fact, InFlight, Intervention, Panel, Scene, ShownAction, Shows, Value,
 };
@@ -49,7 +50,7 @@ impl<M: Checkable> ActorView<M> {
                 action: |action| Action::read(action),
                 time: |_, _, _| None,
                 is_overdue: |_, _, _| false,
-                is_deaf: |_, _, _| false,
+                is_broken: |_, _, _, _| false,
             },
         }
     }
@@ -130,9 +131,11 @@ impl ActorView<ErasedModel> {
                 is_overdue: |model, state, name| {
                     Synchrony::is_overdue(model.revealed(), state.revealed(), name)
                 },
-                is_deaf: |model, state, actor| {
+                is_broken: |model, state, from, to| {
                     state.revealed::<erased::State>().is_stable()
-                        && model.revealed::<Synchrony>().deaf.contains(&actor.into())
+                        && model
+                            .revealed::<Synchrony>()
+                            .is_broken(from.into(), to.into())
                 },
             },
         }
@@ -229,7 +232,7 @@ impl Narrator {
         if new.state != old.state {
             match changed_fields(&old.state, &new.state) {
                 Some(fields) => effects.extend(fields.iter().map(|it| format!("{name}: {it}"))),
-                None => effects.push(format!("{name}'s state becomes {}", new.state)),
+                None => effects.push(format!("{name}{BECOMES}{}", new.state)),
             }
         }
         if let Some(storage) = new.storage.as_ref().filter(|_| new.storage != old.storage) {
@@ -382,7 +385,7 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
     fn action(&self, model: &M, state: &M::State, action: &M::Action) -> ShownAction {
         let time = (self.reader.time)(model, state, action);
         let effect = self.reader.action_in(model, state, action);
-        // A delivery to a deaf actor keeps its kind, because a run cannot avoid it like a fault.
+        // A delivery on a broken link keeps its kind, because a run cannot avoid it like a fault.
         let action = (self.reader.action)(action);
         ShownAction {
             words: self.narrator.timed_sentence(&effect, time),

@@ -60,8 +60,8 @@ pub use model::renumbering::{AnyRounds, RoundMap};
 pub use model::scopes::{Clause, Invariant, Witness, reader};
 pub use model::types::{Action, CheckableActor, History, Host};
 pub use model::{
-    DELIVERIES_END, Durations, Liveness, LivenessOf, PartialSynchrony, Phased, PhasedAction,
-    Restrictions, Running, kind,
+    BrokenLink, DELIVERIES_END, Durations, Liveness, LivenessOf, PartialSynchrony, Phased,
+    PhasedAction, Restrictions, Running, kind,
 };
 pub use reduced::{Early, explore_tuples};
 pub(crate) use rounds::without_search;

@@ -17,7 +17,9 @@ use super::{Action, ActorsState, ErasedActor, ErasedActors, State, Synchrony, er
 use crate::properties::{Condition, Fairness, Property};
 use crate::search::actors::model::scopes::Clause;
 use crate::search::actors::model::types::{CheckableActor, History, Host, Starter, Wrapper};
-use crate::search::actors::model::{self, Liveness, OnRunning, PartialSynchrony, Running};
+use crate::search::actors::model::{
+    self, BrokenLink, Liveness, OnRunning, PartialSynchrony, Running,
+};
 use crate::search::erased::{ErasedState, Key};
 use crate::search::model_stepper::Representative;
 
@@ -68,17 +70,29 @@ impl<A: CheckableActor> Host<ErasedActor> for ErasedHost<A> {
 }
 
 impl Synchrony {
-    /// Lets `deaf` receive nothing after stabilisation, instead of staying down.
-    fn deafen(&mut self, deaf: Id) {
-        self.deaf.push(deaf);
+    /// Lets `links` deliver nothing after stabilisation, in place of crashes.
+    fn break_links(&mut self, links: &[BrokenLink]) {
+        self.broken_links = links.to_vec();
+        for liveness in &mut self.liveness {
+            liveness.count_as_faults(links);
+        }
+        for link in links {
+            for (actors, _) in &mut self.interchangeable {
+                actors.retain(|actor| !link.ends().contains(&Id::from(*actor)));
+            }
+            if let BrokenLink::AllTo(deaf) = *link {
+                self.hide_from_goals(deaf);
+            }
+        }
+    }
+
+    fn hide_from_goals(&mut self, deaf: Id) {
         let hearing = |holds: OnRunning<ErasedActor>| -> OnRunning<ErasedActor> {
             Arc::new(move |all| holds(&all.iter().copied().filter(|it| it.0 != deaf).collect_vec()))
         };
         for it in &mut self.liveness {
             (it.goal, it.trigger) = (hearing(it.goal.clone()), it.trigger.take().map(hearing));
-            it.count_as_faulty(deaf);
         }
-        (self.interchangeable.iter_mut()).for_each(|it| it.0.retain(|id| *id != usize::from(deaf)));
     }
 }
 
@@ -201,7 +215,9 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> PartialS
             // These hints know nothing of the wrapper's state.
             (new.obsolete, new.interchangeable) = Default::default();
         }
-        self.deaf.iter().for_each(|it| new.deafen(*it));
+        if !self.broken_links.is_empty() {
+            new.break_links(&self.broken_links);
+        }
         new
     }
 }

@@ -9,6 +9,8 @@ use derive_where::derive_where;
 use itertools::Itertools;
 use stateright::actor::{Actor, Envelope, Id};
 
+use super::links::{BrokenLink, remaining_crashes};
+
 /// The actors that are up, each with its state.
 pub type Running<'a, A> = [(Id, &'a <A as Actor>::State)];
 
@@ -113,17 +115,11 @@ impl<A: Actor> Liveness<A> {
         self.tolerances.push(sets);
     }
 
-    /// Counts `faulty`, which keeps running, as one of the faults of each tolerance that names it.
-    /// The other tolerances keep all their crashes.
-    pub(crate) fn count_as_faulty(&mut self, faulty: Id) {
+    /// Counts `links` among the faults of each tolerance that names their ends. The other
+    /// tolerances keep all their crashes.
+    pub(crate) fn count_as_faults(&mut self, links: &[BrokenLink]) {
         for sets in &mut self.tolerances {
-            if !sets.iter().flatten().contains(&faulty) {
-                continue;
-            }
-            sets.retain(|set| set.contains(&faulty));
-            for set in sets {
-                set.retain(|id| *id != faulty);
-            }
+            *sets = remaining_crashes(sets, links);
         }
         let sets = self.tolerances.iter().flatten().cloned();
         self.down = std::iter::once(Vec::new()).chain(sets).unique().collect();

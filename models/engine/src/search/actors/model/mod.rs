@@ -23,6 +23,7 @@ use crate::search::short::Short;
 
 mod clocks;
 mod duplicates;
+mod links;
 mod liveness;
 pub mod network;
 pub mod per_round;
@@ -39,6 +40,7 @@ pub mod types;
 
 use clocks::Clocks;
 pub use clocks::Durations;
+pub use links::BrokenLink;
 pub use liveness::{Liveness, LivenessOf, OnRunning, Running};
 pub use properties::DELIVERIES_END;
 use properties::Obligation;
@@ -111,9 +113,9 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// Which writes a crash loses, as a clause for reports.
     #[doc(hidden)]
     pub disks: &'static str,
-    /// The actors that receive no message after stabilisation.
+    /// The links that deliver nothing after stabilisation.
     #[doc(hidden)]
-    pub deaf: Vec<Id>,
+    pub broken_links: Vec<BrokenLink>,
     /// Whether to omit `Drop` actions. Dropping a message usually has the same effect as never
     /// delivering it. There are two exceptions, in which the `Drop` is kept:
     /// * The system may stabilise later, and would then deliver the message.
@@ -274,7 +276,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             wrapper: None,
             starter: None,
             disks: ATOMIC_DISKS,
-            deaf: Vec::new(),
+            broken_links: Vec::new(),
             omits_drops: false,
         }
     }
@@ -282,6 +284,12 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     /// The wrapped `ActorModel`.
     pub fn actor_model(&self) -> &ActorModel<A, C, H> {
         &self.model
+    }
+
+    /// Whether a message from `src` to `dst` is lost after stabilisation.
+    #[doc(hidden)]
+    pub fn is_broken(&self, src: Id, dst: Id) -> bool {
+        self.broken_links.iter().any(|link| link.loses(src, dst))
     }
 
     /// Returns a variant of this model with fewer actions.

@@ -173,10 +173,15 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
                 own => format!("{name} start at stabilisation: {own}"),
             });
         }
-        for id in self.deaf.iter().filter(|_| self.stabilises) {
-            let name = Some(self.model.actors[usize::from(*id)].name()).filter(|it| !it.is_empty());
-            let name = name.unwrap_or_else(|| format!("actor {}", usize::from(*id)));
-            lines.push(format!("{name} receives nothing after stabilisation"));
+        for link in self.broken_links.iter().filter(|_| self.stabilises) {
+            lines.push(link.in_words(|id| {
+                let name = self.model.actors[usize::from(id)].name();
+                if name.is_empty() {
+                    format!("actor {}", usize::from(id))
+                } else {
+                    name
+                }
+            }));
         }
         let (earlier, later) = (
             Mark::Changed.bit() | Mark::Taken.bit(),

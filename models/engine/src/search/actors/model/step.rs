@@ -207,7 +207,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     ) -> Option<Effects<A>> {
         let (id, actors) = (actor_of(action)?, &state.actors);
         let ignored = || matches!(action, ActorModelAction::Deliver { .. }).then(Effects::default);
-        let is_lost = matches!(action, ActorModelAction::Deliver { .. }) && self.deaf.contains(&id);
+        let is_lost =
+            matches!(action, ActorModelAction::Deliver { src, .. } if self.is_broken(*src, id));
         if is_lost || actors.crashed.get(usize::from(id)) != Some(&false) {
             return ignored();
         }

@@ -374,9 +374,11 @@ impl Configurations {
         if matches!(input, Input::Timeout(_)) {
             self.cache.note(Mark::TakenLater, (actor, input));
         }
-        if matches!(input, Input::Deliver(_)) && self.cache.model.model.deaf.contains(&actor.into())
-        {
-            return None;
+        if let Input::Deliver(envelope) = input {
+            let (src, dst) = self.cache.model.link(envelope);
+            if self.cache.model.model.is_broken(src.into(), dst.into()) {
+                return None;
+            }
         }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
         // The search drops a message in flight if it expects the receiver to ignore that message

@@ -300,7 +300,7 @@ impl StableModel {
     }
 
     fn deliver(&self, state: &mut Stable, &Envelope { src, dst, ref msg }: &Envelope<Key>) {
-        if !self.declared.deaf.contains(&dst) {
+        if !self.declared.is_broken(src, dst) {
             self.handle(state, dst, &|actor, own, out| {
                 actor.on_msg(dst, own, src, msg.clone(), out);
             });

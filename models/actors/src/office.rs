@@ -1,0 +1,95 @@
+//! Finds the leader that the liveness goals of Raft and Multi-Paxos concern.
+
+use itertools::Itertools;
+use stateright::actor::Id;
+
+use crate::faults::BrokenLinks;
+
+/// The office of leader among servers whose states have the type `S`.
+#[derive(Debug)]
+pub struct Office<S> {
+    servers: u8,
+    broken_links: Option<BrokenLinks>,
+    leads: fn(&S) -> bool,
+    round: fn(&S) -> u64,
+}
+
+/// A leader with the servers that it reaches.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Holder<'a, S> {
+    /// The leader's id.
+    pub id: Id,
+    /// The leader's state.
+    pub leader: &'a S,
+    /// The running servers that the leader reaches in both directions, including the leader.
+    pub reached: Vec<(Id, &'a S)>,
+}
+
+impl<S> Office<S> {
+    /// `round` returns a server's term or ballot.
+    pub fn new(
+        servers: u8,
+        broken_links: Option<BrokenLinks>,
+        leads: fn(&S) -> bool,
+        round: fn(&S) -> u64,
+    ) -> Self {
+        Self {
+            servers,
+            broken_links,
+            leads,
+            round,
+        }
+    }
+
+    /// The leader of the latest round, if it reaches a majority of the servers.
+    pub fn holder<'a>(&self, running: &[(Id, &'a S)]) -> Option<Holder<'a, S>> {
+        self.latest(running).filter(|it| self.has_majority(it))
+    }
+
+    /// Says why no leader holds the office. `noun` is "term" or "ballot".
+    pub fn describe(&self, running: &[(Id, &S)], noun: &str) -> Vec<String> {
+        let Some(holder) = self.latest(running) else {
+            return vec!["No server leads.".to_owned()];
+        };
+        let number = |id: Id| usize::from(id) + 1;
+        let (leader, round) = (number(holder.id), (self.round)(holder.leader));
+        let mut lines = Vec::new();
+        if !self.has_majority(&holder) {
+            let reached = holder.reached.iter().map(|(id, _)| number(*id)).join(", ");
+            lines.push(format!(
+                "Server {leader} still leads {noun} {round}, but it reaches only the servers \
+                 {{{reached}}}, which are no majority."
+            ));
+        }
+        for &(id, server) in &holder.reached {
+            let later = (self.round)(server);
+            if later > round {
+                lines.push(format!(
+                    "Server {leader} leads {noun} {round}, but server {} has moved on to {noun} \
+                     {later}, and rejects that leader.",
+                    number(id)
+                ));
+            }
+        }
+        lines
+    }
+
+    fn latest<'a>(&self, running: &[(Id, &'a S)]) -> Option<Holder<'a, S>> {
+        let leaders = running.iter().filter(|(_, it)| (self.leads)(it));
+        let &(id, leader) = leaders.max_by_key(|(_, it)| (self.round)(it))?;
+        let mut reached = running.to_vec();
+        if let Some(links) = self.broken_links {
+            reached.retain(|(other, _)| links.connects(id, *other));
+        }
+        Some(Holder {
+            id,
+            leader,
+            reached,
+        })
+    }
+
+    fn has_majority(&self, holder: &Holder<'_, S>) -> bool {
+        2 * holder.reached.len() > self.servers.into()
+    }
+}
