@@ -65,6 +65,9 @@ pub mod deployment;
 pub mod environment;
 pub mod key_value;
 pub mod ledger;
+#[doc(hidden)]
+#[expect(clippy::disallowed_methods, reason = "real links are not simulated")]
+pub mod links;
 mod locks;
 mod log_service;
 mod network_error;

@@ -20,8 +20,9 @@ const SYSTEM: [&str; 7] = [
     "checks",
 ];
 
-const NODE: [&str; 25] = [
+const NODE: [&str; 26] = [
     "compiled",
+    "links",
     "locks",
     "small_file",
     "environment",

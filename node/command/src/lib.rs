@@ -15,7 +15,10 @@
 //!   network namespaces respectively.
 
 pub mod history;
-pub mod links;
+/// The network between processes on this machine. Each link is a proxy that can be cut or slowed.
+pub mod links {
+    #[doc(inline)]
+    pub use quorate_node::links::{Condition, Link};
+}
 pub mod load;
 pub mod namespaces;
-mod precise_sleep;

@@ -88,6 +88,17 @@ pub enum Error {
         /// The cause, and whether the request may take effect.
         error: CallError,
     },
+    /// A benchmark's cluster has answered none of its first requests.
+    #[error(
+        "node {node:?} has answered no request: check that the node leads, if the protocol has a \
+         leader, and that `answers` accepts its output. The last attempt: {error}"
+    )]
+    NeverAnswered {
+        /// The node that the last request was for.
+        node: ProcessId,
+        /// Why the last request has failed.
+        error: CallError,
+    },
     /// The protocol or the state machine panicked, for example because it rejects a snapshot.
     #[error("the node has panicked: {0}")]
     Panicked(String),

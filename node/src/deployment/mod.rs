@@ -2,6 +2,7 @@
 //!
 //! A [`Deployment`] describes the cluster. A program needs no async runtime to use it. Its methods
 //! block, so do not call them from async code. `docs/your-own/tutorial.md` has a complete example.
+//! [`Deployment::bench`] measures a whole cluster on this machine, with slow links.
 //!
 //! Each node runs one process of the protocol. When a client sends a [`Protocol::Request`], the
 //! node submits it to that process, and responds with the next output that answers it. To replicate
@@ -27,12 +28,15 @@ use crate::runtime::draw;
 use crate::transport::Address;
 use crate::version::Version;
 
+mod bench;
 mod client;
+mod counts;
 mod error;
 mod server;
 mod service;
 mod stores;
 
+pub use bench::{Bench, Measurement};
 pub use client::{Client, Throughput};
 pub use error::Error;
 pub use server::Server;
@@ -55,6 +59,8 @@ pub struct Deployment<P: Protocol> {
     answers: Answers<P>,
     /// `None` leaves the durations to the protocol.
     durations: Option<Durations<P>>,
+    /// The factor by which election timeouts are lengthened.
+    patience: u32,
     version: Version,
     timeout: Duration,
     pending_max: usize,
@@ -90,6 +96,7 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
             addresses: parsed,
             answers,
             durations: None,
+            patience: 1,
             version: Version::default(),
             timeout: Duration::from_secs(5),
             pending_max: 1024,
@@ -188,7 +195,7 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     /// * The store is missing, is damaged, is in use, or belongs to another node.
     /// * This program cannot read the records, or has an incompatible [version](Self::version).
     pub fn start(&self, node: ProcessId, directory: impl AsRef<Path>) -> Result<Server, Error> {
-        Server::start(self, node, directory.as_ref())
+        Server::start(self, node, directory.as_ref(), None)
     }
 
     /// Creates a client for this cluster. The client connects to each node on demand.

@@ -1,5 +1,6 @@
 //! A node that runs on a thread of its own.
 
+use std::net::TcpListener;
 use std::panic::resume_unwind;
 use std::path::Path;
 use std::sync::mpsc;
@@ -8,6 +9,7 @@ use std::thread::JoinHandle;
 use quorate::protocol::{ProcessId, Protocol};
 use tokio_util::sync::CancellationToken;
 
+use super::counts::Counts;
 use super::service::Service;
 use super::{Deployment, Error, PROTOCOL, address_of, event_loop};
 use crate::environment::thread_builder;
@@ -19,6 +21,13 @@ use crate::transport::bind;
 /// The size of the log, in bytes, that triggers a checkpoint. The limit is low because recovery
 /// time depends on the number of records, and a record may be only a few bytes long.
 const LOG_BYTES_MAX: usize = 1 << 20;
+
+/// The parts that a benchmark gives a node.
+pub(super) struct Measuring {
+    /// A bound listener, so that no other program can take its port.
+    pub listener: TcpListener,
+    pub counts: Counts,
+}
 
 /// A running node. Dropping it stops the node, and waits until its store is closed.
 #[derive(Debug)]
@@ -34,6 +43,7 @@ impl Server {
         deployment: &Deployment<P>,
         me: ProcessId,
         directory: &Path,
+        measuring: Option<Measuring>,
     ) -> Result<Self, Error> {
         panics::warn_if_aborting();
         let addresses = &deployment.addresses;
@@ -49,7 +59,14 @@ impl Server {
         let tls = tls.transpose()?;
         let allows_remote = deployment.allows_remote || tls.is_some();
         let event_loop = event_loop()?;
-        let listener = event_loop.block_on(bind(&address, allows_remote));
+        let counts = measuring.as_ref().map(|it| it.counts.clone());
+        let listener = event_loop.block_on(async {
+            let Some(Measuring { listener, .. }) = measuring else {
+                return bind(&address, allows_remote).await;
+            };
+            listener.set_nonblocking(true)?;
+            Ok(tokio::net::TcpListener::from_std(listener)?)
+        });
         let listener = listener.map_err(|error| Error::of_listener(address, error))?;
         tls.iter().try_for_each(Tls::keep_revoked)?;
         let mut site = Site::new(
@@ -69,8 +86,12 @@ impl Server {
         let assembly = assembly.map_err(|error| stores.explain(me, error))?;
         let stop = CancellationToken::new();
         let signal = stop.clone();
-        let thread = thread_builder(format!("node-{}", me.0))
-            .spawn(move || event_loop.block_on(assembly.run(signal, &Readiness::default())));
+        let thread = thread_builder(format!("node-{}", me.0)).spawn(move || {
+            let _recorder = counts
+                .as_ref()
+                .map(|it| metrics::set_default_local_recorder(it));
+            event_loop.block_on(assembly.run(signal, &Readiness::default()))
+        });
         let thread = thread.map_err(Error::EventLoop)?;
         if recovered.recv().is_ok() {
             let thread = Some(thread);
@@ -96,6 +117,12 @@ impl Server {
         let thread = self.thread.take().expect("the thread is joined only once");
         let result = thread.join().unwrap_or_else(|panic| resume_unwind(panic));
         result.map_err(Error::Stopped)
+    }
+
+    /// Stops the node, and reports a failure as [`wait`](Self::wait) does.
+    pub(super) fn stop(self) -> Result<(), Error> {
+        self.stop.cancel();
+        self.wait()
     }
 }
 

@@ -159,12 +159,13 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
                 .default_timeout(state, timer)
                 .map_or(FALLBACK_TIMEOUT, draw),
         };
-        if self.election.is_none_or(|shortest| duration < shortest)
-            && protocol.timer_kind(state, timer).campaigns()
-        {
+        if !protocol.timer_kind(state, timer).campaigns() {
+            return duration;
+        }
+        if self.election.is_none_or(|shortest| duration < shortest) {
             self.election = Some(duration);
             self.unusable.set_election_timeout(duration);
         }
-        duration
+        duration.saturating_mul(self.deployment.patience)
     }
 }

@@ -5,7 +5,7 @@
 //! [`Tunable`]s, which a simulator randomises.
 //!
 //! `clippy.toml` keeps other modules from bypassing this one. The exceptions are `tls`,
-//! `deployment` and `small_file`, which are not simulated.
+//! `deployment`, `links` and `small_file`, which are not simulated.
 //!
 //! The public items exist for `quorate-simulation`, and may change in any release.
 

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 const BLOCKING: Duration = Duration::from_millis(3);
 
 /// Returns at `due` or soon after it, and never before.
-pub(crate) async fn until(due: Instant) {
+pub async fn until(due: Instant) {
     let left = move || due.saturating_duration_since(Instant::now());
     if left() > BLOCKING {
         tokio::time::sleep_until((due - BLOCKING).into()).await;

@@ -13,7 +13,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, watch};
 use tokio::task::AbortHandle;
 
-use crate::precise_sleep;
+use super::precise_sleep;
 
 /// The most bytes that are forwarded at once.
 const PART_MAX: usize = 1 << 16;

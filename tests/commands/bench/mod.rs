@@ -13,6 +13,7 @@ mod directory;
 mod existing;
 mod files;
 mod honesty;
+mod lists;
 mod workloads;
 
 /// A directory on a disk, in which short benchmarks run.

@@ -1,5 +1,6 @@
 //! A user's state machine on real disks and sockets, in a `Deployment` and in the service.
 
+mod bench;
 mod causes;
 mod deployed;
 mod deployment_faults;

@@ -36,6 +36,7 @@ mod scratch;
 mod setup;
 mod snapshots;
 mod summary;
+mod sweep;
 mod target;
 mod warnings;
 

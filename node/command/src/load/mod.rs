@@ -19,6 +19,8 @@ mod plot;
 pub use counted::{Counted, metric};
 pub use machine::{Disk, cpu_time, free_ports, has_proc, memory};
 pub use pacing::Pacing;
+#[doc(hidden)]
+pub use plot::plot_against;
 pub use plot::{Access, colour, plot, plot_to_string};
 
 use counted::Readings;

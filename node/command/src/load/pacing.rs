@@ -7,10 +7,9 @@ use std::time::{Duration, Instant};
 use futures_util::FutureExt;
 use futures_util::future::try_join_all;
 use hdrhistogram::Histogram;
+use quorate_node::links::precise_sleep;
 use tokio::sync::Mutex;
 use tokio::task::unconstrained;
-
-use crate::precise_sleep;
 
 /// How a [`Load`](super::Load) is paced. The default is a closed loop.
 #[derive(Clone, Copy, Debug)]

@@ -15,6 +15,10 @@ use plotters::style::{Color, IntoFont, RGBColor, ShapeStyle, WHITE};
 
 use super::Measured;
 
+mod against;
+
+pub use against::plot_against;
+
 /// The width of the picture, and the height of its panels, in pixels.
 const SIZE: (u32, u32) = (960, 520);
 /// The height of a line of the legend, in pixels.

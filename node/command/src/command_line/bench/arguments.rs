@@ -1,5 +1,6 @@
 //! The flags of `quorate bench`, and the defaults that depend on other flags.
 
+use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -11,6 +12,7 @@ use quorate::timing::ROUND_TRIP_MAX;
 use quorate_command::load::{Pacing, free_ports};
 
 use super::cut::Way;
+use super::sweep::Sweep;
 use crate::command_line::config::{Cluster, ObjectArguments, Protocol, TlsSettings};
 use crate::command_line::measurement::Workload;
 use crate::command_line::output::Format;
@@ -73,7 +75,7 @@ pub(crate) struct Arguments {
     ///
     /// With --replacement, the default is 8. With --rate, it is 256.
     ///
-    /// With several protocols, --config or --delay-ms, it is 1,64.
+    /// With a list of protocols or nodes, --config or --delay-ms, it is 1,64.
     ///
     /// [default: 1,64,256,1000]
     #[arg(long, value_delimiter = ',')]
@@ -85,12 +87,12 @@ pub(crate) struct Arguments {
     ///
     /// With --cut: the duration of each of the three phases.
     ///
-    /// [default: 5; with a list of protocols: 1]
+    /// [default: 5; with a list of protocols, nodes or delays: 1]
     #[arg(long, value_parser = crate::command_line::seconds)]
     seconds: Option<Duration>,
     /// Repeat all measurements, and report medians and ranges.
     ///
-    /// [default: 3 with a list of protocols or a baseline, otherwise 1]
+    /// [default: 3 with such a list or a baseline, otherwise 1]
     #[arg(long, conflicts_with_all = EXPERIMENTS, value_parser = clap::value_parser!(u16).range(1..))]
     rounds: Option<u16>,
     /// Start this many operations per second, in an open loop.
@@ -111,8 +113,10 @@ pub(crate) struct Arguments {
     /// Compares the latency with the protocol's number of message delays.
     ///
     /// The nodes' timeouts grow with the delay, except with --failover.
-    #[arg(long, value_name = "MS", conflicts_with_all = ["cut", "snapshots", "replacement"], value_parser = delay)]
-    pub(super) delay_ms: Option<Duration>,
+    ///
+    /// A list, such as 0,1,10, measures each delay, and plots against it.
+    #[arg(long, value_name = "MS", value_delimiter = ',', conflicts_with_all = ["cut", "snapshots", "replacement"], value_parser = delay)]
+    pub(super) delay_ms: Vec<Duration>,
     /// Measure the running key-value cluster of this cluster file.
     ///
     /// Writes only keys under a new prefix, and deletes them afterwards.
@@ -133,11 +137,13 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     pub(super) objects: ObjectArguments,
     /// The number of nodes. With 2PC and 3PC, all but node 0 are shards.
-    #[arg(long, default_value_t = 3)]
-    pub(super) nodes: u16,
+    ///
+    /// A list, such as 3,5,7, measures each size, and plots against it.
+    #[arg(long, default_value = "3", value_delimiter = ',')]
+    pub(super) nodes: Vec<u16>,
     /// Also count syncs and messages, at a small cost in performance.
     ///
-    /// A comparison of several protocols always counts them.
+    /// A list of protocols, nodes or delays always counts them.
     #[arg(long)]
     pub(super) metrics: bool,
     /// Use mutual TLS for all connections.
@@ -197,13 +203,18 @@ fn exponent(text: &str) -> Result<f64, String> {
 
 fn delay(text: &str) -> Result<Duration, String> {
     match text.parse() {
+        Ok(0.0) => Ok(Duration::ZERO),
         Ok(milliseconds @ 0.1..=DELAY_MILLISECONDS_MAX) => {
             Ok(Duration::from_secs_f64(milliseconds / 1e3))
         }
         _ => Err(format!(
-            "expected 0.1 to {DELAY_MILLISECONDS_MAX} milliseconds"
+            "expected 0, or 0.1 to {DELAY_MILLISECONDS_MAX} milliseconds"
         )),
     }
+}
+
+fn has_repetition<T: Ord>(values: &[T]) -> bool {
+    BTreeSet::from_iter(values).len() < values.len()
 }
 
 impl Arguments {
@@ -220,7 +231,7 @@ impl Arguments {
                 "--failover needs a leader: use --protocol raft, multi-paxos or raft,multi-paxos"
             );
         }
-        if self.failover && self.delay_ms > Some(ROUND_TRIP_MAX / 2) {
+        if self.failover && self.delay_ms.iter().any(|it| *it > ROUND_TRIP_MAX / 2) {
             bail!(
                 "--failover keeps the default timeouts, which support a --delay-ms of at most {}",
                 ROUND_TRIP_MAX.as_millis() / 2
@@ -229,7 +240,48 @@ impl Arguments {
         if self.history.is_some() && (self.has_list() || self.rounds() > 1) {
             bail!("--history records one cluster: use one --protocol and --rounds 1");
         }
+        self.check_lists()
+    }
+
+    fn check_lists(&self) -> Result<()> {
+        if self.nodes.len() > 1 && self.delay_ms.len() > 1 {
+            bail!("only one of --nodes and --delay-ms may have a list of values");
+        }
+        if has_repetition(&self.nodes) || has_repetition(&self.delay_ms) {
+            bail!("the list of --nodes or --delay-ms repeats a value");
+        }
+        let is_experiment = self.cut || self.failover || self.snapshots || self.replacement;
+        if self.sweep().is_some() && (is_experiment || self.history.is_some()) {
+            bail!(
+                "--cut, --failover, --snapshots, --replacement and --history take only one value \
+                 of --nodes and --delay-ms"
+            );
+        }
         Ok(())
+    }
+
+    /// The flag that has a list of values, if any.
+    pub(super) fn sweep(&self) -> Option<Sweep> {
+        if self.nodes.len() > 1 {
+            Some(Sweep::Nodes)
+        } else if self.delay_ms.len() > 1 {
+            Some(Sweep::Delay)
+        } else {
+            None
+        }
+    }
+
+    /// The delays to measure. Without `--delay-ms`, the only one is `None`.
+    pub(super) fn delays(&self) -> Vec<Option<Duration>> {
+        if self.delay_ms.is_empty() {
+            return vec![None];
+        }
+        self.delay_ms.iter().copied().map(Some).collect()
+    }
+
+    /// Whether the run compares several protocols, sizes or delays.
+    pub(super) fn compares(&self) -> bool {
+        self.has_list() || self.sweep().is_some()
     }
 
     /// The file that collects the logs of all nodes.
@@ -254,12 +306,12 @@ impl Arguments {
     }
 
     pub(super) fn seconds(&self) -> Duration {
-        let default = if self.has_list() { 1 } else { 5 };
+        let default = if self.compares() { 1 } else { 5 };
         self.seconds.unwrap_or(Duration::from_secs(default))
     }
 
     pub(super) fn rounds(&self) -> u16 {
-        let compares = self.has_list() || self.baseline.is_some() || self.save_baseline.is_some();
+        let compares = self.compares() || self.baseline.is_some() || self.save_baseline.is_some();
         self.rounds.unwrap_or(if compares { 3 } else { 1 })
     }
 
@@ -274,7 +326,10 @@ impl Arguments {
             &self.clients
         } else if self.rate.is_some() {
             &[256]
-        } else if self.kinds || self.has_list() || self.config.is_some() || self.delay_ms.is_some()
+        } else if self.kinds
+            || self.compares()
+            || self.config.is_some()
+            || !self.delay_ms.is_empty()
         {
             &[1, 64]
         } else {
@@ -285,7 +340,7 @@ impl Arguments {
     pub(super) fn workload(&self) -> Workload {
         let mut pacing = Pacing::default();
         pacing.rate = self.rate;
-        if self.has_list() {
+        if self.compares() {
             pacing.warm_up = pacing.warm_up.min(self.seconds() / 4);
         }
         Workload {
@@ -301,11 +356,11 @@ impl Arguments {
     }
 
     /// A new local cluster of one of the chosen protocols.
-    pub(super) fn cluster(&self, protocol: Protocol) -> Result<Cluster> {
-        let metrics = self.metrics || self.kinds || self.snapshots || self.has_list();
-        let ports = self.nodes.saturating_mul(1 + u16::from(metrics));
+    pub(super) fn cluster(&self, protocol: Protocol, nodes: u16) -> Result<Cluster> {
+        let metrics = self.metrics || self.kinds || self.snapshots || self.compares();
+        let ports = nodes.saturating_mul(1 + u16::from(metrics));
         let port = self.port.unwrap_or_else(|| free_ports(ports));
-        let mut cluster = Cluster::local("bench", protocol, self.nodes, port, metrics)?;
+        let mut cluster = Cluster::local("bench", protocol, nodes, port, metrics)?;
         // The cluster's data is thrown away, so a false suspicion does no harm.
         cluster.commit.assume_synchronous = true;
         cluster.objects = self.objects_for(protocol).settings(protocol)?;

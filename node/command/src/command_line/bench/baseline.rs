@@ -52,7 +52,7 @@ impl Baseline {
     /// The contents of a file that holds these results.
     pub(super) fn text_of(setup: &Setup, rows: &[Row]) -> Result<String> {
         let saved = |row: &Row| SavedRow {
-            title: row.title.to_owned(),
+            title: row.label.clone(),
             work: row.median.work.clone(),
             clients: row.median.clients,
             ranges: row.ranges,
@@ -92,7 +92,7 @@ impl Baseline {
     /// Compares a row with the same measurement of the baseline, if there is one. An open loop
     /// fixes the throughput, so its verdict is about the median latency.
     pub(super) fn change(&self, row: &Row, is_open_loop: bool) -> Option<Change> {
-        let key = (row.title, &row.median.work, row.median.clients);
+        let key = (row.label.as_str(), &row.median.work, row.median.clients);
         let mut rows = self.rows.iter();
         let old = rows
             .find(|it| (it.title.as_str(), &it.work, it.clients) == key)?

@@ -14,7 +14,7 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::Arguments;
-use super::delay::DelayedNetwork;
+use super::delay;
 use super::local::{node_file, start};
 use super::runner::Runner;
 use super::target::{Target, title};
@@ -76,19 +76,19 @@ struct Answers {
 
 /// Measures, and prints the results.
 pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) -> Result<()> {
-    if arguments.nodes < 3 {
+    if arguments.nodes[0] < 3 {
         bail!("--failover needs at least 3 --nodes, so that a majority outlives the leader");
     }
     let clients = arguments.clients.first().copied().unwrap_or(CLIENTS);
     let directory = arguments.directory.join("cluster");
     let mut outcomes = Vec::new();
-    for Target { cluster, .. } in targets {
+    for Target { cluster, delay, .. } in targets {
         outcomes.extend(runner.run(measure(
             &directory,
             &arguments.log(),
             cluster,
             clients,
-            arguments.delay_ms,
+            *delay,
         ))?);
     }
     if arguments.format == Format::Json {
@@ -117,7 +117,7 @@ async fn measure(
     fs::create_dir(directory)?;
     let file = directory.join("cluster.toml");
     let network = match delay {
-        Some(delay) => Some(DelayedNetwork::new(cluster, delay).await?),
+        Some(delay) => Some(delay::network(cluster, delay)?),
         None => None,
     };
     let running = start(

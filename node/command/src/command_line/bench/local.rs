@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
 use quorate_command::load::Sample;
+use quorate_node::links::DelayedNetwork;
 
-use super::delay::{self, DelayedNetwork};
+use super::delay;
 use super::plan::Plan;
 use super::target::Target;
 use crate::command_line::cluster::make;
@@ -21,9 +22,9 @@ pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Samp
     let file = directory.join("cluster.toml");
     let mut cluster = target.cluster.clone();
     let mut network = None;
-    if let Some(delay) = arguments.delay_ms {
+    if let Some(delay) = target.delay {
         delay::stretch_timeouts(&mut cluster, delay);
-        network = Some(DelayedNetwork::new(&cluster, delay).await?);
+        network = Some(delay::network(&cluster, delay)?);
     }
     let mut cluster = make(&cluster, &directory, &file)?;
     cluster.load_client(&file, None)?;
@@ -34,7 +35,7 @@ pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Samp
             bail!("the cluster did not become ready in time");
         }
         let bench = plan.bench(&cluster, &processes);
-        plan.load(target.title, bench).await
+        plan.load(&target.label(), bench).await
     };
     let measured = tokio::select! {
         measured = load => measured,
@@ -56,7 +57,7 @@ pub(super) fn start(
     for node in cluster.numbers() {
         let file = node_file(directory, node);
         match network {
-            Some(network) => network.seen_by(node, cluster).write(&file)?,
+            Some(network) => delay::seen_by(node, cluster, network).write(&file)?,
             None => cluster.write(&file)?,
         }
         running.add(node, false, directory, &file, Some(log))?;

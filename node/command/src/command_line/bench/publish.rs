@@ -86,7 +86,7 @@ pub(super) fn all(arguments: &Arguments, results: &Results) -> Result<()> {
             Baseline::text_of(&results.setup, &results.rows)
         }),
         write(&arguments.report, || report::page(arguments, results)),
-        write(&arguments.plot, || results.plot(arguments.value_bytes)),
+        write(&arguments.plot, || results.plot(arguments)),
     ];
     outcomes.into_iter().collect()
 }
@@ -121,7 +121,7 @@ fn print_text(arguments: &Arguments, results: &Results) -> Result<()> {
     let sections = summary::sections(arguments, results);
     match &results.setup.disk {
         // Without ranges, there is room for the processor time and the 99.9th percentile.
-        Some(disk) if arguments.rounds() == 1 && !arguments.has_list() => {
+        Some(disk) if arguments.rounds() == 1 && !arguments.compares() => {
             print_line(disk)?;
             print_table(&detailed_table(results), KEYS.len())?;
         }

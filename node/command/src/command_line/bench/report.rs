@@ -9,6 +9,7 @@ use super::results::Results;
 use super::rows::{Range, Ranges, Row};
 use super::setup::Facts;
 use super::summary::{self, Section, short};
+use super::sweep::Sweep;
 use super::{Arguments, warnings};
 
 const STYLE: &str = include_str!("report.css");
@@ -38,8 +39,8 @@ pub(super) fn page(arguments: &Arguments, results: &Results) -> Result<String> {
         charts(results, |it| it.p50_milliseconds_range),
         "<h2>99th percentile of latency</h2><p>Milliseconds: lower is better.</p>".to_owned(),
         charts(results, |it| it.p99_milliseconds_range),
-        "<h2>Latency against throughput</h2><p>Each point is one number of clients.</p>".to_owned(),
-        results.plot(arguments.value_bytes)?,
+        plot_heading(arguments).to_owned(),
+        results.plot(arguments)?,
         facts("Workload", &setup.workload),
         facts(machine_title, &machine),
     ];
@@ -50,6 +51,14 @@ pub(super) fn page(arguments: &Arguments, results: &Results) -> Result<String> {
          <body>\n{}\n</body>\n</html>\n",
         body.join("\n")
     ))
+}
+
+fn plot_heading(arguments: &Arguments) -> &'static str {
+    match arguments.sweep() {
+        Some(Sweep::Nodes) => "<h2>Throughput and latency against the number of nodes</h2>",
+        Some(Sweep::Delay) => "<h2>Throughput and latency against the delay</h2>",
+        None => "<h2>Latency against throughput</h2><p>Each point is one number of clients.</p>",
+    }
 }
 
 /// Escapes the text of an element. No attribute holds a user's text.
@@ -117,7 +126,7 @@ fn bar(row: &Row, range: Range, scale: f64, (red, green, blue): (u8, u8, u8)) ->
         "{}<div class=\"track\"><div class=\"bar\" \
          style=\"width:{median:.1}%;background:#{red:02X}{green:02X}{blue:02X}\"></div>\
          <div class=\"range\" style=\"left:{min:.1}%;width:{:.1}%\"></div></div>{}\n",
-        element("span", &format!("{} {}", row.title, row.median.work)),
+        element("span", &format!("{} {}", row.label, row.median.work)),
         max - min,
         element("b", &short(range.median)),
     )

@@ -1,8 +1,9 @@
 //! The results of a run.
 
 use anyhow::{Result, anyhow};
-use quorate_command::load::{Measured, plot_to_string};
+use quorate_command::load::{Measured, plot_against, plot_to_string};
 
+use super::Arguments;
 use super::baseline::Baseline;
 use super::rows::Row;
 use super::setup::Setup;
@@ -23,10 +24,19 @@ impl Results {
         self.rows.iter().map(titled).collect()
     }
 
-    /// Throughput against latency, as SVG.
-    pub(super) fn plot(&self, value_bytes: usize) -> Result<String> {
+    /// An SVG of throughput and latency, against the setting that varies or else each other.
+    pub(super) fn plot(&self, arguments: &Arguments) -> Result<String> {
         let disk = self.setup.disk.as_ref().map(|disk| format!("; {disk}"));
-        let title = format!("{value_bytes}-byte values{}", disk.unwrap_or_default());
-        plot_to_string(&self.titled(), &title).map_err(|error| anyhow!("{error}"))
+        let bytes = arguments.value_bytes;
+        let title = format!("{bytes}-byte values{}", disk.unwrap_or_default());
+        let svg = match arguments.sweep() {
+            Some(sweep) => {
+                let values = self.rows.iter().map(|it| sweep.value(it.nodes, it.delay));
+                let points = Vec::from_iter(values.zip(self.titled()));
+                plot_against(&points, sweep.caption(), &title)
+            }
+            None => plot_to_string(&self.titled(), &title),
+        };
+        svg.map_err(|error| anyhow!("{error}"))
     }
 }

@@ -71,7 +71,7 @@ async fn measure(plan: &Plan<'_>, targets: &[Target]) -> Result<Vec<Row>> {
             };
             samples.push(match targets.len() {
                 1 => measured?,
-                _ => measured.context(target.title)?,
+                _ => measured.context(target.label())?,
             });
         }
     }

@@ -1,9 +1,12 @@
 //! The median and range of each measurement over the rounds.
 
+use std::time::Duration;
+
 use quorate_command::load::{Measured, Sample};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 use super::message_delays;
+use super::sweep::milliseconds;
 use super::target::Target;
 use crate::command_line::config::Protocol;
 
@@ -12,10 +15,17 @@ use crate::command_line::config::Protocol;
 pub(super) struct Row {
     #[serde(skip)]
     pub(super) title: &'static str,
+    /// The title, with the value of the setting that varies.
+    #[serde(skip)]
+    pub(super) label: String,
     /// The median of each figure. The figures may come from different rounds.
     #[serde(flatten)]
     pub(super) median: Measured,
     pub(super) protocol: Protocol,
+    pub(super) nodes: usize,
+    /// The one-way delay between the nodes.
+    #[serde(rename = "delay_milliseconds", serialize_with = "as_milliseconds")]
+    pub(super) delay: Option<Duration>,
     /// The message delays between nodes that the operation waits for, if they were counted.
     pub(super) message_delays: Option<usize>,
     #[serde(flatten)]
@@ -28,6 +38,10 @@ pub(super) struct Row {
     /// The reason why syncs and messages are left out.
     #[serde(skip)]
     pub(super) uncounted: Option<String>,
+}
+
+fn as_milliseconds<S: Serializer>(delay: &Option<Duration>, to: S) -> Result<S::Ok, S::Error> {
+    delay.map(milliseconds).serialize(to)
 }
 
 /// The figures that are compared between runs.
@@ -103,6 +117,9 @@ impl Row {
         let (protocol, nodes) = (target.cluster.protocol, target.cluster.voters().len());
         Self {
             title: target.title,
+            label: target.label(),
+            nodes,
+            delay: target.delay,
             message_delays: message_delays::count(protocol, nodes, &median.work),
             median,
             protocol,
@@ -117,6 +134,6 @@ impl Row {
     /// The target, the operation and the number of clients.
     pub(super) fn key(&self) -> [String; 3] {
         let Measured { work, clients, .. } = &self.median;
-        [self.title.to_owned(), work.clone(), clients.to_string()]
+        [self.label.clone(), work.clone(), clients.to_string()]
     }
 }

@@ -1,6 +1,7 @@
 //! The conditions of a run, for reports and baselines: the command, the workload and the machine.
 
 use std::collections::BTreeMap;
+use std::fmt::Debug;
 use std::{env, fs, thread};
 
 use quorate_command::load::Disk;
@@ -57,6 +58,12 @@ fn facts<const N: usize>(all: [(&str, Option<String>); N]) -> Facts {
     all.into_iter().filter_map(given).collect()
 }
 
+/// The values of a flag, or `None` if it has none.
+fn list(values: &[impl Debug]) -> Option<String> {
+    let words = Vec::from_iter(values.iter().map(|it| format!("{it:?}")));
+    (!words.is_empty()).then(|| words.join(", "))
+}
+
 fn workload(arguments: &Arguments, cluster: &Cluster) -> Facts {
     let (workload, objects) = (arguments.workload(), &arguments.objects);
     let yes = |is_so: bool| is_so.then(|| "yes".to_owned());
@@ -67,12 +74,16 @@ fn workload(arguments: &Arguments, cluster: &Cluster) -> Facts {
     let rate = arguments
         .rate
         .map(|rate| format!("open, {rate} operations per second"));
+    let nodes = match arguments.config {
+        Some(_) => Some(cluster.voters().len().to_string()),
+        None => list(&arguments.nodes),
+    };
     facts([
         (
             "existing cluster",
             arguments.config.as_ref().map(|_| cluster.name.clone()),
         ),
-        ("nodes", Some(cluster.voters().len().to_string())),
+        ("nodes", nodes),
         ("connections", Some(workload.connections.to_string())),
         ("duration", Some(format!("{:?}", workload.time))),
         ("loop", rate.or(Some("closed".to_owned()))),
@@ -90,7 +101,7 @@ fn workload(arguments: &Arguments, cluster: &Cluster) -> Facts {
             "share of reads",
             workload.read_percent.map(|it| format!("{it}%")),
         ),
-        ("delay", arguments.delay_ms.map(|it| format!("{it:?}"))),
+        ("delay", list(&arguments.delay_ms)),
         ("TLS", yes(cluster.credentials.is_some() || arguments.tls)),
         ("metrics", yes(!cluster.metrics.is_empty())),
         ("history", yes(arguments.history.is_some())),

@@ -1,7 +1,5 @@
 //! The tables and explanations that the terminal and the report both show.
 
-use std::time::Duration;
-
 use quorate_command::load::Disk;
 
 use super::Arguments;
@@ -70,7 +68,9 @@ pub(super) fn short(number: f64) -> String {
 pub(super) fn sections(arguments: &Arguments, results: &Results) -> Vec<Section> {
     let is_open_loop = arguments.rate.is_some();
     let mut all = vec![figures(arguments, results)];
-    all.extend(arguments.delay_ms.map(|delay| delays(results, delay)));
+    if !arguments.delay_ms.is_empty() {
+        all.push(delays(arguments, results));
+    }
     all.extend((results.baseline.iter()).map(|baseline| changes(results, baseline, is_open_loop)));
     all
 }
@@ -180,17 +180,14 @@ fn meaning(protocol: Protocol, work: &str, is_skewed: bool) -> &'static str {
 }
 
 /// The latency below which an operation cannot have waited for all its messages.
-pub(super) fn minimum_milliseconds(row: &Row, delay: Duration) -> Option<f64> {
-    Some(row.message_delays? as f64 * delay.as_secs_f64() * 1e3)
+pub(super) fn minimum_milliseconds(row: &Row) -> Option<f64> {
+    Some(row.message_delays? as f64 * row.delay?.as_secs_f64() * 1e3)
 }
 
-fn delays(results: &Results, delay: Duration) -> Section {
+fn delays(arguments: &Arguments, results: &Results) -> Section {
     let headings = ["message delays", "minimum ms", "p50 ms", "excess ms"];
     let cells = |row: &Row| {
-        let (minimum, p50) = (
-            minimum_milliseconds(row, delay),
-            row.median.p50_milliseconds,
-        );
+        let (minimum, p50) = (minimum_milliseconds(row), row.median.p50_milliseconds);
         vec![
             cell(row.message_delays, |delays| delays.to_string()),
             cell(minimum, short),
@@ -199,8 +196,12 @@ fn delays(results: &Results, delay: Duration) -> Section {
         ]
     };
     let mut section = Section::new("Latency and message delays", &headings, results, cells);
+    let delay = match arguments.delay_ms[..] {
+        [only] => format!("{only:?}"),
+        _ => "the time in the first column".to_owned(),
+    };
     section.notes.push(format!(
-        "Each message between nodes is delayed by {delay:?}. Message delays are counted on a run of \
+        "Each message between nodes is delayed by {delay}. Message delays are counted on a run of \
          the protocol without failures, except for mixes and replicated objects. The excess is time \
          spent on syncs, in queues and at the client."
     ));

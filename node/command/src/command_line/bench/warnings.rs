@@ -28,7 +28,7 @@ pub(super) fn of_row(arguments: &Arguments, row: &Row) -> Vec<String> {
     });
     let predicates = [
         missed_rate(arguments, row),
-        too_fast(arguments, row),
+        too_fast(row),
         stall(row),
         disagreement(arguments, row),
         uncounted,
@@ -48,8 +48,8 @@ fn missed_rate(arguments: &Arguments, row: &Row) -> Option<String> {
     })
 }
 
-fn too_fast(arguments: &Arguments, row: &Row) -> Option<String> {
-    let minimum = minimum_milliseconds(row, arguments.delay_ms?)?;
+fn too_fast(row: &Row) -> Option<String> {
+    let minimum = minimum_milliseconds(row)?;
     (row.median.p50_milliseconds < minimum)
         .then(|| "was faster than its message delays allow.".to_owned())
 }

@@ -67,7 +67,7 @@ struct Outcome {
 
 /// Cuts the network of each kind.
 pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> Result<()> {
-    if arguments.nodes < 3 {
+    if arguments.nodes[0] < 3 {
         bail!("--cut needs at least 3 --nodes, to form a majority and a minority");
     }
     let way = arguments.network.unwrap_or_else(Way::best);

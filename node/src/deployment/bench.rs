@@ -1,0 +1,280 @@
+//! Starts all nodes of a deployment on this machine, with slow links, and measures them.
+
+use std::cell::Cell;
+use std::fmt::{self, Debug, Display};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use std::{fs, io, process};
+
+use quorate::protocol::{ProcessId, Protocol};
+
+use super::counts::Counts;
+use super::server::Measuring;
+use super::{Deployment, Error, Server, Throughput, address_of};
+use crate::links::DelayedNetwork;
+
+/// The longest warm-up, as in `quorate bench`.
+const WARM_UP_MAX: Duration = Duration::from_secs(1);
+/// The timeout of the first request. It doubles with each attempt.
+const FIRST_TIMEOUT: Duration = Duration::from_millis(100);
+/// The factor by which the election timeouts of the intended followers grow.
+const FOLLOWER_PATIENCE: u32 = 20;
+
+/// The settings of [`Deployment::bench`]. By default, one client runs for a second, and the links
+/// add no delay.
+#[derive(Clone)]
+#[non_exhaustive]
+#[must_use]
+pub struct Bench {
+    clients: usize,
+    duration: Duration,
+    delay: Arc<dyn Fn(usize, usize) -> Duration + Send + Sync>,
+    leader: Option<ProcessId>,
+    directory: PathBuf,
+}
+
+impl Default for Bench {
+    fn default() -> Self {
+        Self {
+            clients: 1,
+            duration: Duration::from_secs(1),
+            delay: Arc::new(|_, _| Duration::ZERO),
+            leader: None,
+            directory: PathBuf::from("."),
+        }
+    }
+}
+
+impl Bench {
+    /// Sets the number of clients. Each sends its next request once the previous one is answered.
+    pub fn clients(mut self, count: usize) -> Self {
+        self.clients = count;
+        self
+    }
+
+    /// Sets how long the measurement lasts. The warm-up before it lasts as long, but at most a
+    /// second.
+    pub fn duration(mut self, duration: Duration) -> Self {
+        self.duration = duration;
+        self
+    }
+
+    /// Delays the messages between nodes. `delay` takes the numbers of two nodes, which count from
+    /// 0, with the lower one first. It returns the one-way delay of both directions.
+    ///
+    /// Clients reach every node without delay. The protocol's timeouts do not change, so they must
+    /// allow for these delays.
+    pub fn delays(
+        mut self,
+        delay: impl Fn(usize, usize) -> Duration + Send + Sync + 'static,
+    ) -> Self {
+        self.delay = Arc::new(delay);
+        self
+    }
+
+    /// Lets this node win the election, by making the other nodes' election timeouts 20 times as
+    /// long. Those are the timers whose [kind](Protocol::timer_kind) is `Campaigns`.
+    pub fn leader(mut self, node: ProcessId) -> Self {
+        self.leader = Some(node);
+        self
+    }
+
+    /// Sets the directory below which the nodes keep their stores until the benchmark ends. The
+    /// default is the working directory. On an in-memory file system, syncs take no time.
+    pub fn directory(mut self, directory: impl AsRef<Path>) -> Self {
+        directory.as_ref().clone_into(&mut self.directory);
+        self
+    }
+}
+
+impl Debug for Bench {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Bench")
+            .field("clients", &self.clients)
+            .field("duration", &self.duration)
+            .field("leader", &self.leader)
+            .field("directory", &self.directory)
+            .finish_non_exhaustive()
+    }
+}
+
+/// The result of [`Deployment::bench`].
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Measurement {
+    /// The clients' throughput and latency.
+    pub throughput: Throughput,
+    /// The messages between nodes for each request, including heartbeats.
+    pub messages_per_request: f64,
+    /// The syncs of all nodes for each request.
+    pub syncs_per_request: f64,
+}
+
+impl Display for Measurement {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{}; {:.1} messages and {:.1} syncs for each request",
+            self.throughput, self.messages_per_request, self.syncs_per_request
+        )
+    }
+}
+
+impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
+    /// Starts a new cluster on this machine, measures it, and removes it. The nodes listen on free
+    /// loopback ports instead of their addresses.
+    ///
+    /// `request(n)` returns the target node and the `n`th request, counting from 0. The load begins
+    /// once one request has been answered, which allows for an election. Every answer counts as an
+    /// operation, so the deployment's `answers` should not accept a refusal.
+    ///
+    /// # Errors
+    ///
+    /// If a setting is invalid, a node cannot start, or a request gets no answer in time.
+    ///
+    /// # Panics
+    ///
+    /// If the protocol panics.
+    pub fn bench(
+        &self,
+        bench: &Bench,
+        request: impl Fn(u64) -> (ProcessId, P::Request),
+    ) -> Result<Measurement, Error> {
+        let Some(clients) = NonZeroUsize::new(bench.clients) else {
+            return Err(Error::Setting("a benchmark needs a client".to_owned()));
+        };
+        if let Some(leader) = bench.leader {
+            address_of(&self.addresses, leader)?;
+        }
+        let scratch = Scratch::create(&bench.directory)?;
+        let cluster = LocalCluster::start(self, bench, &scratch.0)?;
+        let sent = Cell::new(0);
+        let next = || request(sent.replace(sent.get() + 1));
+        let measured = cluster.measure(clients, bench.duration, &next);
+        // A node that has failed explains why its requests were not answered.
+        for server in cluster.servers {
+            server.stop()?;
+        }
+        measured
+    }
+
+    /// The same deployment at other addresses.
+    fn at(&self, addresses: &[SocketAddr]) -> Self {
+        Self {
+            addresses: addresses.iter().map(|it| (*it).into()).collect(),
+            ..self.clone()
+        }
+    }
+}
+
+/// The running nodes of a benchmark.
+struct LocalCluster<P: Protocol> {
+    /// The deployment as the clients see it.
+    deployment: Deployment<P>,
+    servers: Vec<Server>,
+    counts: Vec<Counts>,
+    _network: DelayedNetwork,
+}
+
+impl<P: Protocol + Clone + Send + 'static> LocalCluster<P> {
+    fn start(deployment: &Deployment<P>, bench: &Bench, directory: &Path) -> Result<Self, Error> {
+        let (mut listeners, mut addresses) = (Vec::new(), Vec::new());
+        for _ in &deployment.addresses {
+            let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).map_err(Error::EventLoop)?;
+            addresses.push(listener.local_addr().map_err(Error::EventLoop)?);
+            listeners.push(listener);
+        }
+        let network = DelayedNetwork::new(&addresses, &*bench.delay).map_err(Error::EventLoop)?;
+        deployment.create(directory)?;
+        let (mut servers, mut counts) = (Vec::new(), Vec::new());
+        for (node, listener) in (0..).map(ProcessId).zip(listeners) {
+            let mut own = deployment.at(network.seen_by(node.index()));
+            if bench.leader.is_some_and(|leader| leader != node) {
+                own.patience = FOLLOWER_PATIENCE;
+            }
+            let measuring = Measuring {
+                listener,
+                counts: Counts::default(),
+            };
+            counts.push(measuring.counts.clone());
+            servers.push(Server::start(&own, node, directory, Some(measuring))?);
+        }
+        Ok(Self {
+            deployment: deployment.at(&addresses),
+            servers,
+            counts,
+            _network: network,
+        })
+    }
+
+    fn measure(
+        &self,
+        clients: NonZeroUsize,
+        duration: Duration,
+        next: &dyn Fn() -> (ProcessId, P::Request),
+    ) -> Result<Measurement, Error> {
+        self.await_first_answer(next)?;
+        let client = self.deployment.client()?;
+        client.measure(clients, duration.min(WARM_UP_MAX), |_| next())?;
+        let sum = |count: fn(&Counts) -> u64| self.counts.iter().map(count).sum::<u64>();
+        let (messages, syncs) = (sum(Counts::messages), sum(Counts::syncs));
+        let throughput = client.measure(clients, duration, |_| next())?;
+        let per_request = |count: u64| count as f64 / throughput.requests as f64;
+        Ok(Measurement {
+            throughput,
+            messages_per_request: per_request(sum(Counts::messages) - messages),
+            syncs_per_request: per_request(sum(Counts::syncs) - syncs),
+        })
+    }
+
+    /// A protocol may ignore requests at first, for example until it has a leader. The last attempt
+    /// has the deployment's whole timeout.
+    fn await_first_answer(&self, next: &dyn Fn() -> (ProcessId, P::Request)) -> Result<(), Error> {
+        let mut timeout = FIRST_TIMEOUT;
+        loop {
+            let is_last = timeout >= self.deployment.timeout;
+            let impatient = self.deployment.clone();
+            let impatient = impatient.timeout(timeout.min(self.deployment.timeout));
+            let (node, request) = next();
+            match impatient.client()?.submit(node, &request) {
+                Ok(_) => return Ok(()),
+                Err(Error::Request { node, error, .. }) if is_last => {
+                    return Err(Error::NeverAnswered { node, error });
+                }
+                Err(Error::Request { .. }) => timeout *= 2,
+                Err(error) => return Err(error),
+            }
+        }
+    }
+}
+
+/// A new directory, which is removed when this is dropped.
+struct Scratch(PathBuf);
+
+impl Scratch {
+    fn create(parent: &Path) -> Result<Self, Error> {
+        let mut number = 0;
+        loop {
+            let path = parent.join(format!("quorate-bench-{}-{number}", process::id()));
+            match fs::create_dir(&path) {
+                Ok(()) => return Ok(Self(path)),
+                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => number += 1,
+                Err(error) => {
+                    let parent = parent.display();
+                    let why = format!("cannot create a directory in {parent}: {error}");
+                    return Err(Error::Setting(why));
+                }
+            }
+        }
+    }
+}
+
+impl Drop for Scratch {
+    fn drop(&mut self) {
+        // The measurement is valid even if its stores stay behind.
+        let _ = fs::remove_dir_all(&self.0);
+    }
+}

@@ -1,0 +1,67 @@
+//! `Deployment::bench`.
+
+use std::time::Duration;
+
+use quorate::protocol::ProcessId;
+use quorate::replicated_log::{ClientId, Output, Proposal, Request};
+use quorate_node::deployment::{Bench, Deployment, Error, Measurement};
+use quorate_test_support::Text;
+
+use super::deployed::{Log, on_both_logs};
+use super::jobs::Jobs;
+
+const DELAY: Duration = Duration::from_millis(10);
+
+fn open(ticket: u64) -> Request<Jobs> {
+    let client = ClientId([0; 16]);
+    Request::Propose(vec![Proposal::OpenSession { client, ticket }])
+}
+
+fn answers<P: Log>(request: &Request<Jobs>, output: &P::Output) -> bool {
+    matches!(output.clone().into(), Output::Opened { ticket, .. } if *request == open(ticket))
+}
+
+/// Sends every request to `target`, and asserts that no file stays behind.
+fn measure<P: Log>(bench: Bench, target: u16, timeout: Duration) -> Result<Measurement, Error> {
+    let directory = tempfile::tempdir().unwrap();
+    let addresses = ["one.invalid:1", "two.invalid:1", "three.invalid:1"];
+    let deployment = Deployment::new("jobs", P::of(3), addresses, answers::<P>).unwrap();
+    let bench = bench
+        .duration(Duration::from_millis(100))
+        .directory(&directory);
+    let measured = (deployment.timeout(timeout)).bench(&bench, |n| (ProcessId(target), open(n)));
+    assert_eq!(directory.path().read_dir().unwrap().count(), 0);
+    measured
+}
+
+fn the_chosen_leader_waits_for_its_links_and_its_work_is_counted<P: Log>() {
+    let delay = |lower, higher| {
+        assert!(lower < higher);
+        if higher == 2 { DELAY } else { Duration::ZERO }
+    };
+    let bench = Bench::default().leader(ProcessId(2)).delays(delay);
+    let measured = measure::<P>(bench, 2, Duration::from_secs(20)).unwrap();
+    assert!(measured.throughput.median >= 2 * DELAY, "{measured}");
+    // A commit needs a request to each follower, a response, and syncs on a majority.
+    assert!(measured.messages_per_request >= 3.0, "{measured}");
+    assert!(
+        (1.5..6.0).contains(&measured.syncs_per_request),
+        "{measured}"
+    );
+}
+
+on_both_logs!(the_chosen_leader_waits_for_its_links_and_its_work_is_counted,);
+
+#[test]
+fn a_benchmark_that_cannot_work_names_the_cause() {
+    let error = |bench, target| {
+        let measured = measure::<quorate::raft::Raft<Jobs>>(bench, target, DELAY);
+        measured.unwrap_err().to_string()
+    };
+    let led_by = |node| Bench::default().leader(ProcessId(node));
+    error(led_by(0), 1)
+        .assert_contains("node 1 has answered no request: check that the node leads");
+    error(led_by(3), 0).assert_contains("there is no node 3");
+    error(led_by(0), 3).assert_contains("there is no node 3");
+    error(led_by(0).clients(0), 0).assert_contains("needs a client");
+}
