@@ -3,3 +3,4 @@
 mod cluster;
 mod deployment;
 mod page;
+mod variant;

@@ -1,0 +1,60 @@
+//! Raft with flexible quorums: checks the variant, and measures it beside the original.
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::raft::{ClientId, Configuration, Limits, Output, Proposal, Published};
+use quorate::raft::{Purpose, Raft, Register, Request, Rules};
+use quorate_actors::{adapter::Code, raft};
+use quorate_node::deployment::{Bench, Deployment, Error, Measurement};
+
+/// An election needs three of the four servers, and every other decision needs two.
+struct Flexible;
+
+impl Rules for Flexible {
+    fn is_quorum(&self, _: &Configuration, purpose: Purpose, servers: ProcessSet) -> bool {
+        match purpose {
+            Purpose::Election => servers.len() >= 3,
+            Purpose::Commitment | Purpose::Reading | Purpose::Leading => servers.len() >= 2,
+        }
+    }
+}
+
+fn check(rules: &'static dyn Rules) -> ExitCode {
+    // The fields are the flags of `cargo actors check raft`.
+    let mut size = raft::Size::default();
+    size.servers = 4;
+    size.commands = 0;
+    size.rounds = true;
+    raft::check(size, Code::with_rules(rules)).main_with_args(["flexible-quorums"])
+}
+
+fn measure(rules: &'static dyn Rules) -> Result<Measurement, Error> {
+    let raft = Raft::<Register, _>::with_rules(4, Limits::default(), rules);
+    let addresses = (7001..=7004).map(|port| format!("127.0.0.1:{port}"));
+    let cluster = Deployment::new("variant", raft.expect("4 is valid"), addresses, answers)?;
+    // Nodes 0 and 1 are neighbours, and nodes 2 and 3 are 20 ms away from all others.
+    let delay = |_, higher| Duration::from_millis(if higher >= 2 { 20 } else { 0 });
+    let bench = Bench::default().leader(ProcessId(0)).delays(delay);
+    cluster.bench(&bench, |ticket| (ProcessId(0), request(ticket)))
+}
+
+/// Opening a session takes one log entry, and the response repeats the ticket.
+fn request(ticket: u64) -> Request<Register> {
+    let client = ClientId([0; 16]);
+    Request::Propose(vec![Proposal::OpenSession { client, ticket }])
+}
+
+fn answers(sent: &Request<Register>, output: &Output<Register>) -> bool {
+    matches!(output, Output::Opened { ticket, .. } if *sent == request(*ticket))
+}
+
+fn main() -> Result<ExitCode, Error> {
+    let status = check(&Flexible);
+    if status == ExitCode::SUCCESS {
+        println!("majorities: {}", measure(&Published)?);
+        println!("flexible:   {}", measure(&Flexible)?);
+    }
+    Ok(status)
+}
