@@ -4,8 +4,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::raft::{ClientId, Configuration, Limits, Output, Proposal, Published};
-use quorate::raft::{Purpose, Raft, Register, Request, Rules};
+use quorate::raft::{Configuration, Published, Purpose, Raft, Rules};
+use quorate::replicated_log::{ClientId, Limits, Output, Proposal, Register, Request};
 use quorate_actors::{adapter::Code, raft};
 use quorate_node::deployment::{Bench, Deployment, Error, Measurement};
 
@@ -31,9 +31,9 @@ fn check(rules: &'static dyn Rules) -> ExitCode {
 }
 
 fn measure(rules: &'static dyn Rules) -> Result<Measurement, Error> {
-    let raft = Raft::<Register, _>::with_rules(4, Limits::default(), rules);
+    let raft = Raft::<Register>::new(4, Limits::default()).expect("4 is valid");
     let addresses = (7001..=7004).map(|port| format!("127.0.0.1:{port}"));
-    let cluster = Deployment::new("variant", raft.expect("4 is valid"), addresses, answers)?;
+    let cluster = Deployment::new("variant", raft.by_rules(rules), addresses, answers)?;
     // Nodes 0 and 1 are neighbours, and nodes 2 and 3 are 20 ms away from all others.
     let delay = |_, higher| Duration::from_millis(if higher >= 2 { 20 } else { 0 });
     let bench = Bench::default().leader(ProcessId(0)).delays(delay);

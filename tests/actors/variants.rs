@@ -53,6 +53,14 @@ fn with_check_quorum_too_four_servers_replace_that_leader() {
 }
 
 #[test]
+fn a_run_says_if_the_links_leave_no_majority() {
+    short_failure(&format!(
+        "raft {SMALL} --deployed --broken-links 1-2,1-3,2to3"
+    ))
+    .assert_contains("No server reaches a majority");
+}
+
+#[test]
 fn json_has_the_links_in_their_normal_form() {
     let (_, report) = report(&format!("raft {SMALL} --broken-links 3to1,2to1,1to3"));
     assert_eq!(report["parameters"]["broken_links"], "1-3,2to1");

@@ -44,18 +44,23 @@ impl<S> Office<S> {
 
     /// The leader of the latest round, if it reaches a majority of the servers.
     pub fn holder<'a>(&self, running: &[(Id, &'a S)]) -> Option<Holder<'a, S>> {
-        self.latest(running).filter(|it| self.has_majority(it))
+        self.latest(running)
+            .filter(|it| self.is_majority(&it.reached))
     }
 
     /// Says why no leader holds the office. `noun` is "term" or "ballot".
     pub fn describe(&self, running: &[(Id, &S)], noun: &str) -> Vec<String> {
+        let reaches_majority = |&(id, _): &(Id, &S)| self.is_majority(&self.reached(id, running));
+        if !running.iter().any(reaches_majority) {
+            return vec!["No server reaches a majority, so no leader could succeed.".to_owned()];
+        }
         let Some(holder) = self.latest(running) else {
             return vec!["No server leads.".to_owned()];
         };
         let number = |id: Id| usize::from(id) + 1;
         let (leader, round) = (number(holder.id), (self.round)(holder.leader));
         let mut lines = Vec::new();
-        if !self.has_majority(&holder) {
+        if !self.is_majority(&holder.reached) {
             let reached = holder.reached.iter().map(|(id, _)| number(*id)).join(", ");
             lines.push(format!(
                 "Server {leader} still leads {noun} {round}, but it reaches only the servers \
@@ -78,10 +83,7 @@ impl<S> Office<S> {
     fn latest<'a>(&self, running: &[(Id, &'a S)]) -> Option<Holder<'a, S>> {
         let leaders = running.iter().filter(|(_, it)| (self.leads)(it));
         let &(id, leader) = leaders.max_by_key(|(_, it)| (self.round)(it))?;
-        let mut reached = running.to_vec();
-        if let Some(links) = self.broken_links {
-            reached.retain(|(other, _)| links.connects(id, *other));
-        }
+        let reached = self.reached(id, running);
         Some(Holder {
             id,
             leader,
@@ -89,7 +91,15 @@ impl<S> Office<S> {
         })
     }
 
-    fn has_majority(&self, holder: &Holder<'_, S>) -> bool {
-        2 * holder.reached.len() > self.servers.into()
+    fn reached<'a>(&self, id: Id, running: &[(Id, &'a S)]) -> Vec<(Id, &'a S)> {
+        let mut reached = running.to_vec();
+        if let Some(links) = self.broken_links {
+            reached.retain(|(other, _)| links.connects(id, *other));
+        }
+        reached
+    }
+
+    fn is_majority(&self, servers: &[(Id, &S)]) -> bool {
+        2 * servers.len() > self.servers.into()
     }
 }

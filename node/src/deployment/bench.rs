@@ -6,6 +6,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 use std::{fs, io, process};
 
@@ -20,6 +21,8 @@ use crate::links::DelayedNetwork;
 const WARM_UP_MAX: Duration = Duration::from_secs(1);
 /// The timeout of the first request. It doubles with each attempt.
 const FIRST_TIMEOUT: Duration = Duration::from_millis(100);
+/// How many unmatched outputs an error shows.
+const OUTPUTS_SHOWN: usize = 3;
 /// The factor by which the election timeouts of the intended followers grow.
 const FOLLOWER_PATIENCE: u32 = 20;
 
@@ -176,6 +179,8 @@ struct LocalCluster<P: Protocol> {
     deployment: Deployment<P>,
     servers: Vec<Server>,
     counts: Vec<Counts>,
+    /// The outputs that have answered no request.
+    unmatched: Receiver<String>,
     _network: DelayedNetwork,
 }
 
@@ -190,8 +195,10 @@ impl<P: Protocol + Clone + Send + 'static> LocalCluster<P> {
         let network = DelayedNetwork::new(&addresses, &*bench.delay).map_err(Error::EventLoop)?;
         deployment.create(directory)?;
         let (mut servers, mut counts) = (Vec::new(), Vec::new());
+        let (report_unmatched, unmatched) = mpsc::channel();
         for (node, listener) in (0..).map(ProcessId).zip(listeners) {
             let mut own = deployment.at(network.seen_by(node.index()));
+            own.unmatched = Some(report_unmatched.clone());
             if bench.leader.is_some_and(|leader| leader != node) {
                 own.patience = FOLLOWER_PATIENCE;
             }
@@ -206,6 +213,7 @@ impl<P: Protocol + Clone + Send + 'static> LocalCluster<P> {
             deployment: deployment.at(&addresses),
             servers,
             counts,
+            unmatched,
             _network: network,
         })
     }
@@ -242,7 +250,13 @@ impl<P: Protocol + Clone + Send + 'static> LocalCluster<P> {
             match impatient.client()?.submit(node, &request) {
                 Ok(_) => return Ok(()),
                 Err(Error::Request { node, error, .. }) if is_last => {
-                    return Err(Error::NeverAnswered { node, error });
+                    let mut outputs = Vec::from_iter(self.unmatched.try_iter());
+                    outputs.drain(..outputs.len().saturating_sub(OUTPUTS_SHOWN));
+                    return Err(Error::NeverAnswered {
+                        node,
+                        error,
+                        outputs,
+                    });
                 }
                 Err(Error::Request { .. }) => timeout *= 2,
                 Err(error) => return Err(error),

@@ -90,14 +90,19 @@ pub enum Error {
     },
     /// A benchmark's cluster has answered none of its first requests.
     #[error(
-        "node {node:?} has answered no request: check that the node leads, if the protocol has a \
-         leader, and that `answers` accepts its output. The last attempt: {error}"
+        "node {node:?} has answered no request ({error}): check that the node leads, if the \
+         protocol has a leader, and that `answers` accepts its output. The last outputs were: \
+         [{}]",
+        .outputs.join(", ")
     )]
+    #[non_exhaustive]
     NeverAnswered {
         /// The node that the last request was for.
         node: ProcessId,
         /// Why the last request has failed.
         error: CallError,
+        /// The nodes' last few outputs while a request was pending, in their `Debug` form.
+        outputs: Vec<String>,
     },
     /// The protocol or the state machine panicked, for example because it rejects a snapshot.
     #[error("the node has panicked: {0}")]

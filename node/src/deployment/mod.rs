@@ -19,6 +19,7 @@
 use std::fmt::{self, Debug};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::mpsc::Sender;
 use std::time::Duration;
 
 use quorate::protocol::{ProcessId, Protocol};
@@ -61,6 +62,8 @@ pub struct Deployment<P: Protocol> {
     durations: Option<Durations<P>>,
     /// The factor by which election timeouts are lengthened.
     patience: u32,
+    /// Receives the outputs that answer no pending request, until one output does.
+    unmatched: Option<Sender<String>>,
     version: Version,
     timeout: Duration,
     pending_max: usize,
@@ -97,6 +100,7 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
             answers,
             durations: None,
             patience: 1,
+            unmatched: None,
             version: Version::default(),
             timeout: Duration::from_secs(5),
             pending_max: 1024,

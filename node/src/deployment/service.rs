@@ -121,6 +121,7 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
     }
 
     fn tell(&mut self, output: P::Output) {
+        let waiting = self.pending.len();
         self.pending.retain(|call| {
             let is_answered = (self.deployment.answers)(&call.request, &output);
             if is_answered {
@@ -128,6 +129,14 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
             }
             !is_answered
         });
+        if self.pending.len() < waiting {
+            self.deployment.unmatched = None;
+        } else if waiting > 0
+            && let Some(unmatched) = &self.deployment.unmatched
+        {
+            // Sending fails only once the benchmark has ended.
+            let _ = unmatched.send(format!("{output:?}"));
+        }
     }
 
     fn was_busy(&mut self, time: Duration) {

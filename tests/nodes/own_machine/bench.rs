@@ -55,12 +55,12 @@ on_both_logs!(the_chosen_leader_waits_for_its_links_and_its_work_is_counted,);
 #[test]
 fn a_benchmark_that_cannot_work_names_the_cause() {
     let error = |bench, target| {
-        let measured = measure::<quorate::raft::Raft<Jobs>>(bench, target, DELAY);
+        let measured = measure::<quorate::raft::Raft<Jobs>>(bench, target, 20 * DELAY);
         measured.unwrap_err().to_string()
     };
     let led_by = |node| Bench::default().leader(ProcessId(node));
-    error(led_by(0), 1)
-        .assert_contains("node 1 has answered no request: check that the node leads");
+    error(led_by(0), 1).assert_contains("node 1 has answered no request");
+    error(led_by(0), 1).assert_contains("NotLeader");
     error(led_by(3), 0).assert_contains("there is no node 3");
     error(led_by(0), 3).assert_contains("there is no node 3");
     error(led_by(0).clients(0), 0).assert_contains("needs a client");

@@ -198,7 +198,7 @@ fn delays(arguments: &Arguments, results: &Results) -> Section {
     let mut section = Section::new("Latency and message delays", &headings, results, cells);
     let delay = match arguments.delay_ms[..] {
         [only] => format!("{only:?}"),
-        _ => "the time in the first column".to_owned(),
+        _ => "the time that follows the protocol's name".to_owned(),
     };
     section.notes.push(format!(
         "Each message between nodes is delayed by {delay}. Message delays are counted on a run of \
