@@ -7,7 +7,8 @@ use super::messages::NO_VOTES;
 use super::{Durable, Log, Message, Output, Record, Role, Span, State};
 use crate::replicated_log::probe::{Purpose, is_probe};
 use crate::replicated_log::{
-    Progress, Sending, Servers, StateMachine, number, write_entries, write_round, write_windows,
+    Counted, Progress, Sending, Servers, StateMachine, number, write_entries, write_round,
+    write_windows,
 };
 
 impl<M: StateMachine> Debug for Message<M> {
@@ -28,7 +29,8 @@ impl<M: StateMachine> Debug for Message<M> {
             Self::Prepare { after, chunk, .. } => {
                 write!(
                     f,
-                    "Prepare(ballot {ballot}, after slot {after}, has {chunk} chunks"
+                    "Prepare(ballot {ballot}, after slot {after}, has {}",
+                    Counted(*chunk, "chunk")
                 )
             }
             Self::Promise {
@@ -64,7 +66,8 @@ impl<M: StateMachine> Debug for Message<M> {
             Self::Install { part, .. } => write!(f, "Install(ballot {ballot}, {part:?}"),
             Self::Received { last, next, .. } => write!(
                 f,
-                "Received(ballot {ballot}, snapshot up to {last:?}, {next} chunks"
+                "Received(ballot {ballot}, snapshot up to {last:?}, {}",
+                Counted(*next, "chunk")
             ),
             Self::RequestPreVote { .. } => write!(f, "RequestPreVote(after ballot {ballot}"),
             Self::PreVote { .. } => write!(f, "PreVote(after ballot {ballot}"),
@@ -107,6 +110,16 @@ impl<M: StateMachine> Debug for Output<M> {
             Self::Common(crate::replicated_log::Output::Leads { term }) => {
                 write!(f, "Leads(ballot {term})")
             }
+            Self::Common(crate::replicated_log::Output::Committed {
+                term, first, last, ..
+            }) => {
+                let slots = Span {
+                    ballot: *term,
+                    after: first.saturating_sub(1),
+                    through: *last,
+                };
+                write!(f, "Committed({slots:?})")
+            }
             Self::Common(output) => output.fmt(f),
         }
     }
@@ -147,7 +160,11 @@ impl<M: StateMachine> Debug for State<M> {
         write!(f, "{:?}, promised {}", self.role, self.promised)?;
         write!(f, ", log {:?}, committed {}", self.log, self.commit)?;
         if self.leaderless > 0 {
-            write!(f, ", {} ballots without a leader", self.leaderless)?;
+            write!(
+                f,
+                ", {} without a leader",
+                Counted(self.leaderless, "ballot")
+            )?;
         }
         if self.has_failed {
             write!(f, ", a campaign has failed")?;
@@ -197,10 +214,10 @@ impl<M: StateMachine> Debug for super::Leader<M> {
             }
         }
         if !self.reads.is_empty() {
-            write!(f, ", {} reads pending", self.reads.len())?;
+            write!(f, ", {} pending", Counted(self.reads.len(), "read"))?;
         }
         if self.unanswered > 0 {
-            write!(f, ", {} heartbeats unanswered", self.unanswered)?;
+            write!(f, ", {} unanswered", Counted(self.unanswered, "heartbeat"))?;
         }
         match self.transfer.map(|it| it.to) {
             Some(Some(to)) => write!(f, ", transfers to {}", number(to))?,

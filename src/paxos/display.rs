@@ -113,7 +113,7 @@ impl<V: Debug> Debug for Progress<V> {
 impl<V: Debug> Debug for Acceptor<V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.promised {
-            None => write!(f, "has promised nothing")?,
+            None => write!(f, "promised nothing")?,
             Some(promised) => write!(f, "promised {promised:?}")?,
         }
         match &self.accepted {
@@ -126,9 +126,10 @@ impl<V: Debug> Debug for Acceptor<V> {
 impl<V: Debug> Debug for Learner<V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Learner::Counting(votes) if votes.is_empty() => write!(f, "has received no votes"),
+            Learner::Counting(votes) if votes.is_empty() => write!(f, "waiting for votes"),
             Learner::Counting(votes) => {
                 let votes = votes.iter().map(|(acceptor, vote)| (acceptor, In(vote)));
+                write!(f, "counting, votes ")?;
                 f.debug_map().entries(votes).finish()
             }
             Learner::Learned(value) => write!(f, "learned {value:?}"),

@@ -8,7 +8,7 @@ use super::{
     StateMachine, Transfer, number,
 };
 use crate::replicated_log::probe::{Purpose, is_probe};
-use crate::replicated_log::{Servers, write_round, write_windows};
+use crate::replicated_log::{Counted, Servers, write_round, write_windows};
 
 impl<M: StateMachine> Debug for Message<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -119,7 +119,8 @@ impl<M: StateMachine> Debug for Message<M> {
             } => {
                 write!(
                     f,
-                    "Received(term {term}, snapshot up to {last:?}, {next} chunks"
+                    "Received(term {term}, snapshot up to {last:?}, {}",
+                    Counted(*next, "chunk")
                 )?;
                 write_round(f, *round)
             }
@@ -217,13 +218,13 @@ impl<M: StateMachine> Debug for Leader<M> {
         if !self.reads.is_empty() {
             write!(
                 f,
-                ", {} reads pending, round {}",
-                self.reads.len(),
+                ", {} pending, round {}",
+                Counted(self.reads.len(), "read"),
                 self.round
             )?;
         }
         if self.unanswered > 0 {
-            write!(f, ", {} heartbeats unanswered", self.unanswered)?;
+            write!(f, ", {} unanswered", Counted(self.unanswered, "heartbeat"))?;
         }
         if let Some(Transfer { to, heartbeats }) = self.transfer {
             write!(f, ", transferring leadership")?;
@@ -231,7 +232,7 @@ impl<M: StateMachine> Debug for Leader<M> {
                 write!(f, " to {}", number(to))?;
             }
             if heartbeats > 0 {
-                write!(f, " for {heartbeats} heartbeats")?;
+                write!(f, " for {}", Counted(heartbeats, "heartbeat"))?;
             }
         }
         Ok(())

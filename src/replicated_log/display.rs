@@ -2,7 +2,7 @@
 
 use alloc::format;
 use alloc::vec::Vec;
-use core::fmt::{self, Debug};
+use core::fmt::{self, Debug, Display};
 
 use super::{
     Batch, Entries, Entry, Installing, Origin, Part, Position, Progress, Proposal, Refusal,
@@ -21,6 +21,17 @@ pub(crate) struct Servers(pub ProcessSet);
 impl Debug for Servers {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_set().entries(self.0.iter().map(number)).finish()
+    }
+}
+
+/// Formats a number with its noun, which is plural unless the number is 1.
+pub(crate) struct Counted<N>(pub N, pub &'static str);
+
+impl<N: Display + From<u8> + PartialEq> Display for Counted<N> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self(number, noun) = self;
+        let ending = if *number == N::from(1) { "" } else { "s" };
+        write!(f, "{number} {noun}{ending}")
     }
 }
 
@@ -93,7 +104,12 @@ pub(crate) fn write_round(f: &mut fmt::Formatter<'_>, round: u64) -> fmt::Result
 
 impl<M: StateMachine> Debug for Snapshot<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "up to {:?}, {} chunks", self.last, self.chunks.len())
+        write!(
+            f,
+            "up to {:?}, {}",
+            self.last,
+            Counted(self.chunks.len(), "chunk")
+        )
     }
 }
 
@@ -110,8 +126,8 @@ impl<M: StateMachine> Debug for Part<M> {
 
 impl<M: StateMachine> Debug for Installing<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (last, parts) = (self.last, self.chunks.len());
-        write!(f, "has {parts} chunks of the snapshot up to {last:?}")
+        let (last, parts) = (self.last, Counted(self.chunks.len(), "chunk"));
+        write!(f, "has {parts} of the snapshot up to {last:?}")
     }
 }
 

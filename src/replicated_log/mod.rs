@@ -32,7 +32,7 @@ mod transfer;
 pub use applied::Applied;
 pub use configuration::ConfigurationError;
 pub(crate) use configuration::server_ids;
-pub(crate) use display::{Servers, number, write_entries, write_round, write_windows};
+pub(crate) use display::{Counted, Servers, number, write_entries, write_round, write_windows};
 pub use entries::{Batch, Entries, Entry, Position};
 pub use limits::Limits;
 pub use machine::StateMachine;

@@ -6,6 +6,7 @@
 //! encode a number in the index.
 
 use super::Index;
+use super::display::Counted;
 use crate::protocol::NUMBER_MAX;
 
 /// The index carried by a keep-alive probe, which shows only that both servers are still up.
@@ -27,7 +28,7 @@ pub(crate) struct Purpose(pub Index);
 impl core::fmt::Display for Purpose {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         match (KEEP_ALIVE - 1).checked_sub(self.0) {
-            Some(chunks) => write!(f, "probe after {chunks} chunks"),
+            Some(chunks) => write!(f, "probe after {}", Counted(chunks, "chunk")),
             None => write!(f, "keep-alive"),
         }
     }

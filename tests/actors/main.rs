@@ -10,7 +10,9 @@ mod confirmation;
 mod disks;
 mod explore;
 mod guide;
+mod help;
 mod pace;
+mod reports;
 mod sample;
 mod scenarios;
 mod simulate;
@@ -67,6 +69,20 @@ fn start(arguments: &str) -> Running {
     Running::watch_stdout(command(arguments))
 }
 
+/// Runs a documented command, or starts it on a free port if it runs until Ctrl-C.
+fn assert_works(example: &documentation::Example, arguments: &str) {
+    if !example.is_server() {
+        return example.assert_works(PROGRAM, arguments, Path::new(SCRATCH));
+    }
+    let anywhere = if arguments.contains("spawn") {
+        "--port 0"
+    } else {
+        "--address 127.0.0.1:0"
+    };
+    let line = start(&format!("{arguments} {anywhere}")).line();
+    assert!(line.contains("127.0.0.1:"), "{example:?}");
+}
+
 #[test]
 fn the_documented_commands_work() {
     let mut count = 0;
@@ -78,18 +94,7 @@ fn the_documented_commands_work() {
             continue;
         };
         count += 1;
-        match (example.is_server(), arguments.contains("spawn")) {
-            (false, _) => example.assert_works(PROGRAM, arguments, Path::new(SCRATCH)),
-            (true, is_spawn) => {
-                let anywhere = if is_spawn {
-                    "--port 0"
-                } else {
-                    "--address 127.0.0.1:0"
-                };
-                let line = start(&format!("{arguments} {anywhere}")).line();
-                assert!(line.contains("127.0.0.1:"), "{example:?}");
-            }
-        }
+        assert_works(example, arguments);
     }
     assert!(count > 5, "only {count} commands were found");
 }

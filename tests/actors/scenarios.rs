@@ -245,7 +245,7 @@ fn a_counterexample_says_which_quorum_is_missing_what_differs_and_which_part_of_
         ),
         (
             "keeps-old-membership",
-            "server 4 has the membership Some(voters{1, 2, 3})",
+            "server 4 has the membership voters{1, 2, 3}",
         ),
         (
             "never-aborts-transfers",

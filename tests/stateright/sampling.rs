@@ -393,7 +393,7 @@ fn a_violation_before_a_panic_is_reported_and_both_have_their_runs() {
     let it = &report.observations[0];
     assert_eq!(
         it.reason,
-        ["Its condition 2 (`each_pair`) is false for actor 1 and actor 0."]
+        ["Condition 2 of the property is false for actor 1 and actor 0."]
     );
     assert!(it.counterexample.is_some() && it.counterexample == report.panic_run);
 }

@@ -23,3 +23,17 @@ fn each_listing_of_the_guide_occurs_in_the_file_that_was_linked_last() {
     }
     assert_eq!(listings, 9);
 }
+
+#[test]
+fn each_command_in_the_table_of_the_article_is_also_in_a_tested_block() {
+    let pages = pages();
+    let examples = pages.iter().flat_map(|(_, examples)| examples);
+    let tested = Vec::from_iter(examples.map(|it| it.command.as_str()));
+    let rows = include_str!("../../docs/guide/README.md").lines();
+    let cells = rows.filter_map(|row| row.split(" | ").nth(1)?.strip_prefix("`cargo"));
+    let commands = Vec::from_iter(cells.map(|it| format!("cargo{}", it.trim_end_matches('`'))));
+    assert_eq!(commands.len(), 15);
+    for command in commands {
+        assert!(tested.contains(&command.as_str()), "{command}");
+    }
+}

@@ -42,9 +42,11 @@ use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
+mod conflicts;
 mod flags;
 mod hints;
 
+use conflicts::conflicts;
 pub use flags::Size;
 pub use hints::is_spent;
 use hints::with_hints;
@@ -104,6 +106,7 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
     let mut check = ModelCheck::erased(model)
         .stop_early(true)
         .actor_names(names)
+        .describe_history(conflicts)
         .invariant("one value in each slot", |it| it.history(agreement))
         .invariant("only proposed values", |it| it.history(validity))
         // These reachability properties show that the bounds allow the interesting runs.

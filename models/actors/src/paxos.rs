@@ -93,6 +93,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     let mut check = ModelCheck::erased(model)
         .stop_early(true)
         .actor_names(names)
+        .describe_history(describe)
         .invariant("agreement", |it| it.history(agreement))
         .invariant("validity", |it| it.jointly(proposal, validity))
         // These reachability checks show that the bounds do not exclude the interesting runs.
@@ -177,6 +178,16 @@ fn record(_: &(), chosen: &Chosen, envelope: Envelope<&MessageOf<Paxos>>) -> Opt
     match envelope.msg {
         Message::Output(Output::Chosen(value)) => Some(chosen | &Chosen::from([*value])),
         _ => None,
+    }
+}
+
+/// The sentence that ends a counterexample.
+fn describe(chosen: &Chosen) -> Vec<String> {
+    let values = chosen.iter().map(|it| format!("{it:?}")).join(" and ");
+    match chosen.len() {
+        0 => Vec::new(),
+        1 => vec![format!("The value {values} was chosen.")],
+        _ => vec![format!("The values {values} were chosen.")],
     }
 }
 

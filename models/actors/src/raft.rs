@@ -43,6 +43,7 @@ use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, PerRound, Running};
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
+mod conflicts;
 mod flags;
 mod hints;
 
@@ -108,6 +109,7 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     let mut check = ModelCheck::erased(model)
         .stop_early(true)
         .actor_names(names)
+        .describe_history(History::conflicts)
         .invariant("Election Safety", |it| {
             it.each_round(History::leaders, election_safety)
         })

@@ -40,9 +40,11 @@ use quorate_actors::faults::LostWrites;
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
+mod conflicts;
 mod flags;
 mod hints;
 
+use conflicts::conflicts;
 pub use flags::Size;
 use hints::with_hints;
 
@@ -114,6 +116,7 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
     let mut check = check
         .stop_early(true)
         .actor_names(names)
+        .describe_history(move |history| conflicts(size, history))
         .invariant("agreement", |it| it.history(agreement))
         .invariant("stability", |it| it.history(stability))
         .invariant("validity", |it| {

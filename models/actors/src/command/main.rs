@@ -9,11 +9,15 @@ use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use quorate_actors::selection::{INSTANCE, Instance, Model, Simulation};
 use quorate_checker::Options;
 use quorate_checker::cli::sample::SampleFlags;
-use quorate_checker::cli::{Format, Table, json, paragraph, print};
+use quorate_checker::cli::{Format, paragraph};
 use quorate_checker::explorer::{About, DEFAULT_ADDRESS, Opened, Site};
 use quorate_checker::report::Outcome;
 
 mod check;
+mod examples;
+mod help;
+mod mutants;
+mod report;
 mod simulate;
 mod spawn;
 mod summary;
@@ -95,7 +99,10 @@ enum Command {
         place: spawn::Place,
     },
     /// List the planted bugs
-    Mutants,
+    Mutants {
+        /// List only the bugs of this model
+        model: Option<mutants::Name>,
+    },
 }
 
 /// The command that the user typed. If `CARGO_PKG_NAME` names this package at run time, then Cargo
@@ -205,40 +212,6 @@ fn sample(
         .map_err(|error| error.0)
 }
 
-fn list_mutants(format: Format) {
-    if format == Format::Json {
-        return (Model::all().iter().flat_map(Model::mutants)).for_each(|it| json(&it));
-    }
-    let mut table = Table::new(["model", "mutant", "bug"]);
-    for model in Model::all() {
-        for it in model.mutants() {
-            table.row([
-                model.names().command,
-                it.mutant,
-                &format!("{}\nviolates: {}", it.summary, it.breaks),
-            ]);
-        }
-        for it in model.walked_mutants() {
-            table.row([
-                model.names().command,
-                it.mutant,
-                &format!("{}\nviolates in `simulate`: {}", it.summary, it.breaks),
-            ]);
-        }
-        for it in model.sampled_lines().into_iter().map(|it| it.mutant) {
-            table.row([
-                model.names().command,
-                it.mutant,
-                &format!("{}\ndelays in `sample`: {}", it.summary, it.breaks),
-            ]);
-        }
-    }
-    print(&format!(
-        "{table}\n\nTo see one: {} check MODEL --mutant NAME",
-        name()
-    ));
-}
-
 /// The flags of `check` that a command accepts, but does not use.
 fn unused_flags(command: &str) -> Vec<Arg> {
     let is_used = |flag: &str| match command {
@@ -283,13 +256,14 @@ fn with_mutant_sizes(mut command: clap::Command, verb: &str) -> clap::Command {
 /// Builds the argument parser. Each command's help omits the flags that the command ignores.
 fn parser() -> clap::Command {
     let root = Arguments::command().name(name()).bin_name(name());
-    root.mut_subcommands(|command| {
+    let root = root.mut_subcommands(|command| {
         let verb = command.get_name().to_owned();
         let unused = unused_flags(&verb);
         command
             .args(unused.into_iter().map(|flag| flag.hide(true)))
             .mut_subcommands(|it| with_mutant_sizes(it, &verb))
-    })
+    });
+    help::completed(root)
 }
 
 /// Prints a note for each given flag that has no effect.
@@ -300,22 +274,7 @@ fn note_unused_flags(matches: &ArgMatches) {
     let flags = flags.subcommand().map_or(flags, |(_, of_model)| of_model);
     let unused = unused_flags(command);
     let unused = unused.iter().map(|flag| flag.get_id().as_str());
-    // These flags only shape a search, so `spawn` ignores them.
-    let bounds = [
-        "terms",
-        "ballots",
-        "restarts",
-        "early_timers",
-        "rounds",
-        "entries",
-        "slots",
-        "any_terms",
-        "any_ballots",
-        "lost_writes",
-        "deaf",
-        "broken_links",
-    ]
-    .into_iter();
+    let bounds = help::IGNORED_BY_SPAWN.into_iter();
     for id in unused.chain(bounds.filter(|_| command == "spawn")) {
         if flags.ids().any(|it| it == id)
             && flags.value_source(id) == Some(ValueSource::CommandLine)
@@ -388,8 +347,8 @@ fn main() -> ExitCode {
         Some(Command::Spawn { model, place }) => {
             spawn::run(&model, &place).map(|()| Outcome::AsExpected)
         }
-        Some(Command::Mutants) => {
-            list_mutants(arguments.search.format);
+        Some(Command::Mutants { model }) => {
+            mutants::list(model, arguments.search.format);
             Ok(Outcome::AsExpected)
         }
     };

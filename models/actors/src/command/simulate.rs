@@ -14,7 +14,8 @@ use quorate_checker::request::Report;
 use quorate_checker::{Progress, Walks};
 use serde_json::Value;
 
-use super::check::{self, Search, detail, item};
+use super::check::Search;
+use super::report::{detail, item, print_findings};
 
 /// A model with the flags that a walk leaves to the user.
 #[derive(Subcommand)]
@@ -197,7 +198,7 @@ impl Job {
 
     pub fn print(&self, tally: &Tally) {
         match &tally.violation {
-            Some(report) => check::print_findings(&self.simulation.model, report, true),
+            Some(report) => print_findings(&self.simulation.model, report, true),
             None => self.print_counts(tally),
         }
         for (disks, &walks) in &tally.disks {

@@ -27,7 +27,7 @@ const REFUSED: [(&str, &str); 8] = [
 #[derive(Args, Clone, Debug, Default)]
 #[command(about = None, long_about = None, next_help_heading = "Scenarios with clients")]
 struct Given {
-    /// Check a service with clients, with the nodes' options; the flags below resize it
+    /// Check a service with clients, with the nodes' options; --help lists the flags that resize it
     #[arg(long, value_name = "NAME")]
     scenario: Option<Name>,
     /// Also check liveness

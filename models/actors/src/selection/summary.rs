@@ -30,15 +30,16 @@ pub struct Line {
     pub rows: &'static [Row],
 }
 
-/// What every line assumes.
+/// What the lines of [`SECTIONS`] assume.
 pub const ASSUMPTIONS: &str = "Each ✓ is an exhaustive search, by our own checker unless it names \
-    Stateright's. Safety holds under lost, repeated and reordered messages \
-    and restarts. Disks are atomic unless a line says that they lose writes. \
-    For liveness, those faults end, terms and ballots become \
-    unlimited, and messages take no time. Times are worst cases from then on, with \
-    the default timeouts.";
+    Stateright's. At first, messages are lost, repeated and reordered, processes restart, and \
+    leaders send no heartbeats. A crash loses unsynced writes only in our checks of two-phase \
+    commit and Paxos. For liveness, faults then end, terms and ballots become unlimited, and \
+    messages take no time. Times are worst cases from then on.";
 
-const LOSES_WRITES: &str = "Both hold even if a crash loses the writes that are not synced yet.";
+/// What the checks of [`FURTHER`] cover.
+pub const TOPICS: &str = "They cover larger clusters, Raft as real nodes run it, clients, \
+    snapshots, membership changes, lost writes and broken links.";
 
 const fn search(model: &'static str, flags: &'static str, seconds: f32) -> Row {
     Row::new(model, flags, Method::Search, seconds)
@@ -99,13 +100,24 @@ impl Row {
     /// follow from the cheapest, so that a bug shows early.
     pub fn default_run() -> Vec<Self> {
         let mut others = Vec::new();
-        for line in SECTIONS.iter().flat_map(|it| it.lines) {
+        for line in SECTIONS.iter().chain(FURTHER).flat_map(|it| it.lines) {
             for row in line.rows.iter().filter(|it| !FIRST.contains(it)) {
                 let place = others.partition_point(|it: &Self| it.rank() <= row.rank());
                 others.insert(place, *row);
             }
         }
         [&FIRST[..], &others].concat()
+    }
+
+    /// The checks that only [`FURTHER`] describes.
+    pub fn further() -> Vec<Self> {
+        let lines = FURTHER.iter().flat_map(|it| it.lines);
+        lines.flat_map(|it| it.rows).copied().collect()
+    }
+
+    /// Whether the check is an exhaustive search, and not a set of random runs.
+    pub fn is_exhaustive(&self) -> bool {
+        !matches!(self.method, Method::Sample(_) | Method::Walks)
     }
 
     /// Walks find most of their bugs with their first seeds, so they count as cheap.
@@ -117,7 +129,7 @@ impl Row {
     }
 }
 
-/// The summary.
+/// The four protocols, with which the summary begins.
 pub const SECTIONS: &[Section] = &[
     Section {
         name: "Two-phase commit",
@@ -130,26 +142,17 @@ pub const SECTIONS: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "Liveness: every prepared participant decides within {time}.",
+                text: "Liveness: every participant that voted Yes decides within {time}.",
                 rows: &[TWO_PHASE_COMMIT],
-            },
-            Line {
-                mark: '✓',
-                text: LOSES_WRITES,
-                rows: &[
-                    TWO_PHASE_COMMIT,
-                    search("2pc", sizes::TWO_PARTICIPANTS, 0.1),
-                ],
             },
             Line {
                 mark: '!',
-                text: "Known limit: a prepared participant blocks if the coordinator stays down.",
+                text: "Known limit: such a participant waits forever if the coordinator stays down.",
                 rows: &[TWO_PHASE_COMMIT],
             },
             Line {
                 mark: '✓',
-                text: "Stateright's checker confirms agreement and validity with 4 participants, \
-                       and liveness with 3.",
+                text: "Stateright's checker confirms safety and liveness with fewer participants.",
                 rows: &[
                     CONFIRMED_COMMIT,
                     liveness("2pc", "--participants=3", "doubt", 0.5),
@@ -173,12 +176,7 @@ pub const SECTIONS: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: LOSES_WRITES,
-                rows: &[PAXOS],
-            },
-            Line {
-                mark: '✓',
-                text: "Stateright's checker confirms safety, and with 1 proposer also liveness.",
+                text: "Stateright's checker confirms safety. It confirms liveness with 1 proposer.",
                 rows: &[
                     CONFIRMED_PAXOS,
                     liveness("paxos", "--proposers=1", "decision", 0.7),
@@ -188,11 +186,11 @@ pub const SECTIONS: &[Section] = &[
     },
     Section {
         name: "Raft",
-        size: " without options such as Pre-Vote, with 3 servers, 2 terms and 1 command",
+        size: " as in its paper, with 3 servers, 2 terms and 1 command",
         lines: &[
             Line {
                 mark: '✓',
-                text: "Safety: the paper's five properties hold, such as Leader Completeness.",
+                text: "Safety: a term has at most one leader, and no committed entry is lost.",
                 rows: &[RAFT],
             },
             Line {
@@ -202,8 +200,7 @@ pub const SECTIONS: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "Stateright's checker confirms Election Safety, Log Matching and State \
-                       Machine Safety with 1 term, and that a leader is elected in time.",
+                text: "Stateright's checker confirms, for 1 term, that one leader is elected.",
                 rows: &[
                     stateright("raft", "--terms=1", 4.3),
                     liveness("raft", sizes::EMPTY_TERM, "commit", 3.0),
@@ -213,22 +210,22 @@ pub const SECTIONS: &[Section] = &[
     },
     Section {
         name: "Multi-Paxos",
-        size: " with options such as Pre-Vote, 3 servers and 3 ballots",
+        size: " as real nodes run it, with 3 servers and 3 ballots",
         lines: &[
             Line {
                 mark: '✓',
-                text: "Safety: with 2 commands, a slot gets one value, and somebody proposed it.",
+                text: "Safety: if 2 commands compete, each slot of the log gets at most one.",
                 rows: &[multi_paxos(sizes::TWO_SLOTS, 3.7)],
             },
             Line {
                 mark: '✓',
-                text: "Liveness: with empty logs and a server down, a command commits in {time}.",
+                text: "Liveness: a first command is applied within {time}, even with a server down.",
                 rows: &[multi_paxos(sizes::DEPLOYED, 1.6)],
             },
             Line {
                 mark: '✓',
-                text: "Stateright's checker confirms safety without the options, with 2 \
-                       ballots, 2 commands and 1 slot, and that a leader is elected in time.",
+                text: "Stateright's checker confirms safety, and that a leader is elected, for a \
+                       smaller model that lacks the options of real nodes, such as Pre-Vote.",
                 rows: &[
                     stateright("multi-paxos", "--ballots=2 --commands=2 --slots=1", 2.6),
                     liveness("multi-paxos", sizes::EMPTY_BALLOT, "commit", 3.0),
@@ -236,14 +233,18 @@ pub const SECTIONS: &[Section] = &[
             },
         ],
     },
+];
+
+/// The other checks, which the summary only counts. `--verbose` prints these sentences.
+pub const FURTHER: &[Section] = &[
     Section {
         name: "Raft and Multi-Paxos",
-        size: " with options such as Pre-Vote, 3 servers and 1 or 2 clients",
+        size: " as real nodes run them, with 3 servers and 1 or 2 clients",
         lines: &[
             Line {
                 mark: '✓',
-                text: "Safety: with at most 1 election, replies are linearizable in separate \
-                       checks of reads, retries, batches, sessions, snapshots and handovers.",
+                text: "Safety: replies are linearizable. Separate checks cover reads, retries, \
+                       batches, sessions, snapshots and leadership transfers, with at most 1 election.",
                 rows: &[
                     raft(scenarios::READS, 2.7),
                     multi_paxos(scenarios::READS, 11.0),
@@ -277,7 +278,7 @@ pub const SECTIONS: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "Liveness: after faults and at most 1 election, a client is served in {time}.",
+                text: "Liveness: after faults with at most 1 election, a client is served within {time}.",
                 rows: &[
                     raft(scenarios::LIVE_READS, 1.0),
                     multi_paxos(scenarios::LIVE_READS, 1.8),
@@ -297,8 +298,9 @@ pub const SECTIONS: &[Section] = &[
         lines: &[
             Line {
                 mark: '✓',
-                text: "Safety without the options: Paxos with 3 proposers; Raft with 4 terms or 5 \
-                       servers, but no command; Multi-Paxos with 5 ballots, but 1 slot.",
+                text: "Safety holds at larger sizes, without the options of real nodes. Paxos has 3 \
+                       proposers or 2 ballots. Raft has 4 terms or 5 servers and no command, or \
+                       heartbeats during faults. Multi-Paxos has 5 ballots and 1 slot, or 5 servers.",
                 rows: &[
                     Row::new("paxos", sizes::THREE_PROPOSERS, Method::SafetySearch, 6.3),
                     Row::new("paxos", sizes::TWO_BALLOTS, Method::SafetySearch, 0.5),
@@ -311,8 +313,8 @@ pub const SECTIONS: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "With the options, Raft and Multi-Paxos pass with lost disk writes or a \
-                       server that cannot receive. Raft also passes with membership changes.",
+                text: "As real nodes run them, Raft and Multi-Paxos pass with lost disk writes, and \
+                       with a server that cannot receive. Raft also passes with membership changes.",
                 rows: &[
                     raft(sizes::ONE_DEPLOYED_TERM, 1.4),
                     raft(sizes::LOST_WRITES, 1.7),
@@ -332,7 +334,7 @@ pub const SECTIONS: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "Raft with the options keeps a leader if any one link stays broken.",
+                text: "As real nodes run it, Raft keeps a leader if any one link stays broken.",
                 rows: &each_link("raft", sizes::BROKEN_LINKS),
             },
             Line {
@@ -344,6 +346,7 @@ pub const SECTIONS: &[Section] = &[
                 mark: '✓',
                 text: "Two-phase commit is safe and live with 2 participants and 2 transactions.",
                 rows: &[
+                    search("2pc", sizes::TWO_PARTICIPANTS, 0.1),
                     search("2pc", sizes::TWO_TRANSACTIONS, 0.8),
                     search("2pc", sizes::COOPERATIVE, 0.6),
                     search("2pc", sizes::THREE_TRANSACTIONS, 0.3),

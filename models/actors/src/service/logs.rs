@@ -42,6 +42,8 @@ pub trait Log:
     /// The past elections and commits, as far as the log's invariants need them.
     type History: Clone + Debug + Hash + PartialEq + Send + Sync;
 
+    /// The protocol's word for the period of one leader.
+    const ROUND: &str = "term";
     /// Whether the log supports membership changes.
     const CHANGES_MEMBERS: bool;
     /// The largest factor by which failed elections stretch the timeouts.
@@ -163,6 +165,7 @@ impl<M: Machine> Log for MultiPaxos<M> {
     type Rules = dyn multi_paxos::Rules;
     type History = BTreeSet<(Index, Entry<M>)>;
 
+    const ROUND: &str = "ballot";
     const CHANGES_MEMBERS: bool = false;
     const BACK_OFF_MAX: u32 = 16;
 

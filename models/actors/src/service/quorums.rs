@@ -1,8 +1,6 @@
 //! Each election and each commit has left its trace on a quorum (Raft §5 and §6). This invariant
 //! reveals that an entry is at risk, without the further elections that would lose it.
 
-use std::fmt::{self, Display};
-
 use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replicated_log::{Index, Membership, Stage, Term};
@@ -200,10 +198,12 @@ fn without_majority(
     })
 }
 
-impl Display for Missing {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Missing {
+    /// The finding as a sentence. `round` is "term" or "ballot".
+    pub fn in_words(&self, round: &str) -> String {
+        let reached = format!("reached that {round}");
         let (claim, trace) = match self.decision {
-            Decision::Election(term) => (format!("leads in term {term}"), "reached that term"),
+            Decision::Election(term) => (format!("leads in {round} {term}"), reached.as_str()),
             Decision::Commit(index) => (format!("has committed index {index}"), "stored it"),
             Decision::CommitOfMembership => ("has committed a membership".to_owned(), "stored it"),
             Decision::EndOfJointMembership => (
@@ -212,8 +212,7 @@ impl Display for Missing {
             ),
         };
         let numbers = |set: ProcessSet| set.iter().map(|id| id.index() + 1).join(", ");
-        write!(
-            f,
+        format!(
             "Server {} {claim}, but of the voters {{{}}}, only {{{}}} have {trace}.",
             self.server.index() + 1,
             numbers(self.voters),

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use itertools::Itertools;
 use quorate::replicated_log::{Applied, Chunk, ClientId, Entry, Index};
+use quorate_checker::panics::with_place;
 use quorate_checker::{ModelCheck, Running};
 
 use super::Model;
@@ -18,6 +19,7 @@ use super::view::View;
 
 const REPLICAS_AGREE: &str = "replicas agree";
 const QUORUMS_DECIDE: &str = "only quorums decide";
+const NO_PANICS: &str = "no server panics";
 
 /// `prefix` is the index at which all logs end initially.
 pub fn add_invariants<L: Log, H: Record<L>>(
@@ -50,18 +52,31 @@ pub fn add_invariants<L: Log, H: Record<L>>(
         .describe_violation(QUORUMS_DECIDE, move |all| {
             let seats = all.iter().map(|(_, it)| Seat::of(it, voters)).collect_vec();
             let missing = missing_quorum(&seats.iter().collect_vec(), voters);
-            missing.iter().map(ToString::to_string).collect()
+            missing.iter().map(|it| it.in_words(L::ROUND)).collect()
         });
     // A crash may otherwise lose a term or a snapshot that is not synced yet.
     if scenario.lost_writes.is_none() {
         check = check.every_change("terms and snapshots only advance", only_advances);
     }
-    check.invariant("no server panics", |it| {
-        it.each_actor(
-            |state| !matches!(state, State::Panicked(_)),
-            |holds, _| *holds,
-        )
-    })
+    check
+        .describe_violation(NO_PANICS, describe_panics)
+        .invariant(NO_PANICS, |it| {
+            it.each_actor(
+                |state| !matches!(state, State::Panicked(_)),
+                |holds, _| *holds,
+            )
+        })
+}
+
+fn describe_panics<L: Log>(all: &Running<'_, Participant<L>>) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (id, state) in all {
+        if let State::Panicked(message) = state {
+            let number = usize::from(*id) + 1;
+            lines.push(format!("Server {number} panicked: {}", with_place(message)));
+        }
+    }
+    lines
 }
 
 fn applies_at_most_once<L: Log>(state: &State<L>) -> bool {
@@ -141,7 +156,10 @@ fn describe_difference<L: Log>(all: &Running<'_, Participant<L>>) -> Vec<String>
                     applied.machine.machine.tickets
                 ),
                 Part::Machine => format!("the machine {:?}", applied.machine.machine.machine),
-                Part::Members => format!("the membership {:?}", applied.machine.membership),
+                Part::Members => match applied.machine.membership {
+                    Some(membership) => format!("the membership {membership:?}"),
+                    None => "the first membership".to_owned(),
+                },
                 Part::Sessions => {
                     format!("the sessions {:?}", Vec::from_iter(applied.sessions.iter()))
                 }

@@ -154,8 +154,8 @@ impl<L: Log> Debug for State<L> {
                 Ok(())
             }
             Self::Client(progress) => progress.fmt(f),
-            Self::Batcher(Some(request)) => write!(f, "holds {request:?}"),
-            Self::Batcher(None) => f.write_str("holds nothing"),
+            Self::Batcher(Some(request)) => write!(f, "holding {request:?}"),
+            Self::Batcher(None) => f.write_str("empty"),
             Self::Absent => f.write_str("absent"),
             Self::Panicked(message) => write!(f, "panicked: {message}"),
         }

@@ -39,6 +39,8 @@ mod output;
 mod part;
 mod plan;
 #[doc(hidden)]
+pub mod printed_runs;
+#[doc(hidden)]
 pub mod program;
 mod progress;
 #[doc(hidden)]

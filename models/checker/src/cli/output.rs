@@ -5,6 +5,7 @@ use itertools::Itertools;
 use super::json::Seeds;
 use super::layout::{Table, count, counted, paragraph, print};
 use super::line::CommandLine;
+use super::printed_runs::PrintedRuns;
 use super::verdict::{NOTHING_CHECKED, Shown, kind, rank, why_expected};
 use super::walked;
 use crate::families::entry::Entry;
@@ -15,6 +16,7 @@ use crate::properties::Strength;
 use crate::reports::facts;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{AddedTable, Cell, MutantReport, Outcome, PropertyReport};
+use crate::search::panics::with_place;
 
 /// Formats the number of states searched and, if the search stopped early, the reason.
 pub fn search_line(report: &Report) -> String {
@@ -211,25 +213,35 @@ impl<'a> Printer<'a> {
     /// Prints any panic and all unexpected verdicts. `is_wanted` selects further verdicts to print.
     fn findings(&self, report: &Report, is_wanted: impl Fn(&PropertyReport) -> bool) {
         if let Some(panic) = &report.panic {
-            paragraph(&format!("The model panicked: {}", panic.message));
+            paragraph(&format!(
+                "The model panicked: {}",
+                with_place(&panic.message)
+            ));
             indented(&panic.lines());
             print("");
         }
+        let mut printed = PrintedRuns::default();
         for property in &report.properties {
             let is_unexpected = report.outcome_of(property) == Outcome::NotAsExpected;
             let is_explained = has_evidence(property) || property.holds == Some(false);
             if is_unexpected || is_explained && is_wanted(property) {
-                self.finding(report, property);
+                self.finding(report, property, &mut printed);
             }
         }
     }
 
-    fn finding(&self, report: &Report, property: &PropertyReport) {
+    fn finding<'r>(
+        &self,
+        report: &Report,
+        property: &'r PropertyReport,
+        printed: &mut PrintedRuns<'r>,
+    ) {
         let title = self.presentation.title(property.name);
         let verdict = Shown::of(report, property).words();
         paragraph(&format!("{title}: {verdict}"));
         indented(why_expected(&self.presentation, report, property).as_slice());
-        indented(&evidence(property));
+        let reference = printed.reference(property, title);
+        indented(&reference.unwrap_or_else(|| evidence(property)));
         if let Some(address) = &property.address {
             self.link(&report.arguments(), address);
         }
@@ -313,7 +325,10 @@ impl<'a> Printer<'a> {
             (Some(steps), _) => format!("violated in {instance}, {}", counted(steps, "step")),
             _ if report.found => format!("violated in {instance}"),
             _ if report.complete => format!("not violated in {instance}: the mutant SURVIVES"),
-            (_, Some(panic)) => format!("the mutant PANICS in {instance}: {}", panic.message),
+            (_, Some(panic)) => format!(
+                "the mutant PANICS in {instance}: {}",
+                with_place(&panic.message)
+            ),
             (_, None) => format!("undecided in {instance}: the search did not finish"),
         };
         paragraph(&format!("{title}: {result}"));
@@ -368,6 +383,13 @@ pub fn evidence(property: &PropertyReport) -> Vec<String> {
         }
         Some(run) => run.actions(),
         None if property.reason.is_empty() => vec![explanation(property).to_owned()],
+        // The reason of a witness says only where the search has looked for it.
+        None if property.kind == "sometimes"
+            && property.holds == Some(false)
+            && property.expected =>
+        {
+            vec![explanation(property).to_owned()]
+        }
         None => Vec::new(),
     };
     lines.extend_from_slice(&property.reason);
@@ -388,17 +410,19 @@ pub fn failure(report: &Report) -> Option<String> {
     }
     if let Some(panic) = &report.panic {
         parts.push((
-            format!("The model panicked: {}", panic.message),
+            format!("The model panicked: {}", with_place(&panic.message)),
             panic.lines(),
         ));
     }
+    let mut printed = PrintedRuns::default();
     for property in &report.properties {
         if report.outcome_of(property) != Outcome::AsExpected {
             let verdict = Shown::of(report, property).words().force_styling(false);
             let is_explained = property.holds.is_some() || has_evidence(property);
-            let lines = match is_explained {
-                true => evidence(property),
-                false => Vec::new(),
+            let lines = match printed.reference(property, property.name) {
+                Some(reference) => reference,
+                None if is_explained => evidence(property),
+                None => Vec::new(),
             };
             parts.push((format!("{}: {verdict}", property.name), lines));
         }

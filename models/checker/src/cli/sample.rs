@@ -16,6 +16,7 @@ use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
 use crate::reports::samples::{Distribution, SampleReport, Sampling};
 use crate::reports::times::milliseconds;
+use crate::search::panics::with_place;
 
 /// The flags of `sample`.
 #[derive(Args, Debug)]
@@ -180,7 +181,7 @@ pub fn print_sample(report: &SampleReport, has_runs: bool) {
     report
         .panic
         .iter()
-        .for_each(|it| paragraph(&format!("The model panicked: {it}")));
+        .for_each(|it| paragraph(&format!("The model panicked: {}", with_place(it))));
     (report.panic_run.iter().flat_map(|it| it.narrated())).for_each(|line| paragraph(&line));
     report
         .stopped

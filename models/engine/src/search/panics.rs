@@ -1,4 +1,4 @@
-//! Tells the engine's own panics from the model's.
+//! Records where panics begin, and tells the engine's own from the model's.
 //!
 //! A search catches panics around code that mixes both. Only a panic hook sees where a panic began,
 //! and a hook costs nothing until then. The hook here calls the one that it replaces. If a program
@@ -14,9 +14,15 @@ use super::distinct::lock;
 
 const OWN: &str = "the checker itself panicked";
 
-/// Maps a message to its location, if the latest panic with that message was the engine's. The key
-/// is not the thread, because workers pass their panics on to other threads.
-static LOCATIONS: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
+/// Maps a message to the place of the latest panic with that message. The key is not the thread,
+/// because workers pass their panics on to other threads.
+static PLACES: Mutex<BTreeMap<String, Place>> = Mutex::new(BTreeMap::new());
+
+struct Place {
+    /// The file, the line and the column.
+    location: String,
+    is_in_engine: bool,
+}
 
 /// The message of a panic that was caught.
 pub fn panic_message(panic: &(dyn Any + Send)) -> String {
@@ -42,14 +48,20 @@ pub fn watch() {
 }
 
 fn record(panic: &PanicHookInfo<'_>) {
-    let message = panic_message(panic.payload());
-    match panic.location() {
-        Some(location) if is_in_engine(location.file()) => {
-            lock(&LOCATIONS).insert(message, location.to_string());
-        }
-        _ => {
-            lock(&LOCATIONS).remove(&message);
-        }
+    if let Some(location) = panic.location() {
+        let place = Place {
+            location: location.to_string(),
+            is_in_engine: is_in_engine(location.file()),
+        };
+        lock(&PLACES).insert(panic_message(panic.payload()), place);
+    }
+}
+
+/// The message of a panic that a search has caught, followed by its place if that is known.
+pub fn with_place(message: &str) -> String {
+    match lock(&PLACES).get(message) {
+        Some(place) => format!("{message} (at {})", place.location),
+        None => message.to_owned(),
     }
 }
 
@@ -67,14 +79,16 @@ fn describe_if_own(message: &str) -> Option<String> {
     if message.starts_with(OWN) {
         return Some(message.to_owned());
     }
-    let locations = lock(&LOCATIONS);
-    Some(format!("{OWN} at {}: {message}", locations.get(message)?))
+    let places = lock(&PLACES);
+    let place = places.get(message).filter(|it| it.is_in_engine)?;
+    Some(format!("{OWN} at {}: {message}", place.location))
 }
 
 /// Says who panicked, and with which message.
 pub fn describe_panic(panic: &(dyn Any + Send)) -> String {
     let message = panic_message(panic);
-    describe_if_own(&message).unwrap_or_else(|| format!("the model panicked: {message}"))
+    describe_if_own(&message)
+        .unwrap_or_else(|| format!("the model panicked: {}", with_place(&message)))
 }
 
 /// Panics again if a caught panic was the engine's, because a result reports only the model's.
@@ -89,6 +103,9 @@ pub(crate) fn raise_if_own(message: &str) {
 pub(crate) fn described(method: &str, describe: impl FnOnce() -> Vec<String>) -> Vec<String> {
     catch_unwind(AssertUnwindSafe(describe)).unwrap_or_else(|panic| {
         let message = panic_message(&*panic);
-        vec![format!("The closure of `{method}` panicked: {message}")]
+        vec![format!(
+            "The closure of `{method}` panicked: {}",
+            with_place(&message)
+        )]
     })
 }

@@ -12,6 +12,7 @@ use quorate_checker::report::Outcome;
 use quorate_checker::request::Report;
 
 use crate::check::{self, Search};
+use crate::report::print_report;
 use crate::simulate::{Job, given_flags};
 use crate::{Arguments, Command, parser};
 
@@ -142,7 +143,7 @@ impl Finished {
         match &self.result {
             Found::Search(model, report) => {
                 check::print_heading(model);
-                check::print_report(model, report, false);
+                print_report(model, report, false);
             }
             Found::Sample(report) => print_sample(report, false),
             Found::Walks(job, tally) => job.print(tally),

@@ -61,7 +61,7 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
         let hint = if search.verbose {
             "Each command above prints its own bounds and assumptions."
         } else {
-            "--verbose shows how to repeat each check and see all its assumptions."
+            "--verbose lists each check with its size."
         };
         paragraph(&format!("{} {hint}", style("Passed.").green()));
         return Ok(outcome);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use console::style;
-use quorate_actors::selection::summary::{Line, SECTIONS};
+use quorate_actors::selection::summary::{FURTHER, Line, SECTIONS, TOPICS};
 use quorate_actors::selection::{Model, Row};
 use quorate_checker::cli::{Format, interrupt, paragraph, print};
 use quorate_checker::report::Outcome;
@@ -21,6 +21,8 @@ pub struct Printer<'a> {
     finished: Vec<Finished>,
     /// How many lines of the summary, or of JSON, are printed.
     printed: usize,
+    /// Whether the paragraph about the further checks is printed.
+    has_counted_further: bool,
     /// Whether each check is printed as a command, with its verdict.
     lists_checks: bool,
     /// The models and properties whose counterexample is printed.
@@ -43,6 +45,7 @@ impl<'a> Printer<'a> {
             rows,
             finished: Vec::new(),
             printed: 0,
+            has_counted_further: false,
             lists_checks: search.verbose,
             shown: BTreeSet::new(),
         }
@@ -135,7 +138,8 @@ impl<'a> Printer<'a> {
 
     fn print_summary_so_far(&mut self) {
         let mut lines = Vec::new();
-        for section in SECTIONS {
+        let further = if self.search.verbose { FURTHER } else { &[] };
+        for section in SECTIONS.iter().chain(further) {
             lines.extend(section.lines.iter().enumerate().map(|it| (section, it)));
         }
         for (section, (position, line)) in lines.into_iter().skip(self.printed) {
@@ -149,6 +153,33 @@ impl<'a> Printer<'a> {
             print_line(line, &results);
             self.printed += 1;
         }
+        if !self.search.verbose && !self.has_counted_further {
+            self.count_further();
+        }
+    }
+
+    /// Prints one paragraph about the further checks, once all of them have finished.
+    fn count_further(&mut self) {
+        let rows = Row::further();
+        let results = rows.iter().map(|row| self.result_of(row));
+        let Some(results) = results.collect::<Option<Vec<_>>>() else {
+            return;
+        };
+        let passed = results
+            .iter()
+            .filter(|it| it.outcome == Outcome::AsExpected)
+            .count();
+        let heading = if passed == rows.len() {
+            format!("{passed} further checks pass.")
+        } else {
+            format!("{passed} of {} further checks pass.", rows.len())
+        };
+        let random = rows.iter().filter(|row| !row.is_exhaustive()).count();
+        paragraph(&format!(
+            "{} {TOPICS} Of these checks, {random} take only random runs, which are no proof.",
+            style(heading).bold()
+        ));
+        self.has_counted_further = true;
     }
 
     /// Programs get the lines in a fixed order. Each line must describe a search, so samples and

@@ -115,6 +115,9 @@ impl Builder<'_> {
             Action::Timeout(id, timer) => (*id, Some(Mark::Timeout), timer.to_string()),
             Action::Crash(id) => (*id, Some(Mark::Crash), "crashes".to_owned()),
             Action::Recover(id) => (*id, Some(Mark::Recovery), "recovers".to_owned()),
+            Action::Choose(id, key, option) if option.is_unit() => {
+                (*id, Some(Mark::Delivery), format!("{key} completes"))
+            }
             Action::Choose(id, key, option) => (
                 *id,
                 Some(Mark::Delivery),

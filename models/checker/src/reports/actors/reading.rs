@@ -35,6 +35,11 @@ impl Text {
         Self(text)
     }
 
+    /// Whether the value is `()`. A random choice of that value chooses only a moment.
+    pub fn is_unit(&self) -> bool {
+        self.0 == "()"
+    }
+
     /// Replaces each `Id(N)` of an actor by that actor's name.
     pub fn with_names(&self, names: &[String]) -> Self {
         let mut parts = self.0.split("Id(");

@@ -148,6 +148,10 @@ pub fn is_fault(step: &StepReport) -> bool {
     step.action.starts_with("the network loses ") || step.action.ends_with(" crashes")
 }
 
+fn is_of_member(change: &str) -> bool {
+    change.starts_with("gains ") || change.starts_with("loses ")
+}
+
 /// Formats the interval in which a timer may expire.
 fn expiry([earliest, latest]: [Duration; 2]) -> String {
     match earliest == latest {
@@ -205,6 +209,9 @@ impl Narrator {
             Action::Timeout(id, timer) => format!("{}'s timer {timer} fires", name(id)),
             Action::Crash(id) => format!("{} crashes", name(id)),
             Action::Recover(id) => format!("{} recovers", name(id)),
+            Action::Choose(id, key, option) if option.is_unit() => {
+                format!("{}'s {key} completes", name(id))
+            }
             Action::Choose(id, key, option) => format!("{} chooses {option} for {key}", name(id)),
             Action::Wait => "time passes".to_owned(),
             Action::Stabilise(down, removed, client) => {
@@ -264,7 +271,14 @@ impl Narrator {
         {
             let [old, new] = &[old, new].map(|it| it.with_names(&self.names));
             let fields = changed_fields(old, new).unwrap_or_else(|| vec![format!("{old} → {new}")]);
-            effects.extend(fields.iter().map(|field| format!("history: {field}")));
+            for field in fields {
+                // A history that is a set or a map has no name for itself.
+                let change = field.strip_prefix("state ").filter(|it| is_of_member(it));
+                effects.push(match change {
+                    Some(change) => format!("the history {change}"),
+                    None => format!("history: {field}"),
+                });
+            }
         }
         effects
     }

@@ -72,23 +72,23 @@ impl Scopes {
             .iter()
             .filter(|it| it.0 == name)
             .map(|it| &it.1);
-        let lines = (1..).zip(own).filter_map(|(number, clause)| {
-            let named = clause
-                .culprits(&states, history)?
-                .into_iter()
-                .map(|it| &actors[it])
-                .join(" and ");
-            let (method, whom) = match clause {
-                Clause::Actor(..) => ("each_actor", &*named),
-                Clause::Pair(..) => ("each_pair", &*named),
-                Clause::History(_) => ("history", "the history"),
-                _ => ("jointly", "all actors together"),
+        let own = own.collect_vec();
+        let mut lines = Vec::new();
+        for (number, clause) in (1..).zip(&own) {
+            let Some(culprits) = clause.culprits(&states, history) else {
+                continue;
             };
-            Some(format!(
-                "Its condition {number} (`{method}`) is false for {whom}."
-            ))
-        });
-        let mut lines: Vec<String> = lines.collect();
+            let subject = match own.len() {
+                1 => "The property".to_owned(),
+                _ => format!("Condition {number} of the property"),
+            };
+            if matches!(clause, Clause::Actor(..) | Clause::Pair(..)) {
+                let named = culprits.into_iter().map(|it| &actors[it]).join(" and ");
+                lines.push(format!("{subject} is false for {named}."));
+            } else if own.len() > 1 {
+                lines.push(format!("{subject} is false."));
+            }
+        }
         if let Some(describe) = &self.describe_history {
             lines.extend(described("describe_history", || describe(history)));
         }

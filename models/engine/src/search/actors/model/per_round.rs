@@ -40,6 +40,13 @@ impl<T: Clone + Ord> PerRound<T> {
         )
     }
 
+    /// Each fact with its round, in the order of the rounds. This is for descriptions of a
+    /// counterexample. A property must use `each_round` instead.
+    pub fn facts(&self) -> impl Iterator<Item = &(u64, T)> + Clone {
+        note(|reads| reads.has_inspected = true);
+        self.0.iter()
+    }
+
     /// Replaces each round.
     #[must_use]
     pub fn renumbered(&self, to: &RoundMap) -> Self {

@@ -1,0 +1,215 @@
+//! Prints the verdicts, the counterexamples and the assumptions of one check.
+
+use console::style;
+use itertools::Itertools;
+use quorate_actors::selection::Model;
+use quorate_checker::cli::printed_runs::PrintedRuns;
+use quorate_checker::cli::{paragraph, print, search_line, wrap};
+use quorate_checker::panics::with_place;
+use quorate_checker::report::{
+    Outcome, PropertyReport, RunReport, SAME_STATES, SAME_WORST_CASES, WorstCase,
+};
+use quorate_checker::request::Report;
+
+/// The column at which the names of properties begin.
+const INDENT: usize = 14;
+
+/// The word for the properties with this temporal operator.
+pub fn kind(operator: &str) -> &'static str {
+    match operator {
+        "always" | "every step" => "safety",
+        "sometimes" | "some step" => "witness",
+        "reduction" => "reduction",
+        _ => "liveness",
+    }
+}
+
+/// Wraps a text at commas and semicolons, so that the indented lines fit into 80 columns.
+fn lines(text: &str) -> impl Iterator<Item = String> {
+    let words = text.split(' ').map(str::to_owned);
+    let parts = words.coalesce(|part, word| match part.ends_with([',', ';']) {
+        true => Err((part, word)),
+        false => Ok(format!("{part} {word}")),
+    });
+    let lines = parts.coalesce(|line, next| match INDENT + line.len() + next.len() {
+        ..80 => Ok(format!("{line} {next}")),
+        _ => Err((line, next)),
+    });
+    lines.flat_map(|line| wrap(&line, 80 - INDENT))
+}
+
+pub fn item(label: &str, text: &str) {
+    let mut lines = lines(text);
+    paragraph(&format!(
+        "  {label:<11} {}",
+        lines.next().unwrap_or_default()
+    ));
+    lines.for_each(|line| detail(&line));
+}
+
+pub fn detail(text: &str) {
+    lines(text).for_each(|line| paragraph(&format!("{:INDENT$}{line}", "")));
+}
+
+/// Prints the verdicts, and any panic.
+pub fn print_findings(model: &Model, report: &Report, is_alone: bool) {
+    let has_failed = report.outcome() == Outcome::NotAsExpected;
+    // If a property failed, show only the failures. The search stopped at the violation, and the
+    // other verdicts would only distract the user.
+    let is_shown =
+        |it: &&PropertyReport| !has_failed || report.outcome_of(it) == Outcome::NotAsExpected;
+    let is_plain = |it: &PropertyReport| {
+        let has_time = it.holds.is_some() && kind(it.kind) == "liveness";
+        it.holds != Some(false) && !it.vacuous && it.expected && !has_time
+    };
+    let mut printed = PrintedRuns::default();
+    for wanted in ["safety", "liveness", "witness"] {
+        let properties = report
+            .properties
+            .iter()
+            .filter(is_shown)
+            .filter(|it| kind(it.kind) == wanted)
+            .collect_vec();
+        for alike in properties.chunk_by(|one, next| {
+            is_plain(one)
+                && is_plain(next)
+                && (one.holds, &one.reason) == (next.holds, &next.reason)
+        }) {
+            let names =
+                alike
+                    .iter()
+                    .map(|it| it.name)
+                    .join(if wanted == "safety" { ", " } else { "; " });
+            let property = alike[0];
+            let is_expected = report.outcome_of(property) == Outcome::AsExpected;
+            print_verdict(property, &names, is_expected);
+            match &property.counterexample {
+                None => property.reason.iter().for_each(|line| detail(line)),
+                Some(_) if is_expected && !is_alone => {
+                    let command = format!("{} check {}", super::name(), model.names().command);
+                    print(&format!("{:INDENT$}{}", "", style(command).dim()));
+                }
+                Some(run) => {
+                    let lines = printed.reference(property, property.name);
+                    for line in
+                        lines.unwrap_or_else(|| narration(model, property, run, is_expected))
+                    {
+                        paragraph(&format!("  {line}"));
+                    }
+                }
+            }
+        }
+    }
+    for property in &report.properties {
+        if [SAME_STATES, SAME_WORST_CASES].contains(&property.name) {
+            print_comparison(property);
+        }
+    }
+    if let Some(panic) = &report.panic {
+        paragraph(&format!(
+            "  The model panicked: {}",
+            with_place(&panic.message)
+        ));
+        panic
+            .lines()
+            .iter()
+            .for_each(|line| paragraph(&format!("  {line}")));
+    }
+}
+
+fn print_comparison(comparison: &PropertyReport) {
+    let (mark, remark) = match comparison.holds {
+        Some(true) => (style("✓").green(), ""),
+        _ => (style("✗").red(), " (violated)"),
+    };
+    paragraph(&format!("  {mark} compared  {}{remark}", comparison.name));
+    comparison.reason.iter().for_each(|line| detail(line));
+}
+
+pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
+    print_findings(model, report, is_alone);
+    if !report.unchecked.is_empty() {
+        item("not checked", &report.unchecked.join("; "));
+        if model.scenario().is_some_and(|(_, it)| !it.live) {
+            detail("(--live checks liveness)");
+        }
+    }
+    if let Some(disks) = report.disks {
+        item("assumption", disks);
+    }
+    for line in &report.restrictions {
+        item("assumption", line);
+    }
+    // `restrictions` normally says which timers start only at stabilisation. The search adds none
+    // if it stopped early, so take the timers from the parameters in that case.
+    let postponed = report.parameters["postponed_timers"].as_str();
+    if let Some(timers) = postponed.filter(|_| report.restrictions == model.assumptions()) {
+        paragraph(&format!("  assumption  {timers} start at stabilisation"));
+    }
+    report
+        .reductions
+        .iter()
+        .for_each(|it| item("reduction", it));
+    report.symmetry.iter().for_each(|it| item("symmetry", it));
+    report.rounds.iter().for_each(|it| item("rounds", it));
+    paragraph(&format!("  search      {}", search_line(report)));
+}
+
+pub fn print_worst_run(worst: &WorstCase) {
+    if let Some(run) = &worst.run {
+        paragraph(&format!("  The worst run of “{}”:", worst.property));
+        (run.actions().iter()).for_each(|line| paragraph(&format!("  {line}")));
+    }
+}
+
+fn print_verdict(property: &PropertyReport, names: &str, is_expected: bool) {
+    let (mark, remark) = match property.holds {
+        None => (style("?").yellow(), " (undecided)"),
+        Some(true) if is_expected => (style("✓").green(), ""),
+        Some(true) if property.vacuous => (style("?").red(), " (vacuous)"),
+        Some(true) => (style("✓").red(), " (a violation was expected)"),
+        Some(false) if is_expected => (style("✗"), " (expected)"),
+        Some(false) if kind(property.kind) == "witness" => (style("✗").red(), " (unreachable)"),
+        Some(false) => (style("✗").red(), " (violated)"),
+    };
+    let text = format!("{names}{remark}");
+    let mut lines = lines(&text);
+    paragraph(&format!(
+        "  {mark} {:<9} {}",
+        kind(property.kind),
+        lines.next().unwrap_or_default()
+    ));
+    lines.for_each(|line| detail(&line));
+}
+
+/// A counterexample, followed by the facts that its last state does not show.
+fn narration(
+    model: &Model,
+    property: &PropertyReport,
+    run: &RunReport,
+    is_expected: bool,
+) -> Vec<String> {
+    let is_liveness = kind(property.kind) == "liveness";
+    // With broken links, a run lasts for seconds, and most of its steps are heartbeats.
+    if is_liveness && model.has_broken_links() {
+        let note = "Repeated steps, and messages that change no state, are left out. \
+                    --format json has every step.";
+        return [
+            run.outline(),
+            property.reason.clone(),
+            vec![note.to_owned()],
+        ]
+        .concat();
+    }
+    if is_expected {
+        return [run.actions(), property.reason.clone()].concat();
+    }
+    let mut lines = run.narrated();
+    // The reason has a missed deadline, the false condition of an invariant, or the clients'
+    // history. Otherwise it would only repeat the final state.
+    let is_late = is_liveness && run.cycle.is_none();
+    if is_late || property.kind == "always" || model.scenario().is_some() {
+        lines.extend_from_slice(&property.reason);
+    }
+    lines
+}

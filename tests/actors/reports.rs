@@ -1,0 +1,59 @@
+//! The wording of counterexamples.
+
+use quorate_test_support::Text;
+
+use crate::exits_with;
+
+/// The output of a failing check, without its line breaks.
+fn failure(arguments: &str) -> String {
+    let text = exits_with(1, &format!("check {arguments}"));
+    Vec::from_iter(text.split_whitespace()).join(" ")
+}
+
+#[test]
+fn a_counterexample_ends_with_the_conflict_in_words() {
+    for (mutant, conflict) in [
+        (
+            "2pc --participants 2 --mutant aborts-in-doubt",
+            "was committed by the coordinator, and aborted by participant",
+        ),
+        (
+            "paxos --mutant keeps-own-value",
+            "The values 'A' and 'B' were chosen.",
+        ),
+        (
+            "raft --mutant votes-twice",
+            "Servers 1 and 3 were both elected in term 1.",
+        ),
+        (
+            "raft --mutant votes-for-stale-logs",
+            "The property is false for server",
+        ),
+        (
+            "multi-paxos --mutant skips-phase-1",
+            "In slot 1, the values",
+        ),
+    ] {
+        let text = failure(mutant);
+        text.assert_contains(conflict);
+        for awkward in ["becomes has", "Its condition", "state gains"] {
+            text.assert_lacks(awkward);
+        }
+    }
+}
+
+#[test]
+fn a_run_of_multi_paxos_speaks_of_ballots_and_syncs() {
+    let text = failure("multi-paxos --mutant transfer-is-a-promise");
+    text.assert_contains("leads in ballot");
+    text.assert_lacks("term ");
+    let text = failure("multi-paxos --mutant compaction-counts-as-a-sync");
+    text.assert_contains("server 2's sync completes");
+    text.assert_lacks("term ");
+}
+
+#[test]
+fn a_panic_has_its_message_and_its_place() {
+    failure("raft --mutant omits-a-chunk")
+        .assert_contains("must accept the stored snapshot (at src/raft/election.rs:");
+}
