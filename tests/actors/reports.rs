@@ -27,7 +27,15 @@ fn a_counterexample_ends_with_the_conflict_in_words() {
         ),
         (
             "raft --mutant votes-for-stale-logs",
-            "The property is false for server",
+            "A leader lacks an entry that was committed in an earlier term. The property is false for server",
+        ),
+        (
+            "raft --mutant ignores-voted-for",
+            "were both elected in term 2.",
+        ),
+        (
+            "raft --mutant ignores-commit-index",
+            "has not committed the leader's whole log",
         ),
         (
             "multi-paxos --mutant skips-phase-1",
@@ -35,7 +43,7 @@ fn a_counterexample_ends_with_the_conflict_in_words() {
         ),
     ] {
         let text = failure(mutant);
-        text.assert_contains(conflict);
+        text.assert_contains_all(&[conflict, " notation "]);
         for awkward in ["becomes has", "Its condition", "state gains"] {
             text.assert_lacks(awkward);
         }

@@ -19,7 +19,10 @@ fn short_failure(arguments: &str) -> String {
 #[test]
 fn with_one_broken_link_among_three_servers_raft_needs_pre_vote() {
     let size = format!("raft {SMALL} --broken-links 1-3");
-    short_failure(&size).assert_contains("server 2 has moved on to term");
+    short_failure(&size).assert_contains_all(&[
+        "server 2 has moved on to term",
+        "from server 2, and it becomes follower",
+    ]);
     short_failure(&format!("{size} --check-quorum")).assert_contains("StaleTerm(term 4)");
     let text = exits_with(
         0,

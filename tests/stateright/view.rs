@@ -312,3 +312,23 @@ fn the_names_of_lanes_and_the_label_of_a_partition_stay_inside_a_narrow_diagram(
         assert_eq!(shown, lanes * (length + 1));
     }
 }
+
+#[test]
+fn a_panic_is_reported_with_its_place() {
+    let model = greeting(ORDERED, &[(1, POISON)]);
+    let check = ModelCheck::new(model.property(Eventually, "goal", |_, _| false));
+    let parts = ["poisoned by a message (at ", "stateright/actors.rs:"];
+    panic_of(|| check.assert_properties()).assert_contains_all(&parts);
+}
+
+#[test]
+fn a_run_that_violates_two_properties_is_printed_once() {
+    let mut model = greeting(ORDERED, &[(1, HELLO)]);
+    for name in ["first", "second"] {
+        let always = stateright::Expectation::Always;
+        model = model.property(always, name, |_, state| *state.actor_states[1] == IDLE);
+    }
+    let text = panic_of(|| ModelCheck::new(model).assert_properties());
+    assert_eq!(text.matches("actor 1 receives hello").count(), 1, "{text}");
+    text.assert_contains("second: violated\n  The run is the same as for “first” above.");
+}

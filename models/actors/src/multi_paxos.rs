@@ -37,16 +37,17 @@ use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, StateMachine, Timer};
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
-use quorate_actors::office::{Holder, Office};
+use quorate_actors::office::Office;
 use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
-mod conflicts;
+mod explanations;
 mod flags;
 mod hints;
 
-use conflicts::conflicts;
+pub use explanations::disagreements;
+use explanations::{conflicts, describe_goals};
 pub use flags::Size;
 pub use hints::is_spent;
 use hints::with_hints;
@@ -123,11 +124,7 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
         None => [SETTLES, APPLIES],
         Some(_) => [KEEPS_OFFICE, REACHED_APPLY],
     };
-    for goal in [settles, applies] {
-        check = check.describe_violation(goal, move |running| {
-            office(size).describe(running, "ballot")
-        });
-    }
+    check = describe_goals(check, size, [settles, applies], new_command);
     let mut check = check
         .partial_synchrony()
         .resolution(size.settings.resolution())
@@ -299,13 +296,14 @@ fn office(size: Size) -> Office<Server> {
 /// A new leader needs a promise from one of them, so this stays true only if the leader keeps its
 /// office. An empty log is acceptable, because the network may have lost all the client's requests.
 fn is_settled(size: Size, running: &Running<'_, Node<MultiPaxos>>) -> bool {
-    let Some(Holder {
-        leader, reached, ..
-    }) = office(size).holder(running)
-    else {
-        return false;
-    };
-    (reached.iter()).all(|(_, it)| (it.promised, it.commit) == (leader.promised, leader.log.last()))
+    office(size).holder(running).is_some_and(|holder| {
+        let mut reached = holder.reached.iter();
+        reached.all(|(_, server)| is_level(holder.leader, server))
+    })
+}
+
+fn is_level(leader: &Server, server: &Server) -> bool {
+    (server.promised, server.commit) == (leader.promised, leader.log.last())
 }
 
 fn has_applied(size: Size, running: &Running<'_, Node<MultiPaxos>>, command: u8) -> bool {

@@ -48,8 +48,14 @@ impl<S> Office<S> {
             .filter(|it| self.is_majority(&it.reached))
     }
 
-    /// Says why no leader holds the office. `noun` is "term" or "ballot".
-    pub fn describe(&self, running: &[(Id, &S)], noun: &str) -> Vec<String> {
+    /// Says why a goal is false. `noun` is "term" or "ballot". `lacks` receives the leader and a
+    /// server that it reaches, and says what that server has not done, such as "has not voted".
+    pub fn describe(
+        &self,
+        running: &[(Id, &S)],
+        noun: &str,
+        lacks: impl Fn(&S, &S) -> Option<&'static str>,
+    ) -> Vec<String> {
         let reaches_majority = |&(id, _): &(Id, &S)| self.is_majority(&self.reached(id, running));
         if !running.iter().any(reaches_majority) {
             return vec!["No server reaches a majority, so no leader could succeed.".to_owned()];
@@ -75,6 +81,8 @@ impl<S> Office<S> {
                      {later}, and rejects that leader.",
                     number(id)
                 ));
+            } else if let Some(lack) = lacks(holder.leader, server) {
+                lines.push(format!("Server {} {lack}.", number(id)));
             }
         }
         lines

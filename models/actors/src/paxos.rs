@@ -93,7 +93,10 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     let mut check = ModelCheck::erased(model)
         .stop_early(true)
         .actor_names(names)
-        .describe_history(describe)
+        .describe_history(conflicts)
+        .describe_violation("validity", |_| {
+            vec!["No proposer has received the chosen value from the client.".to_owned()]
+        })
         .invariant("agreement", |it| it.history(agreement))
         .invariant("validity", |it| it.jointly(proposal, validity))
         // These reachability checks show that the bounds do not exclude the interesting runs.
@@ -181,14 +184,13 @@ fn record(_: &(), chosen: &Chosen, envelope: Envelope<&MessageOf<Paxos>>) -> Opt
     }
 }
 
-/// The sentence that ends a counterexample.
-fn describe(chosen: &Chosen) -> Vec<String> {
-    let values = chosen.iter().map(|it| format!("{it:?}")).join(" and ");
-    match chosen.len() {
-        0 => Vec::new(),
-        1 => vec![format!("The value {values} was chosen.")],
-        _ => vec![format!("The values {values} were chosen.")],
+/// The sentence that ends a counterexample to agreement.
+fn conflicts(chosen: &Chosen) -> Vec<String> {
+    if agreement(chosen) {
+        return Vec::new();
     }
+    let values = chosen.iter().map(|it| format!("{it:?}")).join(" and ");
+    vec![format!("The values {values} were chosen.")]
 }
 
 fn quorums(size: Size) -> QuorumSizes {

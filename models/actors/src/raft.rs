@@ -38,15 +38,17 @@ use quorate::raft::{
 };
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
-use quorate_actors::office::{Holder, Office};
+use quorate_actors::office::Office;
 use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, PerRound, Running};
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
-mod conflicts;
+mod explanations;
 mod flags;
 mod hints;
 
+use explanations::describe_goals;
+pub use explanations::{INCOMPLETE_LEADER, MISMATCHED_LOGS};
 pub use flags::Size;
 pub use hints::is_spent;
 use hints::with_hints;
@@ -110,6 +112,10 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         .stop_early(true)
         .actor_names(names)
         .describe_history(History::conflicts)
+        .describe_violation("Log Matching", |_| vec![MISMATCHED_LOGS.to_owned()])
+        .describe_violation("Leader Completeness", |_| {
+            vec![INCOMPLETE_LEADER.to_owned()]
+        })
         .invariant("Election Safety", |it| {
             it.each_round(History::leaders, election_safety)
         })
@@ -135,10 +141,7 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         None => [SETTLES, APPLIES],
         Some(_) => [KEEPS_OFFICE, REACHED_APPLY],
     };
-    for goal in [settles, applies] {
-        check =
-            check.describe_violation(goal, move |running| office(size).describe(running, "term"));
-    }
+    check = describe_goals(check, size, [settles, applies], new_command);
     let mut check = check
         .partial_synchrony()
         .resolution(size.settings.resolution())
@@ -375,15 +378,15 @@ fn office(size: Size) -> Office<Server> {
 /// log. A new leader needs a vote from one of them, so this stays true only if the leader keeps its
 /// office. The goal does not require a client's command, because every request may be lost.
 fn is_settled(size: Size, running: &Running<'_, Node<Raft>>) -> bool {
-    let Some(Holder {
-        leader, reached, ..
-    }) = office(size).holder(running)
-    else {
-        return false;
-    };
-    reached.iter().all(|(_, it)| {
-        (it.term, it.commit) == (leader.term, leader.log.last().index) && it.log == leader.log
+    office(size).holder(running).is_some_and(|holder| {
+        let mut reached = holder.reached.iter();
+        reached.all(|(_, server)| is_level(holder.leader, server))
     })
+}
+
+fn is_level(leader: &Server, server: &Server) -> bool {
+    (server.term, server.commit) == (leader.term, leader.log.last().index)
+        && server.log == leader.log
 }
 
 fn has_applied(size: Size, running: &Running<'_, Node<Raft>>, command: u8) -> bool {

@@ -40,11 +40,11 @@ use quorate_actors::faults::LostWrites;
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
-mod conflicts;
+mod explanations;
 mod flags;
 mod hints;
 
-use conflicts::conflicts;
+use explanations::conflicts;
 pub use flags::Size;
 use hints::with_hints;
 

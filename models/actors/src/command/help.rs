@@ -76,7 +76,7 @@ fn applies(verb: &str, model: &str, flag: &Arg) -> bool {
     }
     match verb {
         "spawn" => !IGNORED_BY_SPAWN.contains(&id) && flag.get_help_heading() != Some(SCENARIOS),
-        "sample" => !OF_SAFETY.contains(&id),
+        "sample" => !OF_SAFETY.contains(&id) && id != "live",
         "explore" => is_log || id != "walk",
         _ => true,
     }

@@ -17,6 +17,7 @@ mod check;
 mod examples;
 mod help;
 mod mutants;
+mod notation;
 mod report;
 mod simulate;
 mod spawn;

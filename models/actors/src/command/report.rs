@@ -11,6 +11,8 @@ use quorate_checker::report::{
 };
 use quorate_checker::request::Report;
 
+use super::notation;
+
 /// The column at which the names of properties begin.
 const INDENT: usize = 14;
 
@@ -39,7 +41,10 @@ fn lines(text: &str) -> impl Iterator<Item = String> {
 }
 
 pub fn item(label: &str, text: &str) {
-    let mut lines = lines(text);
+    labelled(label, lines(text));
+}
+
+fn labelled(label: &str, mut lines: impl Iterator<Item = String>) {
     paragraph(&format!(
         "  {label:<11} {}",
         lines.next().unwrap_or_default()
@@ -105,6 +110,12 @@ pub fn print_findings(model: &Model, report: &Report, is_alone: bool) {
             print_comparison(property);
         }
     }
+    let mut unexpected = report.properties.iter().filter(|it| it.expected);
+    if unexpected.any(|it| it.counterexample.is_some()) {
+        for line in notation::of(model) {
+            labelled("notation", wrap(line, 80 - INDENT).into_iter());
+        }
+    }
     if let Some(panic) = &report.panic {
         paragraph(&format!(
             "  The model panicked: {}",
@@ -144,6 +155,8 @@ pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
     // if it stopped early, so take the timers from the parameters in that case.
     let postponed = report.parameters["postponed_timers"].as_str();
     if let Some(timers) = postponed.filter(|_| report.restrictions == model.assumptions()) {
+        let commas = timers.matches(" and ").count().saturating_sub(1);
+        let timers = timers.replacen(" and ", ", ", commas);
         paragraph(&format!("  assumption  {timers} start at stabilisation"));
     }
     report
@@ -182,16 +195,15 @@ fn print_verdict(property: &PropertyReport, names: &str, is_expected: bool) {
     lines.for_each(|line| detail(&line));
 }
 
-/// A counterexample, followed by the facts that its last state does not show.
+/// A counterexample, followed by the reason why it violates its property.
 fn narration(
     model: &Model,
     property: &PropertyReport,
     run: &RunReport,
     is_expected: bool,
 ) -> Vec<String> {
-    let is_liveness = kind(property.kind) == "liveness";
     // With broken links, a run lasts for seconds, and most of its steps are heartbeats.
-    if is_liveness && model.has_broken_links() {
+    if kind(property.kind) == "liveness" && model.has_broken_links() {
         let note = "Repeated steps, and messages that change no state, are left out. \
                     --format json has every step.";
         return [
@@ -201,15 +213,10 @@ fn narration(
         ]
         .concat();
     }
-    if is_expected {
-        return [run.actions(), property.reason.clone()].concat();
-    }
-    let mut lines = run.narrated();
-    // The reason has a missed deadline, the false condition of an invariant, or the clients'
-    // history. Otherwise it would only repeat the final state.
-    let is_late = is_liveness && run.cycle.is_none();
-    if is_late || property.kind == "always" || model.scenario().is_some() {
-        lines.extend_from_slice(&property.reason);
-    }
-    lines
+    let steps = if is_expected {
+        run.actions()
+    } else {
+        run.narrated()
+    };
+    [steps, property.reason.clone()].concat()
 }

@@ -255,7 +255,7 @@ pub fn bounds(name: Name, scenario: &Scenario) -> String {
         parts.push(format!("client {number} {}", script_in_words(script)));
     }
     let leaders = scenario.owners.iter().join(", then server ");
-    parts.push(format!("only server {leaders} may lead"));
+    parts.push(format!("only server {leaders} may lead during faults"));
     if usize::from(scenario.reads) != scenario.scripts.concat().matches('r').count().max(1) {
         parts.push(format!(
             "a leader accepts {}",
@@ -287,7 +287,7 @@ pub fn bounds(name: Name, scenario: &Scenario) -> String {
         parts.push(format!("the voters change to {{{voters}}}"));
     }
     if let Some(absent) = scenario.absent {
-        parts.push(format!("server {absent} is down"));
+        parts.push(format!("server {absent} is down during faults"));
     }
     if scenario.single_entries {
         parts.push("a message has 1 entry".to_owned());

@@ -32,14 +32,15 @@ pub struct Line {
 
 /// What the lines of [`SECTIONS`] assume.
 pub const ASSUMPTIONS: &str = "Each ✓ is an exhaustive search, by our own checker unless it names \
-    Stateright's. At first, messages are lost, repeated and reordered, processes restart, and \
-    leaders send no heartbeats. A crash loses unsynced writes only in our checks of two-phase \
-    commit and Paxos. For liveness, faults then end, terms and ballots become unlimited, and \
-    messages take no time. Times are worst cases from then on.";
+    Stateright's. Both use our reductions. Safety is checked while faults occur: messages are \
+    lost, repeated and reordered, and processes restart. The four main models send no heartbeats \
+    then, and only our checks of two-phase commit and Paxos lose unsynced writes. For liveness, \
+    new faults stop, terms and ballots become unlimited, and messages take no time. Times are \
+    worst cases from then on, with the default timeouts.";
 
 /// What the checks of [`FURTHER`] cover.
-pub const TOPICS: &str = "They cover larger clusters, Raft as real nodes run it, clients, \
-    snapshots, membership changes, lost writes and broken links.";
+pub const TOPICS: &str = "They add servers, heartbeats, clients, snapshots, membership changes, \
+    lost writes, broken links and the options of Raft on real nodes.";
 
 const fn search(model: &'static str, flags: &'static str, seconds: f32) -> Row {
     Row::new(model, flags, Method::Search, seconds)
@@ -200,7 +201,7 @@ pub const SECTIONS: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "Stateright's checker confirms, for 1 term, that one leader is elected.",
+                text: "Stateright's checker confirms, for 1 term, that exactly one leader wins.",
                 rows: &[
                     stateright("raft", "--terms=1", 4.3),
                     liveness("raft", sizes::EMPTY_TERM, "commit", 3.0),

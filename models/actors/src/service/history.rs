@@ -181,8 +181,8 @@ impl<L: Log> Record<L> for History<L> {
         for (ticket, call) in &self.calls {
             if let Outcome::Impossible(reply) = &call.outcome {
                 lines.push(format!(
-                    "The response to request {ticket} is impossible: a single machine returns \
-                     {reply:?} in no order that fits this history."
+                    "The response to request {ticket} is impossible. Whichever order the \
+                     operations took effect in, a single machine would not return {reply:?}."
                 ));
             }
         }

@@ -10,7 +10,11 @@ use super::Model;
 use super::history::Record;
 use super::logs::{Log, MultiPaxos, Raft};
 use super::machine::{Machine, Operation};
+use super::safety::says;
 use super::state::State;
+
+const RECOVERS: &str = "leaders recover all chosen slots";
+const FETCHES: &str = "a candidate fetches only durable snapshots";
 
 /// A log with invariants of its own.
 pub trait LogInvariants: Log {
@@ -18,9 +22,18 @@ pub trait LogInvariants: Log {
     fn add_invariants<H: Record<Self>>(
         check: ModelCheck<Model<Self, H>>,
     ) -> ModelCheck<Model<Self, H>>;
+
+    /// A sentence for each conflict among the past elections and commits.
+    fn conflicts(_history: &Self::History) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 impl<M: Machine> LogInvariants for Raft<M> {
+    fn conflicts(history: &Self::History) -> Vec<String> {
+        history.conflicts()
+    }
+
     fn add_invariants<H: Record<Self>>(
         check: ModelCheck<Model<Self, H>>,
     ) -> ModelCheck<Model<Self, H>> {
@@ -50,6 +63,8 @@ impl<M: Machine> LogInvariants for Raft<M> {
                     raft_model::leader_completeness(leader, history.log())
                 })
             })
+            .describe_violation("Log Matching", says(raft_model::MISMATCHED_LOGS))
+            .describe_violation("Leader Completeness", says(raft_model::INCOMPLETE_LEADER))
             .invariant("State Machine Safety", |it| {
                 it.history(|history| raft_model::commits_agree(history.log()))
             })
@@ -57,6 +72,10 @@ impl<M: Machine> LogInvariants for Raft<M> {
 }
 
 impl<M: Machine> LogInvariants for MultiPaxos<M> {
+    fn conflicts(history: &Self::History) -> Vec<String> {
+        paxos_model::disagreements(history)
+    }
+
     fn add_invariants<H: Record<Self>>(
         check: ModelCheck<Model<Self, H>>,
     ) -> ModelCheck<Model<Self, H>> {
@@ -65,12 +84,18 @@ impl<M: Machine> LogInvariants for MultiPaxos<M> {
                 it.history(|history| paxos_model::agreement(history.log()))
             })
             .invariant("only proposed values", |it| it.history(validity::<M, H>))
-            .invariant("leaders recover all chosen slots", |it| {
-                it.each_pair(extent, recovers_chosen_slots)
-            })
-            .invariant("a candidate fetches only durable snapshots", |it| {
+            .invariant(RECOVERS, |it| it.each_pair(extent, recovers_chosen_slots))
+            .invariant(FETCHES, |it| {
                 it.each_pair(snapshots, keeps_fetched_snapshot)
             })
+            .describe_violation(
+                RECOVERS,
+                says("A leader has no value for a slot that another server knows to be chosen."),
+            )
+            .describe_violation(
+                FETCHES,
+                says("A candidate is fetching a snapshot that its sender has lost in a crash."),
+            )
     }
 }
 

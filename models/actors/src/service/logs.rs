@@ -44,6 +44,8 @@ pub trait Log:
 
     /// The protocol's word for the period of one leader.
     const ROUND: &str = "term";
+    /// The protocol's word for a position in the log.
+    const POSITION: &str = "index";
     /// Whether the log supports membership changes.
     const CHANGES_MEMBERS: bool;
     /// The largest factor by which failed elections stretch the timeouts.
@@ -166,6 +168,7 @@ impl<M: Machine> Log for MultiPaxos<M> {
     type History = BTreeSet<(Index, Entry<M>)>;
 
     const ROUND: &str = "ballot";
+    const POSITION: &str = "slot";
     const CHANGES_MEMBERS: bool = false;
     const BACK_OFF_MAX: u32 = 16;
 

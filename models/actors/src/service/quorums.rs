@@ -199,15 +199,16 @@ fn without_majority(
 }
 
 impl Missing {
-    /// The finding as a sentence. `round` is "term" or "ballot".
-    pub fn in_words(&self, round: &str) -> String {
+    /// The finding as a sentence, in the words of the log `L`.
+    pub fn in_words<L: Log>(&self) -> String {
+        let (round, position) = (L::ROUND, L::POSITION);
         let reached = format!("reached that {round}");
         let (claim, trace) = match self.decision {
             Decision::Election(term) => (format!("leads in {round} {term}"), reached.as_str()),
-            Decision::Commit(index) => (format!("has committed index {index}"), "stored it"),
+            Decision::Commit(index) => (format!("has committed {position} {index}"), "stored it"),
             Decision::CommitOfMembership => ("has committed a membership".to_owned(), "stored it"),
             Decision::EndOfJointMembership => (
-                "has left the joint membership".to_owned(),
+                "has switched to the new voters".to_owned(),
                 "stored the joint membership",
             ),
         };

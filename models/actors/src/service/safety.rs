@@ -6,6 +6,7 @@ use itertools::Itertools;
 use quorate::replicated_log::{Applied, Chunk, ClientId, Entry, Index};
 use quorate_checker::panics::with_place;
 use quorate_checker::{ModelCheck, Running};
+use stateright::actor::Id;
 
 use super::Model;
 use super::history::Record;
@@ -19,6 +20,8 @@ use super::view::View;
 
 const REPLICAS_AGREE: &str = "replicas agree";
 const QUORUMS_DECIDE: &str = "only quorums decide";
+const AT_MOST_ONCE: &str = "applied at most once";
+const KEEPS_SESSIONS: &str = "no session is lost";
 const NO_PANICS: &str = "no server panics";
 
 /// `prefix` is the index at which all logs end initially.
@@ -30,14 +33,16 @@ pub fn add_invariants<L: Log, H: Record<L>>(
     let voters = scenario.first_voters();
     let mut check = check
         .invariant("linearizable", |it| it.history(H::is_linearizable))
-        .invariant("applied at most once", |it| {
+        .describe_violation(AT_MOST_ONCE, says("A server has applied one request's command twice."))
+        .invariant(AT_MOST_ONCE, |it| {
             it.each_actor(applies_at_most_once, |holds, _| *holds)
         })
         .invariant(REPLICAS_AGREE, |it| {
             it.each_pair(replica, |one, other| difference(one, other).is_none())
         })
         .describe_violation(REPLICAS_AGREE, describe_difference)
-        .invariant("no session is lost", |it| {
+        .describe_violation(KEEPS_SESSIONS, says("A session has ended or lost its last reply, although the limit on sessions did not require that."))
+        .invariant(KEEPS_SESSIONS, |it| {
             it.jointly(newest_session, move |all, history| {
                 ends_only_beyond_the_limit(all, history.newest_ended(), prefix)
             })
@@ -52,7 +57,7 @@ pub fn add_invariants<L: Log, H: Record<L>>(
         .describe_violation(QUORUMS_DECIDE, move |all| {
             let seats = all.iter().map(|(_, it)| Seat::of(it, voters)).collect_vec();
             let missing = missing_quorum(&seats.iter().collect_vec(), voters);
-            missing.iter().map(|it| it.in_words(L::ROUND)).collect()
+            missing.iter().map(|it| it.in_words::<L>()).collect()
         });
     // A crash may otherwise lose a term or a snapshot that is not synced yet.
     if scenario.lost_writes.is_none() {
@@ -66,6 +71,11 @@ pub fn add_invariants<L: Log, H: Record<L>>(
                 |holds, _| *holds,
             )
         })
+}
+
+/// A description of a violation that is the same in every run.
+pub fn says<S>(sentence: &'static str) -> impl Fn(&[(Id, &S)]) -> Vec<String> {
+    move |_| vec![sentence.to_owned()]
 }
 
 fn describe_panics<L: Log>(all: &Running<'_, Participant<L>>) -> Vec<String> {
@@ -164,7 +174,10 @@ fn describe_difference<L: Log>(all: &Running<'_, Participant<L>>) -> Vec<String>
                     format!("the sessions {:?}", Vec::from_iter(applied.sessions.iter()))
                 }
             };
-            Some(format!("At index {commit}, server {number} has {value}."))
+            Some(format!(
+                "At {} {commit}, server {number} has {value}.",
+                L::POSITION
+            ))
         };
         return [one, other].into_iter().filter_map(line).collect();
     }

@@ -147,7 +147,11 @@ impl<L: Log> Debug for State<L> {
         match self {
             Self::Server(id, state) => {
                 let server = L::view(*id, state);
-                write!(f, "{state:?}, {:?}, sessions", server.audited().machine)?;
+                write!(f, "{state:?}, {:?}, ", server.audited().machine)?;
+                if server.applied.sessions.iter().next().is_none() {
+                    return f.write_str("no sessions");
+                }
+                f.write_str("sessions")?;
                 for (id, session) in server.applied.sessions.iter() {
                     write!(f, " {id}#{}", session.sequence)?;
                 }

@@ -76,7 +76,8 @@ impl RunReport {
     }
 
     /// A long run of actors in a few lines: its timeouts and faults, and the messages that change a
-    /// state. Lost messages, and steps that repeat earlier ones, are left out.
+    /// state. Lost messages, and steps that repeat earlier ones, are left out. A step that changes the
+    /// first word of a state, such as a server's role, names the new word.
     ///
     /// This method is public for `quorate-actors`, and may change in any release.
     #[doc(hidden)]
@@ -88,11 +89,19 @@ impl RunReport {
             if self.cycle == Some(at) {
                 lines.push("     The following steps repeat forever:".to_owned());
             }
-            let changes_state = step.events.iter().any(|it| it.contains(BECOMES));
+            let change = step.events.iter().find_map(|it| it.split_once(BECOMES));
             let is_message = step.action.contains(" from ");
-            if !is_repeated[at] && (changes_state || !is_message) {
-                lines.push(format!("{:>3}. {}", at + 1, step.action));
+            if is_repeated[at] || is_message && change.is_none() {
+                continue;
             }
+            let mut line = format!("{:>3}. {}", at + 1, step.action);
+            if let Some((actor, state)) = change {
+                let old = self.state(at).iter().find_map(|it| it.strip_prefix(actor));
+                if old.map(first_word) != Some(first_word(state)) {
+                    line += &format!(", and it becomes {}", first_word(state));
+                }
+            }
+            lines.push(line);
         }
         lines
     }
@@ -158,6 +167,13 @@ impl RunReport {
             false => format!("The run is back in {start}, up to renumbering or symmetry."),
         }
     }
+}
+
+fn first_word(text: &str) -> &str {
+    text.trim_start()
+        .split([' ', ','])
+        .next()
+        .unwrap_or_default()
 }
 
 /// Indents the lines in `parts`, and puts `heading` above them.

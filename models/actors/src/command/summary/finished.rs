@@ -1,6 +1,7 @@
 //! Performs one check of the default run. It parses the command that `--list` prints, so that this
 //! command repeats the check exactly.
 
+use std::cell::RefCell;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -15,6 +16,11 @@ use crate::check::{self, Search};
 use crate::report::print_report;
 use crate::simulate::{Job, given_flags};
 use crate::{Arguments, Command, parser};
+
+thread_local! {
+    /// Building the parser takes as long as a small check, so each thread does that once.
+    static PARSER: RefCell<clap::Command> = RefCell::new(parser());
+}
 
 /// A check with its result.
 pub struct Finished {
@@ -40,7 +46,7 @@ impl Finished {
         let begun = Instant::now();
         let command = limits.arguments_of(row);
         let words = std::iter::once("").chain(command.split(' '));
-        let matches = parser().try_get_matches_from(words);
+        let matches = PARSER.with_borrow_mut(|it| it.try_get_matches_from_mut(words));
         let matches = matches.map_err(|error| error.to_string())?;
         let arguments = Arguments::of(&matches).map_err(|error| error.to_string())?;
         let result = match arguments.command {

@@ -1,0 +1,59 @@
+//! Says in sentences why a run violates a property.
+
+use std::fmt::Debug;
+
+use itertools::Itertools;
+use quorate_actors::adapter::Node;
+use quorate_checker::ModelCheck;
+use stateright::actor::ActorModel;
+
+use super::{Chosen, History, MultiPaxos, SUBMITTED, Size, chosen, is_level, office};
+
+/// A sentence for each slot in which two values were chosen.
+pub fn disagreements<C: Debug>(history: &Chosen<C>) -> Vec<String> {
+    let mut lines = Vec::new();
+    for ((slot, one), (next_slot, other)) in chosen(history).tuple_windows() {
+        if slot == next_slot {
+            lines.push(format!(
+                "In slot {slot}, the values {one:?} and {other:?} were both chosen."
+            ));
+        }
+    }
+    lines
+}
+
+pub(super) fn conflicts(history: &History) -> Vec<String> {
+    let mut lines = disagreements(history);
+    for (slot, value) in chosen(history) {
+        if !history.contains(&(SUBMITTED, value.clone())) {
+            lines.push(format!(
+                "In slot {slot}, {value:?} was chosen, but the client never proposed it."
+            ));
+        }
+    }
+    lines
+}
+
+type Unphased = ModelCheck<ActorModel<Node<MultiPaxos>, (), History>>;
+
+/// `settles` and `applies` are the names of the goals, and `command` is the client's new command.
+pub(super) fn describe_goals(
+    check: Unphased,
+    size: Size,
+    [settles, applies]: [&'static str; 2],
+    command: u8,
+) -> Unphased {
+    check
+        .describe_violation(settles, move |running| {
+            office(size).describe(running, "ballot", |leader, server| {
+                let lack = "has not committed the leader's whole log in the leader's ballot";
+                (!is_level(leader, server)).then_some(lack)
+            })
+        })
+        .describe_violation(applies, move |running| {
+            office(size).describe(running, "ballot", |_, server| {
+                let has_applied = server.applied.machine.0.contains(&command);
+                (!has_applied).then_some("has not applied the new command")
+            })
+        })
+}

@@ -1,0 +1,63 @@
+//! Says in sentences why a run violates a property.
+
+use itertools::Itertools;
+use quorate_actors::adapter::Node;
+use quorate_checker::ModelCheck;
+use stateright::actor::ActorModel;
+
+use super::{History, Raft, Size, is_level, office};
+
+/// What a violation of Leader Completeness means.
+pub const INCOMPLETE_LEADER: &str =
+    "A leader lacks an entry that was committed in an earlier term.";
+
+/// What a violation of Log Matching means.
+pub const MISMATCHED_LOGS: &str =
+    "Two logs have an entry with the same index and term, but differ at or before that entry.";
+
+impl History {
+    /// The terms with several leaders, and the indexes with several committed entries.
+    pub fn conflicts(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for [(term, one), (other_term, other)] in self.leaders.facts().array_combinations() {
+            if term == other_term {
+                let [one, other] = [one, other].map(|id| usize::from(*id) + 1);
+                lines.push(format!(
+                    "Servers {one} and {other} were both elected in term {term}."
+                ));
+            }
+        }
+        for [(index, one), (other_index, other)] in self.committed.keys().array_combinations() {
+            if index == other_index {
+                lines.push(format!(
+                    "At index {index}, entries of the terms {one} and {other} were both committed."
+                ));
+            }
+        }
+        lines
+    }
+}
+
+type Unphased = ModelCheck<ActorModel<Node<Raft>, (), History>>;
+
+/// `settles` and `applies` are the names of the goals, and `command` is the client's new command.
+pub(super) fn describe_goals(
+    check: Unphased,
+    size: Size,
+    [settles, applies]: [&'static str; 2],
+    command: u8,
+) -> Unphased {
+    check
+        .describe_violation(settles, move |running| {
+            office(size).describe(running, "term", |leader, server| {
+                let lack = "has not committed the leader's whole log in the leader's term";
+                (!is_level(leader, server)).then_some(lack)
+            })
+        })
+        .describe_violation(applies, move |running| {
+            office(size).describe(running, "term", |_, server| {
+                let has_applied = server.applied.machine.0.contains(&command);
+                (!has_applied).then_some("has not applied the new command")
+            })
+        })
+}
