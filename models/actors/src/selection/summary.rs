@@ -36,7 +36,7 @@ pub const ASSUMPTIONS: &str = "Each ✓ is an exhaustive search, by our own chec
     lost, repeated and reordered, and processes restart. The four main models send no heartbeats \
     then, and only our checks of two-phase commit and Paxos lose unsynced writes. For liveness, \
     new faults stop, terms and ballots become unlimited, and messages take no time. Times are \
-    worst cases from then on, with the default timeouts.";
+    worst cases from then on.";
 
 /// What the checks of [`FURTHER`] cover.
 pub const TOPICS: &str = "They add servers, heartbeats, clients, snapshots, membership changes, \
