@@ -18,7 +18,7 @@
 //! ```
 //!
 //! Each model uses only public items, so you can edit a copy in your own package. Copy its file,
-//! such as `raft.rs`, and the directory `raft/`, which has its flags and search hints.
+//! such as `raft.rs`, and the directory `raft/`, which has its flags, search hints and explanations.
 //!
 //! # Assumptions
 //!

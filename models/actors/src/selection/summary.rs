@@ -201,7 +201,7 @@ pub const SECTIONS: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "Stateright's checker confirms, for 1 term, that exactly one leader wins.",
+                text: "For 1 term, Stateright's checker confirms that elections are safe and end.",
                 rows: &[
                     stateright("raft", "--terms=1", 4.3),
                     liveness("raft", sizes::EMPTY_TERM, "commit", 3.0),
