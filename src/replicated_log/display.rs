@@ -5,8 +5,8 @@ use alloc::vec::Vec;
 use core::fmt::{self, Debug, Display};
 
 use super::{
-    Batch, Entries, Entry, Installing, Origin, Part, Position, Progress, Proposal, Refusal,
-    Sending, Snapshot, StateMachine, Term,
+    Batch, Chunk, Entries, Entry, Installing, Origin, Output, Part, Position, Progress, Proposal,
+    Refusal, Sending, Snapshot, StateMachine, Term,
 };
 use crate::protocol::{PerProcess, ProcessId, ProcessSet};
 
@@ -55,6 +55,52 @@ pub(crate) fn write_windows<M: StateMachine>(
         }
     }
     Ok(())
+}
+
+impl<M: StateMachine> Debug for Output<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Output::Leads { term } => f.debug_struct("Leads").field("term", term).finish(),
+            Output::Committed {
+                by,
+                term,
+                first,
+                last,
+            } => {
+                if first == last {
+                    write!(f, "Committed(entry {term}.{first} in term {by})")
+                } else {
+                    write!(
+                        f,
+                        "Committed(entries {term}.{first} to {term}.{last} in term {by})"
+                    )
+                }
+            }
+            Output::Opened { ticket, session } => f
+                .debug_struct("Opened")
+                .field("ticket", ticket)
+                .field("session", session)
+                .finish(),
+            Output::Replied { origin, reply } => f
+                .debug_struct("Replied")
+                .field("origin", origin)
+                .field("reply", reply)
+                .finish(),
+            Output::Ended { origin } => f.debug_struct("Ended").field("origin", origin).finish(),
+            Output::Answered { ticket, reply } => f
+                .debug_struct("Answered")
+                .field("ticket", ticket)
+                .field("reply", reply)
+                .finish(),
+            Output::Compacted { last } => f.debug_struct("Compacted").field("last", last).finish(),
+            Output::Refused { request, why } => f
+                .debug_struct("Refused")
+                .field("request", request)
+                .field("why", why)
+                .finish(),
+            Output::Malformed { last } => f.debug_struct("Malformed").field("last", last).finish(),
+        }
+    }
 }
 
 impl Debug for Refusal {
@@ -110,6 +156,15 @@ impl<M: StateMachine> Debug for Snapshot<M> {
             self.last,
             Counted(self.chunks.len(), "chunk")
         )
+    }
+}
+
+impl<M: StateMachine> Debug for Chunk<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Chunk::Sessions(sessions) => sessions.fmt(f),
+            Chunk::Machine(chunk) => f.debug_tuple("Machine").field(chunk).finish(),
+        }
     }
 }
 

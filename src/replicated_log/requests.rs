@@ -29,7 +29,7 @@ pub enum Request<M: StateMachine> {
 }
 
 /// A response or notification from a server to the application.
-#[derive_where(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
+#[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[derive(Permute, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Output<M: StateMachine> {

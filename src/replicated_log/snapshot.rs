@@ -24,7 +24,7 @@ pub struct Snapshot<M: StateMachine> {
 }
 
 /// A part of a snapshot.
-#[derive_where(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
+#[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[derive(Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Chunk<M: StateMachine> {

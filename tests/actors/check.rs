@@ -262,7 +262,7 @@ fn an_interrupted_check_reports_and_is_undecided() {
 #[test]
 fn a_history_names_its_servers() {
     let text = run("check raft --mutant votes-twice").1;
-    text.assert_contains("(1, server ");
+    text.assert_contains("leaders {server 1 in term 1, server ");
     text.assert_lacks("Id(");
 }
 

@@ -61,6 +61,15 @@ fn a_run_of_multi_paxos_speaks_of_ballots_and_syncs() {
 }
 
 #[test]
+fn a_run_of_raft_names_each_leader_and_each_committed_entry_with_its_term() {
+    failure("raft --mutant votes-for-stale-logs").assert_contains_all(&[
+        "sends Committed(entry 1.1 in term 1)",
+        "leaders gains server 2 in term 1",
+        "committed gains entry 1.1 in term 1",
+    ]);
+}
+
+#[test]
 fn a_panic_has_its_message_and_its_place() {
     failure("raft --mutant omits-a-chunk")
         .assert_contains("must accept the stored snapshot (at src/raft/election.rs:");

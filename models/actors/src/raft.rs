@@ -187,7 +187,7 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
 // The client and the history
 
 /// What the servers have reported to the client. A crash does not erase it.
-#[derive(Clone, Debug, Default, Hash, PartialEq)]
+#[derive(Clone, Default, Hash, PartialEq)]
 pub struct History {
     leaders: PerRound<Id>,
     /// Maps each committed entry's (index, term) to the lowest term in which a server committed it.

@@ -8,10 +8,8 @@ const TWO_PHASE_COMMIT: &str = "t1.2 is the second transaction since the coordin
 
 const PAXOS: &str = "b2.0 is the ballot of proposer 0 in round 2";
 
-const RAFT: [&str; 2] = [
-    "2.3 is the entry of term 2 at index 3, and [2:1] is a log with command 1 from term 2",
-    "“Committed(by 2, term 1)” and “(3, 1): 2” are commits in term 2 of entries from term 1",
-];
+const RAFT: &str =
+    "2.3 is the entry of term 2 at index 3, and [2:1] is a log with command 1 from term 2";
 
 const MULTI_PAXOS: [&str; 2] = [
     "[2:1] is a log with a vote for command 1 in ballot 2",
@@ -31,7 +29,7 @@ pub fn of(model: &Model) -> Vec<&'static str> {
     let mut lines = match model {
         Model::TwoPhaseCommit(_) => vec![TWO_PHASE_COMMIT],
         Model::Paxos(_) => vec![PAXOS],
-        Model::Raft(_) => RAFT.to_vec(),
+        Model::Raft(_) => vec![RAFT],
         Model::MultiPaxos(_) => MULTI_PAXOS.to_vec(),
     };
     if has_clients {

@@ -1,5 +1,7 @@
 //! Says in sentences why a run violates a property.
 
+use std::fmt::{self, Debug};
+
 use itertools::Itertools;
 use quorate_actors::adapter::Node;
 use quorate_checker::ModelCheck;
@@ -35,6 +37,29 @@ impl History {
             }
         }
         lines
+    }
+}
+
+impl Debug for History {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let leaders = fmt::from_fn(|f| {
+            let mut set = f.debug_set();
+            for (term, leader) in self.leaders.facts() {
+                set.entry(&format_args!("{leader:?} in term {term}"));
+            }
+            set.finish()
+        });
+        let committed = fmt::from_fn(|f| {
+            let mut set = f.debug_set();
+            for ((index, term), by) in &self.committed {
+                set.entry(&format_args!("entry {term}.{index} in term {by}"));
+            }
+            set.finish()
+        });
+        f.debug_struct("History")
+            .field("leaders", &leaders)
+            .field("committed", &committed)
+            .finish()
     }
 }
 

@@ -213,11 +213,15 @@ impl Missing {
             ),
         };
         let numbers = |set: ProcessSet| set.iter().map(|id| id.index() + 1).join(", ");
+        let found = match self.found.len() {
+            0 => "none has".to_owned(),
+            1 => format!("only server {} has", numbers(self.found)),
+            _ => format!("only the servers {{{}}} have", numbers(self.found)),
+        };
         format!(
-            "Server {} {claim}, but of the voters {{{}}}, only {{{}}} have {trace}.",
+            "Server {} {claim}, but of the voters {{{}}}, {found} {trace}.",
             self.server.index() + 1,
             numbers(self.voters),
-            numbers(self.found),
         )
     }
 }

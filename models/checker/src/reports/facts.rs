@@ -42,7 +42,7 @@ pub(super) fn of<M: Model>(
         }
         Formula::EveryStep(_) => return of_last_step(report),
         Formula::Eventually(_) => "The goal is never reached".to_owned(),
-        Formula::EventuallyAlways(_) => "The goal is false infinitely often".to_owned(),
+        Formula::EventuallyAlways(_) => "The goal never holds permanently".to_owned(),
         Formula::InfinitelyOften(_) => "The goal is never reached again".to_owned(),
         Formula::StaysReachable(_) => {
             return vec!["No run from the last state reaches the goal.".to_owned()];
