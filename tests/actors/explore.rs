@@ -69,9 +69,8 @@ fn the_list_of_actions_skips_two_numbers_for_the_entries_that_are_not_steps() {
     );
 }
 
-#[test]
-fn an_example_is_shown_while_the_search_goes_on() {
-    let mut server = start("explore raft --terms 9 --commands 0 --address 127.0.0.1:0");
+fn assert_shows_an_example_during_its_search(model: &str) {
+    let mut server = start(&format!("explore {model} --address 127.0.0.1:0"));
     let host = server.announced_host();
     loop {
         let status: Value = serde_json::from_str(&http::get(&host, "/.status")).unwrap();
@@ -80,6 +79,17 @@ fn an_example_is_shown_while_the_search_goes_on() {
             return;
         }
     }
+}
+
+#[test]
+fn an_example_is_shown_while_a_search_by_rounds_goes_on() {
+    assert_shows_an_example_during_its_search("raft --terms 9 --commands 0 --rounds");
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn an_example_is_shown_while_the_search_goes_on() {
+    assert_shows_an_example_during_its_search("raft --terms 9 --commands 0");
 }
 
 #[test]
