@@ -10,8 +10,6 @@ use crate::sizes;
 const KEEPS_OFFICE: &str = "a leader keeps its office";
 const REACHED_APPLY: &str = "the servers that a leader reaches apply a new command";
 
-const WAITS: &str = "a leader commits an entry only once every server has it";
-
 /// Raft's quorums, except that one purpose needs every server.
 struct NeedsAll(Purpose);
 
@@ -35,7 +33,11 @@ pub fn raft<M: StateMachine>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
             )
             .at(sizes::BROKEN_LINKS[0]),
         Code::with_rules(&NeedsAll(Purpose::Commitment) as &dyn raft::Rules)
-            .named("waits-for-every-server", REACHED_APPLY, WAITS)
+            .named(
+                "waits-for-every-server",
+                REACHED_APPLY,
+                "a leader commits an entry only once every server has it",
+            )
             .at(sizes::BROKEN_LINKS[0]),
     ]
 }
@@ -58,7 +60,11 @@ pub fn multi_paxos<M: StateMachine>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_pax
                 }
             }
         )
-        .named("waits-for-every-server", REACHED_APPLY, WAITS)
+        .named(
+            "waits-for-every-server",
+            REACHED_APPLY,
+            "a leader needs every server, both to choose a value and to keep its office",
+        )
         .at(sizes::BROKEN_BALLOTS[0]),
     ]
 }
