@@ -212,8 +212,15 @@ fn every_rule_of_raft_has_a_mutant() {
 
 #[test]
 fn every_rule_of_multi_paxos_has_a_mutant() {
-    let mutants = include_str!("../../src/multi_paxos/mutants.rs").split("rule!(");
-    let names = mutants.filter_map(|it| it.trim_start().strip_prefix("fn ")?.split('(').next());
+    let mutants = include_str!("../../src/multi_paxos/mutants.rs");
+    let own = mutants
+        .split("rule!(")
+        .filter_map(|it| it.trim_start().strip_prefix("fn ")?.split('(').next());
+    // These wrong rules are shared with the actor models.
+    let shared = mutants
+        .split("Bug::Rule(")
+        .filter_map(|it| it.trim_start().strip_prefix('"')?.split('"').next());
+    let names = own.chain(shared);
     let source = include_str!("../../../src/multi_paxos/rules.rs");
     assert_eq!(methods_of_trait(source, "pub trait Rules"), names.collect());
 }
