@@ -118,15 +118,13 @@ struct Line<'a> {
     variant: u32,
 }
 
-impl Line<'_> {
-    /// Further lines of a system have rings of growing size instead of dots.
-    fn marker<P>(&self, at: P) -> Circle<P, u32> {
-        let style = ShapeStyle {
-            filled: self.variant == 0,
-            ..self.colour.stroke_width(2)
-        };
-        Circle::new(at, 4 + 2 * self.variant, style)
-    }
+/// A system's first line has dots. Its further variants have rings of growing size.
+fn marker<P>(at: P, colour: RGBColor, variant: u32) -> Circle<P, u32> {
+    let style = ShapeStyle {
+        filled: variant == 0,
+        ..colour.stroke_width(2)
+    };
+    Circle::new(at, 4 + 2 * variant, style)
 }
 
 fn lines(measured: &[Measured], kind: Access) -> Vec<Line<'_>> {
@@ -213,7 +211,11 @@ fn draw_panel(area: &Area<'_>, kind: Access, lines: &[Line<'_>]) -> Drawn {
             4,
             line.colour.into(),
         ))?;
-        chart.draw_series(median.into_iter().map(|point| line.marker(point)))?;
+        chart.draw_series(
+            median
+                .into_iter()
+                .map(|point| marker(point, line.colour, line.variant)),
+        )?;
         chart.draw_series((tail.into_iter()).map(|it| Circle::new(it, 2, line.colour.filled())))?;
     }
     Ok(())
@@ -224,7 +226,7 @@ fn draw_legend(area: &Area<'_>, lines: &[Line<'_>]) -> Drawn {
     for (line, y) in lines.iter().zip((10..).step_by(LEGEND_LINE as usize)) {
         let Measured { system, work, .. } = line.points[0];
         let font = ("sans-serif", 16).into_font();
-        area.draw(&line.marker((88, y)))?;
+        area.draw(&marker((88, y), line.colour, line.variant))?;
         area.draw(&Text::new(format!("{system}, {work}"), (104, y - 6), font))?;
     }
     Ok(())

@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 use std::error::Error;
 
 use plotters::coord::combinators::BindKeyPoints;
-use plotters::prelude::{ChartBuilder, Circle, IntoDrawingArea, LineSeries, SVGBackend, Text};
-use plotters::style::{Color, IntoFont, RGBColor, ShapeStyle, WHITE};
+use plotters::prelude::{ChartBuilder, IntoDrawingArea, LineSeries, SVGBackend, Text};
+use plotters::style::{Color, IntoFont, RGBColor, WHITE};
 
-use super::{Access, Area, Drawn, LEGEND_LINE, Measured, NOTHING, SIZE, axis, colour, label};
+use super::{
+    Access, Area, Drawn, LEGEND_LINE, Measured, NOTHING, SIZE, axis, colour, label, marker,
+};
 
 /// The height of a chart, in pixels.
 const CHART_HEIGHT: u32 = 340;
@@ -36,17 +38,6 @@ struct Series<'a> {
     colour: RGBColor,
     /// The number of earlier series of the same system in the column.
     variant: u32,
-}
-
-impl Series<'_> {
-    /// Further series of a system have rings of growing size instead of dots.
-    fn marker<P>(&self, at: P) -> Circle<P, u32> {
-        let style = ShapeStyle {
-            filled: self.variant == 0,
-            ..self.colour.stroke_width(2)
-        };
-        Circle::new(at, 4 + 2 * self.variant, style)
-    }
 }
 
 /// Draws each measurement at its value of a setting, as an `<svg>` element. `setting` is the caption
@@ -147,7 +138,7 @@ fn draw_chart(area: &Area<'_>, figure: &Figure, setting: &str, all: &[Series<'_>
             .iter()
             .map(|(x, it)| (thousandths(*x), (figure.of)(it)));
         chart.draw_series(LineSeries::new(line.clone(), series.colour.stroke_width(2)))?;
-        chart.draw_series(line.map(|point| series.marker(point)))?;
+        chart.draw_series(line.map(|point| marker(point, series.colour, series.variant)))?;
     }
     Ok(())
 }
@@ -162,7 +153,7 @@ fn draw_legend(area: &Area<'_>, all: &[Series<'_>]) -> Drawn {
         } = series.first;
         let plural = if *clients == 1 { "" } else { "s" };
         let text = format!("{system}, {work}, {clients} client{plural}");
-        area.draw(&series.marker((88, y)))?;
+        area.draw(&marker((88, y), series.colour, series.variant))?;
         area.draw(&Text::new(
             text,
             (104, y - 6),
