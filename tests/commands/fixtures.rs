@@ -236,10 +236,27 @@ impl Site<'_> {
         Running::start_until(command, "Ctrl-C stops")
     }
 
+    /// Like `free_ports`, but skips the site's own ports. Fixtures were written with ports of the
+    /// same range, and a new address must not equal that of another member.
+    fn new_ports(&self, count: u16) -> u16 {
+        let mut recorded = fs::read_to_string(self.file()).unwrap();
+        recorded += &fs::read_to_string(self.directory.join(ROSTER_FILE)).unwrap_or_default();
+        loop {
+            let first = free_ports(count);
+            if !(first..first + count).any(|port| recorded.contains(&format!(":{port}\""))) {
+                return first;
+            }
+        }
+    }
+
+    fn new_address(&self) -> String {
+        format!("127.0.0.1:{}", self.new_ports(1))
+    }
+
     /// Gives the first nodes ports that are free now, in every file that names their addresses.
     fn move_ports(&self) {
         let nodes: Vec<String> = self.settings()["nodes"].clone().try_into().unwrap();
-        let first = usize::from(free_ports(3));
+        let first = usize::from(self.new_ports(3));
         let moved = |text: &str| match nodes.iter().position(|node| node == text) {
             Some(node) => format!("127.0.0.1:{}", first + node),
             None => text.to_owned(),
@@ -505,7 +522,7 @@ fn open_changed_cluster(name: &str, prepare: impl Fn(&Path)) {
         roster.is_ok_and(|roster| roster.contains(&address))
     });
     assert_eq!(site.ask("range").stdout, b"a\t1\n");
-    let added = site.ask(&format!("member add {} --no-wait", free_address()));
+    let added = site.ask(&format!("member add {} --no-wait", site.new_address()));
     assert!(added.stdout.starts_with(b"node 3 at"), "{added:?}");
 }
 
@@ -597,7 +614,7 @@ fn open_replaced(root: &Path) {
 
 /// Runs node 1 on a free port, and reads and changes its cluster.
 fn serve_sole_member(site: &Site<'_>) {
-    let (roster, address) = (site.roster(), free_address());
+    let (roster, address) = (site.roster(), site.new_address());
     site.move_ports();
     // The cluster file lists only node 0, so clients find node 1 only through the roster file.
     let file = site.directory.join(ROSTER_FILE);
@@ -611,7 +628,7 @@ fn serve_sole_member(site: &Site<'_>) {
     let _node = Running::start_until(serve, "serving");
     site.succeeds(&format!("member set-address 1 {address}"));
     assert_eq!(site.ask("range").stdout, b"after\t2\nbefore\t1\n");
-    let added = site.ask(&format!("member add {} --no-wait", free_address()));
+    let added = site.ask(&format!("member add {} --no-wait", site.new_address()));
     assert!(added.stdout.starts_with(b"node 2 at"), "{added:?}");
 }
 
