@@ -1,16 +1,22 @@
-//! Both logs with their default settings, distant peers and slow disks, on a simulated clock.
+//! Both logs and the ledger with their default settings, distant peers and slow disks, on a simulated clock.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{join, join_all};
 use itertools::iproduct;
+use quorate::ledger::{self, Ledger};
 use quorate::protocol::ProcessId;
 use quorate::roster::Change;
+use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_node::environment::{elapsed, now, sleep, timeout};
 use quorate_node::key_value::{Client, MULTI_PAXOS, PROTOCOL, Role, Status};
+use quorate_node::ledger::{Accounts, Timed};
 use quorate_node::storage::DiskDelay;
-use quorate_simulation::harness::{Cluster, add_client_latency, add_latency, isolate, throttle};
+use quorate_node::transport::CallError;
+use quorate_simulation::harness::{
+    self, CLUSTER, Cluster, add_client_latency, add_latency, isolate, throttle,
+};
 
 use crate::uneven_disks::{client, on_nodes};
 
@@ -200,4 +206,38 @@ fn a_leader_reports_its_quorum_as_soon_as_it_serves_again() {
             sleep(ms(1000)).await;
         }
     });
+}
+
+#[test]
+fn deposits_that_contend_on_slow_disks_end_with_known_outcomes() {
+    const PROTOCOL: &str = <TwoPhaseCommit>::NAME;
+    for (seed, sync) in iproduct!(0..4, [50, 150, 300]) {
+        let outcome = harness::simulate(seed, Default::default(), async move {
+            let cluster = Cluster::start(harness::directed_plan(), 3, |boot| {
+                Box::pin(async move {
+                    let protocol = Ledger::new(TwoPhaseCommit::new(2).unwrap());
+                    let mut site = boot.site(PROTOCOL).await?;
+                    site.settings = Default::default();
+                    let node = site.assemble(protocol, Accounts::new(Default::default()));
+                    boot.run(node.await?).await
+                })
+            });
+            sleep(ms(3000)).await;
+            let _latency = add_latency(ms(0), ms(sync));
+            let addresses = cluster.addresses.clone();
+            let client = quorate_node::ledger::Client::new(CLUSTER, PROTOCOL, addresses, ms(3000));
+            let deposit = |_| {
+                let account = "alice".to_owned();
+                client.transfer(vec![ledger::Change { account, by: 1 }])
+            };
+            let results = join_all((0..20).map(deposit)).await;
+            let is_unknown = |it: &Result<_, _>| matches!(it, Err(CallError::Unknown { .. }));
+            assert!(!results.iter().any(is_unknown), "{sync} ms: {results:?}");
+            let committed = results.iter().filter(|it| it.is_ok()).count();
+            // With the slowest disks, no retry fits into the timeout.
+            assert!(committed >= 2 || sync == 300, "{sync} ms: {results:?}");
+            assert_eq!(client.balance("alice").await, Ok(committed as i64));
+        });
+        assert_eq!(outcome.violations, [].into());
+    }
 }

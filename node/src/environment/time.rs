@@ -26,8 +26,10 @@ pub fn elapsed(instant: Instant) -> Duration {
     now().saturating_duration_since(instant)
 }
 
+/// The time after `duration`, but at most 30 years from now, so that the clock cannot overflow.
 pub(crate) fn deadline_in(duration: Duration) -> Deadline {
-    (now() + duration).into()
+    const LONGEST: Duration = Duration::from_hours(30 * 365 * 24);
+    (now() + duration.min(LONGEST)).into()
 }
 
 /// Waits until `duration` has elapsed, or forever if the deadline would overflow the clock.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::service::{ACCOUNT_MAX, Answer, CHANGES_MAX, Operation, Status};
 use crate::backoff::{Backoff, has_time};
 use crate::compiled::Compiled;
-use crate::environment::{deadline_in, sleep};
+use crate::environment::{deadline_in, elapsed, now, sleep};
 use crate::pending::{DISK_NEARLY_FULL, FULL};
 use crate::storage::DiskDelay;
 use crate::tls::Tls;
@@ -18,9 +18,12 @@ use quorate::protocol::ProcessId;
 /// The bounds of the random pause after a transfer has found an account locked. It doubles each time.
 const LOCK_PAUSE_MIN: Duration = Duration::from_millis(1);
 const LOCK_PAUSE_MAX: Duration = Duration::from_millis(64);
-/// Such a transfer is retried only if this much time remains. A later attempt might time out, and
-/// turn a known outcome into an unknown one.
-const LOCK_RETRY_TIME: Duration = Duration::from_millis(250);
+/// Such a transfer is retried only if the remaining time suffices for this many of its slowest
+/// attempts. A later attempt might time out, and turn a known outcome into an unknown one. An attempt
+/// that commits waits for more syncs than one that aborts.
+const LOCK_RETRY_ATTEMPTS: u32 = 4;
+/// The least such time, because an attempt that aborts may wait for no sync at all.
+const LOCK_RETRY_TIME_MIN: Duration = Duration::from_millis(250);
 
 /// A client of a ledger.
 #[derive(Debug)]
@@ -77,14 +80,18 @@ impl Client {
             let operation = Operation::Transfer(changes);
             let mut backoff = Backoff::until(deadline);
             let mut lock_pause = LOCK_PAUSE_MIN;
+            let mut retry_time = LOCK_RETRY_TIME_MIN;
             let answer = loop {
-                match self.calls.ask(COORDINATOR, &operation, deadline).await {
+                let began = now();
+                let attempt = self.calls.ask(COORDINATOR, &operation, deadline).await;
+                retry_time = retry_time.max(LOCK_RETRY_ATTEMPTS * elapsed(began));
+                match attempt {
                     Ok(Answer::Full) if has_time(deadline) => backoff.pause(true).await,
                     Ok(Answer::Finished {
                         decision: Decision::Abort,
                         obstacle: Some(Obstacle::Locked { .. }),
                         ..
-                    }) if deadline_in(LOCK_RETRY_TIME) < deadline => {
+                    }) if deadline_in(retry_time) < deadline => {
                         sleep(lock_pause.mul_f64(fastrand::f64())).await;
                         lock_pause = LOCK_PAUSE_MAX.min(2 * lock_pause);
                     }
