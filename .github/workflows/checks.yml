@@ -47,7 +47,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # tools/released builds earlier commits.
+          # tools/released and the tests of upgrades read earlier commits.
           fetch-depth: 0
       - run: git config --global safe.directory '*' && rustup component add clippy rustfmt
       - run: ${{ matrix.command }}

@@ -135,6 +135,14 @@ fn a_rolling_upgrade_and_downgrade_of_de798319_lose_no_write_with_either_protoco
 
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
+fn a_rolling_upgrade_and_downgrade_of_5142b860_lose_no_write_with_either_protocol() {
+    upgrade_and_downgrade("5142b860", "raft", false);
+    upgrade_and_downgrade("5142b860", "raft", true);
+    upgrade_and_downgrade("5142b860", "multi-paxos", false);
+}
+
+#[test]
+#[ignore = "builds the released program from git history: .ci/nightly runs it"]
 fn a_leader_of_multi_paxos_hands_over_only_to_an_upgraded_node() {
     let cluster = Cluster::made(&["--protocol", "multi-paxos"]);
     let old = serve_with(
