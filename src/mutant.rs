@@ -83,6 +83,8 @@ impl<P: Protocol> Protocol for Mutated<P> {
     type Request = P::Request;
     type Output = P::Output;
 
+    const CHECKS_ITS_VALUES: bool = P::CHECKS_ITS_VALUES;
+
     fn processes(&self) -> usize {
         self.protocol.processes()
     }
@@ -149,6 +151,10 @@ impl<P: Protocol> Protocol for Mutated<P> {
 
     fn claims_leadership(&self, message: &P::Message) -> bool {
         self.protocol.claims_leadership(message)
+    }
+
+    fn has_snapshot_chunk(message: &P::Message) -> bool {
+        P::has_snapshot_chunk(message)
     }
 
     fn log_event(output: &P::Output) -> Option<LogEvent> {

@@ -24,6 +24,7 @@ mod permutation;
 mod process_set;
 mod step;
 mod timers;
+mod value_checks;
 
 pub use driver::{Driver, Outside};
 pub use hold_back::{CarryOut, HoldBack, Holding, Pending, Release};
@@ -31,6 +32,8 @@ pub use permutation::{PerProcess, Permutation, Permute};
 pub use process_set::ProcessSet;
 pub(crate) use step::Step;
 pub use timers::with_timers;
+#[doc(hidden)]
+pub use value_checks::{CheckpointCheck, ValueChecks};
 
 /// The id of a process, counted from 0.
 #[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -147,6 +150,11 @@ pub trait Protocol {
     /// An output from a process to the application.
     type Output: Data;
 
+    /// Whether [`Protocol::check_request`] checks every value that can reach a record or a message,
+    /// so that a node need not read those back. This may change in any release.
+    #[doc(hidden)]
+    const CHECKS_ITS_VALUES: bool = false;
+
     /// The number of processes. Their ids are `0..processes()`.
     fn processes(&self) -> usize;
 
@@ -216,6 +224,13 @@ pub trait Protocol {
         false
     }
 
+    /// Whether `message` carries a chunk of a snapshot. This may change in any release.
+    #[doc(hidden)]
+    fn has_snapshot_chunk(message: &Self::Message) -> bool {
+        let _ = message;
+        false
+    }
+
     /// What an output of a replicated log tells its node. This may change in any release.
     #[doc(hidden)]
     fn log_event(output: &Self::Output) -> Option<LogEvent> {
@@ -244,7 +259,7 @@ pub trait DiskState: Clone + Debug + Default + Eq + Hash + Send + 'static {
     fn apply(&mut self, record: &Self::Record);
 
     /// A minimal sequence of records that rebuilds this value. A checkpoint may replace all earlier
-    /// records with this sequence.
+    /// records with this sequence. If it rebuilds another value, a node keeps its log.
     fn records(&self) -> Vec<Self::Record>;
 
     /// Whether a record makes most earlier records obsolete, as a snapshot does. The store should

@@ -40,6 +40,10 @@ pub(crate) const HAS_ROSTERS: ProcessId = ProcessId(u16::MAX);
 pub(crate) const SLOW_DISK: ProcessId = ProcessId(u16::MAX - 1);
 pub(crate) const SHRINKING: ProcessId = ProcessId(u16::MAX - 2);
 
+/// A reserved node id that means "this node sends its layouts on request", in the same way as
+/// [`HAS_ROSTERS`].
+pub(crate) const HAS_LAYOUTS: ProcessId = ProcessId(u16::MAX - 3);
+
 /// A reserved request number that marks a response as "access denied". The real request number and
 /// the reason follow the marker.
 ///
@@ -60,6 +64,9 @@ pub(crate) const CONTROL: u32 = u32::MAX;
 
 /// A reserved frame length that announces the version of the sender's application.
 pub(crate) const APPLICATION: u32 = u32::MAX - 1;
+
+/// A reserved frame length with which a client requests a node's layouts. No frame follows it.
+pub(crate) const LAYOUTS_REQUEST: u32 = u32::MAX - 2;
 
 /// The prefix of a [`DENIAL`]'s reason if the node refuses the request itself, and not its sender.
 /// An older client reports it as denied access, which also means that the request has no effect.

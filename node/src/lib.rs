@@ -64,6 +64,8 @@ pub mod deployment;
 #[doc(hidden)]
 pub mod environment;
 pub mod key_value;
+#[doc(hidden)]
+pub mod layout;
 pub mod ledger;
 #[doc(hidden)]
 #[expect(clippy::disallowed_methods, reason = "real links are not simulated")]
@@ -76,6 +78,7 @@ mod pending;
 pub mod registers;
 pub mod replication;
 pub mod runtime;
+mod schema;
 #[doc(hidden)]
 #[expect(clippy::disallowed_methods, reason = "these files are not simulated")]
 pub mod small_file;
@@ -85,5 +88,4 @@ pub mod storage;
 pub mod tls;
 pub mod transport;
 mod values;
-mod version;
 mod window;

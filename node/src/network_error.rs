@@ -247,6 +247,9 @@ pub enum Error {
         /// The higher version.
         other: u32,
     },
+    /// A value would mean something else to the other side, because a type has changed.
+    #[error("{0}")]
+    OtherLayout(String),
     /// The node refuses a request because of its contents. A retry would be refused too.
     #[error("{}", .why.replace(char::is_control, " "))]
     Rejected {

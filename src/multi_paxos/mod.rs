@@ -288,6 +288,8 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
     type Request = Request<M>;
     type Output = Output<M>;
 
+    const CHECKS_ITS_VALUES: bool = true;
+
     fn processes(&self) -> usize {
         self.servers.len()
     }
@@ -346,6 +348,10 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
 
     fn claims_leadership(&self, message: &Message<M>) -> bool {
         self.has_pre_vote && message.is_request()
+    }
+
+    fn has_snapshot_chunk(message: &Message<M>) -> bool {
+        matches!(message, Message::Install { .. } | Message::Compacted { .. })
     }
 
     fn log_event(output: &Output<M>) -> Option<LogEvent> {

@@ -369,6 +369,8 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
     type Request = Request<M>;
     type Output = Output<M>;
 
+    const CHECKS_ITS_VALUES: bool = true;
+
     fn processes(&self) -> usize {
         self.servers
     }
@@ -449,6 +451,10 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
 
     fn claims_leadership(&self, message: &Message<M>) -> bool {
         self.extensions.pre_vote && message.is_request()
+    }
+
+    fn has_snapshot_chunk(message: &Message<M>) -> bool {
+        matches!(message, Message::InstallSnapshot { .. })
     }
 
     fn log_event(output: &Output<M>) -> Option<LogEvent> {

@@ -3,14 +3,14 @@
 use core::any::type_name;
 
 use super::{Applied, Chunk, Proposal, Request, Snapshot, StateMachine};
-use crate::codec::{CHUNK_BYTES_MAX, Error, VALUE_BYTES_MAX, encode_checked};
+use crate::codec::{CHUNK_BYTES_MAX, Error, VALUE_BYTES_MAX, checks, encode_checked};
 
 fn read_back<M: StateMachine>(chunks: &[Chunk<M>]) -> Result<Applied<M>, Error> {
     for chunk in chunks {
         match chunk {
-            Chunk::Sessions(sessions) => encode_checked(sessions, CHUNK_BYTES_MAX)?,
-            Chunk::Machine(chunk) => encode_checked(chunk, CHUNK_BYTES_MAX)?,
-        };
+            Chunk::Sessions(sessions) => checks::read_back(sessions, CHUNK_BYTES_MAX)?,
+            Chunk::Machine(chunk) => drop(encode_checked(chunk, CHUNK_BYTES_MAX)?),
+        }
     }
     let name = type_name::<M>();
     Applied::restore(chunks).ok_or(Error::NotRestored { name })
@@ -22,7 +22,8 @@ impl<M: StateMachine> Snapshot<M> {
     ///
     /// # Errors
     ///
-    /// If a chunk is too long or does not decode to an equal one, or the machine rejects them.
+    /// If a chunk is too long or does not decode to an equal one, or the machine rejects them. Only
+    /// the sessions' replies may lose skipped fields.
     pub fn read_back(&self) -> Result<Applied<M>, Error> {
         read_back(&self.chunks)
     }

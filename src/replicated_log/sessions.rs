@@ -110,6 +110,8 @@ pub struct Session<Reply> {
 
 /// All sessions that are open.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+// The codec's checks recognise a snapshot by this name.
+#[serde(rename = "quorate::Sessions")]
 pub struct Sessions<Reply> {
     open: BTreeMap<Index, Session<Reply>>,
 }

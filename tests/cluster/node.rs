@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use quorate::mutant::{Mutated, unforced};
-use quorate::protocol::{Effect, ProcessId};
+use quorate::protocol::{Effect, ProcessId, ValueChecks};
 use quorate::raft::{
     self, Chunk, Durable, Extensions, Published, Raft, Role, Rules, Sessions, Snapshot, State,
 };
@@ -146,6 +146,10 @@ impl Service<Mutated<Server>> for MutatedService {
     fn starts(&mut self, _: &Mutated<Server>) {
         let protocol = self.service.protocol(Default::default()).unwrap();
         self.service.starts(&protocol);
+    }
+
+    fn value_checks(&self) -> Option<ValueChecks<Mutated<Server>>> {
+        None
     }
 
     fn wire(&self) -> transport::Wire<raft::Message<Map>> {

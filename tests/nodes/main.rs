@@ -20,6 +20,7 @@ mod members;
 mod migration;
 mod overload;
 mod own_machine;
+mod own_types;
 mod packed;
 mod pending;
 mod real_cluster;

@@ -20,7 +20,7 @@ const SYSTEM: [&str; 7] = [
     "checks",
 ];
 
-const NODE: [&str; 26] = [
+const NODE: [&str; 27] = [
     "compiled",
     "links",
     "locks",
@@ -30,7 +30,8 @@ const NODE: [&str; 26] = [
     "alert",
     "panics",
     "values",
-    "version",
+    "layout",
+    "schema",
     "backoff",
     "compatibility",
     "network_error",

@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use quorate::protocol::{
     DiskState, Driver, Effect, HoldBack, Input, Outside, Permutation, Permute, ProcessId, Protocol,
-    RecordOf,
+    RecordOf, ValueChecks,
 };
 use quorate::timing::Timeouts;
 use quorate_checker::{IdPermutation, Renaming};
@@ -57,6 +57,8 @@ pub struct Node<P: Protocol> {
     timeouts: Arc<dyn Settings<P>>,
     /// The injected bug, which has no effect unless the user selects a mutant.
     bug: Bug<P>,
+    /// Set if records and messages pass through the codec, as they do in a `Deployment`.
+    pub(crate) checks: Option<ValueChecks<P>>,
 }
 
 trait Settings<P: Protocol>:
@@ -141,6 +143,7 @@ impl<P: Protocol + Clone> Node<P> {
             admits,
             timeouts: Arc::clone(&timeouts),
             bug: Bug::none(),
+            checks: None,
         };
         (0..)
             .map(ProcessId)
@@ -194,10 +197,29 @@ impl<P: Protocol + Clone> Node<P> {
         (self.bug.checkpoint)(&mut records);
         let mut recovered = P::Durable::default();
         for record in &records {
+            self.check_record(record);
             recovered.apply(record);
         }
         assert_eq!(recovered, *disk, "a checkpoint does not rebuild the disk");
         recovered
+    }
+
+    fn check_record(&self, record: &RecordOf<P>) {
+        if let Some(checks) = &self.checks
+            && let Err(error) = (checks.record)(record)
+        {
+            panic!("the record {record:?} cannot be stored: {error}");
+        }
+    }
+
+    /// A node does not encode the messages that its process sends to itself.
+    fn check_message(&self, to: ProcessId, message: &P::Message) {
+        if let Some(checks) = &self.checks
+            && to != self.me
+            && let Err(error) = (checks.message)(message)
+        {
+            panic!("the message {message:?} cannot be sent: {error}");
+        }
     }
 
     /// Converts a message to an input. Returns `None` if the process ignores the message.
@@ -308,6 +330,7 @@ impl<P: Protocol + Clone> Commands<'_, P> {
 
 impl<P: Protocol + Clone> Outside<P> for Commands<'_, P> {
     fn send(&mut self, to: ProcessId, message: P::Message) {
+        self.node.check_message(to, &message);
         self.out.send(Id::from(to.index()), Message::Peer(message));
     }
 
@@ -325,6 +348,7 @@ impl<P: Protocol + Clone> Outside<P> for Commands<'_, P> {
     }
 
     fn record_durable(&mut self, record: RecordOf<P>) {
+        self.node.check_record(&record);
         self.disk.apply(&record);
         self.out.save(self.disk.clone());
     }

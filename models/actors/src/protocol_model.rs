@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::panic::RefUnwindSafe;
 
-use quorate::protocol::{ProcessId, Protocol};
+use quorate::protocol::{ProcessId, Protocol, ValueChecks};
 use quorate::timing::{Durations, FALLBACK_TIMEOUT, Timeouts};
 use quorate_checker::ModelCheck;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
@@ -21,7 +21,8 @@ pub type Outputs<P> = BTreeSet<(ProcessId, <P as Protocol>::Output)>;
 /// any number of times, and one is down at a time. Disks are atomic, so a forgotten sync goes
 /// unnoticed unless you add [`LostWrites`](crate::faults::LostWrites). The report says which disks
 /// it assumed. Timers have the durations that a `Deployment` uses by
-/// default. `docs/your-own/tutorial.md` checks a complete protocol.
+/// default. The check fails if a record or a message does not survive the [codec](quorate::codec).
+/// `docs/your-own/tutorial.md` checks a complete protocol.
 ///
 /// ```
 /// use quorate::protocol::ProcessId;
@@ -90,7 +91,10 @@ where
     /// [`Outputs`].
     pub fn check(self) -> ModelCheck<ActorModel<Node<P>, (), Outputs<P>>> {
         let timeouts = DefaultTimeouts(self.protocol.clone());
-        let nodes = Node::all(&self.protocol, self.admits, timeouts);
+        let mut nodes = Node::all(&self.protocol, self.admits, timeouts);
+        for node in &mut nodes {
+            node.checks = ValueChecks::of_protocol();
+        }
         let names = names(&nodes);
         let requests = envelopes(&nodes, self.requests.into_iter());
         let model = ActorModel::new((), Outputs::<P>::new())

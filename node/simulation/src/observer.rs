@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use quorate::protocol::{DiskState, ProcessId, Protocol, RecordOf};
+use quorate::protocol::{DiskState, ProcessId, Protocol, RecordOf, ValueChecks};
 use quorate_node::runtime::{Inspection, Service};
 use quorate_node::storage::{self, DiskSpace, Version1Log};
 use quorate_node::transport::{Outbox, Wire};
@@ -64,6 +64,10 @@ impl<P: Protocol, S: Service<P>, O: Observer<P>> Service<P> for Observed<S, O, P
 
     fn ask(&mut self, state: &P::State, client: &Arc<Outbox>, request: S::Request) {
         self.0.ask(state, client, request);
+    }
+
+    fn value_checks(&self) -> Option<ValueChecks<P>> {
+        self.0.value_checks()
     }
 
     fn wire(&self) -> Wire<P::Message> {

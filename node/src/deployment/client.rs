@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::fmt::{self, Display};
+use std::marker::PhantomData;
 use std::num::NonZeroUsize;
 use std::time::Duration;
 
@@ -17,16 +18,18 @@ use crate::backoff::{Backoff, Clue, has_time};
 use crate::environment::{deadline_in, elapsed, now};
 use crate::pending::FULL;
 use crate::tls::{Files, Tls};
-use crate::transport::{Address, CallError, Calls, TransportSettings};
+use crate::transport::{self, Address, CallError, Calls, TransportSettings};
 use crate::values;
 
 /// A client of a [`Deployment`]. Threads may share it.
 #[derive_where(Debug)]
 pub struct Client<P: Protocol> {
-    calls: Calls<Answer<P::Output>>,
+    /// Responses stay encoded, because the check of an output needs its bytes.
+    calls: Calls<Answer<Vec<u8>>>,
     addresses: Vec<Address>,
     timeout: Duration,
     event_loop: Runtime,
+    protocol: PhantomData<fn() -> P>,
 }
 
 impl<P: Protocol> Client<P> {
@@ -39,10 +42,12 @@ impl<P: Protocol> Client<P> {
         Ok(Self {
             calls: Calls::new(&deployment.name, PROTOCOL, addresses.clone())
                 .with_tls(tls)
-                .with_version(deployment.version.clone()),
+                .with_schema(deployment.schema.clone())
+                .with_decoding(split_answer),
             addresses,
             timeout: deployment.timeout,
             event_loop: event_loop()?,
+            protocol: PhantomData,
         })
     }
 
@@ -123,12 +128,12 @@ impl<P: Protocol> Client<P> {
         };
         // A node closes the whole connection if it cannot decode a request, and names no cause.
         let frame_max = TransportSettings::default().frame_max;
-        let request = values::encode_sendable(request, frame_max)
+        let request = values::encode_intended(request, frame_max)
             .map_err(|error| failure(CallError::not_done(error)))?;
         let error = loop {
             match self.calls.ask_encoded(node, &request, deadline).await {
-                Ok(Answer::Output(output)) => match values::check_stable(&output) {
-                    Ok(()) => return Ok(output),
+                Ok(Answer::Output(output)) => match values::decode_unaltered(&output) {
+                    Ok(output) => return Ok(output),
                     Err(error) => break CallError::new(true, error),
                 },
                 Ok(Answer::Full) => break CallError::not_done(FULL),
@@ -139,6 +144,14 @@ impl<P: Protocol> Client<P> {
             }
         };
         Err(failure(error))
+    }
+}
+
+/// Decodes a response, apart from its output.
+fn split_answer(bytes: &[u8]) -> Result<Answer<Vec<u8>>, transport::Error> {
+    match postcard::take_from_bytes(bytes).map_err(transport::Error::Malformed)? {
+        (Answer::Output(()), output) => Ok(Answer::Output(output.to_vec())),
+        (Answer::Full, _) => Ok(Answer::Full),
     }
 }
 

@@ -10,6 +10,12 @@
 //! redirects and snapshots. For another service, implement
 //! [`runtime::Service`](crate::runtime::Service).
 //!
+//! # Values
+//!
+//! Each record and each message must decode to an equal one. Otherwise the node stops with an error
+//! that names the type, before it acknowledges the record or sends the message. A checkpoint replaces
+//! the log only if it rebuilds the same disk.
+//!
 //! # Stores
 //!
 //! A node that has lost its disk cannot rejoin with empty state. [`Deployment::start`] never
@@ -22,12 +28,13 @@ use std::sync::Arc;
 use std::sync::mpsc::Sender;
 use std::time::Duration;
 
-use quorate::protocol::{ProcessId, Protocol};
+use quorate::protocol::{ProcessId, Protocol, RecordOf};
 use quorate::timing::Timeouts;
 
+use crate::layout::{Layouts, Role};
 use crate::runtime::draw;
+use crate::schema::{Schema, Version};
 use crate::transport::Address;
-use crate::version::Version;
 
 mod bench;
 mod client;
@@ -64,7 +71,7 @@ pub struct Deployment<P: Protocol> {
     patience: u32,
     /// Receives the outputs that answer no pending request, until one output does.
     unmatched: Option<Sender<String>>,
-    version: Version,
+    schema: Schema,
     timeout: Duration,
     pending_max: usize,
     allows_remote: bool,
@@ -93,6 +100,11 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
                 processes,
             });
         }
+        let mut layouts = Layouts::default();
+        layouts.add::<RecordOf<P>>(Role::Record);
+        layouts.add::<P::Message>(Role::Message);
+        layouts.add::<P::Request>(Role::Request);
+        layouts.add::<P::Output>(Role::Output);
         Ok(Self {
             name: name.to_owned(),
             protocol,
@@ -101,7 +113,7 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
             durations: None,
             patience: 1,
             unmatched: None,
-            version: Version::default(),
+            schema: Schema::new(layouts),
             timeout: Duration::from_secs(5),
             pending_max: 1024,
             allows_remote: false,
@@ -135,11 +147,23 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     }
 
     /// States the version of your application, which is 0 by default. `compatible` lists the other
-    /// versions that encode and apply all values as this one does. A store, a peer or a client of
-    /// any other version is refused, unless it lists this one.
+    /// versions that apply all values as this one does. A store, a peer or a client of any other
+    /// version is refused, unless it lists this one. An incompatible edit of a type is refused
+    /// whatever the versions are.
     #[must_use]
     pub fn version(mut self, number: u32, compatible: impl IntoIterator<Item = u32>) -> Self {
-        self.version = Version::new(number, compatible);
+        self.schema.version = Version::new(number, compatible);
+        self
+    }
+
+    /// States that the variant or field which was called `old` is now called `new`.
+    ///
+    /// Stores, peers and clients refuse a type in which a name has moved to another position. A
+    /// renaming looks like that only if the old name is used again, as when `Put` becomes `PutV1`
+    /// and a new `Put` is appended. This excuses no other change.
+    #[must_use]
+    pub fn renamed(mut self, old: &str, new: &str) -> Self {
+        self.schema.note_rename(old, new);
         self
     }
 
@@ -197,7 +221,8 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     /// * The node does not exist.
     /// * The node cannot listen on its address, or cannot use its certificate.
     /// * The store is missing, is damaged, is in use, or belongs to another node.
-    /// * This program cannot read the records, or has an incompatible [version](Self::version).
+    /// * This program cannot read the records, or has incompatible types or an incompatible
+    ///   [version](Self::version).
     pub fn start(&self, node: ProcessId, directory: impl AsRef<Path>) -> Result<Server, Error> {
         Server::start(self, node, directory.as_ref(), None)
     }
@@ -216,7 +241,7 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
             root,
             cluster: &self.name,
             protocol: PROTOCOL,
-            version: &self.version,
+            schema: &self.schema,
             nodes: self.addresses.len(),
         }
     }

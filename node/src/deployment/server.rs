@@ -108,7 +108,7 @@ impl Server {
     ///
     /// # Errors
     ///
-    /// If the disk fails.
+    /// If the disk fails, or a record or a message does not survive the [codec](quorate::codec).
     ///
     /// # Panics
     ///

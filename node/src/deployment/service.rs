@@ -80,7 +80,7 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
 
     fn wire(&self) -> Wire<P::Message> {
         let mut wire = Wire::default();
-        wire.features.application = Some(self.deployment.version.clone());
+        wire.features.application = Some(self.deployment.schema.clone());
         wire.features.unusable = Some(Arc::clone(&self.unusable));
         wire
     }

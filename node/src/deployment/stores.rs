@@ -7,15 +7,15 @@ use quorate::protocol::ProcessId;
 
 use super::Error;
 use crate::runtime;
+use crate::schema::Schema;
 use crate::storage::{self, Disks, Identity, Store, is_lost_and_found};
-use crate::version::Version;
 
 /// The stores of a cluster, which are `node-0`, `node-1` and so on in `root`.
 pub(crate) struct Stores<'a> {
     pub(crate) root: &'a Path,
     pub(crate) cluster: &'a str,
     pub(crate) protocol: &'static str,
-    pub(crate) version: &'a Version,
+    pub(crate) schema: &'a Schema,
     /// The number of initial nodes.
     pub(crate) nodes: usize,
 }
@@ -34,7 +34,7 @@ impl Stores<'_> {
             let failure = |error| self.failure(node, error);
             let store = Store::create(&self.directory(node), &self.identity(node), 0);
             let store = store.map_err(failure)?;
-            store.keep_version(self.version).map_err(failure)?;
+            store.keep_version(&self.schema.version).map_err(failure)?;
             disks.insert(node, store.incarnation().map_err(failure)?);
             stores.push((node, store));
         }
@@ -45,12 +45,12 @@ impl Stores<'_> {
         Ok(())
     }
 
-    /// Opens a node's store, and checks the version of its application.
+    /// Opens a node's store, and checks the schema of its application.
     pub(crate) fn open(&self, node: ProcessId) -> Result<Store, Error> {
         let failure = |error| self.failure(node, error);
         let opened = Store::open(&self.directory(node), &self.identity(node));
         let (store, _) = opened.map_err(failure)?;
-        store.check_version(self.version).map_err(failure)?;
+        store.check_schema(self.schema).map_err(failure)?;
         Ok(store)
     }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use quorate::protocol::{ProcessId, RecordOf};
+use quorate::protocol::{ProcessId, RecordOf, ValueChecks};
 use quorate::raft::{ConfigurationError, Durable, Limits, Message, Output, Request, State, Timer};
 use serde::Deserialize;
 
@@ -55,6 +55,10 @@ impl Service<Protocol> for MemberService {
 
     fn starts(&mut self, protocol: &Protocol) {
         self.inner.starts(protocol);
+    }
+
+    fn value_checks(&self) -> Option<ValueChecks<Protocol>> {
+        None
     }
 
     fn wire(&self) -> Wire<Message<Map>> {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use quorate::protocol::{ProcessId, Protocol, RecordOf};
+use quorate::protocol::{ProcessId, Protocol, RecordOf, ValueChecks};
 use quorate::replicated_log::{Output, Request, Timer};
 
 use super::machine::MapExtras;
@@ -50,6 +50,10 @@ where
 
     fn starts(&mut self, protocol: &P) {
         self.inner.on_start(protocol.processes());
+    }
+
+    fn value_checks(&self) -> Option<ValueChecks<P>> {
+        None
     }
 
     fn wire(&self) -> Wire<P::Message> {

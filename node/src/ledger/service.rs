@@ -18,7 +18,7 @@ use quorate::ledger::{
     Amount, AtomicCommit, Change, Ledger, Message, Obstacle, Output, Request, Role, State, Timer,
     shard_of,
 };
-use quorate::protocol::{Protocol, RecordOf};
+use quorate::protocol::{Protocol, RecordOf, ValueChecks};
 use quorate::timing::{CommitTimeouts, Timeouts};
 use quorate::{three_phase_commit, two_phase_commit};
 
@@ -301,6 +301,10 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
             }
         };
         self.pending.accept(lane, caller, bytes, request);
+    }
+
+    fn value_checks(&self) -> Option<ValueChecks<Ledger<P>>> {
+        None
     }
 
     fn wire(&self) -> Wire<Message<P::Message>> {

@@ -13,10 +13,10 @@ use crate::backoff::{Backoff, Clue, Failures, has_time};
 use crate::compiled::Compiled;
 use crate::environment::{deadline_in, secret};
 use crate::pending::FULL;
+use crate::schema::Schema;
 use crate::storage::DiskDelay;
 use crate::tls::Tls;
 use crate::transport::{Address, CallError, Calls, NoAnswer, Roster, Speaker};
-use crate::version::Version;
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Index, Origin};
 use quorate::roster::{Change, Disks};
@@ -76,8 +76,8 @@ impl<V: Values> Client<V> {
         self
     }
 
-    pub(crate) fn with_version(mut self, version: Version) -> Self {
-        self.router.calls = self.router.calls.with_version(version);
+    pub(crate) fn with_schema(mut self, schema: Schema) -> Self {
+        self.router.calls = self.router.calls.with_schema(schema);
         self
     }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use quorate::multi_paxos::{Durable, Message, MultiPaxos, Output, State};
-use quorate::protocol::{ProcessId, Protocol, RecordOf};
+use quorate::protocol::{ProcessId, Protocol, RecordOf, ValueChecks};
 use quorate::replicated_log::{Request, Timer};
 
 use super::{Log, LogService, Machine, OperationOf};
@@ -21,6 +21,10 @@ impl<M: Machine> Service<MultiPaxos<M>> for FixedMembers<M> {
 
     fn starts(&mut self, protocol: &MultiPaxos<M>) {
         self.0.on_start(protocol.processes());
+    }
+
+    fn value_checks(&self) -> Option<ValueChecks<MultiPaxos<M>>> {
+        None
     }
 
     fn wire(&self) -> Wire<Message<M>> {

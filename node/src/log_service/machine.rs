@@ -9,8 +9,8 @@ use quorate::roster::{Changes, Update};
 
 use super::{Response, Values, View, WaitingClient};
 use crate::environment::Levels;
+use crate::schema::Schema;
 use crate::storage::{self, Version1Log};
-use crate::version::Version;
 
 /// A state machine that also keeps the cluster's roster.
 pub(crate) trait Machine: StateMachine {
@@ -72,8 +72,8 @@ pub(crate) trait Extras<M: StateMachine>: Debug + Send + 'static {
     /// Called with the duration of each iteration.
     fn was_busy(&mut self, _time: Duration) {}
 
-    /// The version of a user's application.
-    fn version(&self) -> Option<Version> {
+    /// The schema of a user's application.
+    fn schema(&self) -> Option<Schema> {
         None
     }
 

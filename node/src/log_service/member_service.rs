@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::protocol::{ProcessId, ProcessSet, ValueChecks};
 use quorate::raft::{
     ConfigurationError, Durable, Entry, Limits, Message, Output, Proposal, Raft, Record, Request,
     Role, Sending, State, Timer,
@@ -274,6 +274,10 @@ impl<M: Machine> Service<Raft<M>> for MemberService<M> {
 
     fn starts(&mut self, _: &Raft<M>) {
         self.store.space.voters = self.roster.membership.voting();
+    }
+
+    fn value_checks(&self) -> Option<ValueChecks<Raft<M>>> {
+        None
     }
 
     fn wire(&self) -> Wire<Message<M>> {

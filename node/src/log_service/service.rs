@@ -297,7 +297,7 @@ impl<M: Machine> LogService<M> {
     pub(crate) fn wire<L: Log<M>>(&self) -> Wire<L::Message> {
         let mut wire = L::wire();
         wire.features.neighbours = Some(Arc::clone(&self.space.neighbours));
-        wire.features.application = self.extras.version();
+        wire.features.application = self.extras.schema();
         if M::IS_USERS {
             let unusable = Unusable::default();
             unusable.set_election_timeout(self.settings.election);

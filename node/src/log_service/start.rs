@@ -12,10 +12,10 @@ use thiserror::Error;
 use super::{Client, Encoded, MemberSettings};
 use crate::compatibility::RAFT_KEY_VALUE;
 use crate::environment::{Listener, roster_rules};
+use crate::schema::Schema;
 use crate::storage::{self, Batch, FixedSettings, Identity, Store};
 use crate::tls::Tls;
 use crate::transport::{self, CallError, listen};
-use crate::version::Version;
 
 /// How long a joining node waits for a leader.
 const JOIN_PATIENCE: Duration = Duration::from_secs(60);
@@ -33,7 +33,7 @@ pub struct Startup<'a> {
     directory: &'a Path,
     /// The name of the protocol in handshakes and stores.
     pub(crate) protocol: &'static str,
-    pub(crate) version: Version,
+    pub(crate) schema: Schema,
     /// The random id (incarnation) of each initial node's store, if the cluster file lists them.
     /// These ids reveal when a node's disk has been replaced.
     pub disks: Disks,
@@ -110,7 +110,7 @@ impl<'a> Startup<'a> {
             me,
             directory,
             protocol: RAFT_KEY_VALUE,
-            version: Version::default(),
+            schema: Schema::default(),
             disks: Disks::new(),
             roster: None,
             fixed: FixedSettings::new(),
@@ -148,7 +148,7 @@ impl<'a> Startup<'a> {
         } else {
             self.open_added(may_join).await?
         };
-        store.check_version(&self.version)?;
+        store.check_schema(&self.schema)?;
         self.check_disk(Some(&store.incarnation()?))?;
         self.check_not_removed(&roster)?;
         Ok((store, roster))
@@ -241,7 +241,7 @@ impl<'a> Startup<'a> {
             None => Store::create(self.directory, &self.identity(), self.room)
                 .map_err(StartError::Create)?,
         };
-        store.keep_version(&self.version)?;
+        store.keep_version(&self.schema.version)?;
         let disk = store.incarnation()?;
         client
             .change(Change::Join { node, disk })
@@ -302,7 +302,7 @@ impl<'a> Startup<'a> {
         let client = Client::new(self.protocol, self.cluster, self.nodes.to_vec(), patience);
         let client = client
             .with_tls(self.tls.clone())
-            .with_version(self.version.clone())
+            .with_schema(self.schema.clone())
             .with_disks(self.disks.clone());
         self.roster.into_iter().fold(client, Client::with_roster)
     }

@@ -15,7 +15,7 @@ use crate::storage::{self, DiskSpace, Version1Log};
 use crate::tls::ClientRole;
 use crate::transport::{self, Caller, Outbox, Wire};
 use quorate::paxos::{self, Rules};
-use quorate::protocol::RecordOf;
+use quorate::protocol::{RecordOf, ValueChecks};
 use quorate::registers::{Message, Register, Registers, State, Timer};
 use quorate::replication::{self, Output, Request};
 use quorate::timing::{PaxosTimeouts, Timeouts};
@@ -187,6 +187,10 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
         };
         let bytes = key.len() + value;
         self.pending.accept(lane, caller, bytes, (key, operation));
+    }
+
+    fn value_checks(&self) -> Option<ValueChecks<Registers<Name, Bytes, R>>> {
+        None
     }
 
     fn wire(&self) -> Wire<Message<Name, Bytes>> {

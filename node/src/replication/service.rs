@@ -16,7 +16,7 @@ use crate::runtime::{self, draw};
 use crate::storage::DiskSpace;
 use crate::tls::ClientRole;
 use crate::transport::{self, Caller, Outbox, Wire};
-use quorate::protocol::Protocol;
+use quorate::protocol::{Protocol, ValueChecks};
 use quorate::replication::{self, Output, Request, Response, Ticket, primary_backup};
 use quorate::timing::{ReplicationTimeouts, Timeouts};
 
@@ -225,6 +225,10 @@ where
         }
         let bytes = key.len() + size;
         self.pending.accept(lane, caller, bytes, (key, operation));
+    }
+
+    fn value_checks(&self) -> Option<ValueChecks<P>> {
+        None
     }
 
     fn wire(&self) -> Wire<P::Message> {

@@ -3,6 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
+use quorate::codec;
 use quorate::protocol::ProcessId;
 use quorate::raft::ConfigurationError;
 use thiserror::Error;
@@ -38,6 +39,13 @@ pub enum Error {
         /// The peer.
         peer: ProcessId,
     },
+    /// The process has written a record that does not survive the codec. Nothing that waits for the
+    /// record has left the node.
+    #[error("a record cannot be stored: {0}")]
+    Record(codec::Error),
+    /// The process has tried to send a message that does not survive the codec.
+    #[error("a message cannot be sent: {0}")]
+    Message(codec::Error),
 }
 
 impl From<storage::Error> for Error {

@@ -12,7 +12,8 @@
 //! The loop keeps running during a sync, and the batches that it produces meanwhile share the next
 //! sync (group commit). Each sync therefore covers more records as the load grows, and nothing
 //! waits for a batch to fill. If the disk fails, the node stops without releasing the held messages
-//! and outputs.
+//! and outputs. It also stops instead of storing a record, or sending a message, that does not decode
+//! to an equal one.
 //!
 //! # Threads
 //!
@@ -31,7 +32,7 @@ use serde::de::DeserializeOwned;
 use crate::environment::Levels;
 use crate::storage::{self, DiskSpace, Version1Log};
 use crate::transport::{Outbox, Wire};
-use quorate::protocol::{ProcessId, Protocol, RecordOf};
+use quorate::protocol::{ProcessId, Protocol, RecordOf, ValueChecks};
 
 mod assembly;
 mod disks;
@@ -95,6 +96,13 @@ pub trait Service<P: Protocol>: Send + 'static {
     /// [`Service::starts`].
     fn wire(&self) -> Wire<P::Message> {
         Wire::default()
+    }
+
+    /// The checks of the process's records and messages. Only Quorate's own services omit them,
+    /// because they have no user's types. This may change in any release.
+    #[doc(hidden)]
+    fn value_checks(&self) -> Option<ValueChecks<P>> {
+        ValueChecks::of_protocol()
     }
 
     /// Filters an incoming message. Returns the message to deliver to the process, or `None` to

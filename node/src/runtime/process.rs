@@ -204,10 +204,29 @@ impl<P: Protocol> Process<P> {
     ///
     /// If a record cannot be encoded or stored.
     pub fn give<L: Log<P>>(&mut self, log: &mut L) -> Result<Given, L::Error> {
-        if (self.unwritten()).any(|it| P::Durable::sums_up(it) && !log.is_prepared(it)) {
-            log.replace(self.me, &self.protocol.durable(&self.driver.state))?;
-            return Ok(self.all_given(true));
+        match self.replacement(log) {
+            Some(durable) => self.replace(log, &durable),
+            None => self.append(log),
         }
+    }
+
+    /// The durable state that should replace the log, if a new record sums it up.
+    pub(super) fn replacement(&self, log: &impl Log<P>) -> Option<P::Durable> {
+        let sums_up = |record| P::Durable::sums_up(record) && !log.is_prepared(record);
+        let is_due = self.unwritten().any(sums_up);
+        is_due.then(|| self.protocol.durable(&self.driver.state))
+    }
+
+    pub(super) fn replace<L: Log<P>>(
+        &mut self,
+        log: &mut L,
+        durable: &P::Durable,
+    ) -> Result<Given, L::Error> {
+        log.replace(self.me, durable)?;
+        Ok(self.all_given(true))
+    }
+
+    pub(super) fn append<L: Log<P>>(&mut self, log: &mut L) -> Result<Given, L::Error> {
         for record in self.unwritten() {
             log.append(self.me, record)?;
         }

@@ -3,7 +3,8 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use quorate::protocol::{Effect, Input, ProcessId, Protocol};
+use quorate::codec;
+use quorate::protocol::{Effect, Input, ProcessId, Protocol, ValueChecks};
 use tokio::sync::mpsc::Sender;
 
 use super::{Host, Inspection, Service, Trace};
@@ -57,33 +58,34 @@ impl Network {
 
 /// The `Host` that performs a process's effects: messages go to the network, and outputs go to the
 /// client service. The service also chooses the duration of each timer.
-pub(super) struct Surroundings<M, S> {
+pub(super) struct Surroundings<P: Protocol, S> {
     pub(super) me: ProcessId,
     pub(super) network: Network,
-    pub(super) wire: Wire<M>,
+    pub(super) wire: Wire<P::Message>,
     pub(super) service: S,
     pub(super) trace: Option<Trace>,
     /// The messages that the process has sent to itself, until the inbox has room for them.
-    pub(super) own_messages: VecDeque<M>,
+    pub(super) own_messages: VecDeque<P::Message>,
+    pub(super) checks: Option<ValueChecks<P>>,
+    /// Why a message has failed its check. The node then stops at the end of the turn.
+    pub(super) unsendable: Option<codec::Error>,
 }
 
-impl<M, S> Surroundings<M, S> {
+impl<P: Protocol, S> Surroundings<P, S> {
     /// Whether the node currently [turns away](crate::transport::Unusable) from this message.
-    pub(super) fn ignores<P: Protocol<Message = M>>(
-        &self,
-        protocol: &P,
-        from: ProcessId,
-        message: &M,
-    ) -> bool {
+    pub(super) fn ignores(&self, protocol: &P, from: ProcessId, message: &P::Message) -> bool {
         let Some(unusable) = &self.wire.features.unusable else {
             return false;
         };
+        if P::has_snapshot_chunk(message) && !unusable.admits_snapshots() {
+            return true;
+        }
         protocol.claims_leadership(message) && !unusable.admits(from)
     }
 
     /// Passes the process's messages to its own inbox. Those that do not fit wait for the next turn,
     /// which the full inbox causes.
-    pub(super) fn deliver_own_messages(&mut self, inbox: &Sender<(ProcessId, M)>) {
+    pub(super) fn deliver_own_messages(&mut self, inbox: &Sender<(ProcessId, P::Message)>) {
         while let Some(message) = self.own_messages.pop_front() {
             match inbox.try_reserve() {
                 Ok(place) => place.send((self.me, message)),
@@ -92,7 +94,7 @@ impl<M, S> Surroundings<M, S> {
         }
     }
 
-    fn send_to_self(&mut self, message: M) {
+    fn send_to_self(&mut self, message: P::Message) {
         if self.own_messages.len() < OWN_MESSAGES_MAX {
             self.own_messages.push_back(message);
         } else {
@@ -102,10 +104,16 @@ impl<M, S> Surroundings<M, S> {
     }
 }
 
-impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<P::Message, S> {
+impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<P, S> {
     fn send(&mut self, to: ProcessId, message: P::Message) {
         if to == self.me {
             return self.send_to_self(message);
+        }
+        if let Some(checks) = &self.checks
+            && let Err(error) = (checks.message)(&message)
+        {
+            self.unsendable.get_or_insert(error);
+            return;
         }
         let message = match self.wire.without_additions {
             Some(convert) if !self.network.transport.has_additions(to) => convert(message),

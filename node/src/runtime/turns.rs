@@ -11,10 +11,12 @@ use super::log::{Checkpoint, DiskLog, Prepared};
 use super::metrics::Metrics;
 use super::surroundings::{Network, Surroundings};
 use super::wakeups::{Finished, Wakeups, Written};
-use super::{Error, Inspection, Node, NodeSettings, Process, Readiness, Service};
-use crate::environment::{Levels, Listener, Milestone, Tunable, elapsed, now, reach};
+use super::{Error, Given, Inspection, Node, NodeSettings, Process, Readiness, Service};
+use crate::alert::alert;
+use crate::environment::{Levels, Listener, Milestone, Tunable, deadline_in, elapsed, now, reach};
 use crate::storage::{self, Batch, Blob, BlobId, Blobs, DiskSpace, Refused, Stall, Writer};
 use crate::transport::{Checks, Decoder, Inboxes, Peers, ReplyTo, Transport};
+use quorate::codec;
 use quorate::protocol::{DiskState, Input, ProcessId, Protocol, RecordOf};
 
 /// The capacity of the writer's queue. Each iteration of the event loop adds at most one batch.
@@ -72,6 +74,8 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
         me: node.me,
         network: Network::new(transport),
         wire,
+        checks: node.service.value_checks(),
+        unsendable: None,
         service: node.service,
         trace: node.trace,
         own_messages: VecDeque::new(),
@@ -79,8 +83,8 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
     let now = now();
     let mut process = Process::start(node.protocol, node.me, durable, now, &mut surroundings);
     // Only now is it certain that this version of the application can read the store.
-    if let Some(version) = &checks.features.application {
-        node.store.keep_version(version)?;
+    if let Some(schema) = &checks.features.application {
+        node.store.keep_schema(schema)?;
     }
     process.delay_timers(elapsed(now));
     let space = surroundings.service.disk_space().or_of(&node.store);
@@ -88,7 +92,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
     let to_blobs = to_written.clone();
     let blobs = Blobs::within(space.clone(), &node.store, blobs, move |blob, result| {
         // Sending fails only if the node has stopped.
-        let _ = to_blobs.send(result.map(|bytes| Finished::Blob { blob, bytes }));
+        let _ = to_blobs.send(Finished::of_blob(blob, result));
     });
     let turns = Turns {
         log: DiskLog {
@@ -101,6 +105,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
         obsolete: Vec::new(),
         replaced_by: None,
         shrinks: false,
+        has_refused_checkpoint: false,
         space,
         stall: checks.stall,
         peers: checks.members,
@@ -121,9 +126,15 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
     turns.run(messages, requests, wakeups, readiness).await
 }
 
+/// Logs a fault of the user's types, because the program may never ask why its node has stopped.
+fn alerted(error: Error) -> Error {
+    alert(format_args!("the node stops, because {error}"));
+    error
+}
+
 struct Turns<P: Protocol, S> {
     process: Process<P>,
-    surroundings: Surroundings<P::Message, S>,
+    surroundings: Surroundings<P, S>,
     /// Shares the store with `writer`. Declared before `writer` so that it is dropped first.
     log: DiskLog<P>,
     /// The blobs that only the old log refers to. They are deleted once the new log is durable.
@@ -132,6 +143,7 @@ struct Turns<P: Protocol, S> {
     replaced_by: Option<u64>,
     /// Whether to shrink the store's files once any pending log replacement is durable.
     shrinks: bool,
+    has_refused_checkpoint: bool,
     space: DiskSpace,
     stall: Stall,
     /// The cluster's current members, or `None` if the membership cannot change.
@@ -191,7 +203,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
 
             if wakeups.is_stopping() {
                 let service = &mut self.surroundings.service;
-                let by = *leaves_by.get_or_insert_with(|| now() + service.leaves_within());
+                let by =
+                    *leaves_by.get_or_insert_with(|| deadline_in(service.leaves_within()).into());
                 if service.leave(self.process.state()) || by <= now() {
                     break;
                 }
@@ -242,6 +255,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                     }
                 }
                 Finished::Blob { blob, bytes } => self.on_blob(blob, bytes),
+                Finished::RefusedCheckpoint { blob, error } => {
+                    self.on_refused_checkpoint(blob, &error);
+                }
                 Finished::Space => self.log.blobs.resume(),
             }
         }
@@ -294,6 +310,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
     /// Writes the buffered records if they are due, notifies the service that the iteration has
     /// ended, and starts any background work that the service requests.
     fn end_turn(&mut self) -> Result<(), Error> {
+        if let Some(error) = self.surroundings.unsendable.take() {
+            return Err(alerted(Error::Message(error)));
+        }
         self.surroundings.deliver_own_messages(&self.to_messages);
         if self.is_time_to_write() {
             self.give()?;
@@ -318,6 +337,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             // Append the pending records first. They must precede the log positions that `prepare`
             // reserves for the snapshot.
             self.give()?;
+            self.check_replacement(&durable)
+                .map_err(|error| alerted(Error::Record(error)))?;
             self.log
                 .prepare(&self.process, record, &durable, self.log_bytes);
         }
@@ -417,9 +438,12 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
     fn give(&mut self) -> Result<(), Error> {
         let before = self.log.batch.bytes();
         for record in self.process.unwritten() {
+            if let Some(checks) = &self.surroundings.checks {
+                (checks.record)(record).map_err(|error| alerted(Error::Record(error)))?;
+            }
             (self.surroundings.service).inspect(Inspection::Written(record));
         }
-        let given = self.process.give(&mut self.log)?;
+        let given = self.append_or_replace()?;
         self.batch_records += given.records;
         self.log_bytes += self.log.batch.bytes().saturating_sub(before);
         let referred = &self.log.referred;
@@ -445,6 +469,41 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         Ok(())
     }
 
+    fn append_or_replace(&mut self) -> Result<Given, storage::Error> {
+        if let Some(durable) = self.process.replacement(&self.log) {
+            match self.check_replacement(&durable) {
+                Ok(()) => return self.process.replace(&mut self.log, &durable),
+                Err(error) => self.report_refused_checkpoint(&error),
+            }
+        }
+        self.process.append(&mut self.log)
+    }
+
+    fn check_replacement(&self, durable: &P::Durable) -> Result<(), codec::Error> {
+        match &self.surroundings.checks {
+            Some(checks) => (checks.checkpoint)(durable, &durable.records()),
+            None => Ok(()),
+        }
+    }
+
+    /// Each record may sum up the log, so only the first refusal is logged.
+    fn report_refused_checkpoint(&mut self, error: &codec::Error) {
+        metrics::counter!("quorate_snapshots_refused_total").increment(1);
+        if !std::mem::replace(&mut self.has_refused_checkpoint, true) {
+            alert(format_args!(
+                "the log keeps growing, because a checkpoint cannot replace it: {error}"
+            ));
+        }
+    }
+
+    /// Keeps the log, and tries again once it has doubled.
+    fn on_refused_checkpoint(&mut self, blob: BlobId, error: &codec::Error) {
+        self.report_refused_checkpoint(error);
+        self.log.blobs.cancel(blob);
+        self.log.checkpoint.take_if(|it| it.blob == Some(blob));
+        self.log_bytes_max = self.log_bytes_max.max(2 * self.log_bytes);
+    }
+
     /// Called when the batch with this number is durable.
     fn on_batch(&mut self, number: u64) {
         if self.replaced_by.take_if(|by| number >= *by).is_some() {
@@ -455,7 +514,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         if let Some(checkpoint) = &mut self.log.checkpoint
             && checkpoint.reserved_by == number
         {
-            checkpoint.blob = Some(self.log.blobs.checkpoint::<P::Durable>(self.process.me()));
+            let check = self.surroundings.checks.map(|checks| checks.checkpoint);
+            let blobs = &mut self.log.blobs;
+            checkpoint.blob = Some(blobs.checked_checkpoint(self.process.me(), check));
         }
     }
 

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
+use quorate::codec;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::task::yield_now;
 use tokio_util::sync::CancellationToken;
@@ -37,8 +38,28 @@ pub(super) enum Finished {
         blob: BlobId,
         bytes: usize,
     },
+    /// A checkpoint has not been written, because it would not rebuild the disk.
+    RefusedCheckpoint {
+        blob: BlobId,
+        error: codec::Error,
+    },
     /// The disk now has enough space for a postponed blob.
     Space,
+}
+
+impl Finished {
+    pub(super) fn of_blob(blob: BlobId, result: Result<usize, Arc<storage::Error>>) -> Written {
+        match result {
+            Ok(bytes) => Ok(Self::Blob { blob, bytes }),
+            Err(failure) => match &*failure {
+                storage::Error::Checkpoint(error) => {
+                    let error = error.clone();
+                    Ok(Self::RefusedCheckpoint { blob, error })
+                }
+                _ => Err(failure),
+            },
+        }
+    }
 }
 
 /// Returns whether a message or a request has arrived. If not, registers the context's waker.

@@ -8,7 +8,7 @@ use quorate::raft::{StateMachine, Term};
 
 use crate::log_service::{Extras, View};
 use crate::runtime::SlowSteps;
-use crate::version::Version;
+use crate::schema::Schema;
 
 /// A node's view of who leads. It may be outdated, so two nodes can both believe that they lead, but
 /// never in the same term.
@@ -27,7 +27,7 @@ pub(super) type Publish = Box<dyn Fn(Leadership) + Send>;
 /// Connects a node's service to the user's program.
 #[derive_where(Debug)]
 pub(super) struct Application {
-    version: Version,
+    schema: Schema,
     election: Duration,
     slow_steps: SlowSteps,
     /// Its first call also tells the program that the node has recovered its state.
@@ -37,9 +37,9 @@ pub(super) struct Application {
 }
 
 impl Application {
-    pub(super) fn new(version: Version, election: Duration, publish: Publish) -> Self {
+    pub(super) fn new(schema: Schema, election: Duration, publish: Publish) -> Self {
         Self {
-            version,
+            schema,
             election,
             slow_steps: SlowSteps::default(),
             publish,
@@ -65,8 +65,8 @@ impl<M: StateMachine> Extras<M> for Application {
             .note(time, self.election, "Cluster::election_timeout");
     }
 
-    fn version(&self) -> Option<Version> {
-        Some(self.version.clone())
+    fn schema(&self) -> Option<Schema> {
+        Some(self.schema.clone())
     }
 }
 

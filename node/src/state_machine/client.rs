@@ -119,12 +119,12 @@ impl Shared {
 }
 
 fn encode(value: &impl Data) -> Result<Bytes, CallError> {
-    let bytes = values::encode_exactly(value, VALUE_BYTES_MAX);
+    let bytes = values::encode_equal(value, VALUE_BYTES_MAX);
     bytes.map(Bytes::from).map_err(CallError::not_done)
 }
 
 fn decode<T: Data>(reply: Result<Bytes, String>) -> Result<T, String> {
-    values::decode_stable(&reply?).map_err(|error| error.to_string())
+    values::decode_unaltered(&reply?).map_err(|error| error.to_string())
 }
 
 impl<M: StateMachine> Client<M> {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use derive_where::derive_where;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replicated_log::StateMachine;
-use quorate::roster::Roster;
+use quorate::roster::{Address, Roster};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -18,8 +18,9 @@ use super::node::Node;
 use super::settings::{Certificates, Settings};
 use super::start::{Launch, Run, run_multi_paxos, run_raft};
 use crate::deployment::{Error, parse_addresses};
+use crate::layout::{Layouts, Role};
+use crate::schema::{Schema, Version};
 use crate::tls::{Files, Tls};
-use crate::version::Version;
 
 /// A cluster that replicates the state machine `M`. Nodes and clients use the same description.
 #[derive_where(Clone, Debug)]
@@ -38,10 +39,7 @@ impl<M: StateMachine> Cluster<M> {
     ///
     /// If an address is invalid or repeated, or there are none or more than 64.
     pub fn raft(name: &str, addresses: impl IntoIterator<Item: AsRef<str>>) -> Result<Self, Error> {
-        Self::new(
-            Settings::new(name, ON_RAFT, parse_addresses(addresses)?),
-            run_raft::<M>,
-        )
+        Self::new(name, ON_RAFT, parse_addresses(addresses)?, run_raft::<M>)
     }
 
     /// Describes a Multi-Paxos cluster, whose members cannot be replaced.
@@ -53,29 +51,50 @@ impl<M: StateMachine> Cluster<M> {
         name: &str,
         addresses: impl IntoIterator<Item: AsRef<str>>,
     ) -> Result<Self, Error> {
-        let settings = Settings::new(name, ON_MULTI_PAXOS, parse_addresses(addresses)?);
-        Self::new(settings, run_multi_paxos::<M>)
+        let addresses = parse_addresses(addresses)?;
+        Self::new(name, ON_MULTI_PAXOS, addresses, run_multi_paxos::<M>)
     }
 
-    fn new(settings: Settings, run: Run) -> Result<Self, Error> {
-        let (count, max) = (settings.addresses.len(), ProcessSet::PROCESSES_MAX);
+    fn new(
+        name: &str,
+        protocol: &'static str,
+        addresses: Vec<Address>,
+        run: Run,
+    ) -> Result<Self, Error> {
+        let (count, max) = (addresses.len(), ProcessSet::PROCESSES_MAX);
         if !(1..=max).contains(&count) {
             return Err(Error::Setting(format!(
                 "a cluster needs 1 to {max} addresses, not {count}"
             )));
         }
+        let mut layouts = Layouts::default();
+        layouts.add::<M::Command>(Role::Command);
+        layouts.add::<M::Query>(Role::Query);
+        layouts.add::<M::Reply>(Role::Reply);
+        layouts.add::<M::Chunk>(Role::Chunk);
         Ok(Self {
-            settings,
+            settings: Settings::new(name, protocol, addresses, Schema::new(layouts)),
             run,
             machine: PhantomData,
         })
     }
 
     /// States the version of your application, which is 0 by default. `compatible` lists the other
-    /// versions that encode and apply all values as this one does. A store, a peer or a client of
-    /// any other version is refused, unless it lists this one.
+    /// versions that apply all values as this one does. A store, a peer or a client of any other
+    /// version is refused, unless it lists this one. An incompatible edit of a type is refused
+    /// whatever the versions are.
     pub fn version(mut self, number: u32, compatible: impl IntoIterator<Item = u32>) -> Self {
-        self.settings.version = Version::new(number, compatible);
+        self.settings.schema.version = Version::new(number, compatible);
+        self
+    }
+
+    /// States that the variant or field which was called `old` is now called `new`.
+    ///
+    /// Stores, peers and clients refuse a type in which a name has moved to another position. A
+    /// renaming looks like that only if the old name is used again, as when `Put` becomes `PutV1`
+    /// and a new `Put` is appended. This excuses no other change.
+    pub fn renamed(mut self, old: &str, new: &str) -> Self {
+        self.settings.schema.note_rename(old, new);
         self
     }
 
@@ -155,7 +174,8 @@ impl<M: StateMachine> Cluster<M> {
     ///
     /// * The node is not a member, cannot listen on its address, or cannot use its certificate.
     /// * The store is missing, damaged or in use, or belongs to another node or to a `Deployment`.
-    /// * This program cannot read the records, or has an incompatible [version](Self::version).
+    /// * This program cannot read the records, or has incompatible types or an incompatible
+    ///   [version](Self::version).
     pub async fn start(
         &self,
         node: ProcessId,

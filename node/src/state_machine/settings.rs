@@ -8,8 +8,8 @@ use quorate::roster::{Address, Roster};
 
 use crate::deployment::{Error, Stores};
 use crate::log_service::{Client, Encoded, KeyValueSettings};
+use crate::schema::Schema;
 use crate::tls::Tls;
-use crate::version::Version;
 
 #[derive(Clone, Debug)]
 pub(super) struct Settings {
@@ -19,7 +19,7 @@ pub(super) struct Settings {
     /// The addresses of the initial nodes.
     pub(super) addresses: Vec<Address>,
     pub(super) roster: Option<Roster>,
-    pub(super) version: Version,
+    pub(super) schema: Schema,
     pub(super) service: KeyValueSettings,
     pub(super) sessions_max: usize,
     /// The total timeout of a request.
@@ -36,13 +36,18 @@ pub(super) struct Certificates {
 }
 
 impl Settings {
-    pub(super) fn new(name: &str, protocol: &'static str, addresses: Vec<Address>) -> Self {
+    pub(super) fn new(
+        name: &str,
+        protocol: &'static str,
+        addresses: Vec<Address>,
+        schema: Schema,
+    ) -> Self {
         Self {
             name: name.to_owned(),
             protocol,
             addresses,
             roster: None,
-            version: Version::default(),
+            schema,
             service: KeyValueSettings::default(),
             sessions_max: Limits::default().sessions_max,
             timeout: Duration::from_secs(10),
@@ -70,7 +75,7 @@ impl Settings {
             root,
             cluster: &self.name,
             protocol: self.protocol,
-            version: &self.version,
+            schema: &self.schema,
             nodes: self.addresses.len(),
         }
     }
@@ -83,7 +88,7 @@ impl Settings {
             self.timeout,
         )
         .with_tls(tls)
-        .with_version(self.version.clone());
+        .with_schema(self.schema.clone());
         match &self.roster {
             Some(roster) => client.with_roster(roster),
             None => client,

@@ -105,7 +105,7 @@ impl Launch {
 
     pub(super) fn application(&self, publish: Publish) -> Application {
         Application::new(
-            self.settings.version.clone(),
+            self.settings.schema.clone(),
             self.settings.service.election,
             publish,
         )
@@ -141,7 +141,7 @@ impl Launch {
             &directory,
         );
         startup.protocol = self.settings.protocol;
-        startup.version = self.settings.version.clone();
+        startup.schema = self.settings.schema.clone();
         startup.roster = self.settings.roster.as_ref();
         startup.tls = self.tls.clone();
         startup.allows_remote = self.allows_remote();

@@ -4,6 +4,7 @@ use std::io;
 
 use super::tables::{FORMAT, FORMAT_WITH_LOG};
 use super::{Identity, VERSION};
+use quorate::codec;
 use quorate::protocol::ProcessId;
 use thiserror::Error;
 
@@ -180,6 +181,12 @@ pub enum Error {
         /// This program's version.
         given: u32,
     },
+    /// The stored values would mean something else to this program, because a type has changed.
+    #[error("{0}")]
+    OtherLayout(String),
+    /// A checkpoint does not rebuild the disk, so it must not replace the log.
+    #[error("a checkpoint cannot replace the log: {0}")]
+    Checkpoint(codec::Error),
 }
 
 impl Error {

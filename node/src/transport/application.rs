@@ -1,13 +1,17 @@
-//! Compares the versions of two programs' application, directly after the hello.
+//! Compares the schemas of two programs' application.
 //!
-//! The dialling side announces its version, and the listener responds with its own. A program that
-//! states no version announces none, and has version 0. An older release mistakes the announcement
-//! for an oversized frame and closes the connection, so it has version 0 too.
+//! Directly after the hello, the dialling side announces its version, and the listener responds with
+//! its own. A program that states no version need not announce any, and has version 0.
+//!
+//! The listener also sends its layouts, to a client that requests them and to a peer that has offered
+//! [`LAYOUTS`](super::control::LAYOUTS). The dialling side compares them before it sends a value.
+//! Release 0.1.7 has no layouts, which its hello or its offer shows.
 
 use super::connection::within;
-use super::{Address, Connection, Error, Hello, Receiver, Sender, TransportSettings};
-use crate::tls::Tls;
-use crate::version::Version;
+use super::{Connection, Error, Receiver, Sender, TransportSettings};
+use crate::compatibility::LAYOUTS_REQUEST;
+use crate::layout::{Boundary, Layouts};
+use crate::schema::{Schema, Version};
 
 fn compare(own: &Version, other: &Version) -> Result<(), Error> {
     if !own.agrees_with(other) {
@@ -19,29 +23,41 @@ fn compare(own: &Version, other: &Version) -> Result<(), Error> {
     Ok(())
 }
 
-/// Dials a node, and checks that its application agrees with `own`.
-pub(super) async fn dial(
-    address: &Address,
-    hello: &Hello,
+/// Checks the version of a node that has been dialled. If the node's hello offers its layouts, as it
+/// does to a client, checks those in the same round trip.
+pub(super) async fn check_listener(
+    connection: &mut Connection,
     settings: &TransportSettings,
-    tls: Option<&Tls>,
-    own: &Version,
-) -> Result<Connection, Error> {
-    let connect = || Connection::dial_with_tls(address, hello, settings, tls);
-    if *own != Version::default() {
-        // A node that stops closes the connection too, so one attempt proves nothing.
-        for _ in 0..2 {
-            let mut connection = connect().await?;
-            connection.sender.announce(own).await?;
-            let response = within(settings.hello_timeout, connection.receiver.announcement());
-            if let Some(other) = response.await? {
-                compare(own, &other)?;
-                return Ok(connection);
-            }
-        }
-        compare(own, &Version::default())?;
+    own: &Schema,
+) -> Result<(), Error> {
+    let has_layouts = connection.hello.has_layouts();
+    if own.version == Version::default() && !has_layouts {
+        return Ok(());
     }
-    connect().await
+    let Connection {
+        receiver, sender, ..
+    } = connection;
+    sender.announce(&own.version).await?;
+    if has_layouts {
+        sender.signal(LAYOUTS_REQUEST).await?;
+    }
+    let other = within(settings.hello_timeout, receiver.announcement()).await?;
+    compare(&own.version, &other.ok_or(Error::Foreign)?)?;
+    if has_layouts {
+        check_layouts(receiver, settings, own).await?;
+    }
+    Ok(())
+}
+
+/// Receives the listener's layouts, and compares them with this program's.
+pub(super) async fn check_layouts(
+    receiver: &mut Receiver,
+    settings: &TransportSettings,
+    own: &Schema,
+) -> Result<(), Error> {
+    let other = within(settings.hello_timeout, receiver.next::<Layouts>()).await?;
+    let checked = own.layouts.check(&other.ok_or(Error::Closed)?, "that node");
+    checked.map_err(Error::OtherLayout)
 }
 
 /// Checks the dialling side's version, before its first message or request is read.
@@ -56,4 +72,18 @@ pub(super) async fn respond(
     // Respond first, so that a refused caller can report the reason too.
     sender.announce(own).await?;
     compare(own, &other)
+}
+
+/// Like [`respond`], but also sends the layouts if the client requests them.
+pub(super) async fn respond_to_client(
+    receiver: &mut Receiver,
+    sender: &mut Sender,
+    own: &Schema,
+) -> Result<(), Error> {
+    let compared = respond(receiver, sender, &own.version).await;
+    let is_connected = matches!(compared, Ok(()) | Err(Error::OtherApplication { .. }));
+    if is_connected && receiver.has_signal(LAYOUTS_REQUEST).await? {
+        sender.send(&own.layouts.at(Boundary::Client)).await?;
+    }
+    compared
 }

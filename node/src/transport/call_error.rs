@@ -37,9 +37,10 @@ impl NoAnswer {
         match self {
             Self::NotConnected(error) => match **error {
                 Error::Network(_) | Error::Silent | Error::Closed => Clue::Unreachable,
-                Error::Denied { .. } | Error::Rejected { .. } | Error::OtherApplication { .. } => {
-                    Clue::Denied
-                }
+                Error::Denied { .. }
+                | Error::Rejected { .. }
+                | Error::OtherApplication { .. }
+                | Error::OtherLayout(_) => Clue::Denied,
                 _ => Clue::Reason,
             },
             Self::Broken | Self::Silent => Clue::Unanswered,
@@ -68,6 +69,7 @@ impl Display for NoAnswer {
                     Error::Denied { .. }
                         | Error::WrongStore { .. }
                         | Error::Rejected { .. }
+                        | Error::OtherLayout(_)
                         | Error::Unsendable { .. }
                 ) =>
             {

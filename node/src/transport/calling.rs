@@ -8,7 +8,6 @@ use std::time::Duration;
 use quorate::roster::Disks;
 use quorate::timing::transmission;
 use serde::Serialize;
-use serde::de::DeserializeOwned;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -29,6 +28,9 @@ use crate::storage::DiskDelay;
 const AFTER_PROGRESS: Duration = Duration::from_millis(500);
 /// Only requests of at least this many bytes are timed to estimate the link's bandwidth.
 const MEASURED_MIN: usize = 1 << 16;
+
+/// Decodes the answer in a response.
+pub(super) type Decode<A> = fn(&[u8]) -> Result<A, Error>;
 
 /// A connection to a node.
 #[derive(Debug)]
@@ -222,8 +224,12 @@ impl<A> Drop for Sent<A> {
     }
 }
 
-impl<A: DeserializeOwned + Send + 'static> Calling<A> {
-    pub(super) fn new(connection: Connection, settings: &TransportSettings) -> Self {
+impl<A: Send + 'static> Calling<A> {
+    pub(super) fn new(
+        connection: Connection,
+        settings: &TransportSettings,
+        decode: Decode<A>,
+    ) -> Self {
         let Connection {
             hello,
             receiver,
@@ -243,7 +249,7 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
                     biased;
                     error = receiver.until_invalid() => error,
                     error = sender.send_all(&outbox) => error,
-                    error = hand_out(receiver, &ending.0, &progress) => error,
+                    error = hand_out(receiver, decode, &ending.0, &progress) => error,
                 };
                 match end {
                     Error::Malformed(_) | Error::Trailing { .. } | Error::TooDeep => {
@@ -273,14 +279,16 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
 }
 
 /// Dispatches each response to its pending request, until the connection ends.
-async fn hand_out<A: DeserializeOwned + Send>(
+async fn hand_out<A>(
     mut receiver: Receiver,
+    decode: Decode<A>,
     waiting: &Mutex<Option<PendingCalls<A>>>,
     progress: &Mutex<Option<Instant>>,
 ) -> Error {
     let on_progress = |_: &[u8], _| *lock(progress) = Some(now().into());
+    let decode = |bytes: &[u8]| decode_response(bytes, decode);
     loop {
-        let response = match receiver.next_with(decode_response, &on_progress).await {
+        let response = match receiver.next_with(decode, &on_progress).await {
             Ok(Some(response)) => response,
             Ok(None) => return Error::Closed,
             Err(error) => return error,
@@ -296,12 +304,13 @@ async fn hand_out<A: DeserializeOwned + Send>(
     }
 }
 
-fn decode_response<A: DeserializeOwned + Send>(
+fn decode_response<A>(
     bytes: &[u8],
+    decode: Decode<A>,
 ) -> Result<Response<Result<A, Error>>, Error> {
     let (number, rest) = postcard::take_from_bytes(bytes).map_err(Error::Malformed)?;
     if number != DENIAL {
-        let answer = Ok(frame::decode_guarded(rest)?);
+        let answer = Ok(decode(rest)?);
         return Ok(Response { number, answer });
     }
     let (number, why): (u64, String) = frame::decode(rest)?;

@@ -10,13 +10,16 @@ use serde::de::DeserializeOwned;
 use tokio::runtime;
 use tokio::time::Instant;
 
-use super::calling::Calling;
-use super::{Address, Error, Hello, NoAnswer, Speaker, TransportSettings, application, lock};
+use super::calling::{Calling, Decode};
+use super::{
+    Address, Connection, Error, Hello, NoAnswer, Speaker, TransportSettings, application, frame,
+    lock,
+};
 use crate::backoff::Wait;
 use crate::environment::{elapsed, now, roster_rules, timeout_at};
+use crate::schema::Schema;
 use crate::storage::DiskDelay;
 use crate::tls::Tls;
-use crate::version::Version;
 use quorate::protocol::ProcessId;
 use quorate::roster::Disks;
 
@@ -34,7 +37,8 @@ pub struct Calls<A> {
     disk_delays: Mutex<HashMap<ProcessId, Option<DiskDelay>>>,
     settings: TransportSettings,
     tls: Option<Tls>,
-    version: Version,
+    schema: Schema,
+    decode: Decode<A>,
     /// Whether to connect as an operator if a node has no slot for a client.
     uses_reserve: bool,
     connections: Mutex<HashMap<Key, Arc<Calling<A>>>>,
@@ -81,7 +85,8 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
             dialling: Mutex::default(),
             settings: TransportSettings::default(),
             tls: None,
-            version: Version::default(),
+            schema: Schema::default(),
+            decode: frame::decode_guarded,
             uses_reserve: false,
             connections: Mutex::default(),
         }
@@ -93,8 +98,13 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         Self { tls, ..self }
     }
 
-    pub(crate) fn with_version(self, version: Version) -> Self {
-        Self { version, ..self }
+    pub(crate) fn with_schema(self, schema: Schema) -> Self {
+        Self { schema, ..self }
+    }
+
+    /// Replaces the function that turns the bytes of a response into an answer.
+    pub(crate) fn with_decoding(self, decode: Decode<A>) -> Self {
+        Self { decode, ..self }
     }
 
     /// Lets a node's own program use the few slots of operators while the clients' are taken.
@@ -133,7 +143,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
     /// Returns a connection to `node`. Client requests share one connection, but each operator
     /// request opens its own.
     ///
-    /// A new connection takes up to three round trips, so it gets half as long again as a response.
+    /// A new connection takes up to four round trips, so it gets half as long again as a response.
     /// The time that it has taken is added to `wait`.
     pub(crate) async fn connection(
         &self,
@@ -311,14 +321,15 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
             ..self.hello.clone()
         };
         let tls = self.tls.clone();
-        let version = self.version.clone();
+        let (schema, decode) = (self.schema.clone(), self.decode);
         Box::pin(async move {
             let address = address.ok_or(Error::Stranger { node })?;
-            let connection =
-                application::dial(&address, &hello, &settings, tls.as_ref(), &version).await?;
+            let mut connection =
+                Connection::dial_with_tls(&address, &hello, &settings, tls.as_ref()).await?;
+            application::check_listener(&mut connection, &settings, &schema).await?;
             match connection.hello.speaker {
                 Speaker::Node(found) if found == node => {
-                    Ok(Arc::new(Calling::new(connection, &settings)))
+                    Ok(Arc::new(Calling::new(connection, &settings, decode)))
                 }
                 other => Err(Arc::new(Error::OtherNode {
                     found: other.node(),

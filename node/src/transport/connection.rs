@@ -21,8 +21,8 @@ use super::stream;
 use super::{Address, Error, Hello, Outbox, TransportSettings, frame};
 use crate::compatibility::{APPLICATION, CONTROL, NAME};
 use crate::environment::{Halves, Stream, Writer, now, rarely, timeout};
+use crate::schema::Version;
 use crate::tls::{Authenticated, Principal, Tls, explain};
-use crate::version::Version;
 
 /// The receiver reports its progress while it reads a frame of more than this many bytes. Only
 /// messages that carry log entries or values are that long.
@@ -265,7 +265,7 @@ impl Receiver {
 
     pub(super) async fn next_with<T>(
         &mut self,
-        decode: fn(&[u8]) -> Result<T, Error>,
+        decode: impl FnOnce(&[u8]) -> Result<T, Error>,
         on_progress: &OnProgress<'_>,
     ) -> Result<Option<T>, Error> {
         let Some(length) = self.length().await? else {
@@ -274,15 +274,21 @@ impl Receiver {
         decode(self.body(length, on_progress).await?).map(Some)
     }
 
-    /// Receives the other side's version. Returns `None` if the connection ends, or if another
-    /// frame comes first, which then remains to be read.
-    pub(super) async fn announcement(&mut self) -> Result<Option<Version>, Error> {
+    /// Whether the reserved length `signal` comes next. Any other frame remains to be read.
+    pub(super) async fn has_signal(&mut self, signal: u32) -> Result<bool, Error> {
         if self.has_ended().await? {
-            return Ok(None);
+            return Err(Error::Closed);
         }
         let prefix = self.prefix().await?;
-        if prefix != APPLICATION {
+        if prefix != signal {
             self.peeked = Some(prefix);
+        }
+        Ok(prefix == signal)
+    }
+
+    /// Receives the other side's version. Returns `None` if another frame comes first.
+    pub(super) async fn announcement(&mut self) -> Result<Option<Version>, Error> {
+        if !self.has_signal(APPLICATION).await? {
             return Ok(None);
         }
         let length = self.prefix().await? as usize;
@@ -481,9 +487,18 @@ impl Sender {
     /// Sends a greeting, prefixed with [`NAME`] so that the peer can tell it from a message.
     pub(super) async fn greet(&mut self, greeting: &impl Serialize) -> Result<(), Error> {
         let name = <[u8; NAME.len()]>::try_from(NAME).expect("the lengths are equal");
+        self.send(&(name, greeting)).await
+    }
+
+    pub(super) async fn send(&mut self, value: &impl Serialize) -> Result<(), Error> {
         let mut bytes = Vec::new();
-        frame::put(&mut bytes, &(name, greeting), usize::MAX)?;
+        frame::put(&mut bytes, value, usize::MAX)?;
         Ok(self.write(&bytes).await?)
+    }
+
+    /// Sends a reserved length without a frame.
+    pub(super) async fn signal(&mut self, signal: u32) -> Result<(), Error> {
+        Ok(self.write(&signal.to_le_bytes()).await?)
     }
 
     pub(super) async fn announce(&mut self, version: &Version) -> Result<(), Error> {

@@ -3,7 +3,8 @@
 //! A control frame is an ordinary frame preceded by [`CONTROL`], a reserved value of the length
 //! prefix. After the hello, the dialling side offers to use control frames. An older release
 //! mistakes the offer for an oversized frame and closes the connection. The dialling side then
-//! reconnects without making the offer.
+//! reconnects without making the offer, unless it has a user's values, whose layouts would then go
+//! unchecked.
 //!
 //! The offer covers all wire extensions, which the code calls *additions*: control frames, and the
 //! messages that Multi-Paxos gained in 0.1.2.
@@ -15,13 +16,15 @@ use super::{Error, frame};
 use crate::compatibility::CONTROL;
 
 /// The version of the wire extensions that this release supports.
-pub(super) const ADDITIONS: u16 = 3;
+pub(super) const ADDITIONS: u16 = 4;
 /// The first version with [`Control::Receipt`].
 pub(super) const RECEIPTS: u16 = 2;
 /// The first version in which a message with a user's values may exceed `frame_max`.
 pub(super) const LONG_FRAMES: u16 = 3;
+/// The first version in which a listener with a user's values sends its layouts after its offer.
+pub(super) const LAYOUTS: u16 = 4;
 
-/// The limit on such a message, in bytes: one chunk and its header.
+/// The limit on a long message, in bytes: one chunk and its header.
 pub(super) const LONG_FRAME_MAX: usize = CHUNK_BYTES_MAX + (1 << 10);
 
 /// A node's report to its peers about disk space.

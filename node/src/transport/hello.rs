@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{Error, frame};
-use crate::compatibility::{HAS_ROSTERS, NAME, SHRINKING, SLOW_DISK, VERSION};
+use crate::compatibility::{HAS_LAYOUTS, HAS_ROSTERS, NAME, SHRINKING, SLOW_DISK, VERSION};
 use crate::environment::roster_rules;
 use crate::storage::DiskDelay;
 use quorate::protocol::ProcessId;
@@ -107,6 +107,17 @@ impl Hello {
 
     pub(super) fn has_rosters(&self) -> bool {
         self.disks.contains_key(&HAS_ROSTERS)
+    }
+
+    /// Adds a dummy entry to `disks` to tell clients that they can request this node's layouts.
+    pub(super) fn with_layouts(mut self) -> Self {
+        self.disks
+            .insert(HAS_LAYOUTS, Incarnation::new(String::new()));
+        self
+    }
+
+    pub(super) fn has_layouts(&self) -> bool {
+        self.disks.contains_key(&HAS_LAYOUTS)
     }
 
     pub(super) fn with_disk_delay(mut self, delay: Option<DiskDelay>) -> Self {

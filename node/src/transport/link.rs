@@ -5,7 +5,7 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::control::{LONG_FRAMES, RECEIPTS};
+use super::control::{LAYOUTS, LONG_FRAMES, RECEIPTS};
 use super::peers::Direction;
 use super::{
     Address, Agreement, Checks, Connection, Counters, Error, Hello, Outbox, Peers, Program,
@@ -72,7 +72,10 @@ impl Link {
                 }
                 Err(error) => error,
             };
-            let is_of_application = matches!(error, Error::OtherApplication { .. });
+            let is_of_application = matches!(
+                error,
+                Error::OtherApplication { .. } | Error::OtherLayout(_)
+            );
             let error = self.checks.reworded(error);
             self.close();
             // Log only when the error changes, or a connection has lasted in between.
@@ -125,8 +128,15 @@ impl Link {
             if !offers {
                 return Ok((connection, program, None));
             }
-            if let Some(version) = connection.offer(&self.settings).await? {
-                return Ok((connection, program, Some(version)));
+            let offered = connection.offer(&self.settings).await?;
+            if let Some(schema) = &self.checks.features.application
+                && offered.ok_or(Error::Closed)? >= LAYOUTS
+            {
+                let receiver = &mut connection.receiver;
+                application::check_layouts(receiver, &self.settings, schema).await?;
+            }
+            if offered.is_some() {
+                return Ok((connection, program, offered));
             }
             offers = false;
         }
@@ -224,9 +234,11 @@ impl Link {
 
     async fn dial(&self, address: &Address) -> Result<Connection, Error> {
         let tls = self.checks.tls.as_ref();
-        let version = self.checks.features.application.clone().unwrap_or_default();
-        let connection =
-            application::dial(address, &self.hello, &self.settings, tls, &version).await?;
+        let mut connection =
+            Connection::dial_with_tls(address, &self.hello, &self.settings, tls).await?;
+        if let Some(schema) = &self.checks.features.application {
+            application::check_listener(&mut connection, &self.settings, schema).await?;
+        }
         match connection.hello.speaker {
             Speaker::Node(found) if found == self.peer => Ok(connection),
             Speaker::NewNode(found) if found == self.peer => Err(Error::New),

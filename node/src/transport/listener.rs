@@ -17,7 +17,7 @@ use tokio::task::yield_now;
 use tokio_util::sync::CancellationToken;
 
 use super::connection::{Frame, Opening, within};
-use super::control::{ADDITIONS, Control, RECEIPTS, Report};
+use super::control::{ADDITIONS, Control, LAYOUTS, RECEIPTS, Report};
 use super::inboxes::Delivery;
 use super::long_frames::LongFrames;
 use super::outbox::ClientSlot;
@@ -34,6 +34,7 @@ use crate::environment::{
     Accept, Listener, Stream, Tunable, bind_tcp, elapsed, look_up, now, rarely, simulator, sleep,
     spawn,
 };
+use crate::layout::Boundary;
 use crate::network_error::UNRELATED_STORES;
 use crate::tls::Principal;
 use quorate::protocol::ProcessId;
@@ -276,10 +277,11 @@ impl Reception {
         }
     }
 
-    /// Logs the end of a connection. Any error other than a network error counts as a refusal.
+    /// Logs the end of a connection. Any error other than a closed connection or a network error
+    /// counts as a refusal.
     fn end(&self, from: SocketAddr, how: Result<(), Error>) {
         match how {
-            Ok(()) => tracing::debug!(%from, "connection ended"),
+            Ok(()) | Err(Error::Closed) => tracing::debug!(%from, "connection ended"),
             Err(Error::Network(error)) => match self.breaks.allows() {
                 Some(unlogged) => tracing::info!(%from, %error, unlogged, "connection lost"),
                 None => tracing::debug!(%from, %error, "connection lost"),
@@ -323,9 +325,8 @@ impl Reception {
             mut sender,
         } = match Connection::answer(stream, &self.settings, tls, check).await {
             Ok(connection) => connection,
-            // Do not count this as a refusal: TCP health checks close or reset the connection
-            // without sending a hello.
-            Err(Error::Closed) => return self.end(from, Ok(())),
+            // Do not count this as a refusal: TCP health checks reset the connection without
+            // sending a hello.
             Err(Error::Network(error)) if error.kind() == ErrorKind::ConnectionReset => {
                 return self.end(from, Ok(()));
             }
@@ -386,10 +387,14 @@ impl Reception {
     }
 
     fn hello_to_client(&self) -> Hello {
-        match self.checks.members {
-            Some(_) => self.hello.clone().with_rosters(),
-            None => self.hello.clone(),
+        let mut hello = self.hello.clone();
+        if self.checks.members.is_some() {
+            hello = hello.with_rosters();
         }
+        if self.checks.features.application.is_some() {
+            hello = hello.with_layouts();
+        }
+        hello
     }
 
     /// Receives the messages of a peer, for as long as it is a member.
@@ -399,8 +404,8 @@ impl Reception {
         mut receiver: Receiver,
         sender: &mut Sender,
     ) -> Result<(), Error> {
-        if let Some(version) = &self.checks.features.application {
-            application::respond(&mut receiver, sender, version).await?;
+        if let Some(schema) = &self.checks.features.application {
+            application::respond(&mut receiver, sender, &schema.version).await?;
         }
         let Some(peers) = &self.checks.members else {
             let first = match &self.checks.agreement {
@@ -475,10 +480,10 @@ impl Reception {
         receiver: &mut Receiver,
         sender: &mut Sender,
     ) -> Result<Option<Error>, Error> {
-        let Some(version) = &self.checks.features.application else {
+        let Some(schema) = &self.checks.features.application else {
             return Ok(None);
         };
-        let compared = application::respond(receiver, sender, version);
+        let compared = application::respond_to_client(receiver, sender, schema);
         match within(self.settings.idle_max, compared).await {
             Ok(()) => Ok(None),
             Err(mismatch @ Error::OtherApplication { .. }) => Ok(Some(mismatch)),
@@ -501,6 +506,11 @@ impl Reception {
         let respond = async {
             let version: u16 = *offered.wait().await;
             sender.control(Control::Offer(ADDITIONS)).await?;
+            if let Some(schema) = &self.checks.features.application
+                && version >= LAYOUTS
+            {
+                sender.send(&schema.layouts.at(Boundary::Peer)).await?;
+            }
             if version >= RECEIPTS {
                 receipts::send(sender, &read, self.settings.stall_timeout).await;
             }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use derive_where::derive_where;
 
 use super::{Neighbours, Unusable};
-use crate::version::Version;
+use crate::schema::Schema;
 
 /// Decodes the first bytes of a partly received message into a short keep-alive message, which
 /// tells the protocol that the sender is still active.
@@ -30,9 +30,9 @@ pub(crate) struct Features {
     /// Whether the node offers [control frames](super::control) to its peers. The runtime sets this.
     pub(crate) negotiates: bool,
     pub(crate) drops_repeats: bool,
-    /// Set if the messages carry a user's values. Both sides then compare their versions. Messages
+    /// Set if the messages carry a user's values. Both sides then compare their schemas. Messages
     /// between peers may exceed `frame_max`, because no protocol can split such a value.
-    pub(crate) application: Option<Version>,
+    pub(crate) application: Option<Schema>,
     /// Set if the node may be unable to use a message, because it has a user's values.
     pub(crate) unusable: Option<Arc<Unusable>>,
     pub(crate) neighbours: Option<Arc<Neighbours>>,

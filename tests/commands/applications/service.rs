@@ -3,24 +3,34 @@
 use std::path::{Path, PathBuf};
 
 use itertools::iproduct;
-use quorate_node::state_machine::{Cluster, Error, ProcessId};
+use quorate_node::state_machine::{Cluster, Error, ProcessId, StateMachine};
 use quorate_node::storage;
 use quorate_test_support::{
-    PATIENCE, Running, command_of, free_addresses, status_and_text, succeeds,
+    PATIENCE, Running, Text, command_of, free_addresses, status_and_text, succeeds,
 };
 
 use super::{directory, trees, unpack};
 use crate::simulated_machine::journal::{Append, Journal};
 use crate::upgrade::build_old;
 
-/// [`fill`] wrote both fixtures, and the second with the libraries of the release a4e64bba.
-const FIXTURES: [&str; 2] = ["state-machine-1", "state-machine-a4e64bba"];
+/// [`fill`] wrote the fixtures. Those that name a release had its libraries.
+const FIXTURES: [&str; 4] = [
+    "state-machine-1",
+    "state-machine-a4e64bba",
+    "state-machine-5142b860",
+    WITH_LAYOUTS,
+];
+const WITH_LAYOUTS: &str = "state-machine-layouts-1";
 const LOGS: [&str; 2] = ["raft", "multi-paxos"];
 const NODE: ProcessId = ProcessId(0);
 const VERSION: u32 = 7;
 const COMMANDS: usize = 40;
 
 fn describe(log: &str) -> Cluster<Journal> {
+    describe_with(log)
+}
+
+fn describe_with<M: StateMachine>(log: &str) -> Cluster<M> {
     let cluster = match log {
         "raft" => Cluster::raft("journal", free_addresses(1)),
         _ => Cluster::multi_paxos("journal", free_addresses(1)),
@@ -105,6 +115,20 @@ async fn each_fixture_of_the_service_is_refused_by_other_versions() {
 }
 
 #[tokio::test]
+async fn stored_layouts_refuse_another_machine_and_a_store_without_them_adopts_the_first() {
+    for (fixture, log) in iproduct!(["state-machine-5142b860", WITH_LAYOUTS], LOGS) {
+        let unpacked = unpack(fixture);
+        let directory = unpacked.path().join(log);
+        if fixture != WITH_LAYOUTS {
+            check(describe(log).version(VERSION, []), &directory).await;
+        }
+        let other = describe_with::<trees::Forest>(log).version(VERSION, []);
+        let error = other.start(NODE, directory).await.unwrap_err().to_string();
+        error.assert_contains("In the store, the layout is {id: u64, text: string}");
+    }
+}
+
+#[tokio::test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
 async fn a_service_of_a4e64bba_with_a_deeply_nested_command_is_upgraded_one_node_at_a_time() {
     // This is beyond today's limit.
@@ -115,6 +139,12 @@ async fn a_service_of_a4e64bba_with_a_deeply_nested_command_is_upgraded_one_node
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
 async fn a_service_of_de798319_is_upgraded_one_node_at_a_time() {
     upgrade_trees("de798319", "3000").await;
+}
+
+#[tokio::test]
+#[ignore = "builds the released program from git history: .ci/nightly runs it"]
+async fn a_service_of_5142b860_is_upgraded_one_node_at_a_time() {
+    upgrade_trees("5142b860", "3000").await;
 }
 
 /// The release commits a tree with this many branches before the upgrade.

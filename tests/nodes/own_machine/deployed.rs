@@ -65,7 +65,7 @@ macro_rules! on_both_logs {
         }
     )+};
 }
-pub(super) use on_both_logs;
+pub(crate) use on_both_logs;
 
 fn answers<P: Log>(request: &Request<Jobs>, output: &P::Output) -> bool {
     let output: &Output<Jobs> = &output.clone().into();
@@ -152,6 +152,11 @@ impl<P: Log> Deployed<P> {
     /// Nodes 0 and 1 of three.
     pub fn majority() -> Self {
         Self::new(describe(3).timers(timers(1000)), 2)
+    }
+
+    /// Like [`Self::majority`], but elects a leader sooner.
+    pub fn hasty_majority() -> Self {
+        Self::new(describe(3).timers(timers(200)), 2)
     }
 
     /// Starts or restarts a node.

@@ -8,6 +8,8 @@ use std::time::Duration;
 use quorate::replicated_log::StateMachine;
 use serde::{Deserialize, Serialize};
 
+use super::own_process::counted;
+
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Jobs {
     count: u64,
@@ -43,6 +45,8 @@ pub enum Flaw {
     RejectedOnceRetired(Feature),
     /// This node rejects them, and counts that in `rejected_snapshots`.
     RejectedAt(u16),
+    /// The same, but only until it has counted this many.
+    RejectedAtFirst(u16, u64),
 }
 
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -298,6 +302,12 @@ impl StateMachine for Jobs {
             Some(Flaw::Rejected) => None,
             Some(Flaw::RejectedOnceRetired(feature)) if feature.is_retired() => None,
             Some(Flaw::RejectedAt(node)) if node_of_thread() == Some(node) => {
+                metrics::counter!("rejected_snapshots").increment(1);
+                None
+            }
+            Some(Flaw::RejectedAtFirst(node, times))
+                if node_of_thread() == Some(node) && counted("rejected_snapshots") < times =>
+            {
                 metrics::counter!("rejected_snapshots").increment(1);
                 None
             }

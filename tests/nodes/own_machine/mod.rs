@@ -2,13 +2,13 @@
 
 mod bench;
 mod causes;
-mod deployed;
+pub mod deployed;
 mod deployment_faults;
-mod jobs;
+pub mod jobs;
 mod long_frames;
-mod own_process;
+pub mod own_process;
 mod resets;
-mod served;
+pub mod served;
 mod service;
 mod service_faults;
 mod single_requests;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use quorate_node::state_machine::{Client, Cluster, Error, Node, ProcessId, Status};
+use quorate_node::state_machine::{Client, Cluster, Error, Node, ProcessId, StateMachine, Status};
 use quorate_test_support::{PATIENCE, eventually, free_addresses};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
@@ -51,17 +51,17 @@ macro_rules! on_both_logs {
 }
 pub(super) use on_both_logs;
 
-pub struct Served {
-    pub cluster: Cluster<Jobs>,
-    pub client: Client<Jobs>,
-    pub nodes: BTreeMap<u16, Node<Jobs>>,
+pub struct Served<M = Jobs> {
+    pub cluster: Cluster<M>,
+    pub client: Client<M>,
+    pub nodes: BTreeMap<u16, Node<M>>,
     pub directory: TempDir,
     runtime: Runtime,
 }
 
-impl Served {
+impl<M: StateMachine> Served<M> {
     /// Creates all stores, and starts the first `running` nodes.
-    pub fn new(cluster: Cluster<Jobs>, running: u16) -> Self {
+    pub fn new(cluster: Cluster<M>, running: u16) -> Self {
         let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
         cluster.create(&directory).unwrap();
         let client = cluster.client().unwrap();
@@ -97,7 +97,9 @@ impl Served {
             self.run(node.shutdown()).unwrap();
         }
     }
+}
 
+impl Served {
     /// Returns the number of jobs.
     #[track_caller]
     pub fn execute(&self, command: Command) -> u64 {

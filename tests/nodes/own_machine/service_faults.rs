@@ -4,9 +4,10 @@ use std::time::{Duration, Instant};
 
 use quorate::codec::{self, VALUE_BYTES_MAX};
 use quorate_node::state_machine::Leadership;
+use quorate_test_support::Text;
 
 use super::jobs::{Command, Feature, Flaw, Note, Supported, add, assert_fails};
-use super::own_process::{counted, in_own_process};
+use super::own_process::{counted, in_own_process, standard_error_of};
 use super::served::{Log, Served, on_both_logs};
 
 on_both_logs! {
@@ -21,6 +22,8 @@ on_both_logs! {
     start_fails_if_the_machine_rejects_its_snapshot,
     #[ignore = "slow: .ci/run runs it"]
     a_snapshot_that_a_follower_rejects_is_sent_again_only_after_a_pause,
+    #[ignore = "slow: .ci/run runs it"]
+    a_follower_that_has_rejected_two_snapshots_keeps_following_its_only_possible_leader,
     #[ignore = "slow: .ci/run runs it"]
     an_idle_cluster_keeps_its_leader,
     a_slow_apply_is_counted_and_causes_a_warning_that_names_the_setting,
@@ -135,24 +138,44 @@ fn start_fails_if_the_machine_rejects_its_snapshot(log: Log) {
     assert_fails(served.start(0), "`StateMachine::restore`");
 }
 
+/// Runs nodes 0 and 1, which have compacted the entries that node 2 lacks.
+fn with_snapshot_for_node_2(log: Log, flaw: Flaw) -> Served {
+    let mut served = Served::new(log.of(3).snapshot_bytes(1000), 2);
+    served.execute(Command::SetFlaw(Some(flaw)));
+    served.execute(add(2000));
+    served.await_snapshot(0);
+    served.await_snapshot(1);
+    // A restart drops the entries that a leader keeps for lagging followers.
+    served.start(0).unwrap();
+    served.start(1).unwrap();
+    served.execute(add(1));
+    served
+}
+
+fn a_follower_that_has_rejected_two_snapshots_keeps_following_its_only_possible_leader(log: Log) {
+    let errors = standard_error_of(|| {
+        let mut served = with_snapshot_for_node_2(log, Flaw::RejectedAtFirst(2, 2));
+        served.stop(1);
+        served.start(2).unwrap();
+        assert_eq!(served.execute(add(1)), 3);
+        assert_eq!(counted("rejected_snapshots"), 2);
+    });
+    if let Some(errors) = errors {
+        errors.assert_lacks("as a leader or a candidate");
+        errors.assert_contains_all(&["the next one after 50.0ms", "the next one after 100.0ms"]);
+    }
+}
+
 fn a_snapshot_that_a_follower_rejects_is_sent_again_only_after_a_pause(log: Log) {
     in_own_process(&["`StateMachine::restore` rejects"], || {
-        let mut served = Served::new(log.of(3).snapshot_bytes(1000), 2);
-        served.execute(Command::SetFlaw(Some(Flaw::RejectedAt(2))));
-        served.execute(add(2000));
-        served.await_snapshot(0);
-        served.await_snapshot(1);
-        // A restart drops the entries that a leader keeps for lagging followers.
-        served.start(0).unwrap();
-        served.start(1).unwrap();
-        served.execute(add(1));
+        let mut served = with_snapshot_for_node_2(log, Flaw::RejectedAt(2));
         let began = Instant::now();
         served.start(2).unwrap();
         served.write_until(|| counted("rejected_snapshots") >= 2);
         for _ in 0..200 {
             served.execute(add(1));
         }
-        // Each pause lasts 2.4 s. A change of the leader may add a few attempts.
+        // The pauses double from 50 ms, so the seventh and all later ones last 2.4 s.
         let rejected = counted("rejected_snapshots");
         assert!(rejected <= 8 + began.elapsed().as_secs(), "{rejected}");
     });

@@ -15,6 +15,10 @@ use super::state::{Message, State, Storage, Timer};
 /// An actor of the service. The servers have the first ids.
 #[derive_where(Clone, Debug)]
 #[non_exhaustive]
+#[expect(
+    clippy::large_enum_variant,
+    reason = "actors are few, and not part of a state"
+)]
 pub enum Participant<L: Log> {
     /// A server, which runs the nodes' code.
     Server(Server<L>),

@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, RwLock};
 
-use quorate::protocol::{DiskState, ProcessId};
+use quorate::protocol::{CheckpointCheck, DiskState, ProcessId};
 
 use super::table::{self, Contents, Pace};
 use super::{BlobId, Order, headroom};
@@ -12,8 +12,8 @@ use crate::environment::{Milestone, Worker, drop_in_background, reach};
 use crate::storage::engine::{Engine, shared};
 use crate::storage::{DiskSpace, Error, Reader};
 
-/// [`fold`], instantiated for one protocol's durable state.
-type Fold = fn(&Engine, ProcessId, &Order) -> Result<Box<dyn Contents>, Error>;
+/// [`fold`], for one process.
+type Fold = Box<dyn Fn(&Engine, &Order) -> Result<Box<dyn Contents>, Error> + Send>;
 
 /// Called with a blob's size in bytes once the blob is durable, or with the error of a failed
 /// write.
@@ -31,7 +31,7 @@ pub(super) enum Job {
 /// The contents of a blob.
 pub(super) enum Source {
     Record(Box<dyn Contents>),
-    Checkpoint(ProcessId, Fold),
+    Checkpoint(Fold),
 }
 
 pub(super) struct Jobs {
@@ -86,8 +86,8 @@ impl Jobs {
     fn write_or_postpone(&mut self, blob: Order, source: Source) {
         let write = || match &source {
             Source::Record(record) => self.write(&blob, &**record),
-            Source::Checkpoint(process, fold) => {
-                let records = fold(&shared(&self.engine), *process, &blob)?;
+            Source::Checkpoint(fold) => {
+                let records = fold(&shared(&self.engine), &blob)?;
                 self.write(&blob, &*records)
             }
         };
@@ -151,6 +151,7 @@ pub(super) fn fold<D: DiskState>(
     engine: &Engine,
     process: ProcessId,
     blob: &Order,
+    check: Option<CheckpointCheck<D>>,
 ) -> Result<Box<dyn Contents>, Error> {
     // A missing reservation means that the log was replaced meanwhile, which cancels the
     // checkpoint.
@@ -160,5 +161,9 @@ pub(super) fn fold<D: DiskState>(
         durable.apply(&record);
         blob.check_wanted()
     })?;
-    Ok(Box::new(durable.records()))
+    let records = durable.records();
+    if let Some(check) = check {
+        check(&durable, &records).map_err(Error::Checkpoint)?;
+    }
+    Ok(Box::new(records))
 }

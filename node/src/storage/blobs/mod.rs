@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, RwLock, Weak};
 
 use derive_where::derive_where;
-use quorate::protocol::{Data, DiskState, ProcessId};
+use quorate::protocol::{CheckpointCheck, Data, DiskState, ProcessId};
 
 use super::engine::{Engine, shared};
 use super::{DiskSpace, Error, Reader, Store};
@@ -156,7 +156,17 @@ impl<R: Data> Blobs<R> {
     ///
     /// The records are read back from the store, so the process need not pause to copy its state.
     pub fn checkpoint<D: DiskState<Record = R>>(&mut self, process: ProcessId) -> BlobId {
-        self.begin(None, Source::Checkpoint(process, fold::<D>), true)
+        self.checked_checkpoint::<D>(process, None)
+    }
+
+    /// Like [`Blobs::checkpoint`], but fails with [`Error::Checkpoint`] if `check` does.
+    pub(crate) fn checked_checkpoint<D: DiskState<Record = R>>(
+        &mut self,
+        process: ProcessId,
+        check: Option<CheckpointCheck<D>>,
+    ) -> BlobId {
+        let fold = move |engine: &Engine, blob: &Order| fold(engine, process, blob, check);
+        self.begin(None, Source::Checkpoint(Box::new(fold)), true)
     }
 
     fn begin(&mut self, record: Option<R>, source: Source, in_background: bool) -> BlobId {

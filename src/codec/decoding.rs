@@ -1,6 +1,6 @@
 //! Decodes a value without overflowing the stack.
 
-use std::cell::Cell;
+use core::cell::Cell;
 
 use postcard::de_flavors::{Flavor, Slice};
 use serde::de::DeserializeOwned;

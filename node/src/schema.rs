@@ -1,8 +1,32 @@
-//! The version of a user's application, which stores and handshakes compare.
+//! The version and the layouts of a user's application, which stores and handshakes compare.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+
+use crate::layout::Layouts;
+
+/// What decides whether two programs can exchange values. The layouts show whether both read the
+/// same bytes alike. Only the user's version can say that both also apply them alike.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Schema {
+    pub(crate) version: Version,
+    pub(crate) layouts: Arc<Layouts>,
+}
+
+impl Schema {
+    pub(crate) fn new(layouts: Layouts) -> Self {
+        Self {
+            version: Version::default(),
+            layouts: Arc::new(layouts),
+        }
+    }
+
+    pub(crate) fn note_rename(&mut self, old: &str, new: &str) {
+        Arc::make_mut(&mut self.layouts).note_rename(old, new);
+    }
+}
 
 /// An application that states no version has the default one, which is 0. The encoding is stored
 /// and sent, so it must not change.

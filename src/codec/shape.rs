@@ -1,21 +1,24 @@
 //! Counts how deeply a value is nested, and notes what its encoding does not show. Each struct or
 //! enum is one level.
 
-use std::cell::RefCell;
-use std::fmt::Display;
+use alloc::collections::BTreeSet;
+use alloc::string::{String, ToString};
+use core::cell::RefCell;
+use core::fmt::Display;
 
 use serde::ser::{self, Serialize, Serializer};
-use smallvec::SmallVec;
 use thiserror::Error;
 
 use super::stack::Stack;
 
-/// A variant, or a tuple struct or tuple variant with its number of fields.
-#[derive(Clone, Copy, Eq, Hash, PartialEq)]
-pub(super) struct Part {
+/// The name under which `replicated_log::Sessions` is serialised.
+const SESSIONS: Name = "quorate::Sessions";
+
+/// A tuple struct or a tuple variant. Only the number of its fields shows that it omits one.
+#[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
+struct Tuple {
     variant: u32,
-    /// `None` stands for the variant itself, whatever its fields are.
-    tuple_fields: Option<usize>,
+    fields: usize,
     name: Name,
 }
 
@@ -24,17 +27,38 @@ pub(super) struct Part {
 pub(super) struct Shape {
     /// A field that `skip_serializing_if` has omitted. Serde does not report those with `skip`.
     pub(super) omitted: Option<Name>,
-    /// The distinct variants, in the order of their first occurrences.
-    pub(super) variants: SmallVec<[Part; 4]>,
-    /// The same for tuples. Only the number of its fields shows that a tuple omits one.
-    pub(super) tuples: SmallVec<[Part; 4]>,
+    /// The distinct tuples. Collecting them is slow, so it needs [`Shape::with_tuples`].
+    tuples: Option<BTreeSet<Tuple>>,
     /// The number of tuples, with repetitions.
     pub(super) tuple_count: usize,
+    /// Whether the value contains the sessions of a replicated log.
+    pub(super) has_sessions: bool,
 }
 
-/// Fails if the value has more than `levels` levels, or `stack` does not suffice to count them.
-pub(super) fn measure(value: &impl Serialize, levels: usize, stack: Stack) -> Result<Shape, Stop> {
-    let shape = &RefCell::default();
+impl Shape {
+    pub(super) fn with_tuples() -> Self {
+        Self {
+            tuples: Some(BTreeSet::new()),
+            ..Self::default()
+        }
+    }
+
+    /// Whether `other` has each tuple of this shape.
+    pub(super) fn has_only_tuples_of(&self, other: &Self) -> bool {
+        let both = self.tuples.as_ref().zip(other.tuples.as_ref());
+        both.is_some_and(|(own, others)| own.is_subset(others))
+    }
+}
+
+/// Fills the `empty` shape. Fails if the value has more than `levels` levels, or `stack` does not
+/// suffice to count them.
+pub(super) fn measure(
+    value: &impl Serialize,
+    empty: Shape,
+    levels: usize,
+    stack: Stack,
+) -> Result<Shape, Stop> {
+    let shape = &RefCell::new(empty);
     value.serialize(Left {
         levels,
         stack,
@@ -55,6 +79,8 @@ struct Left<'a> {
 pub(super) enum Stop {
     #[error("the value is nested too deeply")]
     TooDeep,
+    #[error("the stack is exhausted")]
+    StackExhausted,
     /// The value's own error, whose text postcard would discard.
     #[error("{0}")]
     NotEncoded(String),
@@ -71,7 +97,7 @@ impl Left<'_> {
     #[inline]
     fn enter(self) -> Result<Self, Stop> {
         if self.stack.is_exhausted() {
-            return Err(Stop::TooDeep);
+            return Err(Stop::StackExhausted);
         }
         Ok(self)
     }
@@ -83,30 +109,16 @@ impl Left<'_> {
         Self { levels, ..self }.enter()
     }
 
-    /// Enters a variant of the enum `name`.
-    fn descend_into_variant(self, name: Name, variant: u32) -> Result<Self, Stop> {
-        let part = Part {
-            variant,
-            tuple_fields: None,
-            name,
-        };
-        let variants = &mut self.shape.borrow_mut().variants;
-        if !variants.contains(&part) {
-            variants.push(part);
-        }
-        self.descend()
-    }
-
+    #[inline]
     fn note_tuple(self, name: Name, variant: u32, fields: usize) {
-        let part = Part {
-            variant,
-            tuple_fields: Some(fields),
-            name,
-        };
         let mut shape = self.shape.borrow_mut();
         shape.tuple_count += 1;
-        if !shape.tuples.contains(&part) {
-            shape.tuples.push(part);
+        if let Some(tuples) = &mut shape.tuples {
+            tuples.insert(Tuple {
+                variant,
+                fields,
+                name,
+            });
         }
     }
 
@@ -176,8 +188,8 @@ impl Serializer for Left<'_> {
         self.descend().map(drop)
     }
 
-    fn serialize_unit_variant(self, name: Name, variant: u32, _: Name) -> Result<(), Stop> {
-        self.descend_into_variant(name, variant).map(drop)
+    fn serialize_unit_variant(self, _: Name, _: u32, _: Name) -> Result<(), Stop> {
+        self.descend().map(drop)
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(
@@ -190,12 +202,12 @@ impl Serializer for Left<'_> {
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(
         self,
-        name: Name,
-        variant: u32,
+        _: Name,
+        _: u32,
         _: Name,
         value: &T,
     ) -> Result<(), Stop> {
-        value.serialize(self.descend_into_variant(name, variant)?)
+        value.serialize(self.descend()?)
     }
 
     fn serialize_seq(self, _: Option<usize>) -> Result<Self, Stop> {
@@ -219,25 +231,22 @@ impl Serializer for Left<'_> {
         fields: usize,
     ) -> Result<Self, Stop> {
         self.note_tuple(name, variant, fields);
-        self.descend_into_variant(name, variant)
+        self.descend()
     }
 
     fn serialize_map(self, _: Option<usize>) -> Result<Self, Stop> {
         self.enter()
     }
 
-    fn serialize_struct(self, _: Name, _: usize) -> Result<Self, Stop> {
+    fn serialize_struct(self, name: Name, _: usize) -> Result<Self, Stop> {
+        if name == SESSIONS {
+            self.shape.borrow_mut().has_sessions = true;
+        }
         self.descend()
     }
 
-    fn serialize_struct_variant(
-        self,
-        name: Name,
-        variant: u32,
-        _: Name,
-        _: usize,
-    ) -> Result<Self, Stop> {
-        self.descend_into_variant(name, variant)
+    fn serialize_struct_variant(self, _: Name, _: u32, _: Name, _: usize) -> Result<Self, Stop> {
+        self.descend()
     }
 }
 

@@ -11,7 +11,7 @@ pub(super) struct Stack {
 #[inline(always)]
 fn position() -> usize {
     let local = 0u8;
-    std::ptr::from_ref(&local).addr()
+    core::ptr::from_ref(&local).addr()
 }
 
 impl Stack {

@@ -2,7 +2,7 @@
 //!
 //! Postcard writes fields and variants by position, without their names. It therefore cannot decode
 //! a type that uses serde's `skip_serializing_if`, `flatten`, `untagged` or `tag`. A reordered field
-//! or an inserted variant changes the meaning of stored values.
+//! or an inserted variant would change the meaning of stored values, so nodes refuse such an edit.
 //!
 //! [postcard]: https://postcard.jamesmunns.com/wire-format
 
@@ -14,6 +14,12 @@ use postcard::ser_flavors::Size;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
+
+#[doc(hidden)]
+pub mod checks;
+mod decoding;
+mod shape;
+mod stack;
 
 /// The maximum encoded size of a command, a query or a reply, in bytes. Any message with one such
 /// value fits into a frame of 8 MiB.
@@ -49,6 +55,11 @@ pub enum Error {
          look for an omitted field"
     )]
     RestoredDifferently { name: &'static str },
+    #[error(
+        "`records` of `{name}` does not rebuild the disk that it was called on: look for an \
+         omitted field"
+    )]
+    RebuiltDifferently { name: &'static str },
     #[error(
         "a value of `{name}` is not equal to itself, so no copy of it can be verified. That happens \
          if it contains a NaN: compare floats by their bits"
