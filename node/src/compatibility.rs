@@ -1,13 +1,8 @@
-//! Reserved values that add features to released formats.
+//! The constants and the reserved values of the wire format and of stores.
 //!
-//! Released formats cannot be extended directly, for two reasons:
-//!
-//! * Earlier releases reject any handshake message (*hello*), frame or command that they do not
-//!   fully recognise.
-//! * Released public types cannot gain variants or fields.
-//!
-//! Each new feature therefore uses a value that is valid in the existing format, but that no
-//! earlier release produces. These values must never change, because nodes send or store them.
+//! A node or a client rejects a handshake message (*hello*), frame or command that it does not fully
+//! recognise. An optional feature therefore uses a reserved value of an existing field. These values
+//! must never change, because nodes send or store them.
 
 use quorate::protocol::ProcessId;
 
@@ -17,10 +12,7 @@ pub const VERSION: u16 = 7;
 
 /// The first bytes of a hello, in every version.
 ///
-/// These bytes also begin the extra frame in which a node may send its roster or settings after its
-/// hello. An older peer expects a protocol message instead, but no message of the affected
-/// protocols begins with these bytes. The peer therefore fails to decode the frame, and
-/// disconnects. The node then reconnects, and omits the frame.
+/// These bytes also begin the frame in which a node sends its roster or settings after its hello.
 pub(crate) const NAME: &[u8] = b"quorate";
 
 /// The key under which the key-value store keeps the cluster membership. Clients cannot access it,
@@ -31,8 +23,7 @@ pub(crate) const NAME: &[u8] = b"quorate";
 pub(crate) static RESERVED_KEY: [u8; 1026] = [u8::MAX; 1026];
 
 /// A reserved node id that means "this node keeps a roster". A node adds the id to the `disks`
-/// field of its hello to a client. That field is used because older clients ignore it. They would
-/// reject an addition anywhere else in the hello.
+/// field of its hello to a client. A client ignores unknown ids in that field.
 pub(crate) const HAS_ROSTERS: ProcessId = ProcessId(u16::MAX);
 
 /// Reserved node ids that report a delayed disk, in the same way as [`HAS_ROSTERS`]. The value is
@@ -58,8 +49,7 @@ pub(crate) const DENIED: &str = "access denied: ";
 /// The prefix of a `CallError`'s text when the node runs on another cluster's store.
 pub(crate) const WRONG_STORE: &str = "wrong store: ";
 
-/// A reserved frame length that announces a control frame between nodes. An older peer sees an
-/// oversized frame, and closes the connection. The sender then reconnects without control frames.
+/// A reserved frame length that announces a control frame between nodes.
 pub(crate) const CONTROL: u32 = u32::MAX;
 
 /// A reserved frame length that announces the version of the sender's application.
@@ -69,12 +59,12 @@ pub(crate) const APPLICATION: u32 = u32::MAX - 1;
 pub(crate) const LAYOUTS_REQUEST: u32 = u32::MAX - 2;
 
 /// The prefix of a [`DENIAL`]'s reason if the node refuses the request itself, and not its sender.
-/// An older client reports it as denied access, which also means that the request has no effect.
+/// A client that ignores the prefix reports denied access, which also means that the request has no effect.
 pub(crate) const REJECTED: &str = "rejected: ";
 
 /// A bit in the request number of a [`DENIAL`]. It means that the node has served the request, but
-/// cannot send the response. An older client has no request with such a number, so it ignores the
-/// frame and times out. It must not report a denial, because the request may have taken effect.
+/// cannot send the response. A client that ignores the bit has no request with such a number, so it
+/// times out. It must not report a denial, because the request may have taken effect.
 pub(crate) const UNSENDABLE: u64 = 1 << 63;
 
 /// The name of the key-value store on Raft, in handshakes and stores.

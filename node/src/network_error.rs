@@ -190,9 +190,15 @@ pub enum Error {
         /// The removed node.
         node: ProcessId,
     },
-    /// The other side runs an older version that does not support membership changes.
-    #[error("node {} runs a version that cannot change members: upgrade it", .node.0)]
-    OutdatedProgram {
+    /// The peer has sent the handshake of a release that cannot share a cluster with this one.
+    #[error(
+        "the peer uses the handshake of a release before 0.1.5: to upgrade such a cluster, stop \
+         all nodes, and then start the new program"
+    )]
+    TooOld,
+    /// The node's cluster does not support membership changes.
+    #[error("node {} belongs to a cluster with fixed members", .node.0)]
+    FixedMembers {
         /// The node.
         node: ProcessId,
     },

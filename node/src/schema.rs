@@ -10,7 +10,7 @@ use crate::layout::Layouts;
 /// What decides whether two programs can exchange values. The layouts show whether both read the
 /// same bytes alike. Only the user's version can say that both also apply them alike.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Schema {
+pub struct Schema {
     pub(crate) version: Version,
     pub(crate) layouts: Arc<Layouts>,
 }

@@ -31,12 +31,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
 
     /// Handles a pre-vote request without changing any state. `held` identifies the votes in the
     /// sender's log. It is `None` if the request does not report those votes.
-    pub(super) fn on_request_pre_vote(
-        &mut self,
-        from: ProcessId,
-        ballot: Ballot,
-        held: Option<Span>,
-    ) {
+    pub(super) fn on_request_pre_vote(&mut self, from: ProcessId, ballot: Ballot, held: Span) {
         let is_idle = matches!(
             self.state.role,
             Role::Follower(None) | Role::PreCandidate(_)
@@ -45,7 +40,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if ballot < self.state.promised {
             self.reject(from);
         } else if rules.grants_pre_vote(!is_idle)
-            && rules.supports(held.is_some_and(|it| self.is_long_download(it)), has_failed)
+            && rules.supports(self.is_long_download(held), has_failed)
         {
             self.send(from, Message::PreVote { ballot });
         }

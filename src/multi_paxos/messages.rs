@@ -84,12 +84,12 @@ pub enum Message<M: StateMachine> {
         next: u64,
         round: u64,
     },
-    /// A server asks whether it should campaign (thesis §9.6). `ballot` is its current promise.
+    /// Unused. It keeps the positions of the following variants in the encoding.
     RequestPreVote { ballot: Ballot },
     /// The sender grants a pre-vote, which is not a promise. `ballot` echoes the request.
     PreVote { ballot: Ballot },
-    /// A `RequestPreVote` that also describes the sender's log. `held.after` is the sender's commit
-    /// index, and `held` identifies the votes that directly follow it.
+    /// A server asks whether it should campaign (thesis §9.6). `ballot` is its current promise.
+    /// `held.after` is its commit index, and `held` identifies the votes that directly follow it.
     RequestPreVoteHolding { ballot: Ballot, held: Span },
     /// A `Prepare` for the slots from `held.after + 1` onwards. The candidate already has the votes
     /// that `held` identifies, so the promise may omit them.
@@ -163,24 +163,6 @@ impl<M: StateMachine> Message<M> {
                 Some(Self::Promising { ballot })
             }
             _ => None,
-        }
-    }
-
-    /// Converts the message for a 0.1.1 server, which cannot decode the newer variants. Returns
-    /// `None` if 0.1.1 has no equivalent message.
-    ///
-    /// Without the newer variants, a 0.1.1 server may receive values that it already has. It also
-    /// cannot be the target of a leadership transfer.
-    pub fn without_additions(self) -> Option<Self> {
-        match self {
-            Self::RequestPreVoteHolding { ballot, .. } => Some(Self::RequestPreVote { ballot }),
-            Self::PrepareHolding { ballot, held } => Some(Self::Prepare {
-                ballot,
-                after: held.after,
-                chunk: 0,
-            }),
-            Self::Promising { .. } | Self::Learn { .. } | Self::TimeoutNow { .. } => None,
-            message => Some(message),
         }
     }
 

@@ -21,9 +21,7 @@
 //! ```
 //!
 //! Any server that can reach a quorum can lead, because it catches up in phase 1. The members are
-//! fixed. Requests, timers and the driver's duties are the same as in [Raft](crate::raft). A driver
-//! must [convert](Message::without_additions) each message that it sends to a peer that may be
-//! running version 0.1.1.
+//! fixed. Requests, timers and the driver's duties are the same as in [Raft](crate::raft).
 //!
 //! ```
 //! use quorate::cluster::Cluster;
@@ -213,9 +211,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             return;
         }
         match message {
-            Message::RequestPreVote { ballot } => self.on_request_pre_vote(from, ballot, None),
+            Message::RequestPreVote { .. } => {}
             Message::RequestPreVoteHolding { ballot, held } => {
-                self.on_request_pre_vote(from, ballot, Some(held));
+                self.on_request_pre_vote(from, ballot, held);
             }
             Message::PreVote { ballot } => self.on_pre_vote(from, ballot),
             Message::Prepare {

@@ -17,7 +17,7 @@ use crate::protocol::ProcessId;
 use crate::replicated_log::{StateMachine, reached_by_quorum};
 
 /// A range of consecutive slots whose votes have the same ballot. The values are omitted.
-#[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[derive(Clone, Copy, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Span {
     /// The ballot of the votes.

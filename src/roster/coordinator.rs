@@ -76,14 +76,14 @@ impl<C> Coordinator<C> {
         {
             return None;
         }
-        let (roster, conditions) = (peering.roster(), conditions());
-        if peering.relocation().is_some() && conditions.outdated.is_empty() {
+        let roster = peering.roster();
+        if peering.relocation().is_some() {
             return Some(Decision::Propose(Update::Members(roster.members.clone())));
         }
         let planner = Planner {
             rules,
             roster,
-            conditions,
+            conditions: conditions(),
         };
         let (change, version) = (&self.request.as_ref()?.0, roster.version);
         // At version 0, no address has ever changed.

@@ -26,9 +26,6 @@ pub enum Rejection {
     Removed,
     /// The peer has never been a member.
     Stranger,
-    /// The peer sent no greeting, so it runs an old version that would treat configuration entries
-    /// as data.
-    OutdatedProgram,
     /// The peer runs on a different disk from the one that it joined with.
     OtherDisk,
 }
@@ -151,26 +148,22 @@ impl Peering {
         &mut self,
         rules: &impl Rules,
         peer: ProcessId,
-        greeting: Option<Greeting>,
+        greeting: Greeting,
     ) -> Result<(), Rejection> {
         // Check for removal before adopting the peer's roster. A removed node may still hold a
         // valid certificate, and could otherwise readmit itself by sending a forged roster.
         if self.roster.is_removed(peer) {
             return Err(Rejection::Removed);
         }
-        let disk = greeting.map(|Greeting { disk, roster }| {
-            if rules.adopts(self.committed.version, roster.version) {
-                self.adopt(roster);
-            }
-            disk
-        });
-        match (self.roster.member(peer), disk) {
-            (None, _) if self.roster.is_removed(peer) => Err(Rejection::Removed),
-            (None, _) => Err(Rejection::Stranger),
-            (Some(_), None) if self.roster.version == 0 => Ok(()),
-            (Some(_), None) => Err(Rejection::OutdatedProgram),
-            (Some(member), Some(disk)) if rules.admits(member.disk.as_ref(), &disk) => Ok(()),
-            (Some(_), Some(_)) => Err(Rejection::OtherDisk),
+        let Greeting { disk, roster } = greeting;
+        if rules.adopts(self.committed.version, roster.version) {
+            self.adopt(roster);
+        }
+        match self.roster.member(peer) {
+            None if self.roster.is_removed(peer) => Err(Rejection::Removed),
+            None => Err(Rejection::Stranger),
+            Some(member) if rules.admits(member.disk.as_ref(), &disk) => Ok(()),
+            Some(_) => Err(Rejection::OtherDisk),
         }
     }
 

@@ -13,8 +13,6 @@ use crate::raft::Stage;
 pub struct Conditions {
     /// The members that are [up](super::Peering::up), including the leader.
     pub up: ProcessSet,
-    /// The connected members that run a release without support for membership changes.
-    pub outdated: ProcessSet,
     /// Whether members may have addresses that are not [local](Address::is_local).
     pub allows_remote: bool,
     /// Whether the leader keeps its listening address when its advertised address changes.
@@ -103,13 +101,7 @@ impl<R: Rules> Planner<'_, R> {
         }
         let old = &self.member(node)?.address;
         let address = address.unwrap_or_else(|| old.clone());
-        if address.collides_with(old)
-            && self
-                .conditions
-                .up
-                .either(self.conditions.outdated)
-                .contains(node)
-        {
+        if address.collides_with(old) && self.conditions.up.contains(node) {
             return Err(Objection::StillUp(node.0, address));
         }
         self.add_learner(address, Some(node))
@@ -125,7 +117,6 @@ impl<R: Rules> Planner<'_, R> {
         let node = node.ok_or(Objection::NoIds)?;
         let staying = membership.voters.without(leaving);
         let next = staying.either(only(node));
-        self.check_programs(staying)?;
         // The new learner may not be running yet. Count it as up anyway, because the leader will
         // not promote it while it is down.
         self.check_quorum(next, self.conditions.up.either(only(node)))?;
@@ -154,7 +145,6 @@ impl<R: Rules> Planner<'_, R> {
         if next.is_empty() {
             return Err(Objection::LastVoter(node.0));
         }
-        self.check_programs(next)?;
         self.check_quorum(next, self.conditions.up)?;
         Ok(match self.roster.version {
             // At version 0, only the cluster file has the addresses. Copy them into the log first.
@@ -164,13 +154,12 @@ impl<R: Rules> Planner<'_, R> {
     }
 
     fn set_address(&self, node: ProcessId, address: Address) -> Plan {
-        let (mut member, voters) = (self.member(node)?.clone(), self.roster.membership.voters);
+        let mut member = self.member(node)?.clone();
         if member.address == address {
             return Ok(Next::Done(node));
         }
         let nobody = ProcessSet::default();
         (self.roster).check_address(&address, nobody, self.conditions.allows_remote)?;
-        self.check_programs(voters)?;
         if !self.may_move(node) {
             return Err(Objection::Indispensable(node.0));
         }
@@ -224,11 +213,6 @@ impl<R: Rules> Planner<'_, R> {
     fn check_stable(&self) -> Result<(), Objection> {
         let learner = self.roster.membership.learners().iter().next();
         learner.map_or(Ok(()), |learner| Err(Objection::UnderWay(learner.0)))
-    }
-
-    fn check_programs(&self, members: ProcessSet) -> Result<(), Objection> {
-        let outdated = self.conditions.outdated.both(members).iter().next();
-        outdated.map_or(Ok(()), |node| Err(Objection::OutdatedProgram(node.0)))
     }
 
     fn check_quorum(&self, voters: ProcessSet, up: ProcessSet) -> Result<(), Objection> {

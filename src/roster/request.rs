@@ -72,8 +72,6 @@ pub enum Objection {
         voters: usize,
         down: Vec<u16>,
     },
-    #[error("node {0} runs a version that cannot change members: upgrade it first")]
-    OutdatedProgram(u16),
     #[error(
         "{0} is the address of node {1}: choose another address, or run `quorate member replace \
          {1}` if that node has lost its data"

@@ -11,7 +11,7 @@ use quorate::raft::{
     self, Chunk, Durable, Extensions, Published, Raft, Role, Rules, Sessions, Snapshot, State,
 };
 use quorate_node::key_value::{
-    self, KeyValueSettings, Map, MemberRequest, MemberService, MemberSettings, PROTOCOL,
+    self, KeyValueSettings, Map, MemberService, MemberSettings, PROTOCOL,
 };
 use quorate_node::runtime::{self, Assembly, Inspection, Readiness, Service, Site, Trace};
 use quorate_node::storage::{self, Store, Version1Log};
@@ -121,13 +121,14 @@ fn ends_at_the_snapshot(durable: &mut Durable<Map>) {
 /// A service whose prepared records have the same bug as the others that replace a log.
 pub struct MutatedService {
     service: MemberService,
-    backs_off: bool,
+    /// A state without failed elections, from which a buggy server takes its election timeouts.
+    without_back_off: Option<State<Map>>,
     replaced: Option<fn(&mut Durable<Map>)>,
 }
 
 #[deny(clippy::missing_trait_methods)]
 impl Service<Mutated<Server>> for MutatedService {
-    type Request = transport::Request<MemberRequest>;
+    type Request = <MemberService as Service<key_value::Protocol>>::Request;
 
     fn prepare(&mut self, state: &State<Map>) -> Option<(raft::Record<Map>, Durable<Map>)> {
         // The bug shows only if there are entries behind the snapshot.
@@ -222,14 +223,10 @@ impl Service<Mutated<Server>> for MutatedService {
         }
     }
 
-    fn duration(&mut self, timer: &raft::Timer) -> Duration {
-        self.service.duration(timer)
-    }
-
-    fn duration_in(&mut self, state: &State<Map>, timer: &raft::Timer) -> Duration {
-        match timer {
-            raft::Timer::Election if !self.backs_off => self.service.duration(timer),
-            _ => self.service.duration_in(state, timer),
+    fn duration(&mut self, state: &State<Map>, timer: &raft::Timer) -> Duration {
+        match (timer, &self.without_back_off) {
+            (raft::Timer::Election, Some(initial)) => self.service.duration(initial, timer),
+            _ => self.service.duration(state, timer),
         }
     }
 }
@@ -347,12 +344,13 @@ pub async fn plant(
     prepare(bug, &mut site, &mut settings)?;
     let assembly = key_value::assemble(site, settings).await?;
     Ok(assembly.map(|server, service| {
+        let initial = quorate::protocol::Protocol::initial(&server, ProcessId(0));
         let protocol = protocol(bug, server);
         let replaced = protocol.replaced;
         (
             protocol,
             MutatedService {
-                backs_off: bug != Bug::NeverBacksOff,
+                without_back_off: (bug == Bug::NeverBacksOff).then_some(initial),
                 service,
                 replaced,
             },

@@ -136,7 +136,7 @@ fn nodes_whose_log_cannot_be_written_serve_on_and_count_the_dropped_lines() {
     let has_dropped = |node| {
         let metrics = cluster.prometheus(node, "/metrics");
         let mut lines = metrics.lines();
-        let dropped = lines.find_map(|line| line.strip_prefix("quorate_log_lines_dropped "));
+        let dropped = lines.find_map(|line| line.strip_prefix("quorate_log_lines_dropped_total "));
         dropped.is_some_and(|dropped| dropped != "0")
     };
     // At this level, the log has a line about each stranger. Nobody reads those of node 0.

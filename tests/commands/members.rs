@@ -275,7 +275,7 @@ fn the_65th_id_is_refused_with_the_way_out() {
 
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn released_nodes_block_a_change_and_released_clients_survive_one() {
+fn clients_of_9b648b5_survive_a_change_and_its_nodes_refuse_the_changed_store() {
     let old = old_program("9b648b5");
     let (cluster, mut made) = created_by(&old, "raft");
     made.stop();
@@ -284,15 +284,12 @@ fn released_nodes_block_a_change_and_released_clients_survive_one() {
         let command = serve_with(&old, &cluster.file(), node, &cluster.node(node));
         Running::start(command)
     };
-    let mut nodes = [cluster.start(0), cluster.start(1), start_old(2)];
+    let mut nodes = [0, 1, 2].map(|node| cluster.start(node));
     let replace = |node| format!("member replace {node} --address {}", free_address());
-    // The released node has the data, so the leader is connected to it.
     cluster.rows("put key old");
     cluster.converges();
     eventually(|| (cluster.ask(["transfer-leadership", "--to", "0"]).status).success());
-    cluster.refuses(&replace(1), "node 2 runs a version that cannot change");
     let _third = cluster.enlist(&replace(2), 3);
-    nodes[0].says("node 2 was removed");
     let _fourth = cluster.enlist(&replace(1), 4);
     eventually(|| (cluster.ask(["transfer-leadership", "--to", "4"]).status).success());
     let ask = |program: &Path, line: &str| {

@@ -18,7 +18,7 @@ async fn lacks_reports(node: u16) -> bool {
 }
 
 #[test]
-fn a_peer_that_restarts_during_the_negotiation_is_not_taken_for_an_older_program() {
+fn a_peer_that_restarts_during_the_negotiation_still_gets_its_reports_on_disk_space() {
     on_both_logs(async |_| {
         for step in 0..100 {
             kill(1);
@@ -35,7 +35,7 @@ fn an_abandoned_handshake_does_not_erase_the_report_of_the_live_connection() {
     on_log(MULTI_PAXOS, async |session| {
         let (_, address) = session.client().nodes().nth(2).unwrap();
         let dial = async |hello: &Hello| {
-            Connection::dial(address, hello, &Default::default())
+            Connection::dial(address, hello, &Default::default(), None)
                 .await
                 .unwrap()
                 .hello

@@ -148,7 +148,7 @@ fn a_client_of_a_leader_without_a_free_connection_slot_is_told_so() {
     let (address, settings) = (cluster.addresses()[0].into(), TransportSettings::default());
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let _slot = runtime
-        .block_on(Connection::dial(&address, &hello, &settings))
+        .block_on(Connection::dial(&address, &hello, &settings, None))
         .unwrap();
     for _ in 0..8 {
         let output = cluster.ask(["get", "key", "--timeout", "1"]);

@@ -138,12 +138,12 @@ fn paxos_resends_later_while_its_decrees_are_slow() {
         let mut service = registers::Service::new(Default::default());
         let service: &mut dyn Service<Paxos, Request = _> = &mut service;
         let chosen = [(String::new(), Register::Chosen(Bytes::new()))].into();
-        let timer = Timer::Read(String::new());
+        let (idle, timer) = (Default::default(), Timer::Read(String::new()));
         for (took, expected) in [(10, 200), (300, 900), (5000, 2000), (10, 200)] {
-            service.duration(&timer);
+            service.duration(&idle, &timer);
             sleep(Duration::from_millis(took)).await;
             service.turned(&chosen);
-            assert_eq!(service.duration(&timer).as_millis(), expected);
+            assert_eq!(service.duration(&idle, &timer).as_millis(), expected);
         }
     });
     assert_eq!(outcome.violations, [].into());

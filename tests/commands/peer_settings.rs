@@ -3,10 +3,9 @@
 
 use std::fs;
 
-use quorate_test_support::{Cluster, Running, current_program, serve, serve_with};
+use quorate_test_support::{Cluster, Running, serve};
 
 use crate::data_loss::write_file;
-use crate::upgrade::old_program;
 
 const ABD: &str = "protocol = 'abd'";
 const QUORUM_1_1: &str = "protocol = 'quorum'\nobjects = { read-quorum = 1, write-quorum = 1 }";
@@ -116,24 +115,4 @@ fn nodes_whose_different_quorums_intersect_serve_and_log_the_difference() {
     cluster.prints(0, ["write", "key", "value", "--node", "2"]);
     assert_eq!(cluster.prints(0, ["read", "key", "--node", "0"]), "value\n");
     nodes[2].says("still safe");
-}
-
-#[test]
-#[ignore = "builds the released programs from git history: .ci/nightly runs it"]
-fn a_peer_of_an_older_release_is_introduced_and_served_without_a_comparison() {
-    for release in ["9b648b5", "20210d0"] {
-        let programs = [current_program().into(), old_program(release)];
-        // With two nodes, each write needs messages in both directions.
-        for settings in [ABD, SYNCHRONOUS] {
-            let cluster = Cluster::new();
-            write_file(&cluster, &cluster.addresses()[..2], settings);
-            let mut nodes = [0, 1].map(|node| {
-                let mut command =
-                    serve_with(&programs[node], &cluster.file(), node, &cluster.node(node));
-                command.arg("--new");
-                Running::start(command)
-            });
-            all_serve(&cluster, &mut nodes);
-        }
-    }
 }

@@ -1,10 +1,9 @@
 //! Proxies between real nodes stop forwarding on their open connections.
 
 use quorate_command::links::Link;
-use quorate_test_support::{eventually, succeeds};
+use quorate_test_support::eventually;
 
 use crate::linked::Linked;
-use crate::upgrade::old_program;
 
 const WARNING: &str = "the peer has read nothing for 5 s";
 
@@ -61,23 +60,4 @@ fn every_service_resumes_after_a_stall_and_names_the_peer() {
     for (flags, (write, read)) in services {
         resumes(flags, write, read);
     }
-}
-
-#[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_peer_of_an_older_release_sends_no_receipts_and_keeps_its_connection() {
-    let mut linked = Linked::new("raft");
-    linked.start_with(&old_program("e88237df"), [2]);
-    linked.start(0..2);
-    linked.cluster.elect(0);
-    // The stall of the newer peer is the clock: by then, the older one has been silent for longer.
-    for _ in 0..2 {
-        let (link, leader) = (&linked.links[&(0, 1)], linked.nodes[0].as_mut().unwrap());
-        let before = link.bytes();
-        eventually(|| link.bytes() > before + 1000);
-        link.stall();
-        let warning = leader.says(WARNING);
-        assert!(warning.contains("peer=1"), "{warning}");
-    }
-    succeeds(&mut linked.cluster.client("put key value"));
 }

@@ -44,7 +44,7 @@ pub async fn crowd(cluster: &Cluster, protocol: &str) -> Vec<Connection> {
     let (settings, mut crowd) = (TransportSettings::default(), Vec::new());
     for address in cluster.addresses() {
         loop {
-            match Connection::dial(&address.into(), &hello, &settings).await {
+            match Connection::dial(&address.into(), &hello, &settings, None).await {
                 Ok(connection) => crowd.push(connection),
                 Err(Error::Refused { why }) if why.contains("connections") => break,
                 Err(error) => panic!("{error}"),

@@ -1,4 +1,5 @@
-//! A cluster of each release is upgraded, converted and downgraded again, while clients write.
+//! A cluster of the last release is upgraded, converted and downgraded again, while clients write.
+//! An older cluster must stop for its upgrade.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -6,10 +7,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use quorate_node::key_value::Client;
-use quorate_node::storage::LOG_FILE_NAME;
 use quorate_test_support::{
     Cluster, PATIENCE, Running, command_of, current_program, fails, free_address, quorate,
-    serve_with,
+    serve_with, succeeds,
 };
 
 use crate::load::Writers;
@@ -67,74 +67,6 @@ fn a_running_node_and_a_directory_without_a_store_are_not_converted() {
 
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_rolling_upgrade_and_downgrade_under_load_lose_no_write() {
-    upgrade_and_downgrade("9b648b5", "raft", false);
-}
-
-#[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_rolling_upgrade_and_downgrade_of_20210d0_lose_no_write_in_either_store_format() {
-    upgrade_and_downgrade("20210d0", "raft", false);
-    upgrade_and_downgrade("20210d0", "raft", true);
-}
-
-#[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_rolling_upgrade_and_downgrade_of_d242f2b_lose_no_write_in_any_store_format() {
-    upgrade_and_downgrade("d242f2b", "raft", false);
-    upgrade_and_downgrade("d242f2b", "raft", true);
-}
-
-#[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_rolling_upgrade_and_downgrade_of_eb2cc6d9_lose_no_write_with_either_protocol() {
-    upgrade_and_downgrade("eb2cc6d9", "raft", false);
-    upgrade_and_downgrade("eb2cc6d9", "raft", true);
-    upgrade_and_downgrade("eb2cc6d9", "multi-paxos", false);
-}
-
-#[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_rolling_upgrade_and_downgrade_of_ce0721a3_lose_no_write_with_either_protocol() {
-    upgrade_and_downgrade("ce0721a3", "raft", false);
-    upgrade_and_downgrade("ce0721a3", "raft", true);
-    upgrade_and_downgrade("ce0721a3", "multi-paxos", false);
-}
-
-#[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_rolling_upgrade_and_downgrade_of_e88237df_lose_no_write_with_either_protocol() {
-    upgrade_and_downgrade("e88237df", "raft", false);
-    upgrade_and_downgrade("e88237df", "raft", true);
-    upgrade_and_downgrade("e88237df", "multi-paxos", false);
-}
-
-#[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_rolling_upgrade_and_downgrade_of_753c2fcc_lose_no_write_with_either_protocol() {
-    upgrade_and_downgrade("753c2fcc", "raft", false);
-    upgrade_and_downgrade("753c2fcc", "raft", true);
-    upgrade_and_downgrade("753c2fcc", "multi-paxos", false);
-}
-
-#[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_rolling_upgrade_and_downgrade_of_a4e64bba_lose_no_write_with_either_protocol() {
-    upgrade_and_downgrade("a4e64bba", "raft", false);
-    upgrade_and_downgrade("a4e64bba", "raft", true);
-    upgrade_and_downgrade("a4e64bba", "multi-paxos", false);
-}
-
-#[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_rolling_upgrade_and_downgrade_of_de798319_lose_no_write_with_either_protocol() {
-    upgrade_and_downgrade("de798319", "raft", false);
-    upgrade_and_downgrade("de798319", "raft", true);
-    upgrade_and_downgrade("de798319", "multi-paxos", false);
-}
-
-#[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
 fn a_rolling_upgrade_and_downgrade_of_5142b860_lose_no_write_with_either_protocol() {
     upgrade_and_downgrade("5142b860", "raft", false);
     upgrade_and_downgrade("5142b860", "raft", true);
@@ -142,26 +74,28 @@ fn a_rolling_upgrade_and_downgrade_of_5142b860_lose_no_write_with_either_protoco
 }
 
 #[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_leader_of_multi_paxos_hands_over_only_to_an_upgraded_node() {
-    let cluster = Cluster::made(&["--protocol", "multi-paxos"]);
-    let old = serve_with(
-        &old_program("eb2cc6d9"),
-        &cluster.file(),
-        2,
-        &cluster.node(2),
-    );
-    let mut nodes = [0, 1].map(|node| cluster.start(node));
-    cluster.prints(0, ["put", "key", "value"]);
-    let _old = Running::start(old);
-    for node in &mut nodes {
-        node.says("connected to peer peer=2");
-    }
-    for _ in 0..10 {
-        assert_ne!(
-            cluster.prints(0, ["transfer-leadership"]),
-            "node 2 is the leader\n"
-        );
+#[ignore = "builds the released programs from git history: .ci/nightly runs it"]
+fn an_older_cluster_is_refused_with_the_step_by_which_it_upgrades() {
+    // The first sends no greeting, the second offers no level, and the third offers a low one.
+    let cases = [
+        ("9b648b5", "raft"),
+        ("eb2cc6d9", "multi-paxos"),
+        ("753c2fcc", "raft"),
+    ];
+    for (release, protocol) in cases {
+        let old = old_program(release);
+        let (cluster, mut made) = created_by(&old, protocol);
+        cluster.prints(0, ["put", "key", "value"]);
+        made.stop();
+        let mut old_node = Running::start(serve_with(&old, &cluster.file(), 0, &cluster.node(0)));
+        let mut new_node = cluster.start(1);
+        new_node.says("stop all nodes, and then start the new program");
+        old_node.stop();
+        new_node.stop();
+
+        let _nodes = [0, 1, 2].map(|node| cluster.start(node));
+        let mut get = command_of(&old, ["get", "key", "--config"]);
+        assert_eq!(succeeds(get.arg(cluster.file())), "value\n", "{release}");
     }
 }
 
@@ -197,25 +131,16 @@ fn upgrade_and_downgrade(release: &str, protocol: &str, replaces_a_node: bool) {
     let writers = Writers::of(client(&cluster.name(), cluster.addresses(), PATIENCE));
     // Upgrade, downgrade, and upgrade again with the stale high-water marks. Then convert
     // the stores, and convert them back for a second downgrade.
-    let has_log_file = cluster.node(0).join(LOG_FILE_NAME).exists();
-    let (forth, back) = match has_log_file {
-        true => ("--downgrade", "--room-bytes=0"),
-        false => ("--room-bytes=0", "--downgrade"),
-    };
     let steps = [
         (new, None),
         (&old, None),
         (new, None),
-        (new, Some(forth)),
-        (&old, Some(back)),
+        (new, Some("--downgrade")),
+        (&old, Some("--room-bytes=0")),
     ];
     for (program, conversion) in steps {
         for (node, running) in members.into_iter().zip(&mut nodes) {
             running.stop();
-            if conversion == Some(back) && !has_log_file {
-                let refused = serve_with(&old, &cluster.file(), node, &cluster.node(node));
-                fails(refused, "format 4");
-            }
             if let Some(flag) = conversion {
                 assert!(convert(&cluster.node(node), flag).starts_with("converted"));
             }

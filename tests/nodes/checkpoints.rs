@@ -134,7 +134,7 @@ impl Service<Counter> for Adds {
         true
     }
 
-    fn duration(&mut self, (): &()) -> Duration {
+    fn duration(&mut self, _: &u64, (): &()) -> Duration {
         LONG
     }
 }

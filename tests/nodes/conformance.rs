@@ -196,7 +196,7 @@ impl Service<Random> for Observer {
         true
     }
 
-    fn duration(&mut self, timer: &u8) -> Duration {
+    fn duration(&mut self, _: &State, timer: &u8) -> Duration {
         Duration::from_millis((*timer).into())
     }
 }

@@ -141,7 +141,7 @@ async fn an_idle_connection_closes_only_after_three_lost_keepalive_probes() {
             hello_timeout: Duration::from_secs(3600),
             ..TransportSettings::default()
         };
-        Connection::dial(&to.into(), &hello(Speaker::Client), &settings).await
+        Connection::dial(&to.into(), &hello(Speaker::Client), &settings, None).await
     });
     let (accepted, from) = listener.accept().await.unwrap();
     accepted.peek(&mut [0]).await.unwrap();

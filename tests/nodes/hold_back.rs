@@ -270,7 +270,7 @@ impl Host<TwoPhaseCommit> for Noted {
         self.done.push(format!("tell {output:?}"));
     }
 
-    fn duration(&mut self, timer: &Timer) -> Duration {
+    fn duration(&mut self, _: &quorate::two_phase_commit::State, timer: &Timer) -> Duration {
         self.done.push(format!("set {timer:?}"));
         Duration::from_secs(1)
     }

@@ -143,7 +143,7 @@ fn multi_paxos_doubles_its_timeouts_with_each_failed_ballot_until_there_is_a_lea
     let mut service = KeyValue::new(LEADER, settings.clone());
     let mut factor = |cluster: &Cluster<Paxos>| {
         let state = cluster.state(LEADER).unwrap();
-        let minimum = Service::<Paxos>::duration_in(&mut service, state, &Timer::Heartbeat);
+        let minimum = Service::<Paxos>::duration(&mut service, state, &Timer::Heartbeat);
         minimum.as_millis() / settings.election.as_millis()
     };
     let mut factors = vec![factor(&cluster)];

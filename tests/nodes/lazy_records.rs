@@ -83,7 +83,7 @@ impl Host<Diary> for Nobody {
 
     fn emit(&mut self, (): ()) {}
 
-    fn duration(&mut self, (): &()) -> Duration {
+    fn duration(&mut self, _: &Vec<u8>, (): &()) -> Duration {
         LONG
     }
 
@@ -137,7 +137,7 @@ impl Service<Diary> for NoClients {
         }
     }
 
-    fn duration(&mut self, (): &()) -> Duration {
+    fn duration(&mut self, _: &Vec<u8>, (): &()) -> Duration {
         Duration::from_millis(1)
     }
 }

@@ -53,7 +53,7 @@ fn the_heartbeat_timer_of_a_follower_lasts_the_minimum_election_timeout() {
     cluster.settle();
     let mut heartbeat = |node| -> Duration {
         let state = cluster.state(ProcessId(node)).unwrap();
-        Service::<Protocol>::duration_in(&mut service, state, &Timer::Heartbeat)
+        Service::<Protocol>::duration(&mut service, state, &Timer::Heartbeat)
     };
     assert_eq!(heartbeat(0), settings.heartbeat);
     assert_eq!(heartbeat(1), settings.election);

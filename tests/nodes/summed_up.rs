@@ -4,7 +4,9 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use quorate::protocol::{DiskState, Effect, Input, ProcessId};
-use quorate::raft::{Durable, Index, Limits, Message, Output, Proposal, Record, Request, Timer};
+use quorate::raft::{
+    Durable, Index, Limits, Message, Output, Proposal, Record, Request, State, Timer,
+};
 use quorate_node::key_value::{Command, Map, Protocol};
 use quorate_node::runtime::{Host, Process};
 use quorate_node::storage::{Batch, ForgetfulDisk, Store};
@@ -24,7 +26,7 @@ impl Host<Protocol> for Told {
         self.0.push(output);
     }
 
-    fn duration(&mut self, _: &Timer) -> Duration {
+    fn duration(&mut self, _: &State<Map>, _: &Timer) -> Duration {
         Duration::from_secs(1)
     }
 

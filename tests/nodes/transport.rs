@@ -135,7 +135,7 @@ async fn until_counted(counter: &AtomicU64) -> u64 {
 }
 
 async fn dial(address: SocketAddr, speaker: Speaker) -> Result<Connection, Error> {
-    Connection::dial(&address.into(), &hello(speaker), &settings()).await
+    Connection::dial(&address.into(), &hello(speaker), &settings(), None).await
 }
 
 /// What comes by a connection until it is closed.
@@ -149,7 +149,7 @@ async fn read_all(stream: &mut TcpStream) -> Vec<u8> {
 }
 
 /// The first frame of a node of this version.
-fn first_frame(version: u16, hello: &Hello) -> Vec<u8> {
+fn first_frame(version: u16, hello: &impl serde::Serialize) -> Vec<u8> {
     let body = [
         b"quorate",
         &version.to_le_bytes()[..],
@@ -310,7 +310,7 @@ async fn whoever_is_not_of_the_cluster_is_refused_with_the_reason() {
         (hello(node(2)), "node 2 is not a known peer"),
         (hello(node(0)), "node 0 is not a known peer"),
     ] {
-        match Connection::dial(&address.into(), &hello, &settings()).await {
+        match Connection::dial(&address.into(), &hello, &settings(), None).await {
             Err(Error::Refused { why }) => assert!(why.starts_with(expected), "{why}"),
             other => panic!("{hello:?}: {other:?}"),
         }
@@ -325,7 +325,7 @@ async fn a_cluster_name_that_is_too_long_is_told_to_who_has_it() {
         cluster: "x".repeat(5000),
         ..hello(node(1))
     };
-    let error = Connection::dial(&address.into(), &hello, &settings()).await;
+    let error = Connection::dial(&address.into(), &hello, &settings(), None).await;
     assert!(matches!(error, Err(Error::TooLong { max: 4096 })));
 }
 
@@ -382,6 +382,47 @@ async fn whoever_speaks_something_else_or_nothing_is_closed() {
     serves(&mut zero, address).await;
 }
 
+/// The control frame in which a peer states its level.
+fn offer(level: u8) -> Vec<u8> {
+    [&u32::MAX.to_le_bytes()[..], &frame(&[0, level])].concat()
+}
+
+#[tokio::test]
+async fn a_peer_without_a_level_or_with_a_low_one_delivers_no_message() {
+    let (mut zero, address) = alone(&settings()).await;
+    let message = frame(&postcard::to_stdvec(&(1_u64, vec![1_u8])).unwrap());
+    for opening in [Vec::new(), offer(2)] {
+        let mut stream = TcpStream::connect(address).await.unwrap();
+        let bytes = [
+            first_frame(VERSION, &hello(node(1))),
+            opening,
+            message.clone(),
+        ];
+        stream.write_all(&bytes.concat()).await.unwrap();
+        read_all(&mut stream).await;
+    }
+    assert_eq!(until_counted(&zero.transport.counters().refused).await, 2);
+    assert!(zero.messages.try_recv().is_err());
+}
+
+#[tokio::test]
+async fn a_low_level_shows_that_a_peer_is_too_old_but_a_closed_connection_does_not() {
+    for (response, is_too_old) in [(offer(2), true), (Vec::new(), false)] {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let dial = tokio::spawn(dial(listener.local_addr().unwrap(), node(1)));
+        let (mut stream, _) = listener.accept().await.unwrap();
+        let answer = first_frame(VERSION, &Ok::<_, String>(hello(node(0))));
+        stream
+            .write_all(&[answer, response].concat())
+            .await
+            .unwrap();
+        stream.shutdown().await.unwrap();
+        let mut connection = dial.await.unwrap().unwrap();
+        let error = connection.offer(&settings()).await.unwrap_err().to_string();
+        assert_eq!(error.contains("stop all nodes"), is_too_old, "{error}");
+    }
+}
+
 #[tokio::test]
 async fn a_bad_frame_closes_the_connection_that_it_came_by_and_nothing_else() {
     let (mut zero, address) = alone(&settings()).await;
@@ -393,14 +434,15 @@ async fn a_bad_frame_closes_the_connection_that_it_came_by_and_nothing_else() {
         frame(&message[..2]),
         frame(&trailing),
         frame(&huge_inside),
-        u32::MAX.to_le_bytes().to_vec(),
+        (u32::MAX - 5).to_le_bytes().to_vec(),
         1025_u32.to_le_bytes().to_vec(),
     ] {
         let mut other = dial(address, node(1)).await.unwrap();
+        other.offer(&settings()).await.unwrap();
         let mut stream = TcpStream::connect(address).await.unwrap();
         let first = first_frame(VERSION, &hello(node(1)));
         stream
-            .write_all(&[&first, &good[..], &bad].concat())
+            .write_all(&[&first, &offer(3), &good[..], &bad].concat())
             .await
             .unwrap();
         let good = timeout(PATIENCE, zero.messages.recv()).await.unwrap();
@@ -459,6 +501,7 @@ async fn without_places_for_clients() -> (Node, SocketAddr, Connection) {
 async fn clients_take_no_places_of_peers() {
     let (mut zero, address, _client) = without_places_for_clients().await;
     let mut peer = dial(address, node(1)).await.unwrap();
+    peer.offer(&settings()).await.unwrap();
     let outbox = Outbox::new(&settings());
     outbox.put(&(1_u64, vec![1_u8])).unwrap();
     let message = tokio::select! {
@@ -574,7 +617,7 @@ fn with_little_room_for_good() -> TransportSettings {
 /// A new client whose request of so many bytes has arrived, and the outbox for its answers.
 async fn asking(node: &mut Node, address: SocketAddr, bytes: usize) -> (Connection, ReplyTo) {
     let settings = with_little_room_for_good();
-    let client = Connection::dial(&address.into(), &hello(Speaker::Client), &settings).await;
+    let client = Connection::dial(&address.into(), &hello(Speaker::Client), &settings, None).await;
     let (mut client, outbox) = (client.unwrap(), Outbox::new(&settings));
     outbox.put(&(0_u64, vec![0_u8; bytes])).unwrap();
     let (answers, _) = tokio::select! {
@@ -710,7 +753,7 @@ fn an_address_is_a_machine_and_a_port() {
 async fn a_node_is_dialled_by_the_name_of_its_machine() {
     let (_zero, address) = alone(&settings()).await;
     let by_name = format!("localhost:{}", address.port()).parse().unwrap();
-    let dialled = Connection::dial(&by_name, &hello(Speaker::Client), &settings()).await;
+    let dialled = Connection::dial(&by_name, &hello(Speaker::Client), &settings(), None).await;
     assert!(dialled.is_ok(), "{dialled:?}");
 }
 

@@ -81,7 +81,7 @@ impl Service<Greetings> for Unhurried {
         true
     }
 
-    fn duration(&mut self, (): &()) -> Duration {
+    fn duration(&mut self, (): &(), (): &()) -> Duration {
         Duration::from_millis(20)
     }
 }

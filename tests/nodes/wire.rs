@@ -5,8 +5,9 @@ use std::fmt::Write as _;
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Origin};
 use quorate_node::key_value::{
-    Answer, Command, MemberRequest, Operation, PROTOCOL, Query, Refusal, Reply,
+    Answer, Command, MemberService, Operation, PROTOCOL, Protocol, Query, Refusal, Reply,
 };
+use quorate_node::runtime::Service;
 use quorate_node::storage::Disks;
 use quorate_node::transport::{Hello, Request, Response, Speaker, VERSION};
 use serde::Serialize;
@@ -98,13 +99,11 @@ fn the_generic_service_decodes_each_released_operation_as_the_same_one() {
         value: "value".into(),
     };
     let decode = |bytes: &[u8]| {
-        let (request, rest) = postcard::take_from_bytes::<MemberRequest>(bytes).unwrap();
+        type Received = <MemberService as Service<Protocol>>::Request;
+        let numbered = [&[0], bytes].concat();
+        let (request, rest) = postcard::take_from_bytes::<Received>(&numbered).unwrap();
         assert!(rest.is_empty());
-        format!("{request:?}")
-    };
-    let variants_and_values = |text: &str| {
-        let words = text.split([' ', ',', '(', ')', '{', '}']);
-        String::from_iter(words.filter(|word| !word.ends_with(':')))
+        format!("{:?}", request.query)
     };
     for operation in [
         Operation::Open { client },
@@ -119,13 +118,12 @@ fn the_generic_service_decodes_each_released_operation_as_the_same_one() {
         Operation::Hashes,
     ] {
         let bytes = postcard::to_stdvec(&operation).unwrap();
-        assert_eq!(
-            variants_and_values(&decode(&bytes)),
-            variants_and_values(&format!("MemberRequest({operation:?})"))
-        );
+        let expected =
+            |version| format!("Received {{ call: Operation({operation:?}), version: {version} }}");
+        assert_eq!(decode(&bytes), expected("None"));
         assert_eq!(
             decode(&[&VERSIONED, &bytes[..]].concat()),
-            format!("MemberRequest(Versioned(5, Operation({operation:?})))")
+            expected("Some(5)")
         );
     }
 }

@@ -205,22 +205,17 @@ fn while_phase_1_makes_progress_every_server_is_reminded_of_it_and_grants_no_pre
     let ballot = cluster.state(C).unwrap().promised;
     for to in [A, C] {
         cluster.in_flight.clear();
-        let message = Message::RequestPreVote { ballot };
+        let held = Default::default();
+        let message = Message::RequestPreVoteHolding { ballot, held };
         cluster.deliver(addressed(B, to, message));
         assert!(cluster.in_flight.is_empty(), "{to:?}");
     }
 }
 
-/// Delivers all messages, after `convert`. Returns the number of values that they have carried.
-fn values_sent(
-    cluster: &mut Servers,
-    convert: fn(Message<Register>) -> Option<Message<Register>>,
-) -> usize {
+/// Delivers all messages. Returns the number of values that they have carried.
+fn values_sent(cluster: &mut Servers) -> usize {
     let mut values = 0;
     while let Some(Envelope { from, to, message }) = cluster.in_flight.pop_front() {
-        let Some(message) = convert(message) else {
-            continue;
-        };
         if let Message::Promise { votes: sent, .. } | Message::Accept { entries: sent, .. } =
             &message
         {
@@ -232,29 +227,24 @@ fn values_sent(
 }
 
 #[test]
-fn after_a_restart_of_all_servers_only_those_of_the_first_release_are_sent_values() {
-    for (convert, expected) in [(Some as fn(_) -> _, 0), (Message::without_additions, 15)] {
-        let mut cluster = servers(Limits::default());
-        elect(&mut cluster, [A, B]);
-        (1..=5).for_each(|command| propose(&mut cluster, A, None, command));
-        cluster.expire(A, Timer::Heartbeat);
-        cluster.settle();
-        [A, B, C].into_iter().for_each(|it| cluster.crash(it));
-        [A, B].into_iter().for_each(|it| cluster.restart(it));
-        cluster.expire(B, Timer::Election);
-        cluster.in_flight.retain(|it| it.to == A);
-        let mut values = values_sent(&mut cluster, convert);
-        // The third server returns after the election.
-        cluster.restart(C);
-        cluster.expire(B, Timer::Heartbeat);
-        values += values_sent(&mut cluster, convert);
-        assert!(
-            values == 0 && expected == 0 || values >= expected && expected > 0,
-            "{values}"
-        );
-        for server in [A, B, C] {
-            assert_eq!(cluster.state(server).unwrap().commit, 5);
-        }
+fn after_a_restart_of_all_servers_no_value_is_sent_again() {
+    let mut cluster = servers(Limits::default());
+    elect(&mut cluster, [A, B]);
+    (1..=5).for_each(|command| propose(&mut cluster, A, None, command));
+    cluster.expire(A, Timer::Heartbeat);
+    cluster.settle();
+    [A, B, C].into_iter().for_each(|it| cluster.crash(it));
+    [A, B].into_iter().for_each(|it| cluster.restart(it));
+    cluster.expire(B, Timer::Election);
+    cluster.in_flight.retain(|it| it.to == A);
+    let mut values = values_sent(&mut cluster);
+    // The third server returns after the election.
+    cluster.restart(C);
+    cluster.expire(B, Timer::Heartbeat);
+    values += values_sent(&mut cluster);
+    assert_eq!(values, 0);
+    for server in [A, B, C] {
+        assert_eq!(cluster.state(server).unwrap().commit, 5);
     }
 }
 
@@ -312,7 +302,7 @@ fn a_leader_refuses_proposals_until_the_target_of_a_transfer_has_caught_up_and_l
     cluster.in_flight.clear();
 
     cluster.submit(A, Request::Transfer(Some(C)));
-    assert_eq!(values_sent(&mut cluster, Some), 1);
+    assert_eq!(values_sent(&mut cluster), 1);
     for server in [A, B, C] {
         let state = cluster.state(server).unwrap();
         assert_eq!((state.leader(server), state.commit), (Some(C), 1));

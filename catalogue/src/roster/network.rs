@@ -142,9 +142,9 @@ impl Cluster {
         }
         let (mut caller, mut listener) = (caller.clone(), listener.peering.clone());
         let outbound = caller.route(to);
-        let accepted = listener.admit(rules, from, Some(caller.greeting()));
+        let accepted = listener.admit(rules, from, caller.greeting());
         let inbound = listener.route(from);
-        let admitted = caller.admit(rules, to, Some(listener.greeting()));
+        let admitted = caller.admit(rules, to, listener.greeting());
         if accepted.and(admitted).is_ok() && caller.keeps(rules, &outbound) {
             let connection = intern(
                 &self.connections,

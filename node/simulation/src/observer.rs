@@ -118,11 +118,7 @@ impl<P: Protocol, S: Service<P>, O: Observer<P>> Service<P> for Observed<S, O, P
         self.0.leave(state)
     }
 
-    fn duration(&mut self, timer: &P::Timer) -> Duration {
-        self.0.duration(timer)
-    }
-
-    fn duration_in(&mut self, state: &P::State, timer: &P::Timer) -> Duration {
-        self.0.duration_in(state, timer)
+    fn duration(&mut self, state: &P::State, timer: &P::Timer) -> Duration {
+        self.0.duration(state, timer)
     }
 }

@@ -156,11 +156,7 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
         true
     }
 
-    fn duration(&mut self, _: &P::Timer) -> Duration {
-        FALLBACK_TIMEOUT
-    }
-
-    fn duration_in(&mut self, state: &P::State, timer: &P::Timer) -> Duration {
+    fn duration(&mut self, state: &P::State, timer: &P::Timer) -> Duration {
         let protocol = &self.deployment.protocol;
         let duration = match &self.deployment.durations {
             Some(chosen) => chosen(state, timer),

@@ -19,8 +19,7 @@ pub async fn assemble(
     site: Site,
     settings: MemberSettings,
 ) -> Result<Assembly<Protocol, MemberService>, Error> {
-    let node = log_service::assemble_raft(site, settings, MapExtras::new()).await?;
-    Ok(node.map(|protocol, inner| (protocol, MemberService { inner })))
+    log_service::assemble_raft(site, settings, MapExtras::default()).await
 }
 
 /// Builds a key-value node that runs Multi-Paxos. `site.handshake` must be
@@ -34,6 +33,5 @@ pub async fn assemble_multi_paxos(
     site: Site,
     settings: MemberSettings,
 ) -> Result<Assembly<MultiPaxosProtocol, KeyValue>, Error> {
-    let node = log_service::assemble_multi_paxos(site, settings, MapExtras::new()).await?;
-    Ok(node.map(|protocol, fixed| (protocol, KeyValue { inner: fixed.0 })))
+    log_service::assemble_multi_paxos(site, settings, MapExtras::default()).await
 }

@@ -92,15 +92,15 @@ impl Machine for Map {
 
 /// A node's backups, and the hashes by which replicas are compared.
 #[derive(Debug)]
-pub(crate) struct MapExtras {
+pub struct MapExtras {
     backups: Backups,
     /// The recent hashes of the map, each with the index of the last entry that it reflects.
     hashes: VecDeque<(Index, u64)>,
     hash: Gauge,
 }
 
-impl MapExtras {
-    pub(super) fn new() -> Self {
+impl Default for MapExtras {
+    fn default() -> Self {
         Self {
             backups: Backups::default(),
             hashes: VecDeque::new(),

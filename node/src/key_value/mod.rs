@@ -9,8 +9,7 @@
 //!
 //! [`MemberService`] wraps [`KeyValue`] for a Raft cluster, which can [change](Client::change) its
 //! members. [`assemble`] builds a node with that service. [`assemble_multi_paxos`] builds a node
-//! for a Multi-Paxos cluster, whose members are fixed. `KeyValue` accesses the state of either
-//! protocol only through [`ReplicatedLog`].
+//! for a Multi-Paxos cluster, whose members are fixed.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -18,37 +17,42 @@ use serde::{Deserialize, Serialize};
 use quorate::multi_paxos::MultiPaxos;
 use quorate::raft::Raft;
 
+use crate::log_service;
+
+mod answer;
 mod assembly;
 mod backup;
 mod backups;
 mod client;
 mod machine;
 mod map;
-mod member_service;
 mod migration;
-mod operations;
 mod packed;
 mod page;
 mod pairs;
 mod recovery;
-mod replica;
-mod service;
 
 pub use crate::log_service::{
     KeyValueSettings, Located, MemberSettings, Overview, Progress, Refusal, Role, StartError,
     Startup, Status,
 };
+pub use answer::Answer;
 pub use assembly::{assemble, assemble_multi_paxos};
 pub use backup::{Backup, BackupError, Summary};
 pub use client::{Client, Session};
 pub use map::Map;
-pub use member_service::{MemberRequest, MemberService};
-pub use operations::{Answer, Operation};
 pub use pairs::Chunk;
 pub use quorate::roster::Change;
 pub use recovery::Survivor;
-pub use replica::{Replica, ReplicatedLog};
-pub use service::KeyValue;
+
+/// A node's key-value service, on Raft or Multi-Paxos.
+pub type KeyValue = log_service::LogService<Map>;
+
+/// [`KeyValue`] with Raft's membership changes.
+pub type MemberService = log_service::MemberService<Map>;
+
+/// A client's request. The page on the wire protocol describes each variant.
+pub type Operation = log_service::OperationOf<Map>;
 
 /// The protocol that the nodes of a Raft cluster run.
 pub type Protocol = Raft<Map>;

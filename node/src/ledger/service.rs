@@ -211,15 +211,6 @@ impl Accounts {
         self
     }
 
-    fn draw<P: Timed>(&self, role: Option<&Role>, timer: &Timer<P::Timer>) -> Duration {
-        draw(
-            CommitTimeouts::from(&self.settings).of_ledger(role, timer, |timer| {
-                let duration = P::duration(timer, &self.settings);
-                duration..=duration
-            }),
-        )
-    }
-
     /// Returns the id of the operation's queue (*lane*). The id is a bit set of the shards that a
     /// transfer involves, so a failed shard does not delay transfers between other shards.
     fn lane(&self, operation: &Operation) -> u64 {
@@ -381,11 +372,12 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
         }
     }
 
-    fn duration(&mut self, timer: &Timer<P::Timer>) -> Duration {
-        self.draw::<P>(None, timer)
-    }
-
-    fn duration_in(&mut self, state: &State<P::State>, timer: &Timer<P::Timer>) -> Duration {
-        self.draw::<P>(Some(&state.role), timer)
+    fn duration(&mut self, state: &State<P::State>, timer: &Timer<P::Timer>) -> Duration {
+        let of_commit = |timer: &P::Timer| {
+            let duration = P::duration(timer, &self.settings);
+            duration..=duration
+        };
+        let timeouts = CommitTimeouts::from(&self.settings);
+        draw(timeouts.of_ledger(Some(&state.role), timer, of_commit))
     }
 }

@@ -7,7 +7,6 @@ use quorate::raft::{Limits, Raft};
 use quorate::roster::{Address, Relocation, Roster};
 use quorate::timing::{LogTimeouts, ROUND_TRIP_MAX};
 
-use super::fixed_members::FixedMembers;
 use super::{KeyValueSettings, LogService, Machine, MemberService};
 use crate::runtime::{Assembly, Error, NodeSettings, Site};
 use crate::storage::DiskSpace;
@@ -110,13 +109,13 @@ pub(crate) async fn assemble_multi_paxos<M: Machine>(
     mut site: Site,
     mut settings: MemberSettings,
     extras: M::Extras,
-) -> Result<Assembly<MultiPaxos<M>, FixedMembers<M>>, Error> {
+) -> Result<Assembly<MultiPaxos<M>, LogService<M>>, Error> {
     settings.limits.unmarked_max = settings.limits.unmarked_max.min(UNMARKED_MAX);
     let limits = within_frames(settings.limits, &site);
     let protocol =
         MultiPaxos::new(site.nodes.len(), limits)?.deployed(&LogTimeouts::from(&settings.service));
     let service = service(&mut site, settings.service, settings.disk, extras);
-    site.assemble(protocol, FixedMembers(service)).await
+    site.assemble(protocol, service).await
 }
 
 /// Limits the sessions to those that fit into a frame, because a snapshot has them in one chunk.
@@ -142,5 +141,5 @@ fn service<M: Machine>(
     // above the snapshot threshold, so that a snapshot normally compacts the log first.
     let log_bytes_max = settings.snapshot_bytes.saturating_mul(4);
     site.settings.log_bytes_max = usize::try_from(log_bytes_max).unwrap_or(usize::MAX);
-    LogService::new(site.me, settings, extras).with_disk(disk)
+    LogService::with_extras(site.me, settings, extras).with_disk(disk)
 }

@@ -11,6 +11,7 @@ use quorate::timing::transmission;
 use tokio::sync::Semaphore;
 
 use super::extension::Call;
+use super::versioned::Outgoing;
 use super::waiting::{naming_only, refusal_if_unsent};
 use super::{Operation, OperationOf, Refusal, Values};
 use crate::environment::{Milestone, Tunable, deadline_in, reach, spawn};
@@ -70,7 +71,10 @@ impl<V: Values> Forwarder<V> {
         spawn(async move {
             // Send a versioned request, so that the receiver does not forward it again. Use the
             // maximum version, so that the receiver does not reject it as outdated.
-            let request = call.versioned(u64::MAX);
+            let request = Outgoing {
+                call: &call,
+                version: Some(u64::MAX),
+            };
             let response = calls.ask(leader, request, deadline_in(timeout)).await;
             let response = response.unwrap_or_else(|why| match why.is_unknown() {
                 true => Err(Refusal::Deposed { leader: None }),

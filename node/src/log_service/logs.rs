@@ -13,26 +13,52 @@ use super::{Machine, View, wire};
 use crate::storage::{self, Version1Log};
 use crate::transport::Wire;
 
-pub(crate) type RecordOf<D> = <D as DiskState>::Record;
+type RecordOf<D> = <D as DiskState>::Record;
 
-/// The state of a Raft or Multi-Paxos server. [`ReplicatedLog`](crate::key_value::ReplicatedLog) is
-/// its public form for the key-value store, and documents each item.
-pub(crate) trait Log<M: Machine> {
+/// The state of a Raft or Multi-Paxos server.
+pub trait Log<M: Machine> {
     type Message;
     type Durable: DiskState;
 
+    /// The names of four gauges: whether the node is the leader, its term or ballot, its commit
+    /// index and its last index.
     const GAUGES: [&'static str; 4];
 
+    /// Returns a protocol-independent view of this state. `me` is the server's own id.
     fn view(&self, me: ProcessId) -> View<'_, M>;
+
+    /// The total size in bytes of the committed entries from index `after + 1` onwards.
     fn committed_bytes(&self, after: Index, size: impl Fn(&Entry<M::Command>) -> usize) -> usize;
+
+    /// The number of entries that the current leader has yet to commit.
     fn uncommitted(&self) -> u64;
+
+    /// Returns a handle that keeps the log's entries alive, so that another thread can free them.
     fn share_log(&self) -> Box<dyn Any + Send>;
+
+    /// If a snapshot has been taken but has not replaced the log yet, returns the record that stores
+    /// it, and the durable state after that record.
     fn compaction(&self) -> Option<(RecordOf<Self::Durable>, Self::Durable)>;
+
+    /// Whether `message` shows that `follower` has lost entries that it had acknowledged. Returns
+    /// `None` if the message is no evidence either way.
     fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool>;
+
+    /// Whether a message only announces the commit index. Such a message can be delayed, because
+    /// the next message with entries also carries that index.
     fn is_commit_notice(message: &Self::Message) -> bool;
+
+    /// The range from which the duration of `timer` is drawn when it is set in this state.
     fn timeouts(&self, timeouts: &LogTimeouts, timer: &Timer) -> Durations;
+
+    /// The transport's options for this protocol's messages, such as how to derive keep-alives.
     fn wire() -> Wire<Self::Message>;
+
+    /// For a leader's heartbeat, entries or snapshot chunk, returns a keep-alive that can replace the
+    /// message, and whether the message carries values to store.
     fn replication(message: &Self::Message) -> Option<(Self::Message, bool)>;
+
+    /// Converts a log from version 1 of the record format.
     fn migrate(log: Version1Log) -> Result<Vec<RecordOf<Self::Durable>>, storage::Error>;
 }
 
@@ -225,7 +251,6 @@ impl<M: Machine> Log<M> for multi_paxos::State<M> {
     fn wire() -> Wire<Self::Message> {
         Wire {
             keep_alive: Some(wire::multi_paxos_keep_alive),
-            without_additions: Some(multi_paxos::Message::without_additions),
             ..Wire::default()
         }
     }

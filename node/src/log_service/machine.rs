@@ -13,7 +13,7 @@ use crate::schema::Schema;
 use crate::storage::{self, Version1Log};
 
 /// A state machine that also keeps the cluster's roster.
-pub(crate) trait Machine: StateMachine {
+pub trait Machine: StateMachine {
     /// What clients send and receive.
     type Values: Values<Query = Self::Query, Reply = Self::Reply>;
     type Extras: Extras<Self>;
@@ -65,7 +65,7 @@ pub(crate) trait Machine: StateMachine {
 }
 
 /// The part of a node's service that only one kind of machine has.
-pub(crate) trait Extras<M: StateMachine>: Debug + Send + 'static {
+pub trait Extras<M: StateMachine>: Debug + Send + 'static {
     /// Called at the end of each iteration of the event loop.
     fn turned(&mut self, state: &View<'_, M>);
 

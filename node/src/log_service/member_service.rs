@@ -13,8 +13,9 @@ use quorate::roster::{Change, Conditions, Coordinator, Decision, Objection};
 use quorate::timing::ROUND_TRIP_MAX;
 
 use super::access::authorise_call;
-use super::extension::{Call, Overview, Progress, RequestOf};
+use super::extension::{Call, Overview, Progress};
 use super::forwarding::Forwarder;
+use super::versioned::{Received, ReceivedOf};
 use super::{Log, LogService, Machine, Operation, OperationOf, Refusal};
 use crate::environment::{Tunable, elapsed, now, roster_rules};
 use crate::runtime::{Inspection, Service};
@@ -36,7 +37,7 @@ type Response = super::Response<()>;
 
 /// [`LogService`] with membership changes.
 #[derive(Debug)]
-pub(crate) struct MemberService<M: Machine> {
+pub struct MemberService<M: Machine> {
     store: LogService<M>,
     peers: Peers,
     roster: Arc<Roster>,
@@ -62,7 +63,7 @@ pub(crate) struct MemberService<M: Machine> {
 impl<M: Machine> MemberService<M> {
     /// Adds membership changes to the service `store`. `file` lists the addresses in the cluster
     /// file. `tls` holds the credentials with which the node forwards requests to the leader.
-    pub(crate) fn new(
+    pub fn new(
         store: LogService<M>,
         cluster: &str,
         file: Vec<Address>,
@@ -86,11 +87,20 @@ impl<M: Machine> MemberService<M> {
     }
 
     /// Creates the Raft protocol on which this service runs.
-    pub(crate) fn protocol(&self, limits: Limits) -> Result<Raft<M>, ConfigurationError> {
+    pub fn protocol(&self, limits: Limits) -> Result<Raft<M>, ConfigurationError> {
         let raft = Raft::new(ProcessSet::PROCESSES_MAX, limits)?.with_voters(self.roster.first)?;
         Ok(raft
             .deployed(&self.store.timeouts)
             .with_lag_max(LAG_MAX.get() as u64))
+    }
+
+    /// The wrapped service. It serves any log, so a call of its hooks must name the protocol.
+    fn inner(&self) -> &impl Service<Raft<M>> {
+        &self.store
+    }
+
+    fn inner_mut(&mut self) -> &mut impl Service<Raft<M>> {
+        &mut self.store
     }
 
     /// Passes newly applied membership changes to the transport, and then adopts the transport's
@@ -231,7 +241,6 @@ impl<M: Machine> MemberService<M> {
     fn conditions(&self) -> Conditions {
         let mut conditions = Conditions::default();
         conditions.up = self.up();
-        conditions.outdated = self.peers.outdated();
         conditions.allows_remote = self.peers.allows_remote;
         conditions.has_fixed_listener = self.peers.listens_at.is_none();
         conditions
@@ -270,7 +279,7 @@ fn listed(roster: &Roster, file: &[Address]) -> ProcessSet {
 
 #[deny(clippy::missing_trait_methods)]
 impl<M: Machine> Service<Raft<M>> for MemberService<M> {
-    type Request = transport::Request<RequestOf<M::Values>>;
+    type Request = transport::Request<ReceivedOf<M::Values>>;
 
     fn starts(&mut self, _: &Raft<M>) {
         self.store.space.voters = self.roster.membership.voting();
@@ -281,16 +290,16 @@ impl<M: Machine> Service<Raft<M>> for MemberService<M> {
     }
 
     fn wire(&self) -> Wire<Message<M>> {
-        self.store.wire::<State<M>>()
+        self.inner().wire()
     }
 
     fn screen(&mut self, message: Message<M>) -> Option<Message<M>> {
-        self.store.screen::<State<M>>(message)
+        self.inner_mut().screen(message)
     }
 
     fn ask(&mut self, state: &State<M>, client: &Arc<Outbox>, request: Self::Request) {
         let caller = Caller::new(client, request.number);
-        let (version, mut call) = request.query.into_parts();
+        let Received { version, mut call } = request.query;
         if !matches!(call, Call::Operation(_)) {
             self.update_roster(state);
         }
@@ -320,7 +329,7 @@ impl<M: Machine> Service<Raft<M>> for MemberService<M> {
         {
             self.mark_store();
         }
-        self.store.arrived(state, from, message);
+        self.inner_mut().arrived(state, from, message);
     }
 
     fn may_wait(&self, message: &Message<M>) -> bool {
@@ -331,7 +340,7 @@ impl<M: Machine> Service<Raft<M>> for MemberService<M> {
         // Update the roster now, so that this iteration of the event loop saves the roster together
         // with its log records.
         self.update_roster(state);
-        let mut requests = self.store.submit(state);
+        let mut requests = self.inner_mut().submit(state);
         if !std::mem::replace(&mut self.has_decided, true)
             && let Some(command) = self.coordinate(state)
         {
@@ -345,36 +354,36 @@ impl<M: Machine> Service<Raft<M>> for MemberService<M> {
     }
 
     fn tell(&mut self, output: Output<M>) {
-        self.store.on_output(output);
+        self.inner_mut().tell(output);
     }
 
     fn was_busy(&mut self, time: Duration) {
-        self.store.was_busy(time);
+        self.inner_mut().was_busy(time);
     }
 
     fn turned(&mut self, state: &State<M>) {
         self.has_decided = false;
-        self.store.turned(state);
+        self.inner_mut().turned(state);
     }
 
     fn prepare(&mut self, state: &State<M>) -> Option<(Record<M>, Durable<M>)> {
-        self.store.prepare(state)
+        self.inner_mut().prepare(state)
     }
 
     fn prepared(&mut self) {
-        self.store.prepared();
+        self.inner_mut().prepared();
     }
 
     fn requests_shrink(&mut self, state: &State<M>) -> bool {
-        self.store.requests_shrink(state)
+        self.inner_mut().requests_shrink(state)
     }
 
     fn disk_space(&self) -> DiskSpace {
-        self.store.disk_space()
+        self.inner().disk_space()
     }
 
     fn is_ready(&self, state: &State<M>) -> bool {
-        self.store.is_ready(state)
+        self.inner().is_ready(state)
     }
 
     fn migrate(&self, log: Version1Log) -> Result<Vec<Record<M>>, storage::Error> {
@@ -382,11 +391,11 @@ impl<M: Machine> Service<Raft<M>> for MemberService<M> {
     }
 
     fn leave(&mut self, state: &State<M>) -> bool {
-        self.store.leave(state)
+        self.inner_mut().leave(state)
     }
 
     fn leaves_within(&self) -> Duration {
-        self.store.leaves_within()
+        self.inner().leaves_within()
     }
 
     fn inspect(&mut self, inspection: Inspection<'_, Raft<M>>) {
@@ -400,14 +409,10 @@ impl<M: Machine> Service<Raft<M>> for MemberService<M> {
         }
     }
 
-    fn duration(&mut self, timer: &Timer) -> Duration {
-        self.store.duration(timer)
-    }
-
     /// Keeps a new node from campaigning during its *probation*. This initial period gives peers
     /// time to report that the node used to have another store. Such a report stops the node.
-    fn duration_in(&mut self, state: &State<M>, timer: &Timer) -> Duration {
+    fn duration(&mut self, state: &State<M>, timer: &Timer) -> Duration {
         self.store.timeouts.probation = self.peers.probation_left();
-        self.store.duration_in(state, timer)
+        self.inner_mut().duration(state, timer)
     }
 }

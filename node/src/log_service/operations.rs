@@ -1,5 +1,5 @@
 //! Client requests and the responses to them, for any machine. Their encoding is part of the wire
-//! format, and equals that of the public types in `key_value`, which document each variant.
+//! format.
 
 use std::fmt::Debug;
 
@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 /// The types that a machine's clients send and receive.
-pub(crate) trait Values: Debug + 'static {
+pub trait Values: Debug + 'static {
     type Command: Data;
     type Query: Data;
     type Reply: Data;
@@ -40,20 +40,52 @@ impl Values for Encoded {
 
 pub(crate) type OperationOf<V> = Operation<<V as Values>::Command, <V as Values>::Query>;
 
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) enum Operation<C, Q> {
-    Open { client: ClientId },
-    Execute { origin: Origin, command: C },
+/// A client's request, with a command `C` or a query `Q`. Only the key-value store has backups and
+/// hashes.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub enum Operation<C, Q> {
+    /// Opens a session. Answered by `Answer::Opened`.
+    Open {
+        /// The client that will own the session.
+        client: ClientId,
+    },
+    /// Changes the machine. Answered by `Answer::Replied`.
+    Execute {
+        /// The session, and the command's sequence number.
+        origin: Origin,
+        /// The command.
+        command: C,
+    },
+    /// Performs a linearizable read. Answered by `Answer::Replied`.
     Read(Q),
+    /// Requests the status of this node, which need not be the leader. Answered by
+    /// `Answer::Status`.
     Status,
-    TransferLeadership { to: Option<ProcessId> },
-    BeginBackup { backup: u64 },
-    CopyPart { backup: u64, part: u64 },
+    /// Transfers leadership. Answered by `Answer::Leads`.
+    TransferLeadership {
+        /// The node that should take over. `None` selects the first follower to catch up.
+        to: Option<ProcessId>,
+    },
+    /// Begins a consistent backup, which includes all writes acknowledged so far. Answered by
+    /// `Answer::Backup`.
+    BeginBackup {
+        /// A random id that the client has chosen for the backup.
+        backup: u64,
+    },
+    /// Requests one part of a backup. Answered by `Answer::Part`.
+    CopyPart {
+        /// The backup's id.
+        backup: u64,
+        /// The zero-based index of the part.
+        part: u64,
+    },
+    /// Requests the recent hashes of this node's map, to compare replicas. Answered by
+    /// `Answer::Hashes`.
     Hashes,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) enum Answer<R> {
+pub enum Answer<R> {
     Opened(Index),
     Replied(R),
     Status(Status),

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard};
 
 use quorate::protocol::ProcessId;
-use serde::{Serialize, Serializer};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use super::extension::{Call, CallOf, Response, ResponseOf};
+use super::versioned::Outgoing;
 use super::{Operation, Values};
 use crate::backoff::Wait;
 use crate::locks::lock;
@@ -51,23 +51,6 @@ fn is_repeated_by_retries<C, Q>(call: &Call<C, Q>) -> bool {
         call,
         Call::Operation(Operation::Read(_) | Operation::Open { .. })
     )
-}
-
-/// Serialises a call in the format that the receiving node understands.
-struct Encoded<'a, C, Q> {
-    call: &'a Call<C, Q>,
-    /// The version of the client's roster, or `None` if the node does not support membership
-    /// changes.
-    version: Option<u64>,
-}
-
-impl<C: Serialize, Q: Serialize> Serialize for Encoded<'_, C, Q> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match (self.version, self.call) {
-            (None, Call::Operation(operation)) => operation.serialize(serializer),
-            (version, call) => call.versioned(version.unwrap_or(0)).serialize(serializer),
-        }
-    }
 }
 
 impl<V: Values> Router<V> {
@@ -157,7 +140,7 @@ impl<V: Values> Router<V> {
                     // The roster may give the node a new address, so keep the connection.
                     attempt.version = Some(self.known().version());
                     let version = attempt.version;
-                    attempt.sent = attempt.sent.connection().send(Encoded { call, version })?;
+                    attempt.sent = attempt.sent.connection().send(Outgoing { call, version })?;
                 }
                 Err(NoAnswer::Silent) if is_repeated_by_retries(call) => {
                     overdue.push(attempt);
@@ -185,11 +168,11 @@ impl<V: Values> Router<V> {
         }
         let connection = connection?;
         if !connection.has_rosters && !matches!(call, Call::Operation(_)) {
-            let error = Error::OutdatedProgram { node };
+            let error = Error::FixedMembers { node };
             return Err(NoAnswer::NotConnected(error.into()));
         }
         let version = connection.has_rosters.then(|| self.known().version());
-        let sent = connection.send(Encoded { call, version })?;
+        let sent = connection.send(Outgoing { call, version })?;
         Ok(Attempt {
             node,
             version,
@@ -206,7 +189,7 @@ impl<V: Values> Router<V> {
         };
         let call = &CallOf::<V>::Operation(Operation::Status);
         let version = Some(self.known().version());
-        let status = Encoded { call, version };
+        let status = Outgoing { call, version };
         if let Ok(connection) = self.calls.connection_at(found, address, deadline).await
             && connection.has_rosters
             && let Ok(Response::Outdated(roster)) = connection.ask(status, deadline.into()).await

@@ -11,21 +11,21 @@ use super::status::Observations;
 use super::transfers::Transfers;
 use super::waiting::{Purpose, Waiting, WaitingClient, refusal_if_unsent};
 use super::{
-    Answer, Extras, KeyValueSettings, Log, Machine, Operation, OperationOf, RecordOf, Refusal, View,
+    Answer, Extras, KeyValueSettings, Log, Machine, Operation, OperationOf, Refusal, View,
 };
 use crate::environment::Levels;
-use crate::runtime::draw;
-use crate::storage::DiskSpace;
+use crate::runtime::{Inspection, Service, draw};
+use crate::storage::{self, DiskSpace, Version1Log};
 use crate::tls::Principal;
-use crate::transport::{Caller, Unusable, Wire};
+use crate::transport::{self, Caller, Outbox, Unusable, Wire};
 use crate::window::{ACCEPTED, Arrival, Window, count_shed};
-use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf, ValueChecks};
 use quorate::replicated_log::{self as log, Origin, Output, Request, Term, Timer};
 use quorate::timing::LogTimeouts;
 
 /// A node's service for the machine `M`, on either log.
 #[derive(Debug)]
-pub(crate) struct LogService<M: Machine> {
+pub struct LogService<M: Machine> {
     me: ProcessId,
     settings: KeyValueSettings,
     pub(super) timeouts: LogTimeouts,
@@ -43,7 +43,18 @@ pub(crate) struct LogService<M: Machine> {
 
 impl<M: Machine> LogService<M> {
     /// Creates a service with no pending requests.
-    pub(crate) fn new(me: ProcessId, settings: KeyValueSettings, extras: M::Extras) -> Self {
+    pub fn new(me: ProcessId, settings: KeyValueSettings) -> Self
+    where
+        M::Extras: Default,
+    {
+        Self::with_extras(me, settings, M::Extras::default())
+    }
+
+    pub(super) fn with_extras(
+        me: ProcessId,
+        settings: KeyValueSettings,
+        extras: M::Extras,
+    ) -> Self {
         Self {
             me,
             compaction: Compaction::new(settings.snapshot_bytes, M::IS_USERS),
@@ -60,7 +71,10 @@ impl<M: Machine> LogService<M> {
         }
     }
 
-    pub(crate) fn with_disk(mut self, disk: DiskSpace) -> Self {
+    /// Makes the service stop storing values while `disk` is nearly full. A leader then transfers
+    /// leadership or refuses such writes, and a follower normally falls behind its leader.
+    #[must_use]
+    pub fn with_disk(mut self, disk: DiskSpace) -> Self {
         self.space.disk = disk;
         self
     }
@@ -182,7 +196,7 @@ impl<M: Machine> LogService<M> {
         }
     }
 
-    pub(crate) fn on_output(&mut self, output: Output<M>) {
+    fn on_output(&mut self, output: Output<M>) {
         let (waiting, result) = match output {
             Output::Opened { ticket, session } => (
                 self.waiting.take_by_ticket(ticket),
@@ -242,7 +256,7 @@ impl<M: Machine> LogService<M> {
         self.extras.turned(state);
     }
 
-    pub(crate) fn add_levels(&self, log: &impl Log<M>, levels: &mut Levels) {
+    pub(super) fn add_levels(&self, log: &impl Log<M>, levels: &mut Levels) {
         let state = log.view(self.me);
         levels.empty("waiting requests", self.waiting.count());
         levels.at_most("uncommitted entries", log.uncommitted(), 0);
@@ -288,14 +302,44 @@ impl<M: Machine> LogService<M> {
     }
 }
 
-/// The hooks of [`Service`](crate::runtime::Service), for any [`Log`].
-impl<M: Machine> LogService<M> {
-    pub(crate) fn on_start(&mut self, servers: usize) {
-        self.space.voters = (0..).map(ProcessId).take(servers).collect();
+/// The service of a cluster with fixed members.
+#[deny(clippy::missing_trait_methods)]
+impl<M, P> Service<P> for LogService<M>
+where
+    M: Machine,
+    P: Protocol<Timer = Timer, Request = Request<M>, Output: Into<Output<M>>>,
+    P::State: Log<M, Message = P::Message, Durable = P::Durable>,
+{
+    type Request = transport::Request<OperationOf<M::Values>>;
+
+    fn starts(&mut self, protocol: &P) {
+        self.space.voters = (0..).map(ProcessId).take(protocol.processes()).collect();
     }
 
-    pub(crate) fn wire<L: Log<M>>(&self) -> Wire<L::Message> {
-        let mut wire = L::wire();
+    fn value_checks(&self) -> Option<ValueChecks<P>> {
+        None
+    }
+
+    fn may_wait(&self, message: &P::Message) -> bool {
+        P::State::is_commit_notice(message)
+    }
+
+    fn tell(&mut self, output: P::Output) {
+        self.on_output(output.into());
+    }
+
+    fn migrate(&self, log: Version1Log) -> Result<Vec<RecordOf<P>>, storage::Error> {
+        P::State::migrate(log)
+    }
+
+    fn inspect(&mut self, inspection: Inspection<'_, P>) {
+        if let Inspection::Levels(log, levels) = inspection {
+            self.add_levels(log, levels);
+        }
+    }
+
+    fn wire(&self) -> Wire<P::Message> {
+        let mut wire = P::State::wire();
         wire.features.neighbours = Some(Arc::clone(&self.space.neighbours));
         wire.features.application = self.extras.schema();
         if M::IS_USERS {
@@ -306,27 +350,24 @@ impl<M: Machine> LogService<M> {
         wire
     }
 
-    pub(crate) fn screen<L: Log<M>>(&mut self, message: L::Message) -> Option<L::Message> {
+    fn screen(&mut self, message: P::Message) -> Option<P::Message> {
         if self.space.is_ample() {
             return Some(message);
         }
-        match L::replication(&message) {
+        match P::State::replication(&message) {
             Some((keep_alive, has_values)) if !self.space.admits(has_values) => Some(keep_alive),
             // While the node refuses values, drop commit notices too. A Raft follower rejects a
             // notice for entries that it lacks, and the rejection makes the leader resend the
             // values.
-            None if L::is_commit_notice(&message) => self.space.admits(false).then_some(message),
+            None if P::State::is_commit_notice(&message) => {
+                self.space.admits(false).then_some(message)
+            }
             _ => Some(message),
         }
     }
 
-    /// Serves a request in a cluster with fixed members.
-    pub(crate) fn ask(
-        &mut self,
-        log: &impl Log<M>,
-        caller: Caller,
-        mut operation: OperationOf<M::Values>,
-    ) {
+    fn ask(&mut self, log: &P::State, client: &Arc<Outbox>, request: Self::Request) {
+        let (caller, mut operation) = (Caller::new(client, request.number), request.query);
         let authorised = match caller.principal() {
             Some(Principal::Node(node))
                 if M::IS_USERS && node.index() < self.space.voters.len() =>
@@ -340,7 +381,7 @@ impl<M: Machine> LogService<M> {
         }
     }
 
-    pub(crate) fn arrived<L: Log<M>>(&mut self, log: &L, from: ProcessId, message: &L::Message) {
+    fn arrived(&mut self, log: &P::State, from: ProcessId, message: &P::Message) {
         self.space.on_message(from);
         if let Some(has_forgotten) = log.has_forgotten(from, message) {
             self.observations
@@ -348,53 +389,46 @@ impl<M: Machine> LogService<M> {
         }
     }
 
-    pub(crate) fn submit<L: Log<M>>(&mut self, log: &L) -> Vec<Request<M>> {
-        if self.transfers.has_requests() && L::wire().without_additions.is_some() {
-            let reports = self.space.neighbours.reports();
-            self.transfers
-                .avoid_older(&log.view(self.me), self.me, reports);
-        }
+    fn submit(&mut self, log: &P::State) -> Vec<Request<M>> {
         (self.waiting.take_requests())
             .chain(self.compaction.take_request(log, self.me))
             .chain(self.transfers.take_requests())
             .collect()
     }
 
-    pub(crate) fn was_busy(&mut self, time: Duration) {
+    fn was_busy(&mut self, time: Duration) {
         self.extras.was_busy(time);
     }
 
-    pub(crate) fn turned<L: Log<M>>(&mut self, log: &L) {
+    fn turned(&mut self, log: &P::State) {
         let view = log.view(self.me);
         self.after_turn(&view);
         self.compaction.update(log, &view, &self.space.disk);
-        self.metrics.update(L::GAUGES, &view, self.waiting.count());
+        self.metrics
+            .update(P::State::GAUGES, &view, self.waiting.count());
     }
 
-    pub(crate) fn prepare<L: Log<M>>(
-        &mut self,
-        log: &L,
-    ) -> Option<(RecordOf<L::Durable>, L::Durable)> {
+    fn prepare(&mut self, log: &P::State) -> Option<(RecordOf<P>, P::Durable)> {
         self.compaction.prepare(log)
     }
 
-    pub(crate) fn prepared(&mut self) {
+    fn prepared(&mut self) {
         self.compaction.on_prepared();
     }
 
-    pub(crate) fn requests_shrink(&mut self, log: &impl Log<M>) -> bool {
+    fn requests_shrink(&mut self, log: &P::State) -> bool {
         self.compaction.take_shrink(&log.view(self.me))
     }
 
-    pub(crate) fn disk_space(&self) -> DiskSpace {
+    fn disk_space(&self) -> DiskSpace {
         self.space.disk.clone()
     }
 
-    pub(crate) fn is_ready(&self, log: &impl Log<M>) -> bool {
+    fn is_ready(&self, log: &P::State) -> bool {
         log.view(self.me).leader.is_some()
     }
 
-    pub(crate) fn leave(&mut self, log: &impl Log<M>) -> bool {
+    fn leave(&mut self, log: &P::State) -> bool {
         let connected = self.space.neighbours.reports().connected;
         let is_alone = connected.both(self.space.voters).is_empty();
         self.transfers.leave(&log.view(self.me), is_alone)
@@ -402,16 +436,12 @@ impl<M: Machine> LogService<M> {
 
     /// A leadership transfer takes three round trips, each shorter than an election timeout. The
     /// upper limit is below the ten seconds after which `quorate cluster` kills a node.
-    pub(crate) fn leaves_within(&self) -> Duration {
+    fn leaves_within(&self) -> Duration {
         (self.settings.election.saturating_mul(3))
             .clamp(Duration::from_secs(1), Duration::from_secs(8))
     }
 
-    pub(crate) fn duration(&self, timer: &Timer) -> Duration {
-        draw(self.timeouts.of_server(true, timer))
-    }
-
-    pub(crate) fn duration_in(&self, log: &impl Log<M>, timer: &Timer) -> Duration {
+    fn duration(&mut self, log: &P::State, timer: &Timer) -> Duration {
         draw(log.timeouts(&self.timeouts, timer))
     }
 }

@@ -7,7 +7,6 @@ use quorate::replicated_log::{Request, Term};
 use super::waiting::WaitingClient;
 use super::{Machine, Refusal, View};
 use crate::environment::Levels;
-use crate::transport::Reports;
 
 /// The progress of the leadership transfer that a leader attempts before it shuts down.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -49,36 +48,6 @@ impl Transfers {
     /// Whether no client waits for a transfer.
     pub(super) fn is_idle(&self) -> bool {
         self.waiting.is_empty()
-    }
-
-    pub(super) fn has_requests(&self) -> bool {
-        !self.requested.is_empty()
-    }
-
-    /// Keeps leadership transfers away from peers on older releases, which cannot take over. A peer
-    /// counts as older if it has sent no disk space report.
-    ///
-    /// While an older peer is connected, this picks a target for each transfer that has none:
-    ///
-    /// * the newer peer with the highest match index, or
-    /// * `me` if no newer peer is connected, so that the transfer fails at once.
-    pub(super) fn avoid_older(
-        &mut self,
-        state: &View<'_, impl Machine>,
-        me: ProcessId,
-        reports: Reports,
-    ) {
-        let current = reports
-            .connected
-            .both(reports.low.either(reports.with_space));
-        if let Some(leader) = state
-            .leadership
-            .as_ref()
-            .filter(|_| current != reports.connected)
-        {
-            let best = leader.most_advanced(current).map_or(me, |(node, _)| node);
-            (self.requested.iter_mut()).for_each(|to| _ = to.get_or_insert(best));
-        }
     }
 
     pub(super) fn take_requests<M: Machine>(&mut self) -> impl Iterator<Item = Request<M>> {

@@ -8,7 +8,7 @@ use quorate::replicated_log::{Applied, Index, Progress, Snapshot, StateMachine, 
 /// The service's view of a server's state. With Multi-Paxos, terms are ballots and indexes are
 /// slots.
 #[derive(Debug)]
-pub(crate) struct View<'a, M: StateMachine> {
+pub struct View<'a, M: StateMachine> {
     pub(crate) epoch: Term,
     pub(crate) leader: Option<ProcessId>,
     pub(crate) leadership: Option<Leadership<'a, M>>,

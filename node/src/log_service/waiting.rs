@@ -25,7 +25,7 @@ pub(super) enum Purpose {
 }
 
 #[derive(Debug)]
-pub(crate) struct WaitingClient {
+pub struct WaitingClient {
     caller: Caller,
     /// The nodes that the response may name, because the client knows their addresses. `None` means
     /// all nodes.

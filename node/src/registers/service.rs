@@ -246,11 +246,7 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
         }
     }
 
-    fn duration(&mut self, timer: &Timer<Name>) -> Duration {
-        runtime::Service::<Registers<Name, Bytes, R>>::duration_in(self, &State::new(), timer)
-    }
-
-    fn duration_in(&mut self, state: &State<Name, Bytes>, timer: &Timer<Name>) -> Duration {
+    fn duration(&mut self, state: &State<Name, Bytes>, timer: &Timer<Name>) -> Duration {
         let duration = draw(self.timeouts.range(state, timer));
         match timer {
             Timer::Decree {

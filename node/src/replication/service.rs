@@ -276,7 +276,7 @@ where
         self.pending.count();
     }
 
-    fn duration(&mut self, timer: &P::Timer) -> Duration {
+    fn duration(&mut self, _: &P::State, timer: &P::Timer) -> Duration {
         draw(self.timeouts.range(&(), timer))
     }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use quorate::protocol::{ProcessId, Protocol};
 use tokio_util::sync::CancellationToken;
 
-use super::disks::disks_with;
+use super::disks::disks;
 use super::{Error, Node, NodeSettings, Readiness, Service, Trace};
 use crate::environment::{Accept, Listener};
 use crate::storage::{Disks, FixedSettings, Store};
@@ -32,7 +32,7 @@ pub struct Site {
     /// The store id (incarnation) of each initial node, used to detect a replaced disk.
     ///
     /// If this field is empty, an existing node reads the ids from its store. A new node learns the
-    /// ids by waiting until it has been [introduced](crate::transport::introduce) to all its peers.
+    /// ids by waiting until it has been introduced to all its peers.
     pub disks: Disks,
     /// The settings that are recorded in the store, and must be the same at every start.
     pub fixed: FixedSettings,
@@ -131,7 +131,7 @@ impl Site {
         }
         let (hello, peers, checks) = (self.hello(Disks::new()), self.peers(), self.checks(None));
         let (store, listener, transport) = (&self.store, &self.listener, &self.settings.transport);
-        Ok(disks_with(store, self.me, &hello, listener, &peers, transport, &checks).await?)
+        Ok(disks(store, self.me, &hello, listener, &peers, transport, &checks).await?)
     }
 
     fn hello(&self, disks: Disks) -> Hello {

@@ -3,53 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use tokio::net::TcpListener;
-
 use crate::environment::Accept;
 use crate::storage::{Disks, Error, Store};
-use crate::tls::Tls;
-use crate::transport::{Address, Checks, Hello, Speaker, TransportSettings, introduce_with};
+use crate::transport::{Address, Checks, Hello, Speaker, TransportSettings, introduce};
 use quorate::protocol::ProcessId;
 
 /// Returns the id (incarnation) of every node's store, as recorded in `store`. A new node first
 /// learns the ids from its peers, which must all be up.
-///
-/// # Errors
-///
-/// If the store fails, or belongs to a cluster with a different number of nodes.
-pub async fn disks(
-    store: &Store,
-    me: ProcessId,
-    hello: &Hello,
-    listener: &TcpListener,
-    peers: &BTreeMap<ProcessId, Address>,
-    settings: &TransportSettings,
-) -> Result<Disks, Error> {
-    disks_with_tls(store, me, hello, listener, peers, settings, None).await
-}
-
-/// Like [`disks`], for a node that may use TLS.
-///
-/// # Errors
-///
-/// If the store fails, or belongs to a cluster with a different number of nodes.
-pub async fn disks_with_tls(
-    store: &Store,
-    me: ProcessId,
-    hello: &Hello,
-    listener: &TcpListener,
-    peers: &BTreeMap<ProcessId, Address>,
-    settings: &TransportSettings,
-    tls: Option<&Tls>,
-) -> Result<Disks, Error> {
-    let checks = Checks {
-        tls: tls.cloned(),
-        ..Checks::default()
-    };
-    disks_with(store, me, hello, listener, peers, settings, &checks).await
-}
-
-pub(super) async fn disks_with(
+pub(super) async fn disks(
     store: &Store,
     me: ProcessId,
     hello: &Hello,
@@ -79,5 +40,5 @@ pub(super) async fn disks_with(
         ..hello.clone()
     };
     let keep = |disks: &Disks| store.keep_disks(me, disks);
-    introduce_with(hello, listener, peers, settings, checks, keep).await
+    introduce(hello, listener, peers, settings, checks, keep).await
 }

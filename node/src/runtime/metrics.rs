@@ -16,9 +16,8 @@ pub(super) struct Metrics {
     pub(super) records: Histogram,
     pub(super) sync_seconds: Histogram,
     pub(super) pending: Gauge,
-    /// Each counter is also exported as a gauge, under the name that earlier releases used.
-    messages_sent: (Counter, Gauge),
-    messages_dropped: (Counter, Gauge),
+    messages_sent: Counter,
+    messages_dropped: Counter,
 }
 
 impl Metrics {
@@ -35,26 +34,16 @@ impl Metrics {
             records: histogram!("quorate_batch_records"),
             sync_seconds: histogram!("quorate_sync_seconds"),
             pending: gauge!("quorate_records_pending"),
-            messages_sent: (
-                counter!("quorate_messages_sent_total"),
-                gauge!("quorate_messages_sent"),
-            ),
-            messages_dropped: (
-                counter!("quorate_messages_dropped_total"),
-                gauge!("quorate_messages_dropped"),
-            ),
+            messages_sent: counter!("quorate_messages_sent_total"),
+            messages_dropped: counter!("quorate_messages_dropped_total"),
         }
     }
 
     /// Updates the metrics for sent and dropped messages from the transport's counters.
     pub(super) fn count_messages(&self, counters: &Counters) {
-        for ((counter, gauge), count) in [
-            (&self.messages_sent, &counters.sent),
-            (&self.messages_dropped, &counters.dropped),
-        ] {
-            let count = count.load(Ordering::Relaxed);
-            counter.absolute(count);
-            gauge.set(count as f64);
-        }
+        self.messages_sent
+            .absolute(counters.sent.load(Ordering::Relaxed));
+        self.messages_dropped
+            .absolute(counters.dropped.load(Ordering::Relaxed));
     }
 }

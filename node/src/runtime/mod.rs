@@ -50,7 +50,6 @@ mod turns;
 mod wakeups;
 
 pub use assembly::{Assembly, Site};
-pub use disks::{disks, disks_with_tls};
 pub use error::Error;
 pub use node::{Node, NodeSettings};
 pub use process::{Given, Host, Log, Process};
@@ -187,14 +186,9 @@ pub trait Service<P: Protocol>: Send + 'static {
         Duration::from_secs(1)
     }
 
-    /// The duration of a timer that is being set. The service adds any randomisation that the
-    /// protocol needs.
-    fn duration(&mut self, timer: &P::Timer) -> Duration;
-
-    /// Like [`Service::duration`], for timers whose length depends on the state after the step.
-    fn duration_in(&mut self, _state: &P::State, timer: &P::Timer) -> Duration {
-        self.duration(timer)
-    }
+    /// The duration of a timer that is being set. `state` is the state after the step. The service
+    /// adds any randomisation that the protocol needs.
+    fn duration(&mut self, state: &P::State, timer: &P::Timer) -> Duration;
 
     #[doc(hidden)]
     #[inline]

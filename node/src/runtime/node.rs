@@ -1,4 +1,4 @@
-//! A node, its settings, and the ways to run it.
+//! A node and its settings.
 
 use std::collections::BTreeMap;
 use std::future::pending;
@@ -11,7 +11,6 @@ use tokio_util::sync::CancellationToken;
 use super::{Error, Readiness, Service, Trace, turns};
 use crate::environment::{Accept, Listener, rarely};
 use crate::storage::{Integrity, Store};
-use crate::tls::Tls;
 use crate::transport::{Address, Checks, Hello, Peers, TransportSettings};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::ConfigurationError;
@@ -106,44 +105,8 @@ where
     ///
     /// If the disk fails, or the store is damaged or removed.
     pub async fn run(self, stop: CancellationToken) -> Result<(), Error> {
-        self.run_reporting(stop, &Readiness::default()).await
-    }
-
-    /// Like [`Node::run`], but also keeps `readiness` up to date.
-    ///
-    /// # Errors
-    ///
-    /// If the disk fails, or the store is damaged or removed.
-    pub async fn run_reporting(
-        self,
-        stop: CancellationToken,
-        readiness: &Readiness,
-    ) -> Result<(), Error> {
-        self.run_with_peers(stop, readiness, None, None).await
-    }
-
-    /// Like [`Node::run_reporting`], but supports membership changes and TLS.
-    ///
-    /// * The argument `peers`, if given, holds the roster of members and overrides [`Node::peers`].
-    ///   The node connects to those members, and stores the roster whenever it changes.
-    /// * If `tls` is given, the node authenticates its peers and clients.
-    ///
-    /// # Errors
-    ///
-    /// If the disk fails, or the store is damaged or removed.
-    pub async fn run_with_peers(
-        self,
-        stop: CancellationToken,
-        readiness: &Readiness,
-        peers: Option<Peers>,
-        tls: Option<Tls>,
-    ) -> Result<(), Error> {
-        let checks = Checks {
-            members: peers,
-            tls,
-            ..Checks::default()
-        };
-        self.run_with(stop, readiness, checks).await
+        self.run_with(stop, &Readiness::default(), Checks::default())
+            .await
     }
 }
 

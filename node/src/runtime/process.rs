@@ -16,13 +16,8 @@ pub trait Host<P: Protocol> {
     /// Hands an output to the application.
     fn emit(&mut self, output: P::Output);
 
-    /// The duration of a timer that is being set.
-    fn duration(&mut self, timer: &P::Timer) -> Duration;
-
-    /// Like [`Host::duration`], for timers whose length depends on the state after the step.
-    fn duration_in(&mut self, _state: &P::State, timer: &P::Timer) -> Duration {
-        self.duration(timer)
-    }
+    /// The duration of a timer that is being set. `state` is the state after the step.
+    fn duration(&mut self, state: &P::State, timer: &P::Timer) -> Duration;
 
     /// Observes a step, before any of its effects are carried out.
     fn step(&mut self, input: &Input<P>, effects: &[Effect<P>]);
@@ -98,7 +93,7 @@ impl<'a, P: Protocol, H: Host<P>> Clocked<'a, P, H> {
 
     fn start_timers(self, state: &P::State, now: Instant) {
         for timer in self.set {
-            let after = self.host.duration_in(state, &timer);
+            let after = self.host.duration(state, &timer);
             self.timers.set(timer, now, after);
         }
     }

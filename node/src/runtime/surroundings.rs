@@ -115,11 +115,6 @@ impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<P, S> {
             self.unsendable.get_or_insert(error);
             return;
         }
-        let message = match self.wire.without_additions {
-            Some(convert) if !self.network.transport.has_additions(to) => convert(message),
-            _ => Some(message),
-        };
-        let Some(message) = message else { return };
         let position = self.wire.position.and_then(|position| position(&message));
         let urgency = match self.service.may_wait(&message) {
             true => Urgency::Later,
@@ -140,12 +135,8 @@ impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<P, S> {
         self.service.tell(output);
     }
 
-    fn duration(&mut self, timer: &P::Timer) -> Duration {
-        self.service.duration(timer)
-    }
-
-    fn duration_in(&mut self, state: &P::State, timer: &P::Timer) -> Duration {
-        self.service.duration_in(state, timer)
+    fn duration(&mut self, state: &P::State, timer: &P::Timer) -> Duration {
+        self.service.duration(state, timer)
     }
 
     fn step(&mut self, input: &Input<P>, effects: &[Effect<P>]) {

@@ -56,7 +56,6 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
     };
     let wire = node.service.wire();
     checks.features = wire.features.clone();
-    checks.features.negotiates = true;
     checks.stall = node.store.stall();
     let keep_alive = wire.keep_alive;
     let transport = Transport::start_with(

@@ -1,19 +1,14 @@
-//! Compares two nodes' settings, which they exchange in an optional frame after the hello message.
+//! Compares two nodes' settings, which they exchange in a frame after the hello message.
 
 use quorate::protocol::ProcessId;
 
-use super::connection::Opening;
 use super::{Error, Receiver, Sender};
 use crate::storage::FixedSettings;
 
 type Conflict = fn([(ProcessId, &FixedSettings); 2]) -> Option<String>;
 
-/// The settings that a node compares with those of each peer. A peer that sends no settings is
-/// accepted.
-///
-/// The protocol's message type must be an enum with fewer than 113 variants. An encoded message
-/// begins with its variant number, and the settings frame begins with the byte 113 (`q`). Variant
-/// 113 could therefore be mistaken for settings.
+/// The settings that a node compares with those of each peer. All nodes of a cluster need one, or
+/// none.
 #[derive(Clone, Debug)]
 pub struct Agreement {
     me: ProcessId,
@@ -58,23 +53,16 @@ impl Agreement {
         }
     }
 
-    /// Compares settings as the listening side. If the peer sends an ordinary message instead of
-    /// its settings, returns that message's frame.
+    /// Compares settings as the listening side.
     pub(super) async fn respond(
         &self,
         peer: ProcessId,
         receiver: &mut Receiver,
         sender: &mut Sender,
-    ) -> Result<Option<Vec<u8>>, Error> {
-        match receiver.opening().await? {
-            Some(Opening::Greeting(other)) => {
-                // Send the settings before checking, so that a refused peer can report the reason
-                // too.
-                sender.greet(&self.settings).await?;
-                self.check(peer, &other).map(|()| None)
-            }
-            Some(Opening::Message(message)) => Ok(Some(message)),
-            None => Ok(None),
-        }
+    ) -> Result<(), Error> {
+        let other = receiver.greeting().await?;
+        // Send the settings before checking, so that a refused peer can report the reason too.
+        sender.greet(&self.settings).await?;
+        self.check(peer, &other)
     }
 }

@@ -5,7 +5,7 @@
 //!
 //! The listener also sends its layouts, to a client that requests them and to a peer that has offered
 //! [`LAYOUTS`](super::control::LAYOUTS). The dialling side compares them before it sends a value.
-//! Release 0.1.7 has no layouts, which its hello or its offer shows.
+//! A node without layouts shows that in its hello or its offer.
 
 use super::connection::within;
 use super::{Connection, Error, Receiver, Sender, TransportSettings};

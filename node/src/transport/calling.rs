@@ -56,12 +56,8 @@ pub(crate) struct Calling<A> {
     _running: DropGuard,
 }
 
-#[derive(Debug)]
-struct PendingCalls<A> {
-    by_number: HashMap<u64, oneshot::Sender<Result<A, Error>>>,
-    /// The highest number of a request that has got its response.
-    highest_answered: u64,
-}
+/// The requests that await their responses, by number.
+type PendingCalls<A> = HashMap<u64, oneshot::Sender<Result<A, Error>>>;
 
 /// Fails all pending requests when the connection's task ends. That includes a task which is
 /// dropped with its runtime, because the client may outlive the runtime.
@@ -96,7 +92,7 @@ impl<A> Calling<A> {
     /// Stops waiting for a request's response. Returns whether the request was still pending.
     fn forget(&self, number: u64) -> bool {
         let mut waiting = lock(&self.waiting);
-        (waiting.as_mut()).is_some_and(|waiting| waiting.by_number.remove(&number).is_some())
+        (waiting.as_mut()).is_some_and(|waiting| waiting.remove(&number).is_some())
     }
 
     /// Estimates the time to transmit a request, because the client cannot observe its progress.
@@ -138,7 +134,7 @@ impl<A> Calling<A> {
         let number = self.numbers.fetch_add(1, Ordering::Relaxed);
         let (sender, receiver) = oneshot::channel();
         match lock(&self.waiting).as_mut() {
-            Some(waiting) => drop(waiting.by_number.insert(number, sender)),
+            Some(waiting) => drop(waiting.insert(number, sender)),
             None => return Err(NoAnswer::NotConnected(Error::Closed.into())),
         }
         match put(number) {
@@ -201,18 +197,13 @@ impl<A> Sent<A> {
         }
     }
 
-    /// Whether the response has arrived, or nothing suggests that it is lost. A live connection
-    /// loses nothing, but a node before 0.1.7 drops a response without notice while its outbox is
-    /// full. The response to a later request may be a sign of that.
+    /// Whether the response has arrived or may still arrive. A live connection loses nothing.
     pub(crate) fn is_worth_awaiting(&self) -> bool {
         if !self.receiver.is_empty() {
             return true;
         }
-        let is_in_order = |waiting: &PendingCalls<A>| waiting.highest_answered <= self.number;
-        let is_pending = lock(&self.connection.waiting)
-            .as_ref()
-            .is_some_and(is_in_order);
-        is_pending && !self.connection.is_stalled()
+        let is_open = lock(&self.connection.waiting).is_some();
+        is_open && !self.connection.is_stalled()
     }
 }
 
@@ -236,10 +227,7 @@ impl<A: Send + 'static> Calling<A> {
             mut sender,
         } = connection;
         let (outbox, read) = (Arc::new(Outbox::new(settings)), receiver.meter());
-        let waiting = Arc::new(Mutex::new(Some(PendingCalls {
-            by_number: HashMap::new(),
-            highest_answered: 0,
-        })));
+        let waiting = Arc::new(Mutex::new(Some(PendingCalls::new())));
         let (stop, progress) = (CancellationToken::new(), Arc::new(Mutex::new(None)));
         let exchange = {
             let progress = Arc::clone(&progress);
@@ -293,10 +281,9 @@ async fn hand_out<A>(
             Ok(None) => return Error::Closed,
             Err(error) => return error,
         };
-        let sender = lock(waiting).as_mut().and_then(|waiting| {
-            waiting.highest_answered = waiting.highest_answered.max(response.number);
-            waiting.by_number.remove(&response.number)
-        });
+        let sender = lock(waiting)
+            .as_mut()
+            .and_then(|waiting| waiting.remove(&response.number));
         if let Some(sender) = sender {
             // Ignore a closed channel, which means that the request has timed out or was cancelled.
             let _ = sender.send(response.answer);

@@ -325,7 +325,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         Box::pin(async move {
             let address = address.ok_or(Error::Stranger { node })?;
             let mut connection =
-                Connection::dial_with_tls(&address, &hello, &settings, tls.as_ref()).await?;
+                Connection::dial(&address, &hello, &settings, tls.as_ref()).await?;
             application::check_listener(&mut connection, &settings, &schema).await?;
             match connection.hello.speaker {
                 Speaker::Node(found) if found == node => {

@@ -12,7 +12,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 
-use super::control::{ADDITIONS, Control};
+use super::control::{Control, LEVEL, LEVEL_MIN};
 use super::hello::{Answer, HELLO_MAX, first, read};
 use super::long_frames::{LongFrame, LongFrames};
 use super::meter::{Meter, Metered};
@@ -80,35 +80,15 @@ pub struct Sender {
     pub(super) written: Meter,
 }
 
-/// The first frame that a node sends after its hello.
-pub(super) enum Opening<Greeting> {
-    Greeting(Greeting),
-    /// An ordinary message, from an older release that sends no greeting.
-    Message(Vec<u8>),
-}
-
 impl Connection {
-    /// Connects to an address, and exchanges hellos.
-    ///
-    /// # Errors
-    ///
-    /// If the connection fails or times out, or either side refuses the other's hello.
-    pub async fn dial(
-        address: &Address,
-        hello: &Hello,
-        settings: &TransportSettings,
-    ) -> Result<Self, Error> {
-        Self::dial_with_tls(address, hello, settings, None).await
-    }
-
-    /// Like [`Connection::dial`], but with optional TLS. Over TLS, the listener's certificate must
+    /// Connects to an address, and exchanges hellos. Over TLS, the listener's certificate must
     /// belong to the node that its hello names.
     ///
     /// # Errors
     ///
-    /// As for [`Connection::dial`], or [`Error::Denied`] if either side refuses the other's
+    /// If the connection fails or times out, or either side refuses the other's hello or
     /// credentials.
-    pub async fn dial_with_tls(
+    pub async fn dial(
         address: &Address,
         hello: &Hello,
         settings: &TransportSettings,
@@ -170,40 +150,25 @@ impl Connection {
         within(settings.hello_timeout, answer).await
     }
 
-    /// Sends a greeting as the dialling side, and returns the response. Returns `None` if the peer
-    /// closes the connection instead, as older releases do.
+    /// Sends a greeting as the dialling side, and returns the response.
     pub(super) async fn exchange<G: Serialize + DeserializeOwned>(
         &mut self,
         greeting: &G,
         settings: &TransportSettings,
-    ) -> Result<Option<G>, Error> {
+    ) -> Result<G, Error> {
         self.sender.greet(greeting).await?;
-        match within(settings.hello_timeout, self.receiver.opening()).await? {
-            Some(Opening::Greeting(response)) => Ok(Some(response)),
-            Some(Opening::Message(message)) => {
-                frame::decode::<()>(&message).and(Err(Error::Foreign))
-            }
-            None => Ok(None),
-        }
+        within(settings.hello_timeout, self.receiver.greeting()).await
     }
 
-    /// Offers the wire extensions as the dialling side. Returns the peer's version of them, or
-    /// `None` if the peer closes the connection instead, as older releases do.
-    pub(super) async fn offer(
-        &mut self,
-        settings: &TransportSettings,
-    ) -> Result<Option<u16>, Error> {
-        self.sender.control(Control::Offer(ADDITIONS)).await?;
-        match within(
-            settings.hello_timeout,
-            self.receiver.peer_frame(true, &|_, _| ()),
-        )
-        .await?
-        {
-            Some(Frame::Control(Control::Offer(version))) => Ok(Some(version)),
-            Some(_) => Err(Error::Foreign),
-            None => Ok(None),
-        }
+    /// Exchanges levels as the dialling node, and returns the peer's. A node does this before it
+    /// sends a message.
+    ///
+    /// # Errors
+    ///
+    /// If the connection fails or times out, or the peer is too old.
+    pub async fn offer(&mut self, settings: &TransportSettings) -> Result<u16, Error> {
+        self.sender.control(Control::Offer(LEVEL)).await?;
+        within(settings.hello_timeout, self.receiver.level()).await
     }
 
     fn new(
@@ -298,15 +263,22 @@ impl Receiver {
         frame::decode(self.body(length, &|_, _| ()).await?).map(Some)
     }
 
-    /// Receives the first frame that a peer sends after its hello: a greeting or a message.
-    pub(super) async fn opening<G: DeserializeOwned>(
-        &mut self,
-    ) -> Result<Option<Opening<G>>, Error> {
-        let decode = |frame: &[u8]| match frame.strip_prefix(NAME) {
-            Some(greeting) => frame::decode(greeting).map(Opening::Greeting),
-            None => Ok(Opening::Message(frame.to_vec())),
-        };
-        self.next_with(decode, &|_, _| ()).await
+    /// Receives the roster or the settings that a peer sends after its hello.
+    pub(super) async fn greeting<G: DeserializeOwned>(&mut self) -> Result<G, Error> {
+        let frame = self.frame().await?.ok_or(Error::Closed)?;
+        // Only the first releases send a message in place of the greeting.
+        frame::decode(frame.strip_prefix(NAME).ok_or(Error::TooOld)?)
+    }
+
+    /// Receives a peer's offer, and returns its level.
+    pub(super) async fn level(&mut self) -> Result<u16, Error> {
+        match self.peer_frame(&|_, _| ()).await?.ok_or(Error::Closed)? {
+            Frame::Control(Control::Offer(level)) if level >= LEVEL_MIN => Ok(level),
+            Frame::Control(Control::Offer(_)) => Err(Error::TooOld),
+            // Releases without levels begin with a message.
+            Frame::Message(frame) if !frame.starts_with(NAME) => Err(Error::TooOld),
+            _ => Err(Error::Foreign),
+        }
     }
 
     /// Reads a client's next request. Two rules apply to a request of more than `FREE` bytes:
@@ -342,14 +314,13 @@ impl Receiver {
     /// The next message or control frame, or `None` at the end of the stream.
     pub(super) async fn peer_frame(
         &mut self,
-        has_controls: bool,
         on_progress: &OnProgress<'_>,
     ) -> Result<Option<Frame<'_>>, Error> {
         if self.has_ended().await? {
             return Ok(None);
         }
         let prefix = self.prefix().await?;
-        if prefix == CONTROL && has_controls {
+        if prefix == CONTROL {
             return Ok(self.next().await?.map(Frame::Control));
         }
         let length = prefix as usize;

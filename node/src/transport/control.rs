@@ -1,13 +1,8 @@
 //! Control frames, which the transports of two nodes exchange between protocol messages.
 //!
 //! A control frame is an ordinary frame preceded by [`CONTROL`], a reserved value of the length
-//! prefix. After the hello, the dialling side offers to use control frames. An older release
-//! mistakes the offer for an oversized frame and closes the connection. The dialling side then
-//! reconnects without making the offer, unless it has a user's values, whose layouts would then go
-//! unchecked.
-//!
-//! The offer covers all wire extensions, which the code calls *additions*: control frames, and the
-//! messages that Multi-Paxos gained in 0.1.2.
+//! prefix. Each peer connection begins with an exchange of [`Control::Offer`]s, which state the two
+//! nodes' *levels*: the versions of the frames between peers.
 
 use quorate::codec::CHUNK_BYTES_MAX;
 use serde::{Deserialize, Serialize};
@@ -15,13 +10,11 @@ use serde::{Deserialize, Serialize};
 use super::{Error, frame};
 use crate::compatibility::CONTROL;
 
-/// The version of the wire extensions that this release supports.
-pub(super) const ADDITIONS: u16 = 4;
-/// The first version with [`Control::Receipt`].
-pub(super) const RECEIPTS: u16 = 2;
-/// The first version in which a message with a user's values may exceed `frame_max`.
-pub(super) const LONG_FRAMES: u16 = 3;
-/// The first version in which a listener with a user's values sends its layouts after its offer.
+/// This release's level.
+pub(super) const LEVEL: u16 = 4;
+/// The lowest level that a peer may have.
+pub(super) const LEVEL_MIN: u16 = 3;
+/// The first level at which a listener with a user's values sends its layouts after its offer.
 pub(super) const LAYOUTS: u16 = 4;
 
 /// The limit on a long message, in bytes: one chunk and its header.
@@ -38,8 +31,7 @@ pub(crate) struct Report {
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) enum Control {
-    /// The sender supports the wire extensions up to this version. The listener responds with its
-    /// own version.
+    /// The sender's level. The listener responds with its own.
     Offer(u16),
     /// Asks the receiver to respond with an `Echo` that carries this number.
     Mark(u64),

@@ -36,7 +36,7 @@ pub enum Speaker {
     /// A client.
     Client,
     /// A new node that is not running yet, because it is still being
-    /// [introduced](super::introduce).
+    /// [introduced](super::Introduction).
     NewNode(ProcessId),
     /// A client that requests the node's status. Operators have separate connection slots.
     Operator,

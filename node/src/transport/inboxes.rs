@@ -29,8 +29,6 @@ pub(super) type Delivery<'a> = Either<Ready<bool>, BoxFuture<'a, bool>>;
 
 /// Type-erased [`Inboxes`] that accept encoded frames. An error means that the frame is malformed.
 pub(crate) trait Recipient: Send + Sync {
-    fn check_message(&self, frame: &[u8]) -> Result<(), Error>;
-
     fn deliver_message(&self, from: ProcessId, frame: &[u8]) -> Result<Delivery<'_>, Error>;
 
     /// Delivers a keep-alive derived from `head`, the first bytes of a message that is still
@@ -51,10 +49,6 @@ where
     Message: DeserializeOwned + Send,
     Request: DeserializeOwned + Send,
 {
-    fn check_message(&self, frame: &[u8]) -> Result<(), Error> {
-        frame::decode::<Message>(frame).map(drop)
-    }
-
     fn deliver_message(&self, from: ProcessId, frame: &[u8]) -> Result<Delivery<'_>, Error> {
         Ok(deliver(
             &self.inboxes.messages,

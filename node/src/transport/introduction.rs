@@ -29,7 +29,6 @@ use std::sync::Mutex;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use quorate::protocol::ProcessId;
-use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use super::listener::accept;
@@ -96,17 +95,7 @@ impl Introduction {
 /// # Errors
 ///
 /// If `keep` fails.
-pub async fn introduce<E>(
-    hello: Hello,
-    listener: &TcpListener,
-    peers: &BTreeMap<ProcessId, Address>,
-    settings: &TransportSettings,
-    keep: impl Fn(&Disks) -> Result<(), E>,
-) -> Result<Disks, E> {
-    introduce_with(hello, listener, peers, settings, &Checks::default(), keep).await
-}
-
-pub(crate) async fn introduce_with<E>(
+pub(crate) async fn introduce<E>(
     hello: Hello,
     listener: &dyn Accept,
     peers: &BTreeMap<ProcessId, Address>,
@@ -164,19 +153,15 @@ async fn meet(
     checks: &Checks,
 ) -> Result<Hello, Error> {
     let tls = checks.tls.as_ref();
-    let mut connection = Connection::dial_with_tls(address, hello, settings, tls).await?;
+    let mut connection = Connection::dial(address, hello, settings, tls).await?;
     let found = connection.hello.speaker.node();
     if found != Some(peer) {
         let expected = peer;
         return Err(Error::OtherNode { found, expected });
     }
     if let Some(agreement) = &checks.agreement {
-        match connection.exchange(&agreement.settings, settings).await {
-            Ok(Some(other)) => agreement.check(peer, &other)?,
-            // An older release closes the connection without reading the settings.
-            Ok(None) | Err(Error::Network(_)) => {}
-            Err(error) => return Err(error),
-        }
+        let other = connection.exchange(&agreement.settings, settings).await?;
+        agreement.check(peer, &other)?;
     }
     Ok(connection.hello)
 }
@@ -222,7 +207,7 @@ async fn answer_all(
         } = &mut connection;
         match checks.agreement.as_ref().zip(hello.speaker.node()) {
             Some((agreement, peer)) => agreement.respond(peer, receiver, sender).await,
-            None => Ok(None),
+            None => Ok(()),
         }
     };
     let mut slots = Slots::new(settings.greetings_max);

@@ -5,18 +5,16 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::control::{LAYOUTS, LONG_FRAMES, RECEIPTS};
+use super::control::LAYOUTS;
 use super::peers::Direction;
 use super::{
-    Address, Agreement, Checks, Connection, Counters, Error, Hello, Outbox, Peers, Program,
-    Speaker, TransportSettings, application, count, receipts,
+    Address, Agreement, Checks, Connection, Counters, Error, Hello, Outbox, Peers, Speaker,
+    TransportSettings, application, count, receipts,
 };
 use crate::alert::alert;
 use crate::environment::{elapsed, now, rarely, sleep};
 use quorate::protocol::ProcessId;
 use quorate::roster::Route;
-
-type Connected = Result<(Connection, Program), Error>;
 
 /// The connection to one peer. It is dialled again whenever it breaks.
 pub(super) struct Link {
@@ -50,20 +48,16 @@ impl Link {
         let mut told = String::new();
         loop {
             let error = match self.negotiate(address, member).await {
-                Ok((connection, program, additions)) => {
-                    let (opened, has_additions) = (now(), additions.is_some());
+                Ok(connection) => {
+                    let opened = now();
                     count(&self.counters.dialled);
                     tracing::info!(peer, %address, "connected to peer");
                     wait = self.settings.redial_min;
-                    if self.checks.features.application.is_some() && additions >= Some(LONG_FRAMES)
-                    {
-                        self.outbox.allow_long_frames();
-                    }
-                    self.outbox.open(has_additions);
+                    self.outbox.open();
                     let error = tokio::select! {
                         biased;
-                        never = rarely(self.share_disks(has_additions)) => match never {},
-                        error = self.send(connection, program, additions, member) => error,
+                        never = rarely(self.share_disks()) => match never {},
+                        error = self.send(connection, member) => error,
                     };
                     if elapsed(opened) >= self.settings.stall_timeout {
                         told.clear();
@@ -72,15 +66,16 @@ impl Link {
                 }
                 Err(error) => error,
             };
-            let is_of_application = matches!(
-                error,
-                Error::OtherApplication { .. } | Error::OtherLayout(_)
-            );
+            let is_incompatible = match error {
+                Error::OtherApplication { .. } | Error::OtherLayout(_) => true,
+                Error::TooOld => self.checks.features.application.is_some(),
+                _ => false,
+            };
             let error = self.checks.reworded(error);
             self.close();
             // Log only when the error changes, or a connection has lasted in between.
             if error != told {
-                if is_of_application {
+                if is_incompatible {
                     alert(format_args!("no connection to node {peer}: {error}"));
                 } else {
                     tracing::warn!(peer, %address, %error, "no connection to peer, retrying");
@@ -92,63 +87,31 @@ impl Link {
         }
     }
 
-    /// Connects to the peer. Also returns its version of the wire extensions, if it has any.
-    ///
-    /// If the peer seems to run an older release, negotiates once more to confirm. An older release
-    /// reveals itself by closing the connection, but a restarting peer closes the connection too.
+    /// Connects to the peer, and completes all handshakes.
     async fn negotiate(
         &self,
         address: &Address,
         member: Option<(&Peers, &Route)>,
-    ) -> Result<(Connection, Program, Option<u16>), Error> {
-        let greets = member.is_some() || self.checks.agreement.is_some();
-        let mut is_first = true;
-        loop {
-            let (connection, program, additions) = self.negotiate_once(address, member).await?;
-            let seems_older = greets && matches!(program, Program::Outdated)
-                || self.checks.features.negotiates && additions.is_none();
-            if !(seems_older && std::mem::take(&mut is_first)) {
-                return Ok((connection, program, additions));
-            }
+    ) -> Result<Connection, Error> {
+        let mut connection = match (member, &self.checks.agreement) {
+            (Some((peers, route)), _) => self.greet(address, peers, route).await?,
+            (None, Some(agreement)) => self.compare(address, agreement).await?,
+            (None, None) => self.dial(address).await?,
+        };
+        let level = connection.offer(&self.settings).await?;
+        if let Some(schema) = &self.checks.features.application
+            && level >= LAYOUTS
+        {
+            application::check_layouts(&mut connection.receiver, &self.settings, schema).await?;
         }
-    }
-
-    async fn negotiate_once(
-        &self,
-        address: &Address,
-        member: Option<(&Peers, &Route)>,
-    ) -> Result<(Connection, Program, Option<u16>), Error> {
-        let mut offers = self.checks.features.negotiates;
-        loop {
-            let (mut connection, program) = match (member, &self.checks.agreement) {
-                (Some((peers, route)), _) => self.greet(address, peers, route).await,
-                (None, Some(agreement)) => self.compare(address, agreement).await,
-                (None, None) => self.dial_without_greeting(address).await,
-            }?;
-            if !offers {
-                return Ok((connection, program, None));
-            }
-            let offered = connection.offer(&self.settings).await?;
-            if let Some(schema) = &self.checks.features.application
-                && offered.ok_or(Error::Closed)? >= LAYOUTS
-            {
-                let receiver = &mut connection.receiver;
-                application::check_layouts(receiver, &self.settings, schema).await?;
-            }
-            if offered.is_some() {
-                return Ok((connection, program, offered));
-            }
-            offers = false;
-        }
+        Ok(connection)
     }
 
     /// Marks the peer as connected, and keeps sending it this node's reports on disk space.
-    async fn share_disks(&self, has_additions: bool) -> Infallible {
+    async fn share_disks(&self) -> Infallible {
         if let Some(neighbours) = &self.checks.features.neighbours {
             neighbours.on_connection(self.peer, true);
-            if has_additions {
-                neighbours.keep_informed(&self.outbox).await;
-            }
+            neighbours.keep_informed(&self.outbox).await;
         }
         pending().await
     }
@@ -160,40 +123,27 @@ impl Link {
         }
     }
 
-    /// Sends frames until the connection breaks, or the peer's release becomes unsupported.
-    async fn send(
-        &self,
-        connection: Connection,
-        program: Program,
-        additions: Option<u16>,
-        member: Option<(&Peers, &Route)>,
-    ) -> Error {
+    /// Sends frames until the connection breaks.
+    async fn send(&self, connection: Connection, member: Option<(&Peers, &Route)>) -> Error {
         let (mut receiver, mut sender) = (connection.receiver, connection.sender);
-        let written = (additions >= Some(RECEIPTS)).then(|| sender.written.clone());
-        let stall_timeout = self.settings.stall_timeout;
-        let probes = receipts::probe(&self.outbox, written.clone(), stall_timeout);
-        let sending = async {
-            tokio::select! {
-                biased;
-                error = receiver.until_invalid() => error,
-                error = sender.send_all(&self.outbox) => error,
-                error = rarely(receipts::watch(&mut receiver, written, stall_timeout)) => error,
-                never = rarely(probes) => match never {},
-            }
-        };
-        let Some((peers, route)) = member else {
-            return sending.await;
-        };
-        let _open = peers.register(route.clone(), Direction::Outbound(program));
+        let (written, stall_timeout) = (sender.written.clone(), self.settings.stall_timeout);
+        let _open = member.map(|(peers, route)| peers.register(route.clone(), Direction::Outbound));
         tokio::select! {
             biased;
-            error = rarely(peers.until_unsupported(self.peer, program)) => error,
-            error = sending => error,
+            error = receiver.until_invalid() => error,
+            error = sender.send_all(&self.outbox) => error,
+            error = rarely(receipts::watch(&mut receiver, &written, stall_timeout)) => error,
+            never = rarely(receipts::probe(&self.outbox, &written, stall_timeout)) => match never {},
         }
     }
 
     /// Dials a member, and exchanges rosters.
-    async fn greet(&self, address: &Address, peers: &Peers, route: &Route) -> Connected {
+    async fn greet(
+        &self,
+        address: &Address,
+        peers: &Peers,
+        route: &Route,
+    ) -> Result<Connection, Error> {
         if !address.is_local() && !peers.allows_remote {
             let address = address.clone();
             return Err(Error::NotLoopback { address });
@@ -202,40 +152,29 @@ impl Link {
         let greeting = connection
             .exchange(&peers.greeting(), &self.settings)
             .await?;
-        if greeting.is_none() {
-            connection = self.dial(address).await?;
-        }
-        let program = peers.admit(self.peer, greeting)?;
+        peers.admit(self.peer, greeting)?;
         if !peers.keeps(route) {
             // The peer's roster gives one of the two nodes a new address. Wait here, because
             // `follow` will cancel this attempt and dial again.
             return pending().await;
         }
-        Ok((connection, program))
+        Ok(connection)
     }
 
     /// Dials a peer in a cluster with fixed membership, and checks that their settings agree.
-    async fn compare(&self, address: &Address, agreement: &Agreement) -> Connected {
+    async fn compare(&self, address: &Address, agreement: &Agreement) -> Result<Connection, Error> {
         let mut connection = self.dial(address).await?;
-        let Some(other) = connection
+        let other = connection
             .exchange(&agreement.settings, &self.settings)
-            .await?
-        else {
-            return self.dial_without_greeting(address).await;
-        };
+            .await?;
         agreement.check(self.peer, &other)?;
         agreement.warn_of_differences(self.peer, &other);
-        Ok((connection, Program::Current))
-    }
-
-    async fn dial_without_greeting(&self, address: &Address) -> Connected {
-        Ok((self.dial(address).await?, Program::Outdated))
+        Ok(connection)
     }
 
     async fn dial(&self, address: &Address) -> Result<Connection, Error> {
         let tls = self.checks.tls.as_ref();
-        let mut connection =
-            Connection::dial_with_tls(address, &self.hello, &self.settings, tls).await?;
+        let mut connection = Connection::dial(address, &self.hello, &self.settings, tls).await?;
         if let Some(schema) = &self.checks.features.application {
             application::check_listener(&mut connection, &self.settings, schema).await?;
         }

@@ -11,13 +11,13 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use tokio::net::TcpListener;
-use tokio::sync::{Semaphore, SetOnce};
+use tokio::sync::Semaphore;
 use tokio::task::coop::{consume_budget, unconstrained};
 use tokio::task::yield_now;
 use tokio_util::sync::CancellationToken;
 
-use super::connection::{Frame, Opening, within};
-use super::control::{ADDITIONS, Control, LAYOUTS, RECEIPTS, Report};
+use super::connection::{Frame, within};
+use super::control::{Control, LAYOUTS, LEVEL};
 use super::inboxes::Delivery;
 use super::long_frames::LongFrames;
 use super::outbox::ClientSlot;
@@ -304,8 +304,8 @@ impl Reception {
                     let free = self.client_slot(principal)?;
                     place.set(free).map_err(|_| Error::Closed)?;
                 } else if let Some(time) = self.checks.stall.hung_for() {
-                    // Report the hung disk by refusing the operator's connection, because the
-                    // status formats of existing releases have no field for it.
+                    // Report the hung disk by refusing the operator's connection, because a
+                    // status has no field for it.
                     let seconds = time.as_secs();
                     return Err(Error::HungDisk { seconds });
                 }
@@ -341,6 +341,9 @@ impl Reception {
                         error = receiver.until_invalid() => Err(error),
                         end = reception.receive_peer(peer, receiver, &mut sender) => end,
                     };
+                    if let Err(error @ Error::TooOld) = &end {
+                        reception.alert_user(format_args!("refused node {}: {error}", peer.0));
+                    }
                     reception.end(from, end);
                     // Dropping the sending half earlier would signal the end of the connection to
                     // the peer.
@@ -352,7 +355,7 @@ impl Reception {
             Speaker::NewNode(peer) => {
                 if let Some(agreement) = &self.checks.agreement {
                     let compared = agreement.respond(peer, &mut receiver, &mut sender);
-                    self.end(from, compared.await.map(drop));
+                    self.end(from, compared.await);
                 }
             }
             Speaker::Client | Speaker::Operator => {
@@ -408,36 +411,23 @@ impl Reception {
             application::respond(&mut receiver, sender, &schema.version).await?;
         }
         let Some(peers) = &self.checks.members else {
-            let first = match &self.checks.agreement {
-                Some(agreement) => agreement.respond(peer, &mut receiver, sender).await?,
-                None => None,
-            };
-            return self.receive_messages(peer, first, receiver, sender).await;
-        };
-        let (greeting, first) = match receiver.opening().await? {
-            Some(Opening::Greeting(greeting)) => (Some(greeting), None),
-            Some(Opening::Message(message)) => {
-                self.inboxes.check_message(&message)?;
-                (None, Some(message))
+            if let Some(agreement) = &self.checks.agreement {
+                agreement.respond(peer, &mut receiver, sender).await?;
             }
-            None => return Ok(()),
+            let level = receiver.level().await?;
+            return self.receive_messages(peer, level, receiver, sender).await;
         };
-        let admitted = peers.admit(peer, greeting);
+        let admitted = peers.admit(peer, receiver.greeting().await?);
         let route = peers.route(peer);
-        if first.is_none() {
-            sender.greet(&peers.greeting()).await?;
-        }
-        let program = admitted?;
+        sender.greet(&peers.greeting()).await?;
+        admitted?;
         let receive = async {
-            if first.is_none() && receiver.has_ended().await? {
-                return Ok(());
-            }
+            let level = receiver.level().await?;
             let _open = peers.register(route.clone(), Direction::Inbound);
-            self.receive_messages(peer, first, receiver, sender).await
+            self.receive_messages(peer, level, receiver, sender).await
         };
         tokio::select! {
             biased;
-            error = rarely(peers.until_unsupported(peer, program)) => Err(error),
             // Just close the connection. The peer learns of the removal or the new address when it
             // reconnects.
             () = rarely(peers.until_ended(&route)) => Ok(()),
@@ -491,47 +481,35 @@ impl Reception {
         }
     }
 
-    /// Receives the messages of a peer that has been admitted.
+    /// Responds to the offer of a peer that has been admitted, and receives its messages.
     async fn receive_messages(
         &self,
         from: ProcessId,
-        first: Option<Vec<u8>>,
+        level: u16,
         mut receiver: Receiver,
         sender: &mut Sender,
     ) -> Result<(), Error> {
-        if self.checks.features.application.is_some() {
+        sender.control(Control::Offer(LEVEL)).await?;
+        if let Some(schema) = &self.checks.features.application {
             receiver.long_frames = Some(self.long_frames.clone());
-        }
-        let (offered, read) = (SetOnce::new(), receiver.meter());
-        let respond = async {
-            let version: u16 = *offered.wait().await;
-            sender.control(Control::Offer(ADDITIONS)).await?;
-            if let Some(schema) = &self.checks.features.application
-                && version >= LAYOUTS
-            {
+            if level >= LAYOUTS {
                 sender.send(&schema.layouts.at(Boundary::Peer)).await?;
             }
-            if version >= RECEIPTS {
-                receipts::send(sender, &read, self.settings.stall_timeout).await;
-            }
+        }
+        let read = receiver.meter();
+        let send_receipts = async {
+            receipts::send(sender, &read, self.settings.stall_timeout).await;
             // Even if a write has failed, the peer's last messages may still be unread.
             pending().await
         };
         tokio::select! {
             biased;
-            ended = rarely(respond) => ended,
-            ended = self.deliver_messages(from, first, receiver, &offered) => ended,
+            ended = rarely(send_receipts) => ended,
+            ended = self.deliver_messages(from, receiver) => ended,
         }
     }
 
-    /// Sets `offered` when the peer offers its version of the wire extensions.
-    async fn deliver_messages(
-        &self,
-        from: ProcessId,
-        mut first: Option<Vec<u8>>,
-        mut receiver: Receiver,
-        offered: &SetOnce<u16>,
-    ) -> Result<(), Error> {
+    async fn deliver_messages(&self, from: ProcessId, mut receiver: Receiver) -> Result<(), Error> {
         // Deliver keep-alives only while the outbound connection is open too. Arriving bytes do not
         // prove that the peer is alive: a kernel keeps sending a dead process's buffered data.
         let on_progress = |head: &[u8], time: Duration| {
@@ -539,35 +517,24 @@ impl Reception {
                 self.inboxes.deliver_keep_alive(from, head);
             }
         };
-        let has_controls = self.checks.features.negotiates;
-        let (opened, mut is_first) = (now(), true);
+        let opened = now();
         loop {
             let _share;
-            let delivery = match first.take() {
-                Some(frame) => self.deliver(from, &frame)?,
-                None => match receiver.peer_frame(has_controls, &on_progress).await? {
-                    Some(Frame::Message(frame)) => self.deliver(from, frame)?,
-                    Some(Frame::LongMessage(frame)) => {
-                        // The decoded message replaces the frame, and keeps its share until the
-                        // inbox has taken it.
-                        _share = frame.share;
-                        self.deliver(from, &frame.bytes)?
-                    }
-                    Some(Frame::Control(control)) => {
-                        is_first = false;
-                        self.on_control(from, opened, control, offered);
-                        consume_budget().await;
-                        continue;
-                    }
-                    None => return Ok(()),
-                },
+            let delivery = match receiver.peer_frame(&on_progress).await? {
+                Some(Frame::Message(frame)) => self.deliver(from, frame)?,
+                Some(Frame::LongMessage(frame)) => {
+                    // The decoded message replaces the frame, and keeps its share until the inbox
+                    // has taken it.
+                    _share = frame.share;
+                    self.deliver(from, &frame.bytes)?
+                }
+                Some(Frame::Control(control)) => {
+                    self.on_control(from, opened, control);
+                    consume_budget().await;
+                    continue;
+                }
+                None => return Ok(()),
             };
-            // The peer sent a message without first offering the wire extensions, as older releases
-            // do. It will send no disk reports, so forget its last one. This check needs a message,
-            // because a connection that just ends reveals nothing about the peer.
-            if std::mem::take(&mut is_first) {
-                self.on_disk_report(from, opened, None);
-            }
             count(&self.counters.received);
             if !delivery.await {
                 return Ok(());
@@ -600,20 +567,17 @@ impl Reception {
         }
     }
 
-    fn on_control(&self, from: ProcessId, opened: Instant, it: Control, offered: &SetOnce<u16>) {
-        match it {
-            Control::Offer(version) => _ = offered.set(version),
-            // Only a listener sends receipts.
-            Control::Receipt(_) => {}
+    fn on_control(&self, from: ProcessId, opened: Instant, control: Control) {
+        match control {
+            // The handshake has exchanged the offers, and a dialler's receipt is only a probe.
+            Control::Offer(_) | Control::Receipt(_) => {}
             Control::Mark(number) => self.outboxes[&from].put_control(Control::Echo(number)),
             Control::Echo(number) => self.outboxes[&from].on_echo(number),
-            Control::Disk(report) => self.on_disk_report(from, opened, Some(report)),
-        }
-    }
-
-    fn on_disk_report(&self, from: ProcessId, opened: Instant, report: Option<Report>) {
-        if let Some(neighbours) = &self.checks.features.neighbours {
-            neighbours.on_report(from, opened, report);
+            Control::Disk(report) => {
+                if let Some(neighbours) = &self.checks.features.neighbours {
+                    neighbours.on_report(from, opened, report);
+                }
+            }
         }
     }
 

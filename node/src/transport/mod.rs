@@ -23,8 +23,8 @@
 //! 1. The dialling side sends its [`Hello`].
 //! 2. The listener responds with its own hello. To refuse, it sends a reason and closes the
 //!    connection instead.
-//! 3. Nodes negotiate the use of control frames, because older releases have none. A bare
-//!    [`Transport::start`] offers none.
+//! 3. Peers compare their applications' versions, and their rosters or settings, if they have any.
+//!    They then exchange the levels of their releases.
 //! 4. Each message, request or response travels as one frame, encoded with [postcard].
 //!
 //! An oversized or malformed frame is logged, and closes only its own connection.
@@ -119,14 +119,13 @@ pub(crate) use control::Report;
 pub use hello::{Hello, Speaker};
 pub(crate) use inboxes::Decoder;
 pub use inboxes::Inboxes;
-pub(crate) use introduction::introduce_with;
-pub use introduction::{Introduction, introduce};
+pub use introduction::Introduction;
+pub(crate) use introduction::introduce;
 pub use listener::{bind, listen};
 pub(crate) use neighbours::{Neighbours, Reports};
 pub use outbox::Outbox;
 pub(crate) use outbox::Urgency;
 pub use peers::Peers;
-pub(crate) use peers::Program;
 pub use quorate::roster::{Address, Member, NotAnAddress, Roster};
 pub(crate) use unusable::Unusable;
 pub(crate) use wire::Features;
@@ -329,7 +328,7 @@ impl Transport {
         let stop = CancellationToken::new();
         let mut outboxes = BTreeMap::new();
         for &peer in &peers {
-            let outbox = Arc::new(Outbox::of_peer(settings, checks.features.drops_repeats));
+            let outbox = Arc::new(Outbox::of_peer(settings, &checks.features));
             outboxes.insert(peer, Arc::clone(&outbox));
             let link = link::Link {
                 hello: hello.clone(),
@@ -386,11 +385,6 @@ impl Transport {
     /// outbox is full.
     pub fn send(&self, to: ProcessId, message: &impl Serialize) {
         self.send_with(to, message, Urgency::Now, None);
-    }
-
-    /// Whether the peer has accepted the wire extensions, and so understands the newer messages.
-    pub(crate) fn has_additions(&self, to: ProcessId) -> bool {
-        self.outboxes.get(&to).is_some_and(|it| it.has_additions())
     }
 
     /// Like [`Transport::send`], but `urgency` can defer the message. `position` is the message's

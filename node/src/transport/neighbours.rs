@@ -11,7 +11,7 @@ use super::control::{Control, Report};
 use super::{Outbox, lock};
 use crate::environment::elapsed;
 
-/// The peers' connectivity and reported disk space. Peers on older releases send no reports.
+/// The peers' connectivity and reported disk space.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Reports {
     /// The peers to which the node has a connection.
@@ -58,11 +58,11 @@ impl Neighbours {
         set(&mut reports.unreachable, peer, !is_open);
     }
 
-    /// Records a peer's report. `None` erases the peer's previous report.
+    /// Records a peer's report.
     ///
     /// `opened` is the opening time of the connection that delivered `report`. A report from an
     /// older connection never replaces a report from a newer one.
-    pub(super) fn on_report(&self, peer: ProcessId, opened: Instant, report: Option<Report>) {
+    pub(super) fn on_report(&self, peer: ProcessId, opened: Instant, report: Report) {
         let sources = &mut *lock(&self.sources);
         if sources.get(&peer).is_some_and(|latest| opened < *latest) {
             return;
@@ -71,17 +71,9 @@ impl Neighbours {
         let reports = &mut *lock(&self.reports);
         // A restarted peer reports at once, before this node's next attempt to dial it.
         reports.unreachable.remove(peer);
-        set(&mut reports.low, peer, report.is_some_and(|it| it.is_low));
-        set(
-            &mut reports.with_space,
-            peer,
-            report.is_some_and(|it| !it.is_low),
-        );
-        set(
-            &mut reports.in_need,
-            peer,
-            report.is_some_and(|it| it.needs_all),
-        );
+        set(&mut reports.low, peer, report.is_low);
+        set(&mut reports.with_space, peer, !report.is_low);
+        set(&mut reports.in_need, peer, report.needs_all);
     }
 
     /// Sends this node's report now, and again whenever it changes. Never returns.

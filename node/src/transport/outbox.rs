@@ -11,7 +11,7 @@ use twox_hash::XxHash3_64;
 use super::control::{Control, LONG_FRAME_MAX};
 use super::repeats::{Identity, Repeats};
 use super::room::{FREE, Room, Share};
-use super::{Error, TransportSettings, frame, lock};
+use super::{Error, Features, TransportSettings, frame, lock};
 use crate::environment::{Tunable, elapsed, now};
 use crate::tls::Principal;
 
@@ -53,10 +53,6 @@ struct Queue {
     is_open: bool,
     /// Whether any of the frames must be sent now.
     is_due: bool,
-    /// Whether the other side has accepted the wire extensions.
-    has_additions: bool,
-    /// Whether the other side accepts frames above `frame_max`.
-    has_long_frames: bool,
     /// The filter for retransmissions, or `None` if they are not filtered.
     repeats: Option<Box<Repeats>>,
     /// Whether the queued frames already include a [`Control::Mark`].
@@ -70,7 +66,7 @@ impl Queue {
     /// Drops the last frame, which starts at offset `begin`, if an earlier copy may still be in
     /// flight. Queues a `Control::Mark` instead, to find out when that copy has arrived.
     fn drop_repeat(&mut self, begin: usize, position: Option<u64>) {
-        let (true, Some(repeats)) = (self.has_additions, &mut self.repeats) else {
+        let Some(repeats) = &mut self.repeats else {
             return;
         };
         let frame = &self.frames[begin..];
@@ -98,7 +94,7 @@ impl Outbox {
     /// Creates an open outbox, for an established connection.
     pub fn new(settings: &TransportSettings) -> Self {
         let outbox = Self::closed(settings);
-        outbox.open(false);
+        outbox.open();
         outbox
     }
 
@@ -122,9 +118,12 @@ impl Outbox {
     }
 
     /// Creates the outbox for a peer. The outbox stays closed until a connection is established.
-    pub(super) fn of_peer(settings: &TransportSettings, drops_repeats: bool) -> Self {
-        let outbox = Self::closed(settings);
-        outbox.lock().repeats = drops_repeats.then(|| Box::new(Repeats::new()));
+    pub(super) fn of_peer(settings: &TransportSettings, features: &Features) -> Self {
+        let mut outbox = Self::closed(settings);
+        if features.application.is_some() {
+            outbox.frame_max = LONG_FRAME_MAX;
+        }
+        outbox.lock().repeats = features.drops_repeats.then(|| Box::new(Repeats::new()));
         outbox
     }
 
@@ -134,8 +133,6 @@ impl Outbox {
             overflow: 0,
             is_open: false,
             is_due: false,
-            has_additions: false,
-            has_long_frames: false,
             repeats: None,
             is_marked: false,
             slot: None,
@@ -153,14 +150,8 @@ impl Outbox {
     }
 
     /// Starts accepting frames, once a connection is established.
-    pub(super) fn open(&self, has_additions: bool) {
-        let mut waiting = self.lock();
-        (waiting.is_open, waiting.has_additions) = (true, has_additions);
-    }
-
-    /// Lifts `frame_max` until the outbox is closed.
-    pub(super) fn allow_long_frames(&self) {
-        self.lock().has_long_frames = true;
+    pub(super) fn open(&self) {
+        self.lock().is_open = true;
     }
 
     pub(super) fn is_open(&self) -> bool {
@@ -172,15 +163,10 @@ impl Outbox {
         self.lock().frames.len()
     }
 
-    pub(super) fn has_additions(&self) -> bool {
-        self.lock().has_additions
-    }
-
     /// Stops accepting frames, drops the queued ones, and frees the slot.
     pub(super) fn close(&self) {
         let mut waiting = self.lock();
         waiting.is_open = false;
-        waiting.has_long_frames = false;
         waiting.frames = Vec::new();
         waiting.is_marked = false;
         waiting.slot = None;
@@ -301,12 +287,8 @@ impl Outbox {
         }
         let before = waiting.frames.capacity();
         let begin = waiting.frames.len();
-        let max = if waiting.has_long_frames {
-            LONG_FRAME_MAX
-        } else {
-            self.frame_max
-        };
-        let put = encode(&mut waiting.frames, max).map(|()| waiting.frames.len() - begin);
+        let put =
+            encode(&mut waiting.frames, self.frame_max).map(|()| waiting.frames.len() - begin);
         match put {
             Ok(_) => waiting.drop_repeat(begin, position),
             Err(_) => waiting.frames.shrink_to(before),

@@ -20,17 +20,10 @@ use crate::environment::{now, roster_rules, sleep};
 /// index and name its successor.
 const FAREWELL: Duration = Duration::from_millis(500);
 
-/// Whether the release that a peer runs supports membership changes.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) enum Program {
-    Current,
-    Outdated,
-}
-
 /// Which side has dialled a connection.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Direction {
-    Outbound(Program),
+    Outbound,
     Inbound,
 }
 
@@ -111,13 +104,8 @@ impl Peers {
         }
     }
 
-    /// Sets the listener's current address. The node moves its listener when the roster assigns it
-    /// a different address.
-    #[must_use]
-    pub fn with_listener_at(self, address: Address) -> Self {
-        self.with_listener_since(address, 0)
-    }
-
+    /// Sets the listener's current address, and the version of the roster that assigned it. The node
+    /// moves its listener when a later roster assigns it a different address.
     pub(crate) fn with_listener_since(self, address: Address, version: u64) -> Self {
         Self {
             listens_at: Some(address),
@@ -224,18 +212,11 @@ impl Peers {
         connections.map(|(route, _)| route.clone()).collect()
     }
 
-    /// This node, and the peers that are connected in both directions and support membership
-    /// changes.
+    /// This node, and the peers that are connected in both directions.
     pub(crate) fn up(&self) -> ProcessSet {
-        let outbound = self.routes(Direction::Outbound(Program::Current));
+        let outbound = self.routes(Direction::Outbound);
         let inbound = self.routes(Direction::Inbound);
         (self.shared.peering.borrow()).up(&roster_rules(), &outbound, &inbound)
-    }
-
-    /// The connected peers that do not support membership changes.
-    pub(crate) fn outdated(&self) -> ProcessSet {
-        let routes = self.routes(Direction::Outbound(Program::Outdated));
-        routes.iter().map(|route| route.peer).collect()
     }
 
     pub(super) fn greeting(&self) -> Greeting {
@@ -251,22 +232,12 @@ impl Peers {
     }
 
     /// Adopts the roster in a peer's greeting if it is newer, and checks that the peer is a member.
-    /// Older releases send no greeting.
-    pub(super) fn admit(
-        &self,
-        node: ProcessId,
-        greeting: Option<Greeting>,
-    ) -> Result<Program, Error> {
-        let program = match greeting {
-            Some(_) => Program::Current,
-            None => Program::Outdated,
-        };
+    pub(super) fn admit(&self, node: ProcessId, greeting: Greeting) -> Result<(), Error> {
         let mut admitted = Ok(());
         self.update(|peering| admitted = peering.admit(&roster_rules(), node, greeting));
         match admitted {
-            Ok(()) => Ok(program),
+            Ok(()) => Ok(()),
             Err(Rejection::Removed) => Err(Error::Removed { node }),
-            Err(Rejection::OutdatedProgram) => Err(Error::OutdatedProgram { node }),
             Err(Rejection::OtherDisk) => Err(Error::OtherDisk { node }),
             Err(_) => Err(Error::Stranger { node }),
         }
@@ -285,14 +256,6 @@ impl Peers {
     /// that peer.
     pub(crate) async fn until_contradicted(&self) -> ProcessId {
         *self.shared.contradiction.wait().await
-    }
-
-    /// Waits for the first membership change if the peer's release does not support such changes.
-    /// Never completes for a peer that supports them.
-    pub(super) async fn until_unsupported(&self, node: ProcessId, program: Program) -> Error {
-        self.until(|roster| program == Program::Outdated && roster.version > 0)
-            .await;
-        Error::OutdatedProgram { node }
     }
 
     /// Waits until the roster requires a connection to `peer`, and returns its address and route.

@@ -8,7 +8,6 @@
 //! otherwise notice a dead connection only during an election.
 
 use std::convert::Infallible;
-use std::future::pending;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -38,45 +37,34 @@ pub(super) async fn send(sender: &mut Sender, read: &Meter, stall_timeout: Durat
 }
 
 /// Sends a few bytes whenever the connection has been idle for a fifth of the stall timeout, so that
-/// a receipt becomes due. `written` is `None` if the peer sends no receipts.
-pub(super) async fn probe(
-    outbox: &Outbox,
-    written: Option<Meter>,
-    stall_timeout: Duration,
-) -> Infallible {
-    let Some(written) = written else {
-        return pending().await;
-    };
+/// a receipt becomes due.
+pub(super) async fn probe(outbox: &Outbox, written: &Meter, stall_timeout: Duration) -> Infallible {
     loop {
         let before = written.get();
         sleep(stall_timeout / 5).await;
         if written.get() == before && outbox.unsent() == 0 {
-            // Every listener that sends receipts reads and ignores this frame.
+            // The listener reads and ignores this frame.
             outbox.put_control(Control::Receipt(0));
         }
     }
 }
 
-/// Reads receipts as the dialling side, until the connection ends or stalls. `written` is `None` if
-/// the peer has not agreed to send receipts. Such a connection never counts as stalled.
+/// Reads receipts as the dialling side, until the connection ends or stalls.
 pub(super) async fn watch(
     receiver: &mut Receiver,
-    written: Option<Meter>,
+    written: &Meter,
     stall_timeout: Duration,
 ) -> Error {
     let confirmed = AtomicU64::new(0);
     let receive = async {
         loop {
-            match receiver.peer_frame(true, &|_, _| ()).await {
+            match receiver.peer_frame(&|_, _| ()).await {
                 Ok(Some(Frame::Control(Control::Receipt(count)))) => {
                     confirmed.store(count, Ordering::Relaxed);
                 }
                 end => return end.err().unwrap_or(Error::Closed),
             }
         }
-    };
-    let Some(written) = written else {
-        return receive.await;
     };
     let stall = async {
         let (mut before, mut checks) = (0, 0);

@@ -16,9 +16,6 @@ pub(crate) type KeepAlive<M> = fn(&[u8]) -> Option<M>;
 pub struct Wire<M> {
     pub(crate) features: Features,
     pub(crate) keep_alive: Option<KeepAlive<M>>,
-    /// Converts a message for a peer that lacks the wire extensions. The function returns `None` to
-    /// drop the message.
-    pub(crate) without_additions: Option<fn(M) -> Option<M>>,
     /// Returns a message's sequence number, which identifies retransmissions even if their bytes
     /// differ from the original.
     pub(crate) position: Option<fn(&M) -> Option<u64>>,
@@ -27,8 +24,6 @@ pub struct Wire<M> {
 /// The part of a [`Wire`] that does not depend on the messages' type.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Features {
-    /// Whether the node offers [control frames](super::control) to its peers. The runtime sets this.
-    pub(crate) negotiates: bool,
     pub(crate) drops_repeats: bool,
     /// Set if the messages carry a user's values. Both sides then compare their schemas. Messages
     /// between peers may exceed `frame_max`, because no protocol can split such a value.

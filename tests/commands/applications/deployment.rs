@@ -84,27 +84,6 @@ fn upgrade_and_downgrade<P: Log>(commit: &str) {
 
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_deployment_of_753c2fcc_is_upgraded_and_downgraded_one_node_at_a_time() {
-    upgrade_and_downgrade::<Raft<Tickets>>("753c2fcc");
-    upgrade_and_downgrade::<MultiPaxos<Tickets>>("753c2fcc");
-}
-
-#[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_deployment_of_a4e64bba_is_upgraded_and_downgraded_one_node_at_a_time() {
-    upgrade_and_downgrade::<Raft<Tickets>>("a4e64bba");
-    upgrade_and_downgrade::<MultiPaxos<Tickets>>("a4e64bba");
-}
-
-#[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_deployment_of_de798319_is_upgraded_and_downgraded_one_node_at_a_time() {
-    upgrade_and_downgrade::<Raft<Tickets>>("de798319");
-    upgrade_and_downgrade::<MultiPaxos<Tickets>>("de798319");
-}
-
-#[test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
 fn a_deployment_of_5142b860_is_upgraded_and_downgraded_one_node_at_a_time() {
     upgrade_and_downgrade::<Raft<Tickets>>("5142b860");
     upgrade_and_downgrade::<MultiPaxos<Tickets>>("5142b860");

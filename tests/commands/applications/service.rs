@@ -137,12 +137,6 @@ async fn a_service_of_a4e64bba_with_a_deeply_nested_command_is_upgraded_one_node
 
 #[tokio::test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
-async fn a_service_of_de798319_is_upgraded_one_node_at_a_time() {
-    upgrade_trees("de798319", "3000").await;
-}
-
-#[tokio::test]
-#[ignore = "builds the released program from git history: .ci/nightly runs it"]
 async fn a_service_of_5142b860_is_upgraded_one_node_at_a_time() {
     upgrade_trees("5142b860", "3000").await;
 }

@@ -22,7 +22,9 @@ async fn sample(metrics: &[Address], operation: impl AsyncFn(&mut ()) -> io::Res
     };
     let mut pacing = Pacing::default();
     pacing.warm_up = Duration::ZERO;
-    load.sample(pacing, &mut [(), ()], operation).await.unwrap()
+    load.measure(pacing, &mut [(), ()], operation)
+        .await
+        .unwrap()
 }
 
 #[tokio::test]
@@ -55,7 +57,8 @@ fn node(reports: &'static [(Option<u32>, u32)]) -> Address {
             let mut request = BufReader::new(&stream).lines();
             request.find(|line| line.as_ref().unwrap().is_empty());
             let start = start.map(|it| format!("quorate_start_timestamp_seconds {it}\n"));
-            let body = format!("quorate_syncs_total {count}\nquorate_messages_sent {count}\n");
+            let body =
+                format!("quorate_syncs_total {count}\nquorate_messages_sent_total {count}\n");
             write!(
                 stream,
                 "HTTP/1.0 200 OK\r\n\r\n{}{body}",

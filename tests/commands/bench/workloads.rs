@@ -24,9 +24,8 @@ async fn open_loop(clients: usize, operation: impl AsyncFn(&mut ()) -> io::Resul
     let mut pacing = Pacing::default();
     (pacing.rate, pacing.warm_up) = (NonZeroU32::new(1000), Duration::ZERO);
     let mut clients = vec![(); clients];
-    load.measure_with(pacing, &mut clients, operation)
-        .await
-        .unwrap()
+    let sample = load.measure(pacing, &mut clients, operation).await;
+    sample.unwrap().measured
 }
 
 #[tokio::test]

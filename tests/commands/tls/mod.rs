@@ -98,7 +98,7 @@ impl Secured for Cluster {
             disks: Disks::new(),
         };
         let (address, settings) = (self.addresses()[0].into(), TransportSettings::default());
-        Connection::dial_with_tls(&address, &hello, &settings, tls).await
+        Connection::dial(&address, &hello, &settings, tls).await
     }
 }
 

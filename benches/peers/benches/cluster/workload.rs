@@ -86,7 +86,7 @@ impl Workload {
                 self.time
             },
         };
-        let measured = load.sample(Pacing::default(), clients, operation).await;
+        let measured = load.measure(Pacing::default(), clients, operation).await;
         measured.map_err(|error| servers.failure(format_args!("failed a {work}: {error:#}")))
     }
 }

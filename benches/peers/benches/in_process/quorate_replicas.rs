@@ -158,7 +158,7 @@ impl Host<Raft<Sum>> for Others {
         }
     }
 
-    fn duration(&mut self, timer: &Timer) -> Duration {
+    fn duration(&mut self, _: &State<Sum>, timer: &Timer) -> Duration {
         match timer {
             Timer::Heartbeat => Duration::from_millis(50),
             // The same leads throughout.

@@ -119,7 +119,7 @@ impl Bench<'_> {
                 true => read.1(client).await,
                 false => write.1(client).await,
             };
-            samples.push((self.load(&work).sample(self.workload.pacing, clients, mix)).await?);
+            samples.push((self.load(&work).measure(self.workload.pacing, clients, mix)).await?);
         }
         Ok(samples)
     }

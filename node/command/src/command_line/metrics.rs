@@ -54,20 +54,8 @@ const GAUGES: &[(&str, &str)] = &[
         "Bytes that must be freed on the disk before the node accepts writes again.",
     ),
     (
-        "quorate_log_lines_dropped",
-        "Same value as quorate_log_lines_dropped_total.",
-    ),
-    (
         "quorate_map_hash",
         "Upper 53 bits of the hash of all keys and values at the commit index.",
-    ),
-    (
-        "quorate_messages_dropped",
-        "Same value as quorate_messages_dropped_total.",
-    ),
-    (
-        "quorate_messages_sent",
-        "Same value as quorate_messages_sent_total.",
     ),
     ("quorate_multi_paxos_ballot", "The highest promised ballot."),
     (

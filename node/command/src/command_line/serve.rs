@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use metrics::{counter, gauge};
+use metrics::counter;
 use quorate::protocol::ProcessId;
 use quorate_node::runtime::Readiness;
 use quorate_node::transport::Address;
@@ -168,7 +168,6 @@ async fn count_dropped(dropped: &ErrorCounter) -> Infallible {
     loop {
         let lines = dropped.dropped_lines() + UNWRITTEN.load(Ordering::Relaxed);
         counter!("quorate_log_lines_dropped_total").absolute(lines as u64);
-        gauge!("quorate_log_lines_dropped").set(lines as f64);
         sleep(Duration::from_secs(1)).await;
     }
 }

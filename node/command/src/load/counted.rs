@@ -70,7 +70,7 @@ impl Reading {
             start: value(&told, "quorate_start_timestamp_seconds").ok(),
             counted: Counted {
                 syncs: value(&told, "quorate_syncs_total")?,
-                messages: value(&told, "quorate_messages_sent")?,
+                messages: value(&told, "quorate_messages_sent_total")?,
             },
             shed: value(&told, "quorate_requests_shed_total").unwrap_or(0.0),
         })

@@ -117,51 +117,12 @@ pub struct Load<'a> {
 }
 
 impl Load<'_> {
-    /// Has these clients do this again and again.
-    ///
-    /// # Errors
-    ///
-    /// If an operation fails, the times of the processes cannot be read, or the counters of a node do
-    /// not cover the measurement.
-    pub async fn measure<C, E>(
-        &self,
-        clients: &mut [C],
-        operation: impl AsyncFn(&mut C) -> Result<(), E>,
-    ) -> Result<Measured, E>
-    where
-        E: From<std::io::Error>,
-    {
-        self.measure_with(Pacing::default(), clients, operation)
-            .await
-    }
-
-    /// Like [`Load::measure`], with another warm-up or an open loop.
-    ///
-    /// # Errors
-    ///
-    /// See [`Load::measure`].
-    pub async fn measure_with<C, E>(
-        &self,
-        pacing: Pacing,
-        clients: &mut [C],
-        operation: impl AsyncFn(&mut C) -> Result<(), E>,
-    ) -> Result<Measured, E>
-    where
-        E: From<std::io::Error>,
-    {
-        let sample = self.sample(pacing, clients, operation).await?;
-        match sample.uncounted {
-            Some(reason) => Err(io::Error::other(reason).into()),
-            None => Ok(sample.measured),
-        }
-    }
-
-    /// Like [`Load::measure_with`], and also reports the longest wait and gaps in the counters.
+    /// Lets each client repeat `operation`, first for the warm-up and then for the measurement.
     ///
     /// # Errors
     ///
     /// If an operation fails, or the times of the processes cannot be read.
-    pub async fn sample<C, E>(
+    pub async fn measure<C, E>(
         &self,
         pacing: Pacing,
         clients: &mut [C],

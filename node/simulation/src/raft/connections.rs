@@ -90,7 +90,7 @@ pub(super) async fn excess_is_evicted(run: &Run, node: Machine) -> Option<()> {
     };
     let mut operators = Vec::new();
     for _ in 0..2 * OPERATORS_MAX {
-        operators.push(Connection::dial(&address, &hello, settings).await);
+        operators.push(Connection::dial(&address, &hello, settings, None).await);
     }
     let silent = (0..2 * settings.greetings_max).map(|_| pipe::connect(address.clone(), PATIENCE));
     let _silent = join_all(silent).await;

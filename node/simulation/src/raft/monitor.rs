@@ -11,7 +11,7 @@ use quorate::raft::{
     Stage, State, StateMachine, Term,
 };
 use quorate::roster::Roster;
-use quorate_node::key_value::{Map, Query, ReplicatedLog, Reply};
+use quorate_node::key_value::{Command, Map, Query, Reply};
 use quorate_node::transport::Peers;
 
 use crate::events::Event;
@@ -63,6 +63,13 @@ pub(super) struct Monitor {
     acknowledged: BTreeMap<ProcessId, (Term, Index)>,
     /// The commit index when each learner first appeared in a log.
     added_after: BTreeMap<ProcessId, Index>,
+}
+
+pub(super) fn entry_bytes(entry: &Entry<Command>) -> usize {
+    match entry {
+        Entry::Command { command, .. } => size_of_val(entry) + Map::size(command),
+        _ => size_of_val(entry),
+    }
 }
 
 impl Monitor {
@@ -129,7 +136,8 @@ impl Monitor {
         }
     }
 
-    pub(super) fn measure(&mut self, log: &impl ReplicatedLog, snapshot: Option<&Snapshot<Map>>) {
+    /// `entries` is the size of the committed entries after the snapshot, by [`entry_bytes`].
+    pub(super) fn measure(&mut self, snapshot: Option<&Snapshot<Map>>, entries: usize) {
         let chunks = snapshot
             .iter()
             .flat_map(|it| &it.chunks)
@@ -137,11 +145,6 @@ impl Monitor {
                 Chunk::Machine(chunk) => Map::chunk_size(chunk),
                 Chunk::Sessions(sessions) => 32 * sessions.iter().count(),
             });
-        let size = |entry: &Entry<_>| match entry {
-            Entry::Command { command, .. } => size_of_val(entry) + Map::size(command),
-            _ => size_of_val(entry),
-        };
-        let entries = log.committed_bytes(snapshot.map_or(0, |it| it.last.index), size);
         self.stored_bytes = (chunks.sum::<usize>() + entries) as u64;
     }
 
@@ -327,7 +330,12 @@ where
     fn on_inspection(&mut self, state: &State<Map>) {
         let mut monitor = lock(&self.monitor);
         monitor.compare_all(self.me.0, state.commit, &state.applied);
-        monitor.measure(state, state.snapshot.as_deref());
+        let snapshot = state.snapshot.as_deref();
+        let compacted = snapshot.map_or(0, |it| it.last.index);
+        monitor.measure(
+            snapshot,
+            state.log.bytes(compacted, state.commit, entry_bytes),
+        );
     }
 
     fn on_message(&mut self, from: ProcessId, message: &Message<Map>) {

@@ -10,7 +10,7 @@ use quorate_node::key_value::{MULTI_PAXOS, Map, MemberSettings, assemble_multi_p
 use quorate_node::runtime::{Assembly, Service, Site};
 
 use super::member::MemberBoot;
-use super::monitor::{Monitor, count_chunk, count_snapshots};
+use super::monitor::{Monitor, count_chunk, count_snapshots, entry_bytes};
 use crate::cluster::{Exit, Running};
 use crate::events::Event;
 use crate::observer::Observer;
@@ -105,7 +105,12 @@ where
     fn on_inspection(&mut self, state: &State<Map>) {
         let mut monitor = lock(&self.monitor);
         monitor.compare_all(self.me.0, state.commit, &state.applied);
-        monitor.measure(state, state.snapshot.as_deref());
+        let snapshot = state.snapshot.as_deref();
+        let compacted = snapshot.map_or(0, |it| it.last.index);
+        monitor.measure(
+            snapshot,
+            state.log.bytes(compacted, state.commit, entry_bytes),
+        );
     }
 
     fn on_message(&mut self, from: ProcessId, message: &Message<Map>) {

@@ -190,7 +190,7 @@ async fn load(
     let before = (snapshots(cluster).await?, term(&connections[0]).await?);
     let mut peaks = Peaks::default();
     let load = bench.load("put");
-    let first = load.sample(Pacing::default(), &mut sessions, put).await?;
+    let first = load.measure(Pacing::default(), &mut sessions, put).await?;
     let (mut measured, mut longest) = (first.measured, first.longest_milliseconds);
     peaks.sample(cluster, &processes).await?;
     let begin = Instant::now();
@@ -198,7 +198,7 @@ async fn load(
         if begin.elapsed() > SNAPSHOTS_WITHIN {
             bail!("the nodes took fewer than {SNAPSHOTS} snapshots in {SNAPSHOTS_WITHIN:?}");
         }
-        let more = load.sample(Pacing::default(), &mut sessions, put).await?;
+        let more = load.measure(Pacing::default(), &mut sessions, put).await?;
         measured.p999_milliseconds =
             (measured.p999_milliseconds).max(more.measured.p999_milliseconds);
         longest = longest.max(more.longest_milliseconds);
