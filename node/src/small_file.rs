@@ -1,4 +1,4 @@
-//! Writes the small files beside a store or a cluster file, such as certificates and settings.
+//! Reads and writes the small files beside a store or a cluster file, such as certificates and settings.
 //!
 //! A file is written under a temporary name, and renamed once its contents are durable. Rewriting
 //! it in place would be unsafe, because after a failed sync Linux may keep serving contents that
@@ -9,16 +9,29 @@
 //! owner of its parent directory.
 
 use std::fs::{self, DirBuilder, File, Metadata, Permissions};
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::path::Path;
 
+use encoding_rs_io::DecodeReaderBytes;
 use rustix::fs::OFlags;
 
+/// Files of this many bytes or more are rejected.
+const BYTES_MAX: u64 = 16 << 20;
 /// The mode of a file that only its owner may read.
 pub const PRIVATE: u32 = 0o600;
 /// The mode of a file that all users may read, unless the umask forbids that.
 pub const PUBLIC: u32 = 0o644;
+
+/// Reads a text file that a person may have saved, and returns its contents without a byte order mark.
+pub fn read(file: &Path) -> io::Result<Vec<u8>> {
+    let mut text = DecodeReaderBytes::new(File::open(file)?).take(BYTES_MAX);
+    let mut bytes = Vec::new();
+    if text.read_to_end(&mut bytes)? as u64 == BYTES_MAX {
+        return Err(ErrorKind::FileTooLarge.into());
+    }
+    Ok(bytes)
+}
 
 /// Replaces or creates a file atomically and durably. `mode` sets the permissions of a new file.
 /// The caller must ensure that nothing else writes the file concurrently.

@@ -163,7 +163,7 @@ impl Registers {
         (0..self.ops.len()).filter(|op| !self.ops[*op].is_write)
     }
 
-    pub fn writes_of(&self, object: usize) -> impl Iterator<Item = usize> {
+    pub(crate) fn writes_of(&self, object: usize) -> impl Iterator<Item = usize> {
         let is_its = move |op: &usize| self.ops[*op].is_write && self.ops[*op].object == object;
         (0..self.ops.len()).filter(is_its)
     }
@@ -211,7 +211,7 @@ impl Registers {
     }
 
     /// Whether no read has more than one possible source.
-    pub fn are_sources_known(&self, budget: &mut Budget) -> Result<bool, Exhausted> {
+    pub(crate) fn are_sources_known(&self, budget: &mut Budget) -> Result<bool, Exhausted> {
         let candidates = self.candidates(budget)?;
         Ok(candidates.values().all(|sources| sources.len() <= 1))
     }
@@ -268,7 +268,7 @@ impl Registers {
     /// Builds the counterexample for a read that has no possible source: the read, plus any writes
     /// of its value. Those writes cannot be sources, because they follow the read in its own
     /// session.
-    pub fn thin_air(&self, read: usize) -> Vec<usize> {
+    pub(crate) fn thin_air(&self, read: usize) -> Vec<usize> {
         let writes = self.writes_of(self.ops[read].object);
         let mut ops: Vec<usize> = writes
             .filter(|write| self.ops[*write].value == self.ops[read].value)

@@ -99,7 +99,7 @@ impl<C> Runs<C> {
     }
 
     /// Drops the entries up to and including `index`.
-    pub fn drop_through(&mut self, index: Index) {
+    pub(crate) fn drop_through(&mut self, index: Index) {
         while let Some((first, batch)) = self.batches.front_mut() {
             let covered = (index + 1).saturating_sub(*first);
             if covered < batch.len() as Index {
@@ -185,7 +185,7 @@ impl<C> Runs<C> {
     /// The size of all entries after an index, in bytes. `size` must be the function with which the
     /// leader has [measured](Batch::measured) its batches.
     #[inline]
-    pub fn bytes_after(&self, after: Index, size: impl Fn(&Entry<C>) -> usize) -> usize {
+    pub(crate) fn bytes_after(&self, after: Index, size: impl Fn(&Entry<C>) -> usize) -> usize {
         let Some(place) = self.place(after + 1) else {
             return 0;
         };

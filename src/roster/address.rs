@@ -47,7 +47,7 @@ impl Address {
 
     /// Whether two listeners on these addresses would conflict. `localhost` matches any loopback
     /// address.
-    pub fn collides_with(&self, other: &Self) -> bool {
+    pub(crate) fn collides_with(&self, other: &Self) -> bool {
         let is_alias = |one: &Self, other: &Self| one.host == "localhost" && other.is_local();
         self.port == other.port
             && (self.host == other.host || is_alias(self, other) || is_alias(other, self))

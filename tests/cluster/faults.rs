@@ -7,8 +7,8 @@ use std::thread;
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
-use quorate_command::links::Condition;
 use quorate_command::namespaces::Namespaces;
+use quorate_node::links::Condition;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::Program;

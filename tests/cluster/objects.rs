@@ -20,8 +20,8 @@ use quorate::replication::quorum::{self, QuorumRegisters, Repair, Tags};
 use quorate::replication::state_based::{self, StateBased};
 use quorate::replication::t_connected::TConnected;
 use quorate::replication::{Output, Request, SetWrite};
-use quorate_command::links::Condition;
 use quorate_node::environment::{now, sleep};
+use quorate_node::links::Condition;
 use quorate_node::replication::{
     CAUSAL_REGISTERS, Client, Counters, MERGED_COUNTERS, MERGED_REGISTERS, MERGED_SETS, Objects,
     PRIMARY_BACKUP_REGISTERS, QUORUM_REGISTERS, Registers, ReplicationSettings, Service, Sets,

@@ -11,9 +11,9 @@ use std::thread;
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
-use quorate_command::links::{Condition, Link};
 use quorate_command::namespaces::{Entrance, Namespaces};
 use quorate_node::key_value::{Client, Role};
+use quorate_node::links::{Condition, Link};
 use quorate_node::tls::{Files, Tls};
 use quorate_test_support::{Cluster, Process, mesh};
 use rustix::process::Signal;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
-use quorate_command::links::Condition;
 use quorate_command::namespaces::{Namespaces, Side};
 use quorate_node::key_value::Status;
+use quorate_node::links::Condition;
 use tokio::time::{Instant, sleep};
 
 use crate::Program;

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use quorate::protocol::ProcessId;
 use quorate::raft::StateMachine;
-use quorate_command::links::{Condition, Link};
 use quorate_node::key_value::{self, Map, PROTOCOL, Survivor};
+use quorate_node::links::{Condition, Link};
 use quorate_node::storage::{self, Identity, LOG_FILE_NAME, Store};
 use quorate_node::transport::Roster;
 use quorate_test_support::{

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use quorate::ledger::Change;
 use quorate::protocol::ProcessId;
-use quorate_command::links::{Condition, Link};
 use quorate_node::ledger::Client;
+use quorate_node::links::{Condition, Link};
 use quorate_node::transport::CallError;
 use quorate_test_support::{
     Cluster, PATIENCE, Running, assert_matches, cluster_file, fails, mesh, quorate, serve,

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
-use quorate_command::links::{Condition, Link};
 use quorate_node::key_value::{Client, Role, Status};
+use quorate_node::links::{Condition, Link};
 use quorate_test_support::{
     Cluster, PATIENCE, Running, current_program, eventually, mesh, serve_with, words,
 };

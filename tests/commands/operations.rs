@@ -48,7 +48,7 @@ async fn a_node_behind_nat_listens_at_another_address_than_clients_dial() {
     let [inside, probes, _] = Cluster::new().addresses()[..] else {
         unreachable!()
     };
-    let nat = quorate_command::links::Link::to(inside).await.unwrap();
+    let nat = quorate_node::links::Link::to(inside).await.unwrap();
     cluster.edit(
         &cluster.addresses()[0].to_string(),
         &nat.address.to_string(),

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
 use quorate::protocol::ProcessId;
-use quorate_command::links::{Condition, Link};
 use quorate_node::key_value::{Client, Role, Session, VALUE_MAX};
+use quorate_node::links::{Condition, Link};
 use quorate_node::{registers, replication};
 use quorate_test_support::{Cluster, PATIENCE, eventually, quorate};
 use tokio::runtime::Runtime;

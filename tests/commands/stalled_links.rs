@@ -1,6 +1,6 @@
 //! Proxies between real nodes stop forwarding on their open connections.
 
-use quorate_command::links::Link;
+use quorate_node::links::Link;
 use quorate_test_support::eventually;
 
 use crate::linked::Linked;

@@ -11,14 +11,8 @@
 //!
 //! * [`load`] runs clients in a closed or an open loop, and reports their throughput and latency.
 //! * [`history`] records client operations for `cargo catalogue history` to check.
-//! * [`links`] and [`namespaces`] partition a local cluster, with TCP proxies and with Linux
-//!   network namespaces respectively.
+//! * [`namespaces`] partitions a local cluster with Linux network namespaces.
 
 pub mod history;
-/// The network between processes on this machine. Each link is a proxy that can be cut or slowed.
-pub mod links {
-    #[doc(inline)]
-    pub use quorate_node::links::{Condition, Link};
-}
 pub mod load;
 pub mod namespaces;

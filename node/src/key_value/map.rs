@@ -1,7 +1,7 @@
 //! The replicated state: the key-value pairs and the cluster membership.
 //!
 //! [`WithMembers`] treats the membership as ordinary state: commands change it, and snapshots store
-//! it. No released format therefore needs a new variant. [`Map`] wraps `WithMembers`, and adds only
+//! it. `Command` therefore has no variant for the members. [`Map`] wraps `WithMembers`, and adds only
 //! the encoding of the membership.
 
 use bytes::Bytes;

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use quorate::raft::Extensions;
 use quorate::timing::LogTimeouts;
 
 /// Timeouts and the snapshot threshold.
@@ -25,18 +24,6 @@ impl Default for KeyValueSettings {
             heartbeat: timeouts.heartbeat,
             election: timeouts.election,
             snapshot_bytes: 64 << 20,
-        }
-    }
-}
-
-impl KeyValueSettings {
-    /// Returns all of Raft's [`Extensions`], configured for these timeouts. They include
-    /// CheckQuorum, which makes a leader step down when it cannot reach a quorum.
-    pub fn extensions(&self) -> Extensions {
-        let timeouts = LogTimeouts::from(self);
-        Extensions {
-            check_quorum: Some(timeouts.check_quorum()),
-            ..Extensions::all(timeouts.heartbeats())
         }
     }
 }

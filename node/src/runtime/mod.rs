@@ -52,12 +52,17 @@ mod wakeups;
 pub use assembly::{Assembly, Site};
 pub use error::Error;
 pub use node::{Node, NodeSettings};
-pub use process::{Given, Host, Log, Process};
 pub use readiness::Readiness;
 pub(crate) use slow_steps::SlowSteps;
-pub use timers::Timers;
 pub(crate) use timers::draw;
 pub use trace::Trace;
+
+// Only Quorate's own programs and tests use these.
+#[doc(hidden)]
+pub use {
+    process::{Given, Host, Log, Process},
+    timers::Timers,
+};
 
 /// Internal events and state that a node exposes to a simulator. This may change in any release.
 #[doc(hidden)]

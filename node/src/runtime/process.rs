@@ -150,7 +150,7 @@ impl<P: Protocol> Process<P> {
 
     /// Postpones all timers, so that time spent on work such as recovery does not count towards a
     /// timeout.
-    pub fn delay_timers(&mut self, by: Duration) {
+    pub(crate) fn delay_timers(&mut self, by: Duration) {
         self.timers.delay(by);
     }
 

@@ -106,28 +106,35 @@ mod writer;
 
 pub use quorate::roster::{Disks, Incarnation};
 
-pub use crate::environment::{create_directory, is_lost_and_found};
-pub use batch::Batch;
-pub use blobs::{Blob, BlobId, Blobs};
 pub use conversion::Conversion;
 pub use directory::{FILE_NAME, LOG_FILE_NAME, MARK_FILE_NAME};
 pub use error::Error;
-pub use forgetful::{ForgetfulDisk, Survives};
 pub use mark::Gap;
 pub use migration::Version1Log;
 pub use record::VERSION;
-pub use redb::StorageBackend as Disk;
 pub use settings::FixedSettings;
-pub use space::{DiskSpace, free_bytes};
+pub use space::DiskSpace;
 pub use stall::DiskDelay;
 pub(crate) use stall::Stall;
-pub use writer::{Refused, Writer};
+
+// Only Quorate's own programs and tests use these.
+#[doc(hidden)]
+pub use {
+    crate::environment::{create_directory, is_lost_and_found},
+    batch::Batch,
+    blobs::{Blob, BlobId, Blobs},
+    forgetful::{ForgetfulDisk, Survives},
+    redb::StorageBackend as Disk,
+    space::free_bytes,
+    writer::{Refused, Writer},
+};
 
 /// The maximum number of bytes that a bulk write accumulates between syncs. Syncing more at once
 /// would delay other nodes on the same disk.
 const UNSYNCED_MAX: Tunable = Tunable::new("bytes in a bulk sync", 1 << 12, 2 << 20);
 
 /// A record, with the id of its blob if it is stored as a blob.
+#[doc(hidden)]
 pub type ReadRecord<P> = (RecordOf<P>, Option<BlobId>);
 
 /// The owner of a store.
@@ -156,6 +163,7 @@ pub struct Recovery {
 /// # Errors
 ///
 /// If a record cannot be encoded.
+#[doc(hidden)]
 pub fn size<D: DiskState>(
     durable: &D,
     is_blob: impl Fn(&D::Record) -> bool,

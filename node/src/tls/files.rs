@@ -1,7 +1,6 @@
 //! The files that hold certificates, keys and revocations.
 
-use std::fs::{self, File};
-use std::io::{self, ErrorKind, Read};
+use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
@@ -10,9 +9,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::{Error, certificate};
-
-/// Files of this many bytes or more are rejected.
-const BYTES_MAX: u64 = 16 << 20;
+use crate::small_file::read;
 
 /// The paths of a node's or client's TLS files. Certificates and keys are in PEM format.
 #[derive(Clone, Debug)]
@@ -63,18 +60,6 @@ impl Files {
             revoked: directory.join(Self::REVOKED),
             last_revoked: None,
         }
-    }
-}
-
-pub(super) fn read(file: &Path) -> io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    match File::open(file)?.take(BYTES_MAX).read_to_end(&mut bytes)? as u64 {
-        BYTES_MAX => Err(ErrorKind::FileTooLarge.into()),
-        // Strip the byte order mark that some editors add.
-        _ => Ok(bytes
-            .strip_prefix(b"\xEF\xBB\xBF")
-            .unwrap_or(&bytes)
-            .to_vec()),
     }
 }
 

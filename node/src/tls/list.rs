@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-use super::files::{self, key_hash, read_certificates};
+use super::files::{key_hash, read_certificates};
 use super::{Error, certificate};
 use crate::environment::secret;
 use crate::small_file::{self, PUBLIC};
@@ -42,7 +42,7 @@ fn parse_id(line: &str) -> Option<u128> {
 
 /// Reads a revocation list. Returns `None` if the file is missing.
 pub(super) fn read(list: &Path) -> Result<Option<Revoked>, Error> {
-    let bytes = match files::read(list) {
+    let bytes = match small_file::read(list) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         bytes => bytes.map_err(|error| Error::new(list, error))?,
     };
@@ -106,7 +106,7 @@ fn append(list: &Path, line: &str) -> io::Result<()> {
         false => list,
     };
     let _lock = small_file::lock_directory_of(list)?;
-    let mut bytes = match files::read(list) {
+    let mut bytes = match small_file::read(list) {
         Err(error) if error.kind() == ErrorKind::NotFound => {
             id_line(u128::from_le_bytes(secret())).into_bytes()
         }

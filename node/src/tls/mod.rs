@@ -28,12 +28,15 @@ mod principal;
 mod revocation;
 mod verifier;
 
-pub use certificate::format_time;
 pub use error::Error;
 pub use files::{Files, host_names};
 pub(crate) use handshake::{Authenticated, explain, linger};
 pub use list::{is_revoked, revoke};
 pub use principal::{ClientRole, Principal};
+
+// Only Quorate's own programs and tests use these.
+#[doc(hidden)]
+pub use certificate::format_time;
 
 use credentials::Credentials;
 

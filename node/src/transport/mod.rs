@@ -113,13 +113,9 @@ pub use call_error::{CallError, NoAnswer};
 pub(crate) use caller::NoRoom;
 pub use caller::{Caller, Request, Response};
 pub(crate) use calling::Sent;
-pub use calls::Calls;
-pub use connection::{Connection, Receiver, Sender};
 pub(crate) use control::Report;
 pub use hello::{Hello, Speaker};
 pub(crate) use inboxes::Decoder;
-pub use inboxes::Inboxes;
-pub use introduction::Introduction;
 pub(crate) use introduction::introduce;
 pub use listener::{bind, listen};
 pub(crate) use neighbours::{Neighbours, Reports};
@@ -130,6 +126,15 @@ pub use quorate::roster::{Address, Member, NotAnAddress, Roster};
 pub(crate) use unusable::Unusable;
 pub(crate) use wire::Features;
 pub use wire::Wire;
+
+// Only Quorate's own programs and tests use these.
+#[doc(hidden)]
+pub use {
+    calls::Calls,
+    connection::{Connection, Receiver, Sender},
+    inboxes::Inboxes,
+    introduction::Introduction,
+};
 
 use inboxes::Recipient;
 use limit::Limit;
@@ -214,6 +219,7 @@ impl TransportSettings {
 
 /// The outbox for the response to a request. The request counts against the inbox's byte limit
 /// until its `ReplyTo` is dropped.
+#[doc(hidden)]
 #[derive(Debug)]
 pub struct ReplyTo {
     outbox: Arc<Outbox>,
@@ -229,6 +235,7 @@ impl Deref for ReplyTo {
 }
 
 /// The counters of a transport.
+#[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct Counters {
     /// Messages put into an outbox.
@@ -269,6 +276,7 @@ fn count(counter: &AtomicU64) {
 }
 
 /// All connections of a node. Dropping the transport closes them.
+#[doc(hidden)]
 #[derive(Debug)]
 pub struct Transport {
     outboxes: BTreeMap<ProcessId, Arc<Outbox>>,

@@ -97,7 +97,7 @@ impl Peers {
 
     /// Sets whether members may have addresses that are not [local](Address::is_local).
     #[must_use]
-    pub fn with_remote(self, allows_remote: bool) -> Self {
+    pub(crate) fn with_remote(self, allows_remote: bool) -> Self {
         Self {
             allows_remote,
             ..self

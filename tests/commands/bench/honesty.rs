@@ -48,7 +48,7 @@ fn only_long_outliers_are_stalls_and_only_wide_ranges_disagree() {
 }
 
 /// A node that reports these start times and counts, one pair for each request, and then goes down.
-fn node(reports: &'static [(Option<u32>, u32)]) -> Address {
+fn node(reports: &'static [(u32, u32)]) -> Address {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().into();
     thread::spawn(move || {
@@ -56,15 +56,11 @@ fn node(reports: &'static [(Option<u32>, u32)]) -> Address {
             let (mut stream, _) = listener.accept().unwrap();
             let mut request = BufReader::new(&stream).lines();
             request.find(|line| line.as_ref().unwrap().is_empty());
-            let start = start.map(|it| format!("quorate_start_timestamp_seconds {it}\n"));
-            let body =
-                format!("quorate_syncs_total {count}\nquorate_messages_sent_total {count}\n");
-            write!(
-                stream,
-                "HTTP/1.0 200 OK\r\n\r\n{}{body}",
-                start.unwrap_or_default()
-            )
-            .unwrap();
+            let body = format!(
+                "quorate_start_timestamp_seconds {start}\nquorate_syncs_total {count}\n\
+                 quorate_messages_sent_total {count}\nquorate_requests_shed_total 0\n"
+            );
+            write!(stream, "HTTP/1.0 200 OK\r\n\r\n{body}").unwrap();
         }
     });
     address
@@ -72,17 +68,15 @@ fn node(reports: &'static [(Option<u32>, u32)]) -> Address {
 
 #[tokio::test]
 async fn counts_are_left_out_unless_every_node_has_counted_throughout() {
-    let cases: [(&[_], _); 5] = [
-        (&[(Some(1), 10), (Some(1), 90)], None),
-        (&[(Some(1), 90), (Some(2), 10)], Some("has restarted")),
+    let cases: [(&[_], _); 4] = [
+        (&[(1, 10), (1, 90)], None),
+        (&[(1, 90), (2, 10)], Some("has restarted")),
         // The new process has already overtaken the old one's count.
-        (&[(Some(1), 10), (Some(2), 90)], Some("has restarted")),
-        // An older release reports no start time.
-        (&[(None, 90), (None, 10)], Some("has restarted")),
-        (&[(Some(1), 10)], Some("could not be read")),
+        (&[(1, 10), (2, 90)], Some("has restarted")),
+        (&[(1, 10)], Some("could not be read")),
     ];
     for (reports, cause) in cases {
-        let nodes = [node(&[(Some(1), 0), (Some(1), 1000)]), node(reports)];
+        let nodes = [node(&[(1, 0), (1, 1000)]), node(reports)];
         let sample = sample(&nodes, async |()| Ok(())).await;
         let syncs = sample.measured.syncs_per_operation;
         match (cause, &sample.uncounted) {

@@ -200,10 +200,8 @@ fn new_key() -> Result<KeyPair> {
 }
 
 fn any_certificate_contains(file: &Path, part: &[u8]) -> Result<bool> {
-    let text =
-        fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
-    let text = text.trim_start_matches('\u{feff}');
-    let mut certificates = CertificateDer::pem_slice_iter(text.as_bytes()).flatten();
+    let pem = small_file::read(file).with_context(|| format!("cannot read {}", file.display()))?;
+    let mut certificates = CertificateDer::pem_slice_iter(&pem).flatten();
     Ok(certificates.any(|it| it.windows(part.len()).any(|it| it == part)))
 }
 

@@ -3,10 +3,10 @@
 //! rcgen reads only PKCS #8, which is one of the other encodings behind the identifier of its
 //! algorithm (RFC 5208, section 5).
 
-use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use quorate_node::small_file;
 use rcgen::KeyPair;
 use rustls_pki_types::PrivateKeyDer;
 use rustls_pki_types::alg_id::{ECDSA_P256, ECDSA_P384, RSA_ENCRYPTION};
@@ -18,9 +18,9 @@ const SEQUENCE: u8 = 0x30;
 
 pub(super) fn read(file: &Path) -> Result<KeyPair> {
     let what = || format!("cannot read {}", file.display());
-    let pem = fs::read(file).with_context(what)?;
+    let pem = small_file::read(file).with_context(what)?;
     // The parsers' errors may quote the key.
-    let key = parse(pem.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&pem));
+    let key = parse(&pem);
     key.context("expected an unencrypted P-256, P-384, Ed25519 or RSA key in PEM")
         .with_context(what)
 }

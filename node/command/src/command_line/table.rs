@@ -1,11 +1,12 @@
 //! The layout of every table that the program prints.
 
-use comfy_table::{Cell, Row, Table};
+use comfy_table::{Cell, CellAlignment, Row, Table, presets};
+use textwrap::{Options, WordSplitter};
 
 /// The maximum width of a line. Only a word that is too long by itself can exceed it.
 pub(super) const WIDTH: usize = 80;
 /// The space between two columns.
-const GAP: &str = "  ";
+const GAP: usize = 2;
 /// Cells up to this width never wrap.
 const UNWRAPPED_MAX: usize = 26;
 
@@ -29,15 +30,15 @@ impl<'a> Column<'a> {
         }
     }
 
-    /// Pads a line of this column. Numbers, with or without a unit, are aligned on the right.
-    fn pad(&self, line: &str) -> String {
+    /// Numbers, with or without a unit, are aligned on the right.
+    fn alignment(&self) -> CellAlignment {
         let is_number = |cell: &&str| {
             let first = cell.split(' ').next().unwrap_or_default();
             first.parse::<f64>().is_ok()
         };
         match self.cells.iter().any(is_number) {
-            true => format!("{line:>0$}", self.width),
-            false => format!("{line:<0$}", self.width),
+            true => CellAlignment::Right,
+            false => CellAlignment::Left,
         }
     }
 }
@@ -56,7 +57,7 @@ pub(super) fn layout(table: &Table, keys: usize) -> String {
     let keys: Vec<_> = columns.by_ref().take(keys).collect();
     let (mut parts, mut part) = (Vec::new(), keys.clone());
     for column in columns {
-        if part.len() > keys.len() && width(&part) + GAP.len() + column.width > WIDTH {
+        if part.len() > keys.len() && width(&part) + GAP + column.width > WIDTH {
             parts.push(render(part, rows.len()));
             part = keys.clone();
         }
@@ -82,48 +83,42 @@ fn render(mut columns: Vec<Column<'_>>, rows: usize) -> String {
     if width(&widened) <= WIDTH {
         columns = widened;
     }
-    let mut lines = render_row(&columns, |column| wrap(column.heading, column.width));
-    lines.extend(render_row(&columns, |column| {
-        vec!["─".repeat(column.width)]
-    }));
+    let mut table = Table::new();
+    table.load_style(presets::NOTHING);
+    table.add_row(
+        columns
+            .iter()
+            .map(|it| wrap(it.heading, it.width).join("\n")),
+    );
+    table.add_row(columns.iter().map(|it| "─".repeat(it.width)));
     for row in 0..rows {
-        lines.extend(render_row(&columns, |column| {
-            wrap(column.cells[row], column.width)
-        }));
+        table.add_row(
+            columns
+                .iter()
+                .map(|it| wrap(it.cells[row], it.width).join("\n")),
+        );
     }
-    lines.join("\n")
-}
-
-/// The lines of one row, given the lines of each of its cells.
-fn render_row(columns: &[Column<'_>], cell: impl Fn(&Column<'_>) -> Vec<String>) -> Vec<String> {
-    let cells: Vec<_> = columns.iter().map(cell).collect();
-    let height = cells.iter().map(Vec::len).max().unwrap_or_default();
-    let lines = (0..height).map(|line| {
-        let cells = columns.iter().zip(&cells);
-        let cells = cells.map(|(column, cell)| column.pad(cell.get(line).map_or("", |text| text)));
-        Vec::from_iter(cells).join(GAP).trim_end().to_owned()
-    });
-    lines.collect()
+    for (shown, column) in table.column_iter_mut().zip(&columns) {
+        shown.set_padding((0, GAP as u16));
+        shown.set_cell_alignment(column.alignment());
+    }
+    table.trim_fmt()
 }
 
 /// Breaks a text at spaces into lines of at most `width` characters.
 pub(super) fn wrap(text: &str, width: usize) -> Vec<String> {
-    let mut lines: Vec<String> = Vec::new();
-    for word in text.split(' ') {
-        match lines.last_mut() {
-            Some(line) if line.chars().count() + 1 + word.chars().count() <= width => {
-                line.push(' ');
-                line.push_str(word);
-            }
-            _ => lines.push(word.to_owned()),
-        }
-    }
-    lines
+    let options = Options::new(width)
+        .break_words(false)
+        .word_splitter(WordSplitter::NoHyphenation);
+    textwrap::wrap(text, options)
+        .into_iter()
+        .map(String::from)
+        .collect()
 }
 
 fn width(columns: &[Column<'_>]) -> usize {
-    let widths = columns.iter().map(|column| column.width + GAP.len());
-    widths.sum::<usize>().saturating_sub(GAP.len())
+    let widths = columns.iter().map(|column| column.width + GAP);
+    widths.sum::<usize>().saturating_sub(GAP)
 }
 
 fn longest<'a>(texts: impl IntoIterator<Item = &'a str>) -> usize {

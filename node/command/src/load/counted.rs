@@ -56,10 +56,10 @@ impl Sub for Counted {
 pub(super) struct Readings<'a>(Vec<(&'a Address, io::Result<Reading>)>);
 
 struct Reading {
-    /// When the counters began. Older releases do not report it.
-    start: Option<f64>,
+    /// When the counters began.
+    start: f64,
     counted: Counted,
-    /// The requests that were refused under overload. Older releases do not count them.
+    /// The requests that were refused under overload.
     shed: f64,
 }
 
@@ -67,12 +67,12 @@ impl Reading {
     async fn of(node: &Address) -> io::Result<Self> {
         let told = told(node).await?;
         Ok(Self {
-            start: value(&told, "quorate_start_timestamp_seconds").ok(),
+            start: value(&told, "quorate_start_timestamp_seconds")?,
             counted: Counted {
                 syncs: value(&told, "quorate_syncs_total")?,
                 messages: value(&told, "quorate_messages_sent_total")?,
             },
-            shed: value(&told, "quorate_requests_shed_total").unwrap_or(0.0),
+            shed: value(&told, "quorate_requests_shed_total")?,
         })
     }
 }

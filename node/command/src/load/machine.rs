@@ -7,6 +7,9 @@ use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use procfs_core::process::{Schedstat, Status};
+use procfs_core::{FromRead, MountEntry};
+
 /// How often the disk is tried.
 const SYNCS: u32 = 200;
 /// Bytes that are written each time.
@@ -66,7 +69,7 @@ impl Display for Disk {
     }
 }
 
-/// Whether Linux's `/proc` is there. [`cpu_time`], [`memory`] and [`Disk::file_system`] need it.
+/// Whether Linux's `/proc` is there. Processor times, [`memory`] and [`Disk::file_system`] need it.
 pub fn has_proc() -> bool {
     cfg!(target_os = "linux") && Path::new("/proc/self").exists()
 }
@@ -82,15 +85,14 @@ fn file_system(directory: &Path) -> io::Result<String> {
         return Ok("unknown file system".to_owned());
     }
     let directory = directory.canonicalize()?;
-    let mounts = fs::read_to_string("/proc/mounts")?;
-    let mounts = mounts.lines().filter_map(|line| {
-        let mut parts = line.split(' ').skip(1);
-        Some((parts.next()?, parts.next()?))
-    });
-    let around = mounts.filter(|(path, _)| directory.starts_with(path));
-    let nearest = around.max_by_key(|(path, _)| path.len());
-    let (_, kind) = nearest.ok_or_else(|| io::Error::other("cannot determine the file system"))?;
-    Ok(kind.to_owned())
+    let mounts = Vec::<MountEntry>::from_file("/proc/mounts").map_err(io::Error::other)?;
+    let around = mounts
+        .into_iter()
+        .filter(|it| directory.starts_with(&it.fs_file));
+    match around.max_by_key(|it| it.fs_file.len()) {
+        Some(nearest) => Ok(nearest.fs_vfstype),
+        None => Err(io::Error::other("cannot determine the file system")),
+    }
 }
 
 /// The time that these processes have had on processors.
@@ -98,17 +100,15 @@ fn file_system(directory: &Path) -> io::Result<String> {
 /// # Errors
 ///
 /// If one of them is not there, or the system has no `/proc`.
-pub fn cpu_time(processes: &[u32]) -> io::Result<Duration> {
+pub(super) fn cpu_time(processes: &[u32]) -> io::Result<Duration> {
     require_proc()?;
     let mut nanoseconds = 0;
     for process in processes {
         for thread in fs::read_dir(format!("/proc/{process}/task"))? {
-            let times = fs::read_to_string(thread?.path().join("schedstat"));
             // A thread may have ended meanwhile.
-            let first = times
-                .ok()
-                .and_then(|times| times.split(' ').next()?.parse::<u64>().ok());
-            nanoseconds += first.unwrap_or(0);
+            if let Ok(times) = Schedstat::from_file(thread?.path().join("schedstat")) {
+                nanoseconds += times.sum_exec_runtime;
+            }
         }
     }
     Ok(Duration::from_nanos(nanoseconds))
@@ -123,10 +123,9 @@ pub fn memory(processes: &[u32]) -> io::Result<u64> {
     require_proc()?;
     let mut most = 0;
     for process in processes {
-        let status = fs::read_to_string(format!("/proc/{process}/status"))?;
-        let resident = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
-        let kibibytes = resident.and_then(|text| text.trim().strip_suffix(" kB")?.parse().ok());
-        let kibibytes: u64 = kibibytes.ok_or_else(|| io::Error::other("no VmRSS"))?;
+        let status =
+            Status::from_file(format!("/proc/{process}/status")).map_err(io::Error::other)?;
+        let kibibytes = status.vmrss.ok_or_else(|| io::Error::other("no VmRSS"))?;
         most = most.max(kibibytes << 10);
     }
     Ok(most)

@@ -17,7 +17,8 @@ mod pacing;
 mod plot;
 
 pub use counted::{Counted, metric};
-pub use machine::{Disk, cpu_time, free_ports, has_proc, memory};
+use machine::cpu_time;
+pub use machine::{Disk, free_ports, has_proc, memory};
 pub use pacing::Pacing;
 #[doc(hidden)]
 pub use plot::plot_against;

@@ -242,7 +242,7 @@ async fn write_permanently(
     Ok(action)
 }
 
-/// Uses the released wire at one node of the cluster file, which may have to forward the requests.
+/// Sends requests without a roster to one node of the cluster file, which may have to forward the requests.
 async fn work_without_roster(run: &Run, rng: &mut Rng) -> Result<Infallible, CallError> {
     let (plan, workload) = (&run.cluster.plan, &run.workload);
     let calls = Calls::<Result<Answer, Refusal>>::new(

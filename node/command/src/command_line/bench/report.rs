@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
+use html_escape::encode_text;
 use quorate_command::load::{Access, colour};
 
 use super::results::Results;
@@ -29,7 +30,7 @@ pub(super) fn page(arguments: &Arguments, results: &Results) -> Result<String> {
         "<h1>Quorate benchmark</h1>".to_owned(),
         element("pre", &setup.command),
         each(&warnings, |it| {
-            format!("<p class=\"warning\">{}</p>", escape(it))
+            format!("<p class=\"warning\">{}</p>", encode_text(it))
         }),
         each(&sections, section),
         "<h2>Throughput</h2><p>Operations per second: higher is better.".to_owned(),
@@ -61,15 +62,8 @@ fn plot_heading(arguments: &Arguments) -> &'static str {
     }
 }
 
-/// Escapes the text of an element. No attribute holds a user's text.
-fn escape(text: &str) -> String {
-    text.replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('>', "&gt;")
-}
-
 fn element(tag: &str, text: &str) -> String {
-    format!("<{tag}>{}</{tag}>", escape(text))
+    format!("<{tag}>{}</{tag}>", encode_text(text))
 }
 
 fn each<T>(items: impl IntoIterator<Item = T>, html: impl Fn(T) -> String) -> String {

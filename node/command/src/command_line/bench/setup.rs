@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::{env, fs, thread};
 
+use procfs_core::{CpuInfo, FromRead, Meminfo};
 use quorate_command::load::Disk;
 use serde::{Deserialize, Serialize};
 
@@ -29,26 +30,20 @@ pub(super) struct Setup {
 
 impl Setup {
     pub(super) fn new(arguments: &Arguments, cluster: &Cluster, disk: Option<Disk>) -> Self {
-        let words = env::args_os()
-            .skip(1)
-            .map(|word| quoted(&word.to_string_lossy()));
+        let arguments_given: Vec<_> = env::args_os().skip(1).collect();
+        let words: Vec<_> = arguments_given
+            .iter()
+            .map(|it| it.to_string_lossy())
+            .collect();
+        let words = shlex::try_join(words.iter().map(AsRef::as_ref));
         Self {
-            command: format!("quorate {}", Vec::from_iter(words).join(" ")),
+            command: format!("quorate {}", words.expect("an argument has no NUL byte")),
             program: env!("CARGO_PKG_VERSION").to_owned(),
             workload: workload(arguments, cluster),
             machine: machine(disk.as_ref()),
             sync_milliseconds: disk.as_ref().map(|disk| 1e3 / disk.syncs_per_second),
             disk,
         }
-    }
-}
-
-/// A word as a POSIX shell reads it.
-fn quoted(word: &str) -> String {
-    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_=,./:+".contains(it);
-    match !word.is_empty() && word.chars().all(is_plain) {
-        true => word.to_owned(),
-        false => format!("'{}'", word.replace('\'', r"'\''")),
     }
 }
 
@@ -116,11 +111,14 @@ fn workload(arguments: &Arguments, cluster: &Cluster) -> Facts {
 }
 
 fn machine(disk: Option<&Disk>) -> Facts {
-    let kibibytes = field("/proc/meminfo", "MemTotal");
-    let kibibytes = kibibytes.and_then(|it| it.strip_suffix(" kB")?.parse::<f64>().ok());
+    let memory = Meminfo::from_file("/proc/meminfo").ok();
+    let processors = CpuInfo::from_file("/proc/cpuinfo").ok();
     let kernel = fs::read_to_string("/proc/sys/kernel/osrelease").ok();
     facts([
-        ("processor", field("/proc/cpuinfo", "model name")),
+        (
+            "processor",
+            processors.and_then(|it| it.model_name(0).map(str::to_owned)),
+        ),
         (
             "cores",
             thread::available_parallelism()
@@ -129,7 +127,7 @@ fn machine(disk: Option<&Disk>) -> Facts {
         ),
         (
             "memory",
-            kibibytes.map(|it| format!("{:.1} GiB", it / f64::from(1 << 20))),
+            memory.map(|it| format!("{:.1} GiB", it.mem_total as f64 / f64::from(1 << 30))),
         ),
         (
             "system",
@@ -138,12 +136,4 @@ fn machine(disk: Option<&Disk>) -> Facts {
         ("kernel", kernel.map(|it| it.trim().to_owned())),
         ("file system", disk.map(|disk| disk.file_system.clone())),
     ])
-}
-
-/// The first value of this name in a file of `name: value` lines.
-fn field(file: &str, name: &str) -> Option<String> {
-    let text = fs::read_to_string(file).ok()?;
-    let mut pairs = text.lines().filter_map(|line| line.split_once(':'));
-    let (_, value) = pairs.find(|(key, _)| key.trim() == name)?;
-    Some(value.trim().to_owned())
 }

@@ -6,9 +6,9 @@ use std::ops::Range;
 
 use anyhow::Result;
 use clap::ValueEnum;
-use quorate_command::links::{Condition, Link};
 use quorate_command::load::free_ports;
 use quorate_command::namespaces::{Entrance, Namespaces, Side};
+use quorate_node::links::{Condition, Link};
 use quorate_node::transport::Address;
 use serde::Serialize;
 
