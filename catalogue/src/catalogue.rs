@@ -2,7 +2,6 @@
 
 use quorate_checker::entry::{Entry, UsageError, find};
 
-use crate::declaration::Declared;
 use crate::ledger::entry::LedgerEntry;
 use crate::membership::entry::MembershipEntry;
 use crate::multi_paxos::entry::MultiPaxosEntry;
@@ -25,14 +24,14 @@ use crate::two_phase_commit::entry::TwoPhaseCommitEntry;
 /// All models. This is a `static` because a `const` would make each crate that uses the list
 /// compile the models' code again.
 pub static MODELS: &[&dyn Entry] = &[
-    &Declared::<TwoPhaseCommitEntry>::ENTRY,
-    &Declared::<PaxosEntry>::ENTRY,
-    &Declared::<RaftEntry>::ENTRY,
-    &Declared::<MultiPaxosEntry>::ENTRY,
-    &Declared::<ThreePhaseCommitEntry>::ENTRY,
-    &Declared::<MembershipEntry>::ENTRY,
-    &Declared::<RosterEntry>::ENTRY,
-    &Declared::<RegistersEntry>::ENTRY,
+    &TwoPhaseCommitEntry,
+    &PaxosEntry,
+    &RaftEntry,
+    &MultiPaxosEntry,
+    &ThreePhaseCommitEntry,
+    &MembershipEntry,
+    &RosterEntry,
+    &RegistersEntry,
     &ReplicationEntry(PrimaryBackup),
     &ReplicationEntry(TConnected),
     &ReplicationEntry(QuorumRegisters),
@@ -40,8 +39,8 @@ pub static MODELS: &[&dyn Entry] = &[
     &ReplicationEntry(WriteOnce),
     &ReplicationEntry(OperationBased),
     &ReplicationEntry(StateBased),
-    &Declared::<LedgerEntry>::ENTRY,
-    &Declared::<SketchesEntry>::ENTRY,
+    &LedgerEntry,
+    &SketchesEntry,
 ];
 
 /// Looks up a model by name.

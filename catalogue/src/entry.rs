@@ -1,12 +1,23 @@
 //! Helpers for the catalogue entries of all models. Re-exports [`quorate_system::entry`].
 
 use quorate::protocol::Protocol;
-use quorate_checker::entry::{MutantSummary, UsageError};
+use quorate_checker::entry::MutantSummary;
 pub use quorate_system::entry::*;
 
-use crate::framework::Framework;
 use crate::mutant::{Mutant, Mutated};
 use crate::system::Environment;
+
+/// Builds a model's `FEATURES` text from two files. `environment.txt` declares the faults that all
+/// models share, and the model's own `features.txt` declares the rest.
+macro_rules! features {
+    () => {
+        concat!(
+            include_str!("../environment.txt"),
+            include_str!("features.txt")
+        )
+    };
+}
+pub(crate) use features;
 
 /// Summarises the mutants for listings.
 pub fn summaries<R: Copy, P: Protocol>(
@@ -18,19 +29,7 @@ pub fn summaries<R: Copy, P: Protocol>(
 }
 
 /// Looks up a mutant by name. Panics if the name is not in `mutants`.
-///
-/// # Errors
-///
-/// Never returns an error, because each `Framework` supports every mutant.
-pub fn mutant<R: Copy, P: Protocol>(
-    name: &str,
-    mutants: &'static [Mutant<R, P>],
-    _: Framework,
-) -> Result<&'static Mutant<R, P>, UsageError> {
-    Ok(find(name, mutants))
-}
-
-pub(crate) fn find<R: Copy, P: Protocol>(
+pub fn find<R: Copy, P: Protocol>(
     name: &str,
     mutants: &'static [Mutant<R, P>],
 ) -> &'static Mutant<R, P> {

@@ -33,13 +33,12 @@
 
 pub use quorate_system as system;
 #[doc(hidden)]
-pub use quorate_system::{actor, adversary, cost, framework, other_words, reduction};
+pub use quorate_system::{adversary, cost, framework, other_words, reduction};
 
 mod actor_mutants;
 mod actors;
 pub mod atomic_commit;
 pub mod catalogue;
-mod declaration;
 pub mod entry;
 mod instances;
 mod keep_alives;
@@ -59,7 +58,6 @@ pub mod refinement;
 mod refusal;
 pub mod register;
 pub mod registers;
-mod released;
 pub mod replication;
 pub mod roster;
 pub mod sketches;

@@ -1,9 +1,12 @@
 //! The command `prove`, which proves the protocols of [`quorate_proofs`] for any number of nodes.
 
+use std::fs::File;
+use std::io::read_to_string;
 use std::num::NonZeroU16;
 use std::time::{Duration, Instant};
 
 use clap::{Arg, ArgMatches, Command, value_parser};
+use encoding_rs_io::DecodeReaderBytes;
 use itertools::Itertools;
 use quorate_checker::cli::{AddedCommand, Format, json, paragraph, print};
 use quorate_checker::entry::UsageError;
@@ -196,11 +199,9 @@ fn specifications(matches: &ArgMatches) -> Result<Vec<(&str, Specification)>, Us
 
 fn text(name: &str) -> Result<(&str, String), UsageError> {
     if is_file(name) {
-        let text = std::fs::read_to_string(name);
-        return Ok((
-            name,
-            text.map_err(|it| UsageError(format!("{name}: {it}")))?,
-        ));
+        let text = File::open(name).and_then(|file| read_to_string(DecodeReaderBytes::new(file)));
+        let text = text.map_err(|error| UsageError(format!("{name}: {error}")))?;
+        return Ok((name, text));
     }
     let name = crate::catalogue::model(name).map_or(name, |entry| entry.name());
     match PROTOCOLS.iter().find(|protocol| protocol.0 == name) {

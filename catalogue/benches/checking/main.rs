@@ -14,11 +14,6 @@
 //!
 //! All searches share one allocator: the system's.
 
-#![expect(
-    deprecated,
-    reason = "only the deprecated actors have the parameters of `System`"
-)]
-
 use std::cell::LazyCell;
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -32,8 +27,9 @@ use criterion::{
     criterion_main,
 };
 use quorate::two_phase_commit::{Published, TwoPhaseCommit};
+use quorate_actors::mutants::Code;
+use quorate_actors::raft;
 use quorate_actors::selection::{Model as ActorModel, Simulation};
-use quorate_actors::{mutants::Code, raft};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{no_flags, parsed_flags};
 use quorate_checker::report::{Engine, Outcome};
@@ -41,11 +37,12 @@ use quorate_checker::{
     Claimed, Condition, Exploration, Fairness, Options, Property, Quorate, Search, Settings,
     StaterightSearch, check_with_stateright, explore,
 };
-use quorate_models::atomic_commit::actor_model::{Actors, actor_model};
+use quorate_models::atomic_commit::application::Clients;
 use quorate_models::framework::{Framework, RequestOrder};
-use quorate_models::two_phase_commit::parameters::{Parameters, instances};
+use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
 use quorate_models::two_phase_commit::{self as model_of, Model};
 use quorate_models::{catalogue, system};
+use quorate_system::ActorSystem;
 use stateright::{Checker, Model as StaterightModel};
 
 mod actors;
@@ -61,9 +58,8 @@ fn system(parameters: &Parameters) -> Claimed<System> {
     model_of::model(parameters, model_of::protocol(parameters, Published))
 }
 
-fn actors(parameters: &Parameters) -> Claimed<Actors<TwoPhaseCommit>> {
-    let protocol = model_of::protocol(parameters, Published);
-    actor_model(&protocol, &model_of::clients(parameters), true)
+fn actors(parameters: &Parameters) -> Claimed<ActorSystem<TwoPhaseCommit, Clients>> {
+    ActorSystem::with_properties(system(parameters))
 }
 
 fn gray_lamport(resource_managers: usize) -> Claimed<TwoPhase> {
@@ -184,7 +180,7 @@ fn tlc(group: &mut BenchmarkGroup<'_, WallTime>) {
 }
 
 fn instance(name: &str) -> Parameters {
-    let mut instances = instances().into_iter();
+    let mut instances = INSTANCES.all().into_iter();
     let found = instances.find(|listed| listed.name == name);
     found.expect("a named instance").parameters
 }

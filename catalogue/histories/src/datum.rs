@@ -2,7 +2,6 @@
 
 use std::fmt::{self, Write as _};
 
-use clojure_reader::edn::Edn;
 use hashbrown::hash_table::Entry;
 use hashbrown::{DefaultHashBuilder, HashMap, HashTable};
 use itertools::Itertools;
@@ -60,7 +59,8 @@ pub enum Datum {
 
 impl Datum {
     /// Builds a map. The order of `entries` does not matter.
-    pub(crate) fn map(mut entries: Vec<(Self, Self)>) -> Self {
+    #[doc(hidden)]
+    pub fn map(mut entries: Vec<(Self, Self)>) -> Self {
         entries.sort_unstable();
         let mut text = String::from("{");
         for (index, (key, value)) in entries.iter().enumerate() {
@@ -113,35 +113,6 @@ impl fmt::Display for Datum {
                 }
                 f.write_str("]")
             }
-        }
-    }
-}
-
-impl From<&Edn<'_>> for Datum {
-    fn from(edn: &Edn<'_>) -> Self {
-        match edn {
-            Edn::Nil => Self::Nil,
-            Edn::Bool(value) => Self::Bool(*value),
-            Edn::Int(value) => Self::Integer(*value),
-            Edn::Str(text) => Self::Text(text.clone().into_owned()),
-            Edn::Key(name) | Edn::Symbol(name) => Self::Name(name.clone().into_owned()),
-            Edn::Vector(values) | Edn::List(values) => {
-                Self::List(values.iter().map(Self::from).collect())
-            }
-            Edn::Set(values) => {
-                let mut values: Vec<Self> = values.iter().map(Self::from).collect();
-                values.sort_unstable();
-                Self::List(values)
-            }
-            Edn::Map(entries) => {
-                let entries = entries.iter();
-                Self::map(
-                    entries
-                        .map(|(key, value)| (key.into(), value.into()))
-                        .collect(),
-                )
-            }
-            other => Self::Other(other.to_string()),
         }
     }
 }

@@ -15,7 +15,7 @@ fn is_word(character: char) -> bool {
 impl<'a> Tokens<'a> {
     pub fn new(text: &'a str) -> Self {
         let mut all = Vec::new();
-        for (number, line) in (1..).zip(text.trim_start_matches('\u{feff}').lines()) {
+        for (number, line) in (1..).zip(text.lines()) {
             let mut rest = line.trim_start();
             while let Some(first) = rest.chars().next().filter(|first| *first != '#') {
                 let length = match first {

@@ -132,7 +132,7 @@ fn a_mistake_in_a_specification_is_reported_with_its_line() {
             "a relation cannot have a set",
         ),
     ] {
-        let error = Specification::parse(&format!("\u{feff}{LOCK}{added}")).expect_err(added);
+        let error = Specification::parse(&format!("{LOCK}{added}")).expect_err(added);
         let expected = format!("line 10: {expected}");
         assert!(error.to_string().starts_with(&expected), "{error}");
     }

@@ -11,9 +11,6 @@ use quorate::protocol::{ProcessId, Protocol};
 use quorate_checker::shown::Fact;
 use serde_json::Value;
 
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "use `quorate_actors::two_phase_commit`")]
-pub mod actor_model;
 pub mod application;
 pub mod cases;
 pub mod comparison;

@@ -4,88 +4,59 @@ use quorate::ledger::Ledger;
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_checker::Claimed;
-use quorate_checker::entry::{MutantSummary, UsageError};
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
+use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use serde_json::Value;
 
 use super::abstraction::LedgerMapping;
 use super::mutants::MUTANTS;
-use super::parameters::{Added, Commitment, INSTANCES, Parameters, SHARDS};
+use super::parameters::{Commitment, INSTANCES, Parameters, SHARDS};
 use super::{ATOMIC, Checked, Model, clients, goals, model};
-use crate::declaration::{All, Built, Declaration, features};
-use crate::entry::{in_system, right_or_wrong, summaries};
-use crate::framework::Framework;
-use crate::instances::Instances;
+use crate::entry::{features, in_system, right_or_wrong, summaries};
 use crate::mutant::Mutated;
-use crate::presentation::{self, Bounds, Group, Play, Sizes, Titles};
+use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, Titles};
 use crate::refinable::settles::SETTLES;
-use crate::refusal::refuse;
 use crate::system::refinement::refine;
 
 /// Declares the ledger model for the command line and the Explorer.
 #[derive(Clone, Copy, Debug)]
 pub struct LedgerEntry;
 
-impl Declaration for LedgerEntry {
+impl Family for LedgerEntry {
     type Parameters = Parameters;
-    type Added = Added;
     const NAME: &'static str = "ledger";
     const SUMMARY: &'static str = "sharded accounts on two-phase or three-phase commit";
-    const INSTANCES: &'static Instances<Parameters, Added> = &INSTANCES;
     const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
 
-    fn validate(parameters: &All<Self>) -> Result<(), String> {
-        parameters.released.validate()?;
-        if parameters.added.subsets && parameters.transfers < 2 {
-            refuse!("--subsets needs --transfers 2");
-        }
-        let is_refined = parameters.added.refinement.refinement;
-        if is_refined && parameters.commitment != Commitment::TwoPhaseCommit {
-            let reason = "three-phase commit has no abstract protocol";
-            refuse!("--refinement needs --commitment two-phase-commit: {reason}");
-        }
-        let Added {
-            refinement,
-            settles,
-            ..
-        } = &parameters.added;
-        settles.validate(
-            (Framework::System, &parameters.environment),
-            refinement,
-            &[],
-        )
+    fn instances() -> Vec<Instance<Parameters>> {
+        INSTANCES.all()
     }
 
-    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
-        if parameters.commitment == Commitment::ThreePhaseCommit {
-            if mutant.is_some() {
-                let why = "the ledger's mutants require --commitment two-phase-commit";
-                return Err(UsageError(why.into()));
-            }
-            let ledger = || Ledger::new(ThreePhaseCommit::new(SHARDS).expect("there are shards"));
-            return Ok(in_system(move || {
-                claimed(&parameters, Mutated::of(ledger()))
-            }));
-        }
-        let ledger = right_or_wrong(mutant, MUTANTS, |_| {
-            Ledger::new(TwoPhaseCommit::new(SHARDS).expect("there are shards"))
-        });
-        Ok(in_system(move || {
-            let mut checked = claimed(&parameters, ledger());
-            if parameters.added.refinement.refinement {
-                refine(&mut checked, Box::new(LedgerMapping::new(&parameters)));
-            }
-            checked
-        }))
+    fn placements() -> Vec<Placement> {
+        INSTANCES.placements()
+    }
+
+    fn validate(parameters: &Parameters) -> Result<(), String> {
+        parameters.validate()
+    }
+
+    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+        build(parameters.clone(), None).expect("only a mutant can be refused")
     }
 
     fn mutants() -> Vec<MutantSummary> {
         summaries(Self::NAME, MUTANTS)
     }
 
-    fn liveness_assumptions(_: &All<Self>) -> Vec<String> {
+    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        build(parameters.clone(), Some(name))
+    }
+
+    fn liveness_assumptions(_: &Parameters) -> Vec<String> {
         vec![SETTLES.to_owned()]
     }
 
@@ -95,7 +66,8 @@ impl Declaration for LedgerEntry {
             (Group::Main, "commitment transfers reads crashes timers"),
             (Group::Clients, "subsets"),
         ];
-        let mut shown = presentation::new(&TITLES, &flags, "default two-transfers asynchronous");
+        let mut shown =
+            presentation::new::<Self>(&TITLES, &flags, "default two-transfers asynchronous");
         shown.headlines = vec![Headline::holds_in(
             ATOMIC,
             "default",
@@ -103,7 +75,9 @@ impl Declaration for LedgerEntry {
         )];
         shown
     }
+}
 
+impl Described for LedgerEntry {
     fn bounds(parameters: &Value) -> Bounds {
         let protocol = parameters["commitment"].as_str();
         Sizes::of(parameters)
@@ -123,19 +97,43 @@ impl Declaration for LedgerEntry {
     }
 }
 
+/// Builds the model from valid parameters, with the bug `mutant` if one is given.
+fn build(parameters: Parameters, mutant: Option<&str>) -> Result<Box<dyn AnyModel>, UsageError> {
+    if parameters.commitment == Commitment::ThreePhaseCommit {
+        if mutant.is_some() {
+            let why = "the ledger's mutants require --commitment two-phase-commit";
+            return Err(UsageError(why.into()));
+        }
+        let ledger = || Ledger::new(ThreePhaseCommit::new(SHARDS).expect("there are shards"));
+        return Ok(in_system(move || {
+            claimed(&parameters, Mutated::of(ledger()))
+        }));
+    }
+    let ledger = right_or_wrong(mutant, MUTANTS, |_| {
+        Ledger::new(TwoPhaseCommit::new(SHARDS).expect("there are shards"))
+    });
+    Ok(in_system(move || {
+        let mut checked = claimed(&parameters, ledger());
+        if parameters.refinement.refinement {
+            refine(&mut checked, Box::new(LedgerMapping::new(&parameters)));
+        }
+        checked
+    }))
+}
+
 /// Builds the model and its properties.
 ///
 /// Even the correct ledger is wrapped in `Mutated`. It then has the same type as its mutants, so
 /// the generic code is not compiled a second time for them.
 fn claimed<P: Checked>(
-    parameters: &All<LedgerEntry>,
+    parameters: &Parameters,
     ledger: Mutated<Ledger<P>>,
 ) -> Claimed<Model<Mutated<Ledger<P>>>> {
     let mut clients = clients(parameters, &ledger.protocol);
-    if parameters.added.subsets {
+    if parameters.subsets {
         clients.transfers[1].retain(|change| change.account == "b");
     }
     let mut checked = model(parameters, clients, ledger);
-    parameters.added.settles.apply(&mut checked, goals);
+    parameters.settles.apply(&mut checked, goals);
     checked
 }

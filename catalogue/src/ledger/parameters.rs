@@ -1,11 +1,12 @@
 //! The parameters of a ledger's model, and its named instances.
 
 use clap::{ArgAction, Args, ValueEnum};
-use quorate_checker::instances::Instance;
 use serde::Serialize;
 
+use crate::framework::Framework;
 use crate::instances::Instances;
 use crate::refinable::{Refinement, Settles};
+use crate::refusal::refuse;
 use crate::system::{Environment, Timers};
 
 /// The number of shards. Each holds one of the two accounts.
@@ -38,11 +39,6 @@ pub struct Parameters {
     /// The environment's assumptions.
     #[command(flatten)]
     pub environment: Environment,
-}
-
-/// Further parameters. Adding them to the public [`Parameters`] would break compatibility.
-#[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
-pub(crate) struct Added {
     #[serde(flatten)]
     #[command(flatten)]
     pub refinement: Refinement,
@@ -62,6 +58,9 @@ impl Default for Parameters {
             transfers: 1,
             reads: false,
             environment: Environment::default(),
+            refinement: Refinement::default(),
+            settles: Settles::default(),
+            subsets: false,
         }
     }
 }
@@ -79,7 +78,16 @@ impl Parameters {
                 self.transfers
             ));
         }
-        self.environment.validate(1 + SHARDS)
+        self.environment.validate(1 + SHARDS)?;
+        if self.subsets && self.transfers < 2 {
+            refuse!("--subsets needs --transfers 2");
+        }
+        if self.refinement.refinement && self.commitment != Commitment::TwoPhaseCommit {
+            let reason = "three-phase commit has no abstract protocol";
+            refuse!("--refinement needs --commitment two-phase-commit: {reason}");
+        }
+        self.settles
+            .validate(Framework::System, &self.environment, &self.refinement, &[])
     }
 
     /// Whether transfers are expected to be atomic. Three-phase commit is atomic only if a running
@@ -105,11 +113,5 @@ impl Parameters {
     }
 }
 
-pub(super) static INSTANCES: Instances<Parameters, Added> =
-    Instances::of(include_str!("instances.txt"));
-
-/// The named instances that `Parameters` can fully describe. An instance is omitted if it needs
-/// other command-line flags, or selects a reduced search such as subsumption.
-pub fn instances() -> Vec<Instance<Parameters>> {
-    INSTANCES.released()
-}
+/// The named instances.
+pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

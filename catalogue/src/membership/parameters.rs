@@ -7,11 +7,11 @@ use clap::{ArgAction, Args, ValueEnum};
 use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::Membership;
-use quorate_checker::instances::Instance;
 use serde::{Serialize, Serializer};
 
+use crate::framework::Framework;
 use crate::instances::Instances;
-use crate::refinable::Settles;
+use crate::refinable::{Refinement, Settles};
 use crate::system::{Environment, PROCESSES_MAX, Timers};
 
 /// A set of servers, written as `1,2,3`, `none` or `all`. Servers are numbered from 1.
@@ -161,6 +161,9 @@ pub struct Parameters {
     #[serde(flatten)]
     #[command(flatten)]
     pub environment: Environment,
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub settles: Settles,
 }
 
 impl Default for Parameters {
@@ -189,6 +192,7 @@ impl Default for Parameters {
             names_successor: false,
             forgets_spent: true,
             environment: Environment::default(),
+            settles: Settles::default(),
         }
     }
 }
@@ -263,17 +267,32 @@ impl Parameters {
                 "--timers never prevents elections: give --timers asynchronous or --timers accurate",
             ),
         ];
-        match mistakes.into_iter().find(|(is_made, _)| *is_made) {
-            Some((_, mistake)) => Err(mistake.into()),
-            None => environment.validate(self.servers()),
+        if let Some((_, mistake)) = mistakes.into_iter().find(|(is_made, _)| *is_made) {
+            return Err(mistake.into());
         }
+        environment.validate(self.servers())?;
+        self.validate_settling()
+    }
+
+    fn validate_settling(&self) -> Result<(), String> {
+        let needs = [
+            (
+                !self.pre_vote,
+                "--pre-vote true, or a removed server campaigns forever",
+            ),
+            (
+                self.transfers > 0 || self.names_successor,
+                "--transfers 0 and --names-successor false, because the bound on terms loses TimeoutNow",
+            ),
+        ];
+        self.settles.validate(
+            Framework::System,
+            &self.environment,
+            &Refinement::default(),
+            &needs,
+        )
     }
 }
 
-pub(super) static INSTANCES: Instances<Parameters, Settles> =
-    Instances::of(include_str!("instances.txt"));
-
 /// The named instances.
-pub fn instances() -> Vec<Instance<Parameters>> {
-    INSTANCES.released()
-}
+pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

@@ -3,8 +3,10 @@
 use quorate::multi_paxos::{Message, Published};
 use quorate::replicated_log::Register;
 use quorate_checker::Claimed;
-use quorate_checker::entry::MutantSummary;
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::{Family, FixedInstance, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
+use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use serde_json::Value;
 
@@ -15,12 +17,11 @@ use super::parameters::{INSTANCES, Parameters};
 use super::properties::{self, AGREEMENT};
 use super::{promises, protocol, situations};
 use crate::actors;
-use crate::declaration::{All, Built, Declaration, features};
-use crate::entry::{in_system, right_or_wrong, summaries};
-use crate::instances::{Instances, NothingAdded};
+use crate::entry::{features, in_system, right_or_wrong, summaries};
 use crate::keep_alives::announce;
-use crate::logs::{self, goals::SETTLES};
-use crate::presentation::{self, Bounds, Group, Play, Sizes, Titles};
+use crate::logs::goals::SETTLES;
+use crate::logs::{self};
+use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, Titles};
 use crate::refinable::settles;
 use crate::system::System;
 use crate::system::refinement::refine;
@@ -41,54 +42,43 @@ fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
 
 pub(crate) struct MultiPaxosEntry;
 
-impl Declaration for MultiPaxosEntry {
+impl Family for MultiPaxosEntry {
     type Parameters = Parameters;
-    type Added = NothingAdded;
     const NAME: &'static str = "multi-paxos";
     const SUMMARY: &'static str = "a replicated log on Paxos, with snapshots, reads and sessions";
-    const INSTANCES: &'static Instances<Parameters> = &INSTANCES;
     const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const SWARM: &'static str = include_str!("swarm.txt");
 
-    fn validate(parameters: &All<Self>) -> Result<(), String> {
+    fn instances() -> Vec<Instance<Parameters>> {
+        INSTANCES.all()
+    }
+
+    fn placements() -> Vec<Placement> {
+        INSTANCES.placements()
+    }
+
+    fn fixed_instance() -> Option<FixedInstance> {
+        actors::instance(Self::NAME)
+    }
+
+    fn validate(parameters: &Parameters) -> Result<(), String> {
         parameters.validate()
     }
 
-    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
-        let (parameters, own) = (parameters.released.clone(), parameters.released);
-        let paxos = right_or_wrong(mutant, MUTANTS, move |wrong| {
-            protocol(&own, wrong.unwrap_or(&Published))
-        });
-        Ok(in_system(move || {
-            let environment = parameters.environment.clone();
-            let mut paxos = paxos();
-            // `paxos.effects` holds at most one function that rewrites a step's effects. If a
-            // mutant already injects its bug that way, the model runs without keep-alives.
-            if parameters.keep_alives && paxos.effects.is_none() {
-                paxos.effects = Some(|_, _, effects| announce(effects, keep_alive));
-            }
-            let mut checked = Claimed {
-                model: System::new(paxos, Clients::new(&parameters), environment),
-                properties: properties::safety(&parameters),
-                fairness: Vec::new(),
-            };
-            (checked.properties).extend(situations::witnesses(&parameters));
-            promises::add(&mut checked, &parameters);
-            parameters.restarts.apply(&mut checked.model);
-            if parameters.refinement.refinement {
-                refine(&mut checked, Box::new(Mapping::new(&parameters)));
-            }
-            (parameters.settles).apply(&mut checked, || properties::goals(&parameters));
-            checked
-        }))
+    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+        build(parameters.clone(), None)
     }
 
     fn mutants() -> Vec<MutantSummary> {
         summaries(Self::NAME, MUTANTS)
     }
 
-    fn liveness_assumptions(_: &All<Self>) -> Vec<String> {
+    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        Ok(build(parameters.clone(), Some(name)))
+    }
+
+    fn liveness_assumptions(_: &Parameters) -> Vec<String> {
         vec![settles::SETTLES.to_owned()]
     }
 
@@ -116,7 +106,7 @@ impl Declaration for MultiPaxosEntry {
             (Group::Checking, "slot"),
         ];
         let first = "default two-commands three-ballots as-deployed star actors";
-        let mut shown = presentation::new(&TITLES, &flags, first);
+        let mut shown = presentation::new::<Self>(&TITLES, &flags, first);
         shown.heading = Some("Multi-Paxos");
         shown.headlines = vec![
             Headline::holds(AGREEMENT, "all commit one log").with_bounds_of("two-commands"),
@@ -126,7 +116,9 @@ impl Declaration for MultiPaxosEntry {
         ];
         shown
     }
+}
 
+impl Described for MultiPaxosEntry {
     fn bounds(parameters: &Value) -> Bounds {
         Sizes::of(parameters)
             .main("servers", "server")
@@ -151,4 +143,34 @@ impl Declaration for MultiPaxosEntry {
         play.fixed += " --star false --first-unheard false";
         play.in_environment(parameters)
     }
+}
+
+/// Builds the model from valid parameters, with the bug `mutant` if one is given.
+fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
+    let own = parameters.clone();
+    let paxos = right_or_wrong(mutant, MUTANTS, move |wrong| {
+        protocol(&own, wrong.unwrap_or(&Published))
+    });
+    in_system(move || {
+        let environment = parameters.environment.clone();
+        let mut paxos = paxos();
+        // `paxos.effects` holds at most one function that rewrites a step's effects. If a
+        // mutant already injects its bug that way, the model runs without keep-alives.
+        if parameters.keep_alives && paxos.effects.is_none() {
+            paxos.effects = Some(|_, _, effects| announce(effects, keep_alive));
+        }
+        let mut checked = Claimed {
+            model: System::new(paxos, Clients::new(&parameters), environment),
+            properties: properties::safety(&parameters),
+            fairness: Vec::new(),
+        };
+        (checked.properties).extend(situations::witnesses(&parameters));
+        promises::add(&mut checked, &parameters);
+        parameters.restarts.apply(&mut checked.model);
+        if parameters.refinement.refinement {
+            refine(&mut checked, Box::new(Mapping::new(&parameters)));
+        }
+        (parameters.settles).apply(&mut checked, || properties::goals(&parameters));
+        checked
+    })
 }

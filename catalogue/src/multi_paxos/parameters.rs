@@ -9,7 +9,8 @@ use crate::raft::parameters as raft;
 use crate::refinable::{Refinement, Restarts, Settles};
 use crate::system::Environment;
 
-pub(super) static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+/// The named instances.
+pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, PartialEq, Serialize)]
@@ -201,7 +202,7 @@ impl Parameters {
             }
             () => {
                 self.of_raft().validate()?;
-                (self.settles).validate((Framework::System, environment), &self.refinement, &[])?;
+                (self.settles).validate(Framework::System, environment, &self.refinement, &[])?;
                 (self.restarts).validate(Framework::System, environment, false)?;
                 return self.refinement.validate_quorums(self.servers, false);
             }

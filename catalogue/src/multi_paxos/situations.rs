@@ -99,7 +99,7 @@ pub(super) fn witnesses(parameters: &Parameters) -> Vec<Property<Model>> {
     let mut names = Vec::from_iter(has_longer_log.then_some(DESCENDS));
     names.extend((has_longer_log && parameters.snapshots > 0).then_some(INSTALLS_BELOW_VOTES));
     let mut instances = INSTANCES.all().into_iter();
-    if let Some(same) = instances.find(|it| it.parameters.released == *parameters) {
+    if let Some(same) = instances.find(|it| it.parameters == *parameters) {
         let promised = PROMISED.iter().filter(|(name, _)| *name == same.name);
         names.extend(promised.flat_map(|(_, names)| *names));
     }

@@ -1,10 +1,12 @@
 //! Declares how the Paxos model is built, checked and presented.
 
 use quorate_checker::Options;
-use quorate_checker::entry::MutantSummary;
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::{ActorMutant, Family, FixedInstance, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
+use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
-use quorate_checker::report::AddedTable;
+use quorate_checker::report::{AddedTable, CheckReport};
 use serde_json::Value;
 
 use super::abstraction::Mapping;
@@ -13,130 +15,77 @@ use super::bounded_liveness::{ALL_LEARN, reserve_ballots};
 use super::cost::{ACCEPTORS, costs};
 use super::liveness::LIVELOCK;
 use super::mutants::{MUTANTS, unmutated};
-use super::parameters::{Added, INSTANCES, Parameters};
+use super::parameters::{INSTANCES, Parameters};
 use super::properties::{AGREEMENT, CHOSEN_ONCE, PROMISES_GROW, VALIDITY};
 use super::{bounded_liveness, liveness, model, promises, properties, settling, unbounded_model};
-use crate::actor_mutants::{Exception, moved};
-use crate::declaration::{All, Built, Declaration, features};
+use crate::actor_mutants::{Exception, actor_mutants, moved};
 use crate::entry::{
-    find, in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, summaries,
+    features, find, in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, summaries,
 };
 use crate::framework::Framework;
-use crate::instances::Instances;
-use crate::presentation::{self, Bounds, Group, Play, Sizes, TERMS, Titles, count};
+use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, TERMS, Titles, count};
 use crate::refinable::settles::symmetric_choices;
-use crate::refusal::refuse;
-use crate::system::Timers;
 use crate::system::refinement::refine;
 use crate::system::renumbering::bound_unstable_campaigns;
 use crate::{actors, cost};
+
+/// The mutants that `--framework actor-model` cannot check in their usual instances.
+const IN_ACTOR_MODEL: &[Exception] = &[
+    Exception::Buffered("promise-not-forced"),
+    Exception::Buffered("acceptance-not-forced"),
+    moved("never-resends", "actor-progress-ordered", ALL_LEARN),
+    moved("never-campaigns-again", "actor-progress-ordered", ALL_LEARN),
+    moved("never-inquires", "actor-progress-ordered", ALL_LEARN),
+    moved("counts-earlier-promises", "two", CHOSEN_ONCE)
+        .with_flags("--crashes 0 --forgets-spent false"),
+    moved("accepting-is-no-promise", "default", PROMISES_GROW),
+];
 
 /// The models of Paxos.
 #[derive(Clone, Copy, Debug)]
 pub struct PaxosEntry;
 
-impl Declaration for PaxosEntry {
+impl Family for PaxosEntry {
     type Parameters = Parameters;
-    type Added = Added;
     const NAME: &'static str = "paxos";
     const SUMMARY: &'static str = "single-decree consensus";
-    const INSTANCES: &'static Instances<Parameters, Added> = &INSTANCES;
     const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const TOURS: &'static str = include_str!("tours.txt");
-    const IN_ACTOR_MODEL: Option<&'static [Exception]> = Some(&[
-        Exception::Buffered("promise-not-forced"),
-        Exception::Buffered("acceptance-not-forced"),
-        moved("never-resends", "actor-progress-ordered", ALL_LEARN),
-        moved("never-campaigns-again", "actor-progress-ordered", ALL_LEARN),
-        moved("never-inquires", "actor-progress-ordered", ALL_LEARN),
-        moved("counts-earlier-promises", "two", CHOSEN_ONCE)
-            .with_flags("--crashes 0 --forgets-spent false"),
-        moved("accepting-is-no-promise", "default", PROMISES_GROW),
-    ]);
 
-    fn validate(parameters: &All<Self>) -> Result<(), String> {
-        parameters.released.validate()?;
-        let Added {
-            refinement,
-            restarts,
-            settles,
-            live_ballots,
-            ballots_left,
-        } = &parameters.added;
-        let environment = &parameters.environment;
-        let needs = [
-            (parameters.is_unbounded(), "--ballots 1 or more"),
-            (parameters.learners == 0, "--learners 1 or more"),
-        ];
-        settles.validate((parameters.framework, environment), refinement, &needs)?;
-        let is_unstable = environment.stabilises && environment.timers != Timers::Accurate;
-        if *live_ballots > 0 && !(is_unstable && parameters.is_unbounded()) {
-            refuse!(
-                "--live-ballots bounds the time before stabilisation: give --ballots 0 \
-                 --stabilises true with inaccurate timers, or --live-ballots 0"
-            );
-        }
-        let is_bounded_system =
-            !parameters.is_unbounded() && parameters.framework == Framework::System;
-        if *ballots_left > 0 && !(is_unstable && is_bounded_system) {
-            refuse!(
-                "--ballots-left needs --stabilises, --ballots 1 or more, and --framework system"
-            );
-        }
-        let has_liveness =
-            parameters.is_unbounded() || parameters.proposers == 1 || *ballots_left > 0;
-        restarts.validate(parameters.framework, &parameters.environment, has_liveness)?;
-        refinement.validate(parameters.framework, parameters.symmetry)?;
-        refinement.validate_quorums(parameters.acceptors, parameters.is_unbounded())
+    fn instances() -> Vec<Instance<Parameters>> {
+        INSTANCES.all()
     }
 
-    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
-        let mutant = mutant.map(|name| find(name, MUTANTS));
-        let protocol = move |parameters: &Parameters| match mutant {
-            Some(mutant) => mutant.protocol(parameters),
-            None => unmutated(parameters),
-        };
-        if parameters.is_unbounded() {
-            return Ok(in_quotient(move || {
-                let mut checked = unbounded_model(&parameters, protocol(&parameters));
-                if let limit @ 1.. = usize::from(parameters.added.live_ballots) {
-                    bound_unstable_campaigns(&mut checked.model, move |it| {
-                        ballots(it).count() < limit
-                    });
-                }
-                checked
-            }));
-        }
-        if parameters.framework == Framework::ActorModel {
-            return Ok(in_actor_system(move || {
-                model(&parameters, protocol(&parameters))
-            }));
-        }
-        let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
-        Ok(in_system_or_orbits(interchangeable, move || {
-            let mut all = parameters.released.clone();
-            all.ballots = all
-                .ballots
-                .saturating_add(parameters.added.ballots_left.into());
-            let mut checked = model(&all, protocol(&all));
-            if parameters.added.ballots_left > 0 {
-                reserve_ballots(&mut checked, &parameters);
-            }
-            parameters.added.restarts.apply(&mut checked.model);
-            if parameters.added.refinement.refinement {
-                refine(&mut checked, Box::new(Mapping::new(&all)));
-            }
-            (parameters.added.settles).apply(&mut checked, || settling::goals(&parameters));
-            checked
-        }))
+    fn placements() -> Vec<Placement> {
+        INSTANCES.placements()
+    }
+
+    fn fixed_instance() -> Option<FixedInstance> {
+        actors::instance(Self::NAME)
+    }
+
+    fn validate(parameters: &Parameters) -> Result<(), String> {
+        parameters.validate()
+    }
+
+    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+        build(parameters.clone(), None)
     }
 
     fn mutants() -> Vec<MutantSummary> {
         summaries(Self::NAME, MUTANTS)
     }
 
-    fn liveness_assumptions(parameters: &All<Self>) -> Vec<String> {
+    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        Ok(build(parameters.clone(), Some(name)))
+    }
+
+    fn actor_mutants() -> Vec<ActorMutant> {
+        actor_mutants(summaries(Self::NAME, MUTANTS), IN_ACTOR_MODEL)
+    }
+
+    fn liveness_assumptions(parameters: &Parameters) -> Vec<String> {
         let environment = &parameters.environment;
         let has_faults = [
             environment.crashes,
@@ -170,7 +119,7 @@ impl Declaration for PaxosEntry {
         all
     }
 
-    fn tables(_: &Options<'_>) -> Vec<AddedTable> {
+    fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
         vec![cost::table(&costs(Self::NAME, ACCEPTORS))]
     }
 
@@ -190,7 +139,7 @@ impl Declaration for PaxosEntry {
             (Group::Timing, "live-ballots ballots-left"),
         ];
         let first = "default three-ballots-crash early-inquiries duel actors";
-        let mut shown = presentation::new(&TITLES, &flags, first);
+        let mut shown = presentation::new::<Self>(&TITLES, &flags, first);
         shown.heading = Some("Paxos");
         shown.headlines = vec![
             Headline::holds(AGREEMENT, "agreement").with_bounds_of("three-ballots-crash"),
@@ -208,7 +157,9 @@ impl Declaration for PaxosEntry {
         shown.actor_instance = Some("actor-three");
         shown
     }
+}
 
+impl Described for PaxosEntry {
     fn bounds(parameters: &Value) -> Bounds {
         Sizes::of(parameters)
             .main("acceptors", "acceptor")
@@ -240,4 +191,42 @@ impl Declaration for PaxosEntry {
         }
         play.in_environment(parameters)
     }
+}
+
+/// Builds the model from valid parameters, with the bug `mutant` if one is given.
+fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
+    let mutant = mutant.map(|name| find(name, MUTANTS));
+    let protocol = move |parameters: &Parameters| match mutant {
+        Some(mutant) => mutant.protocol(parameters),
+        None => unmutated(parameters),
+    };
+    if parameters.is_unbounded() {
+        return in_quotient(move || {
+            let mut checked = unbounded_model(&parameters, protocol(&parameters));
+            if let limit @ 1.. = usize::from(parameters.live_ballots) {
+                bound_unstable_campaigns(&mut checked.model, move |it| ballots(it).count() < limit);
+            }
+            checked
+        });
+    }
+    if parameters.framework == Framework::ActorModel {
+        return in_actor_system(move || model(&parameters, protocol(&parameters)));
+    }
+    let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
+    in_system_or_orbits(interchangeable, move || {
+        let mut all = parameters.clone();
+        all.ballots = all.ballots.saturating_add(parameters.ballots_left.into());
+        let mut checked = model(&all, protocol(&all));
+        if parameters.ballots_left > 0 {
+            reserve_ballots(&mut checked, &parameters);
+        }
+        parameters.restarts.apply(&mut checked.model);
+        if parameters.refinement.refinement {
+            refine(&mut checked, Box::new(Mapping::new(&all)));
+        }
+        parameters
+            .settles
+            .apply(&mut checked, || settling::goals(&parameters));
+        checked
+    })
 }

@@ -8,9 +8,6 @@ use crate::system::System;
 use crate::system::renumbering::same_steps;
 
 mod abstraction;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "use `quorate_actors::paxos`")]
-pub mod actor_model;
 pub mod application;
 pub mod ballots;
 pub mod bounded_liveness;

@@ -3,14 +3,13 @@
 use clap::{ArgAction, Args};
 use quorate::paxos::{ConfigurationError, Quorums};
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use crate::framework::{Framework, RequestOrder};
 use crate::instances::Instances;
 use crate::refinable::{Refinement, Restarts, Settles};
 use crate::refusal::refuse;
-use crate::system::{Environment, NetworkKind, PROCESSES_MAX};
+use crate::system::{Environment, NetworkKind, PROCESSES_MAX, Timers};
 
 /// The maximum number of proposers if ballots are unbounded. See [`ballots`](super::ballots).
 pub const PROPOSERS_MAX: u16 = 2;
@@ -58,11 +57,6 @@ pub struct Parameters {
     /// The environment's assumptions.
     #[command(flatten)]
     pub environment: Environment,
-}
-
-/// Further parameters. Adding them to the public [`Parameters`] would break compatibility.
-#[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
-pub(crate) struct Added {
     #[serde(flatten)]
     #[command(flatten)]
     pub refinement: Refinement,
@@ -97,6 +91,11 @@ impl Default for Parameters {
             requests: RequestOrder::Orderly,
             symmetry: false,
             environment: Environment::default(),
+            refinement: Refinement::default(),
+            restarts: Restarts::default(),
+            settles: Settles::default(),
+            live_ballots: 0,
+            ballots_left: 0,
         }
     }
 }
@@ -156,7 +155,38 @@ impl Parameters {
             self.framework
                 .validate_symmetry(&self.environment, &self.interchangeable())?;
         }
-        self.environment.validate(processes)
+        self.environment.validate(processes)?;
+        let needs = [
+            (self.is_unbounded(), "--ballots 1 or more"),
+            (self.learners == 0, "--learners 1 or more"),
+        ];
+        self.settles
+            .validate(self.framework, &self.environment, &self.refinement, &needs)?;
+        self.validate_stabilisation()?;
+        let has_liveness = self.is_unbounded() || self.proposers == 1 || self.ballots_left > 0;
+        self.restarts
+            .validate(self.framework, &self.environment, has_liveness)?;
+        self.refinement.validate(self.framework, self.symmetry)?;
+        self.refinement
+            .validate_quorums(self.acceptors, self.is_unbounded())
+    }
+
+    fn validate_stabilisation(&self) -> Result<(), String> {
+        let environment = &self.environment;
+        let is_unstable = environment.stabilises && environment.timers != Timers::Accurate;
+        if self.live_ballots > 0 && !(is_unstable && self.is_unbounded()) {
+            refuse!(
+                "--live-ballots bounds the time before stabilisation: give --ballots 0 \
+                 --stabilises true with inaccurate timers, or --live-ballots 0"
+            );
+        }
+        let is_bounded_system = !self.is_unbounded() && self.framework == Framework::System;
+        if self.ballots_left > 0 && !(is_unstable && is_bounded_system) {
+            refuse!(
+                "--ballots-left needs --stabilises, --ballots 1 or more, and --framework system"
+            );
+        }
+        Ok(())
     }
 
     fn validate_unbounded(&self) -> Result<(), String> {
@@ -214,11 +244,5 @@ impl Parameters {
     }
 }
 
-pub(super) static INSTANCES: Instances<Parameters, Added> =
-    Instances::of(include_str!("instances.txt"));
-
-/// The named instances that `Parameters` can fully describe. An instance is omitted if it needs
-/// other command-line flags, or selects a reduced search such as subsumption.
-pub fn instances() -> Vec<Instance<Parameters>> {
-    INSTANCES.released()
-}
+/// The named instances.
+pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

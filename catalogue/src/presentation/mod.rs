@@ -1,6 +1,11 @@
 //! Shared helpers for describing a model in reports, `--help` and the Explorer.
 
-use quorate_checker::presentation::{Headline, Presentation};
+use itertools::Itertools;
+use quorate_checker::explorer::About;
+use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use serde_json::Value;
+
+use crate::actors;
 
 mod bounds;
 mod free_play;
@@ -48,10 +53,23 @@ const SHARED: [(Group, &str); 4] = [
     (Group::Checking, "refinement symmetry forgets-spent framework"),
 ];
 
+/// Describes the instances of a model, given their parameters as JSON.
+pub(crate) trait Described {
+    /// The bounds of an instance, in words.
+    fn bounds(parameters: &Value) -> Bounds;
+
+    /// The relaxed bounds with which the Explorer lets a user play an instance.
+    fn free_play(about: &About, parameters: &Value) -> FreePlay;
+}
+
+fn bounds<M: Described>(parameters: &Value) -> Bounds {
+    actors::bounds(parameters).unwrap_or_else(|| M::bounds(parameters))
+}
+
 /// Builds a model's display settings. `flags` assigns the model's own flags to groups, and need not
 /// list the flags that models share. `instances` names the instances to show first, separated by
 /// spaces.
-pub(crate) fn new(
+pub(crate) fn new<M: Described>(
     titles: &'static Titles,
     flags: &[(Group, &'static str)],
     instances: &'static str,
@@ -62,6 +80,9 @@ pub(crate) fn new(
     (presentation.titles, presentation.reasons) = titles.texts();
     presentation.parameter_groups = groups.iter().map(|it| (it.0.heading(), it.1)).collect();
     presentation.headline_instances = instances.split_whitespace().collect();
+    presentation.bounds = |parameters| bounds::<M>(parameters).full;
+    presentation.largest_bounds = Some(|all| all.iter().map(|it| bounds::<M>(it).brief).join("; "));
+    presentation.free_play = Some(M::free_play);
     presentation
 }
 

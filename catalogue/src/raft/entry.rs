@@ -1,8 +1,10 @@
 //! Declares how the Raft model is built, checked and presented.
 
 use quorate::raft::{Message, Register};
-use quorate_checker::entry::MutantSummary;
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::{ActorMutant, Family, FixedInstance, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
+use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use serde_json::Value;
 
@@ -11,24 +13,25 @@ use super::bounded_liveness::{CATCHES_UP, LEADS_FOR_GOOD};
 use super::events::LEADERSHIP_PASSES;
 use super::liveness::SPLIT_VOTES;
 use super::mutants::{MUTANTS, unmutated};
-use super::parameters::{Added, INSTANCES, Parameters};
+use super::parameters::{INSTANCES, Parameters};
 use super::properties::{
     ELECTION_SAFETY, LEADER_COMPLETENESS, LOG_TERMS_GROW, STATE_MACHINE_SAFETY,
 };
 use super::sole_candidate::ELECTED;
 use super::transfers::SUCCEEDS;
 use super::{batches, model, settling, ties, unbounded_model};
-use crate::actor_mutants::{Exception, moved};
+use crate::actor_mutants::{Exception, actor_mutants, moved};
 use crate::actors;
-use crate::declaration::{All, Built, Declaration, features};
 use crate::entry::{
-    find, in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, summaries,
+    features, find, in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, summaries,
 };
 use crate::framework::Framework;
-use crate::instances::Instances;
 use crate::keep_alives::announce;
-use crate::logs::{self, goals::SETTLES};
-use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, REQUESTS, Sizes, TERMS, Titles};
+use crate::logs::goals::SETTLES;
+use crate::logs::{self};
+use crate::presentation::{
+    self, Bounds, Described, Group, OPERATIONS, Play, REQUESTS, Sizes, TERMS, Titles,
+};
 use crate::refinable::settles::symmetric_choices;
 use crate::system::refinement::refine;
 
@@ -41,151 +44,86 @@ fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
     }
 }
 
+/// The mutants that `--framework actor-model` cannot check in their usual instances.
+const IN_ACTOR_MODEL: &[Exception] = &[
+    Exception::Buffered("vote-not-forced"),
+    Exception::Buffered("entries-not-forced"),
+    Exception::Buffered("counts-itself-at-once"),
+    Exception::Buffered("pre-vote-term-not-forced"),
+    moved("transfer-compares-length", "transfer", SUCCEEDS)
+        .with_flags("--servers 2 --commands 0 --snapshots 1 --drops 0"),
+    moved("does-not-count-itself", "actor-progress-ordered", ELECTED),
+    moved("wants-a-longer-log", "actor-progress-ordered", ELECTED),
+    moved("votes-in-odd-terms", "actor-progress-ordered", ELECTED),
+    moved("keeps-its-vote", "actor-crash", LEADERSHIP_PASSES),
+    moved("pre-candidates-refuse", "catches-up", LEADS_FOR_GOOD)
+        .with_flags("--pre-vote --commands 0 --drops 0 --terms 1 --terms-left 2"),
+    moved("never-refuses", "catches-up", CATCHES_UP).with_flags("--terms 1 --terms-left 2"),
+    moved("heartbeat-without-commit", "catches-up", CATCHES_UP)
+        .with_flags("--terms 1 --terms-left 2"),
+    moved(
+        "never-sends-snapshots",
+        "catches-up-by-snapshot",
+        CATCHES_UP,
+    )
+    .with_flags("--terms 1 --terms-left 2"),
+    moved("jams-window", "catches-up", CATCHES_UP)
+        .with_flags("--terms 1 --terms-left 2 --commands 2 --in-flight-max 2"),
+    moved("never-probes", "catches-up-by-snapshot", CATCHES_UP)
+        .with_flags("--terms 1 --terms-left 2 --drops 1 --in-flight-max 1"),
+    moved("counts-earlier-votes", "election", ELECTION_SAFETY)
+        .with_flags("--terms 2 --forgets-spent false"),
+    moved("counts-refusals", "election", ELECTION_SAFETY)
+        .with_flags("--terms 2 --forgets-spent false"),
+    moved("conflict-stays-behind-snapshot", "snapshot", LOG_TERMS_GROW).with_flags("--drops 0"),
+];
+
 /// The models of Raft.
 #[derive(Clone, Copy, Debug)]
 pub struct RaftEntry;
 
-impl Declaration for RaftEntry {
+impl Family for RaftEntry {
     type Parameters = Parameters;
-    type Added = Added;
     const NAME: &'static str = "raft";
     const SUMMARY: &'static str = "a replicated log, with snapshots, reads and sessions";
-    const INSTANCES: &'static Instances<Parameters, Added> = &INSTANCES;
     const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const TOURS: &'static str = include_str!("tours.txt");
-    const SWARM: &'static str = concat!(
-        include_str!("swarm.txt"),
-        "sometimes: --refinement true | --refinement true --servers 7\n",
-        "sometimes: --batches true\n",
-        "sometimes: --keep-alives true\n",
-        "sometimes: --pre-vote true --breaks-ties true\n",
-        "# Walks are too short to tell this from a few crashes.\nnever: --any-restarts\n",
-        "# Walks check no liveness.\nnever: --settles\n"
-    );
-    const RELEASED_SWARM: &'static str = include_str!("swarm.txt");
-    const RELEASED_COMBINATIONS: &'static str = "";
-    const IN_ACTOR_MODEL: Option<&'static [Exception]> = Some(&[
-        Exception::Buffered("vote-not-forced"),
-        Exception::Buffered("entries-not-forced"),
-        Exception::Buffered("counts-itself-at-once"),
-        Exception::Buffered("pre-vote-term-not-forced"),
-        moved("transfer-compares-length", "transfer", SUCCEEDS)
-            .with_flags("--servers 2 --commands 0 --snapshots 1 --drops 0"),
-        moved("does-not-count-itself", "actor-progress-ordered", ELECTED),
-        moved("wants-a-longer-log", "actor-progress-ordered", ELECTED),
-        moved("votes-in-odd-terms", "actor-progress-ordered", ELECTED),
-        moved("keeps-its-vote", "actor-crash", LEADERSHIP_PASSES),
-        moved("pre-candidates-refuse", "catches-up", LEADS_FOR_GOOD)
-            .with_flags("--pre-vote --commands 0 --drops 0 --terms 1 --terms-left 2"),
-        moved("never-refuses", "catches-up", CATCHES_UP).with_flags("--terms 1 --terms-left 2"),
-        moved("heartbeat-without-commit", "catches-up", CATCHES_UP)
-            .with_flags("--terms 1 --terms-left 2"),
-        moved(
-            "never-sends-snapshots",
-            "catches-up-by-snapshot",
-            CATCHES_UP,
-        )
-        .with_flags("--terms 1 --terms-left 2"),
-        moved("jams-window", "catches-up", CATCHES_UP)
-            .with_flags("--terms 1 --terms-left 2 --commands 2 --in-flight-max 2"),
-        moved("never-probes", "catches-up-by-snapshot", CATCHES_UP)
-            .with_flags("--terms 1 --terms-left 2 --drops 1 --in-flight-max 1"),
-        moved("counts-earlier-votes", "election", ELECTION_SAFETY)
-            .with_flags("--terms 2 --forgets-spent false"),
-        moved("counts-refusals", "election", ELECTION_SAFETY)
-            .with_flags("--terms 2 --forgets-spent false"),
-        moved("conflict-stays-behind-snapshot", "snapshot", LOG_TERMS_GROW).with_flags("--drops 0"),
-    ]);
+    const SWARM: &'static str = include_str!("swarm.txt");
 
-    fn validate(parameters: &All<Self>) -> Result<(), String> {
-        let Added {
-            refinement,
-            restarts,
-            settles,
-            ..
-        } = &parameters.added;
-        // `--settles` turns heartbeats on once the system stabilises, so validate the other
-        // parameters as if heartbeats were enabled.
-        let mut released = parameters.released.clone();
-        released.heartbeats |= settles.settles;
-        released.validate()?;
-        let needs = [
-            (parameters.is_unbounded(), "--terms 1 or more"),
-            (!parameters.replicates, "--replicates true"),
-        ];
-        settles.validate(
-            (parameters.framework, &parameters.environment),
-            refinement,
-            &needs,
-        )?;
-        if parameters.added.batches {
-            batches::validate(parameters)?;
-        }
-        if parameters.added.breaks_ties && (!parameters.pre_vote || parameters.symmetry) {
-            return Err("--breaks-ties compares the ids of pre-candidates: give --pre-vote true --symmetry false".into());
-        }
-        let has_liveness = parameters.is_unbounded();
-        restarts.validate(parameters.framework, &parameters.environment, has_liveness)?;
-        refinement.validate(parameters.framework, parameters.symmetry)?;
-        refinement.validate_quorums(parameters.servers, parameters.is_unbounded())
+    fn instances() -> Vec<Instance<Parameters>> {
+        INSTANCES.all()
     }
 
-    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
-        let mutant = mutant.map(|name| find(name, MUTANTS));
-        let Added {
-            keep_alives,
-            breaks_ties,
-            ..
-        } = parameters.added;
-        let protocol = move |parameters: &Parameters| {
-            let mut raft =
-                mutant.map_or_else(|| unmutated(parameters), |it| it.protocol(parameters));
-            // The model adds keep-alive messages through `raft.effects`, a function that rewrites
-            // each step's effects. If a mutant has already set that function, omit the keep-alives.
-            if keep_alives && raft.effects.is_none() {
-                raft.effects = Some(|_, _, effects| announce(effects, keep_alive));
-            }
-            if breaks_ties {
-                raft.protocol = raft.protocol.with_tie_breaking();
-            }
-            raft
-        };
-        let bounded_model = move |parameters: &Parameters| {
-            let mut checked = model(parameters, protocol(parameters));
-            if parameters.pre_vote {
-                ties::add(&mut checked, parameters.servers, breaks_ties);
-            }
-            checked
-        };
-        if parameters.is_unbounded() {
-            return Ok(in_quotient(move || {
-                unbounded_model(&parameters, protocol(&parameters))
-            }));
-        }
-        if parameters.framework == Framework::ActorModel {
-            return Ok(in_actor_system(move || bounded_model(&parameters)));
-        }
-        let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
-        Ok(in_system_or_orbits(interchangeable, move || {
-            let mut checked = bounded_model(&parameters);
-            parameters.added.restarts.apply(&mut checked.model);
-            if parameters.added.batches {
-                batches::allow(&mut checked.model);
-            }
-            if parameters.added.refinement.refinement {
-                refine(&mut checked, Box::new(Mapping::new(&parameters)));
-            }
-            (parameters.added.settles).apply(&mut checked, || settling::goals(&parameters));
-            checked
-        }))
+    fn placements() -> Vec<Placement> {
+        INSTANCES.placements()
+    }
+
+    fn fixed_instance() -> Option<FixedInstance> {
+        actors::instance(Self::NAME)
+    }
+
+    fn validate(parameters: &Parameters) -> Result<(), String> {
+        parameters.validate()
+    }
+
+    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+        build(parameters.clone(), None)
     }
 
     fn mutants() -> Vec<MutantSummary> {
         summaries(Self::NAME, MUTANTS)
     }
 
-    fn liveness_assumptions(parameters: &All<Self>) -> Vec<String> {
+    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        Ok(build(parameters.clone(), Some(name)))
+    }
+
+    fn actor_mutants() -> Vec<ActorMutant> {
+        actor_mutants(summaries(Self::NAME, MUTANTS), IN_ACTOR_MODEL)
+    }
+
+    fn liveness_assumptions(parameters: &Parameters) -> Vec<String> {
         // The model bounds the number of terms. After stabilisation, allow enough extra terms for
         // each server to lose one election, and one more term for a successful election.
         let own = format!(
@@ -230,7 +168,7 @@ impl Declaration for RaftEntry {
         ];
         let first =
             "replication two-commands three-terms four-terms as-deployed split-votes actors";
-        let mut shown = presentation::new(&TITLES, &flags, first);
+        let mut shown = presentation::new::<Self>(&TITLES, &flags, first);
         shown.heading = Some("Raft");
         shown.headlines = vec![
             Headline::holds(ELECTION_SAFETY, "Election Safety").with_bounds_of("four-terms"),
@@ -251,7 +189,9 @@ impl Declaration for RaftEntry {
         shown.actor_instance = Some("actor-three");
         shown
     }
+}
 
+impl Described for RaftEntry {
     fn bounds(parameters: &Value) -> Bounds {
         let mut sizes = with_workload(Sizes::of(parameters).main("servers", "server"))
             .briefly((parameters["commands"] == 0).then(|| "no commands".to_owned()))
@@ -274,6 +214,56 @@ impl Declaration for RaftEntry {
         play.fixed += " --absent 0 --hub false --first-lags false --ahead-max 0 --replicates true";
         play.in_environment(parameters)
     }
+}
+
+/// Builds the model from valid parameters, with the bug `mutant` if one is given.
+fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
+    let mutant = mutant.map(|name| find(name, MUTANTS));
+    let Parameters {
+        keep_alives,
+        breaks_ties,
+        ..
+    } = parameters;
+    let protocol = move |parameters: &Parameters| {
+        let mut raft = mutant.map_or_else(|| unmutated(parameters), |it| it.protocol(parameters));
+        // The model adds keep-alive messages through `raft.effects`, a function that rewrites
+        // each step's effects. If a mutant has already set that function, omit the keep-alives.
+        if keep_alives && raft.effects.is_none() {
+            raft.effects = Some(|_, _, effects| announce(effects, keep_alive));
+        }
+        if breaks_ties {
+            raft.protocol = raft.protocol.with_tie_breaking();
+        }
+        raft
+    };
+    let bounded_model = move |parameters: &Parameters| {
+        let mut checked = model(parameters, protocol(parameters));
+        if parameters.pre_vote {
+            ties::add(&mut checked, parameters.servers, breaks_ties);
+        }
+        checked
+    };
+    if parameters.is_unbounded() {
+        return in_quotient(move || unbounded_model(&parameters, protocol(&parameters)));
+    }
+    if parameters.framework == Framework::ActorModel {
+        return in_actor_system(move || bounded_model(&parameters));
+    }
+    let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
+    in_system_or_orbits(interchangeable, move || {
+        let mut checked = bounded_model(&parameters);
+        parameters.restarts.apply(&mut checked.model);
+        if parameters.batches {
+            batches::allow(&mut checked.model);
+        }
+        if parameters.refinement.refinement {
+            refine(&mut checked, Box::new(Mapping::new(&parameters)));
+        }
+        parameters
+            .settles
+            .apply(&mut checked, || settling::goals(&parameters));
+        checked
+    })
 }
 
 /// Extends the description of an instance with the bounds that all Raft models share.

@@ -20,6 +20,7 @@ use super::properties::{AnyRaft, ModelState, leaders, logs};
 use crate::framework::Framework;
 use crate::logs::situations::{self, *};
 use crate::presentation::properties;
+use crate::refinable::{Refinement, Restarts, Settles};
 use crate::system::scoped::{self, Any, without_network};
 use crate::system::{Action, Envelope, NetworkKind, Process};
 
@@ -64,13 +65,19 @@ pub struct Event<M: stateright::Model> {
     pub instances: &'static [&'static str],
 }
 
-/// Looks for an instance (a named parameter set) that equals `parameters`, apart from `symmetry`
-/// and `framework`. Returns a reachability property for each situation that the instance must
-/// reach.
+/// Looks for an instance (a named parameter set) that equals `parameters`, apart from the flags
+/// that leave every situation reachable. Returns a reachability property for each situation that
+/// the instance must reach.
 pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let plain = |parameters: &Parameters| Parameters {
         symmetry: false,
         framework: Framework::System,
+        refinement: Refinement::default(),
+        restarts: Restarts::default(),
+        settles: Settles::default(),
+        batches: false,
+        keep_alives: false,
+        breaks_ties: false,
         ..parameters.clone()
     };
     let mut parameters = plain(parameters);
@@ -86,7 +93,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
     let instances = INSTANCES.all();
     let same = |instance: &str| {
         let mut named = instances.iter();
-        named.any(|named| named.name == instance && plain(&named.parameters.released) == parameters)
+        named.any(|named| named.name == instance && plain(&named.parameters) == parameters)
     };
     let happen = events()
         .into_iter()

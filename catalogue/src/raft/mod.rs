@@ -11,9 +11,6 @@ use crate::system::System;
 use crate::system::renumbering::same_steps;
 
 mod abstraction;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "use `quorate_actors::raft`")]
-pub mod actor_model;
 pub mod application;
 pub(crate) mod batches;
 pub mod bounded_liveness;

@@ -2,9 +2,9 @@
 
 use clap::{ArgAction, Args};
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::instances::Instance;
 use serde::Serialize;
 
+use super::batches;
 use crate::framework::{Framework, RequestOrder};
 use crate::instances::Instances;
 use crate::refinable::{Refinement, Restarts, Settles};
@@ -117,11 +117,6 @@ pub struct Parameters {
     /// The environment's assumptions.
     #[command(flatten)]
     pub environment: Environment,
-}
-
-/// Further parameters. Adding them to the public [`Parameters`] would break compatibility.
-#[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
-pub(crate) struct Added {
     #[serde(flatten)]
     #[command(flatten)]
     pub refinement: Refinement,
@@ -177,6 +172,12 @@ impl Default for Parameters {
             requests: RequestOrder::Orderly,
             symmetry: false,
             environment: Environment::default(),
+            refinement: Refinement::default(),
+            restarts: Restarts::default(),
+            settles: Settles::default(),
+            batches: false,
+            keep_alives: false,
+            breaks_ties: false,
         }
     }
 }
@@ -230,10 +231,10 @@ impl Parameters {
         if self.keeps_tail && self.snapshots == 0 {
             refuse!("--keeps-tail needs snapshots: give --snapshots 1 or more");
         }
-        if self.check_quorum > 0 && !self.heartbeats {
+        if self.check_quorum > 0 && !self.has_heartbeats() {
             refuse!("--check-quorum needs --heartbeats");
         }
-        if self.transfers > 0 && !self.heartbeats {
+        if self.transfers > 0 && !self.has_heartbeats() {
             refuse!("--transfers needs --heartbeats");
         }
         if self.in_flight_max == 0 {
@@ -252,7 +253,38 @@ impl Parameters {
                  accurate"
             );
         }
-        self.environment.validate(self.servers.into())
+        self.environment.validate(self.servers.into())?;
+        self.validate_checks()
+    }
+
+    /// Validates the flags that add a check, or that not every search supports.
+    fn validate_checks(&self) -> Result<(), String> {
+        let needs = [
+            (self.is_unbounded(), "--terms 1 or more"),
+            (!self.replicates, "--replicates true"),
+        ];
+        self.settles
+            .validate(self.framework, &self.environment, &self.refinement, &needs)?;
+        if self.batches {
+            batches::validate(self)?;
+        }
+        if self.breaks_ties && (!self.pre_vote || self.symmetry) {
+            refuse!(
+                "--breaks-ties compares the ids of pre-candidates: give --pre-vote true \
+                 --symmetry false"
+            );
+        }
+        let has_liveness = self.is_unbounded();
+        self.restarts
+            .validate(self.framework, &self.environment, has_liveness)?;
+        self.refinement.validate(self.framework, self.symmetry)?;
+        self.refinement
+            .validate_quorums(self.servers, self.is_unbounded())
+    }
+
+    /// Whether leaders ever send heartbeats. `--settles` turns them on once the system stabilises.
+    fn has_heartbeats(&self) -> bool {
+        self.heartbeats || self.settles.settles
     }
 
     /// The sets of interchangeable servers. All servers form one set.
@@ -355,7 +387,7 @@ impl Parameters {
         if !self.environment.stabilises && self.terms_left > 0 {
             refuse!("--terms-left {} needs --stabilises", self.terms_left);
         }
-        if self.environment.stabilises && !self.heartbeats {
+        if self.environment.stabilises && !self.has_heartbeats() {
             refuse!("--stabilises needs --heartbeats, because heartbeats resend lost messages");
         }
         Ok(())
@@ -407,11 +439,5 @@ impl Parameters {
     }
 }
 
-pub(super) static INSTANCES: Instances<Parameters, Added> =
-    Instances::of(include_str!("instances.txt"));
-
-/// Returns this model's named instances. Some instances are available only on the command line,
-/// because they need a special search algorithm or a setting that `Parameters` lacks.
-pub fn instances() -> Vec<Instance<Parameters>> {
-    INSTANCES.released()
-}
+/// The named instances.
+pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

@@ -13,8 +13,8 @@ use crate::framework::Framework;
 mod restarts;
 pub(crate) mod settles;
 
-pub(crate) use restarts::Restarts;
-pub(crate) use settles::Settles;
+pub use restarts::Restarts;
+pub use settles::Settles;
 
 /// The maximum number of voters that `--refinement` supports. The limit is low, because the check
 /// enumerates all pairs of quorums.
@@ -22,7 +22,7 @@ const VOTERS_MAX: u16 = 11;
 
 /// The parameters of the refinement check.
 #[derive(Args, Clone, Debug, Default, Eq, PartialEq, Serialize)]
-pub(crate) struct Refinement {
+pub struct Refinement {
     /// Check that every step follows the abstract protocol that `prove` proves
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub refinement: bool,

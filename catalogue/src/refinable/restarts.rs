@@ -10,7 +10,7 @@ use crate::system::{Application, Environment, System, Timers};
 
 /// The bound on restarts.
 #[derive(Args, Clone, Debug, Default, Eq, PartialEq, Serialize)]
-pub(crate) struct Restarts {
+pub struct Restarts {
     /// Let processes crash and restart any number of times (with --crashes 1 or more)
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub any_restarts: bool,

@@ -17,7 +17,7 @@ pub(crate) const SETTLES: &str = "--settles true";
 
 /// The command-line flag `--settles`.
 #[derive(Args, Clone, Debug, Default, Eq, PartialEq, Serialize)]
-pub(crate) struct Settles {
+pub struct Settles {
     /// Check liveness on an unreliable network that eventually becomes synchronous
     ///
     /// After stabilisation there are no faults or duplicates, all timers run and are accurate, and
@@ -33,7 +33,8 @@ impl Settles {
     /// string names the flags that the user must pass instead.
     pub(crate) fn validate(
         &self,
-        (framework, environment): (Framework, &Environment),
+        framework: Framework,
+        environment: &Environment,
         refinement: &Refinement,
         needs: &[(bool, &str)],
     ) -> Result<(), String> {

@@ -1,46 +1,52 @@
 //! Declares how the model of write-once registers is built, checked and presented.
 
-use quorate_checker::entry::MutantSummary;
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
+use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use serde_json::Value;
 
 use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
 use super::{LINEARIZABLE, model, protocol};
-use crate::declaration::{All, Built, Declaration, features};
-use crate::entry::{find, in_system, summaries};
-use crate::instances::{Instances, NothingAdded};
+use crate::entry::{features, find, in_system, summaries};
 use crate::mutant::Mutated;
-use crate::presentation::{self, Bounds, Group, Play, Sizes, TERMS, Titles};
+use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, TERMS, Titles};
 
 /// Declares the model of write-once registers.
 #[derive(Clone, Copy, Debug)]
 pub struct RegistersEntry;
 
-impl Declaration for RegistersEntry {
+impl Family for RegistersEntry {
     type Parameters = Parameters;
-    type Added = NothingAdded;
     const NAME: &'static str = "registers";
     const SUMMARY: &'static str = "write-once registers on Paxos";
-    const INSTANCES: &'static Instances<Parameters> = &INSTANCES;
     const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
 
-    fn validate(parameters: &All<Self>) -> Result<(), String> {
-        parameters.released.validate()
+    fn instances() -> Vec<Instance<Parameters>> {
+        INSTANCES.all()
     }
 
-    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
-        let mutant = mutant.map(|name| find(name, MUTANTS));
-        Ok(in_system(move || match mutant {
-            Some(mutant) => model(&parameters, mutant.protocol(&parameters)),
-            None => model(&parameters, Mutated::of(protocol(&parameters))),
-        }))
+    fn placements() -> Vec<Placement> {
+        INSTANCES.placements()
+    }
+
+    fn validate(parameters: &Parameters) -> Result<(), String> {
+        parameters.validate()
+    }
+
+    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+        build(parameters.clone(), None)
     }
 
     fn mutants() -> Vec<MutantSummary> {
         summaries(Self::NAME, MUTANTS)
+    }
+
+    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        Ok(build(parameters.clone(), Some(name)))
     }
 
     fn presentation() -> Presentation {
@@ -50,12 +56,14 @@ impl Declaration for RegistersEntry {
             (Group::Clients, "asks-again"),
             (Group::Protocol, "decisions reads-again"),
         ];
-        let mut shown = presentation::new(&TITLES, &flags, "default read read-crash");
+        let mut shown = presentation::new::<Self>(&TITLES, &flags, "default read read-crash");
         let headline = Headline::holds(LINEARIZABLE, "linearizable on Paxos");
         shown.headlines = vec![headline.with_bounds_of("read-crash")];
         shown
     }
+}
 
+impl Described for RegistersEntry {
     fn bounds(parameters: &Value) -> Bounds {
         Sizes::of(parameters)
             .main("nodes", "node")
@@ -74,4 +82,13 @@ impl Declaration for RegistersEntry {
         };
         play.in_environment(parameters)
     }
+}
+
+/// Builds the model from valid parameters, with the bug `mutant` if one is given.
+fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
+    let mutant = mutant.map(|name| find(name, MUTANTS));
+    in_system(move || match mutant {
+        Some(mutant) => model(&parameters, mutant.protocol(&parameters)),
+        None => model(&parameters, Mutated::of(protocol(&parameters))),
+    })
 }

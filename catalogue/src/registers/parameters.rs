@@ -2,7 +2,6 @@
 
 use clap::{ArgAction, Args};
 use quorate::registers::Registers;
-use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use crate::instances::Instances;
@@ -96,9 +95,5 @@ impl Parameters {
     }
 }
 
-pub(super) static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
-
 /// The named instances.
-pub fn instances() -> Vec<Instance<Parameters>> {
-    INSTANCES.released()
-}
+pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

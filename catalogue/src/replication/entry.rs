@@ -4,22 +4,19 @@ use itertools::Itertools;
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Entry, Family, MutantSummary, UsageError, parsed_flags};
-use quorate_checker::instances::{
-    DEFAULT, Instance, Placement, instance, read_placements, with_flags,
-};
+use quorate_checker::instances::{DEFAULT, Instance, Placement, instance, with_flags};
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
 
 use super::cut::ToAttack;
 use super::delays::{Delays, ToCount};
+pub use super::interface::{ModelParameters, Replication, Visitor};
 use super::object::Object;
 use super::promise::Promise;
 use super::scenario::Scenario;
 use super::{Replicated, atlas_table, claims};
 use crate::adversary::Attack;
 use crate::entry::{ACCURATE, in_system};
-
-pub use super::interface::{ModelParameters, Replication, Visitor};
 
 /// Makes the replication protocol `R` available as a model on the command line.
 #[derive(Clone, Copy, Debug)]
@@ -64,7 +61,7 @@ pub trait AnyReplication: Entry {
 
 impl<R: Replication> AnyReplication for ReplicationEntry<R> {
     fn attack(&self, name: &str, mutant: Option<&str>) -> Result<Vec<Attack>, UsageError> {
-        let written = |name| instance(R::NAME, name, R::Parameters::instances());
+        let written = |name| instance(R::NAME, name, R::instances().all());
         let parameters = match written(name) {
             Ok(instance) => instance.parameters,
             // `name` is not a hand-written instance, but it may be a generated one. A generated
@@ -85,7 +82,7 @@ impl<R: Replication> AnyReplication for ReplicationEntry<R> {
 }
 
 fn delays_of<R: Replication>(name: &str) -> Result<Delays, UsageError> {
-    let instance = instance(R::NAME, name, R::Parameters::instances())?;
+    let instance = instance(R::NAME, name, R::instances().all())?;
     R::show(&instance.parameters, None, ToCount)
 }
 
@@ -102,11 +99,11 @@ impl<R: Replication> Family for ReplicationEntry<R> {
     }
 
     fn instances() -> Vec<Instance<R::Parameters>> {
-        R::Parameters::instances()
+        R::instances().all()
     }
 
     fn placements() -> Vec<Placement> {
-        read_placements(R::INSTANCES)
+        R::instances().placements()
     }
 
     fn validate(parameters: &R::Parameters) -> Result<(), String> {

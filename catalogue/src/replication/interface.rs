@@ -2,19 +2,16 @@
 
 use clap::Args;
 use quorate_checker::entry::{MutantSummary, UsageError};
-use quorate_checker::instances::Instance;
 use quorate_checker::presentation::Presentation;
 use serde::Serialize;
 
 use super::Replicated;
 use super::object::Object;
 use super::scenario::Scenario;
+use crate::instances::Instances;
 
 /// The parameters of models of replicated objects.
-pub trait ModelParameters: Args + Clone + Serialize + Send + Sync + 'static {
-    /// The named instances.
-    fn instances() -> Vec<Instance<Self>>;
-
+pub trait ModelParameters: Args + Clone + Default + Serialize + Send + Sync + 'static {
     /// Validates the parameters.
     ///
     /// # Errors
@@ -43,25 +40,21 @@ pub trait Replication: Copy + Sync + 'static {
 
     /// The protocol features to check in combination: see
     /// [`Family::FEATURES`](quorate_checker::entry::Family::FEATURES).
-    const FEATURES: &'static str = "";
+    const FEATURES: &'static str;
 
     /// The generated instances that check combinations of features: see
     /// [`Family::COMBINATIONS`](quorate_checker::entry::Family::COMBINATIONS).
-    const COMBINATIONS: &'static str = "";
+    const COMBINATIONS: &'static str;
 
     /// True if the protocol holds elections. The model then bounds the number of terms.
     const CAMPAIGNS: bool = false;
 
-    /// The contents of the model's `instances.txt`, which
-    /// [`read_placements`](quorate_checker::instances::read_placements) parses.
-    #[doc(hidden)]
-    const INSTANCES: &'static str = "";
+    /// The named instances.
+    fn instances() -> &'static Instances<Self::Parameters>;
 
     /// The titles, bounds and highlighted properties to show in reports: see
     /// [`Family::presentation`](quorate_checker::entry::Family::presentation).
-    fn presentation() -> Presentation {
-        super::presented::plain()
-    }
+    fn presentation() -> Presentation;
 
     /// The mutants.
     fn mutants() -> Vec<MutantSummary>;

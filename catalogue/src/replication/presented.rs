@@ -6,7 +6,9 @@ use quorate_checker::presentation::{FreePlay, Presentation};
 use serde_json::Value;
 
 use super::{claims, promise};
-use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, Sizes, TERMS, Title, Titles};
+use crate::presentation::{
+    self, Bounds, Described, Group, OPERATIONS, Play, Sizes, TERMS, Title, Titles,
+};
 
 pub(super) const TITLES: &[&[Title]] = &[promise::TITLES, claims::TITLES];
 
@@ -25,14 +27,10 @@ pub(super) fn new(
         (Group::Timing, "terms terms-left"),
         (Group::Checking, "keeps"),
     ];
-    let mut shown = presentation::new(titles, &[flags, &shared].concat(), instances);
-    shown.bounds = |parameters| bounds(parameters).full;
-    shown.largest_bounds = Some(|all| all.iter().map(|it| bounds(it).brief).join("; "));
-    shown.free_play = Some(free_play);
-    shown
+    presentation::new::<AnyProtocol>(titles, &[flags, &shared].concat(), instances)
 }
 
-/// The default presentation, for a protocol that does not declare its own.
+/// The presentation of what all replication models share.
 pub(super) fn plain() -> Presentation {
     static PLAIN: Titles = Titles::of(TITLES);
     new(&PLAIN, &[], "")
@@ -43,57 +41,62 @@ fn is_write_once(parameters: &Value) -> bool {
     parameters["nodes"].is_number()
 }
 
-fn bounds(parameters: &Value) -> Bounds {
-    let term = if is_write_once(parameters) {
-        "round"
-    } else {
-        "term"
-    };
-    Sizes::of(parameters)
-        .main("nodes", "node")
-        .main("processes", "process")
-        .main("replicas", "replica")
-        .main("terms", term)
-        .left("terms_left", term)
-        .other("clients", "client workload")
-        .bounds()
-}
+/// Stands for all replication models, which describe their instances alike.
+struct AnyProtocol;
 
-fn free_play(about: &About, parameters: &Value) -> FreePlay {
-    let mut play = Play {
-        processes: Play::sum(
-            parameters,
-            &["nodes", "processes", "replicas", "coordinators"],
-        ),
-        ..Play::default()
-    };
-    if parameters["terms"] != 0 {
-        play.fixed = format!("--terms {TERMS}");
-    }
-    let (operations, count): (&[&str], _) = match parameters["objects"].as_str() {
-        Some("set") => (&["+xa", "rx", "+xb", "-xa", "rx", "-xb"], OPERATIONS),
-        Some("counter") => (&["+x", "rx", "-x", "rx"], OPERATIONS),
-        // Each register can be written only once, so the clients use several registers.
-        _ if is_write_once(parameters) => (
-            &["wx", "rx", "wy", "ry", "wz", "rz", "wv", "rv"],
-            OPERATIONS,
-        ),
-        _ => (&["wx", "ry", "wy", "rx"], REGISTER_OPERATIONS),
-    };
-    // Give the clients long lists of operations, but only in the default instance. Other instances
-    // keep their short lists, because their properties may not hold for different operations.
-    if about.instance == "default" {
-        let client = |process: usize| {
-            let own = operations.iter().cycle().skip(2 * process).take(count);
-            format!("{process}:{}", own.format(","))
+impl Described for AnyProtocol {
+    fn bounds(parameters: &Value) -> Bounds {
+        let term = if is_write_once(parameters) {
+            "round"
+        } else {
+            "term"
         };
-        let clients = (0..play.processes.clamp(1, 3) as usize).map(client);
-        play.defaults = format!("--clients {}", clients.format("/"));
-        play.limits = format!("Each client makes {count} operations.");
-    } else {
-        play.limits += "The clients run this instance’s workloads. Its guarantees are expected only \
-                        with its own faults.";
+        Sizes::of(parameters)
+            .main("nodes", "node")
+            .main("processes", "process")
+            .main("replicas", "replica")
+            .main("terms", term)
+            .left("terms_left", term)
+            .other("clients", "client workload")
+            .bounds()
     }
-    play.limits += " A client waits forever if its process crashes during its operation.";
-    play.in_environment(parameters)
+
+    fn free_play(about: &About, parameters: &Value) -> FreePlay {
+        let mut play = Play {
+            processes: Play::sum(
+                parameters,
+                &["nodes", "processes", "replicas", "coordinators"],
+            ),
+            ..Play::default()
+        };
+        if parameters["terms"] != 0 {
+            play.fixed = format!("--terms {TERMS}");
+        }
+        let (operations, count): (&[&str], _) = match parameters["objects"].as_str() {
+            Some("set") => (&["+xa", "rx", "+xb", "-xa", "rx", "-xb"], OPERATIONS),
+            Some("counter") => (&["+x", "rx", "-x", "rx"], OPERATIONS),
+            // Each register can be written only once, so the clients use several registers.
+            _ if is_write_once(parameters) => (
+                &["wx", "rx", "wy", "ry", "wz", "rz", "wv", "rv"],
+                OPERATIONS,
+            ),
+            _ => (&["wx", "ry", "wy", "rx"], REGISTER_OPERATIONS),
+        };
+        // Give the clients long lists of operations, but only in the default instance. Other instances
+        // keep their short lists, because their properties may not hold for different operations.
+        if about.instance == "default" {
+            let client = |process: usize| {
+                let own = operations.iter().cycle().skip(2 * process).take(count);
+                format!("{process}:{}", own.format(","))
+            };
+            let clients = (0..play.processes.clamp(1, 3) as usize).map(client);
+            play.defaults = format!("--clients {}", clients.format("/"));
+            play.limits = format!("Each client makes {count} operations.");
+        } else {
+            play.limits += "The clients run this instance’s workloads. Its guarantees are expected only \
+                            with its own faults.";
+        }
+        play.limits += " A client waits forever if its process crashes during its operation.";
+        play.in_environment(parameters)
+    }
 }

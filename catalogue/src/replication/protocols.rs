@@ -12,8 +12,8 @@ use super::{
     log_based, operation_based, presented, primary_backup, quorum, state_based, t_connected,
     write_once,
 };
-use crate::entry::{mutant, right_or_wrong, summaries};
-use crate::framework::Framework;
+use crate::entry::{find, right_or_wrong, summaries};
+use crate::instances::Instances;
 use crate::mutant::{Bug, Mutant, Mutated};
 use crate::presentation::{Group, Titles};
 
@@ -54,8 +54,12 @@ macro_rules! replication {
             );
             const COMBINATIONS: &'static str =
                 include_str!(concat!(stringify!($module), "/combinations.txt"));
-            const INSTANCES: &'static str =
-                include_str!(concat!(stringify!($module), "/instances.txt"));
+
+            fn instances() -> &'static Instances<Self::Parameters> {
+                static INSTANCES: Instances<$module::parameters::Parameters> =
+                    Instances::of(include_str!(concat!(stringify!($module), "/instances.txt")));
+                &INSTANCES
+            }
 
             fn presentation() -> Presentation {
                 static TITLES: Titles = Titles::with_reasons(
@@ -233,7 +237,7 @@ fn wrong_rules<R: Copy, P: Protocol>(
     let Some(name) = name else {
         return Ok(None);
     };
-    match mutant(name, mutants, Framework::System)?.bug {
+    match find(name, mutants).bug {
         Bug::Rule(_, wrong) => Ok(Some(wrong)),
         _ => Err(UsageError(format!(
             "mutant {name} applies only to sets: use --objects set"

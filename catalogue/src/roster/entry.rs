@@ -2,9 +2,10 @@
 
 use quorate::raft::{self, Published};
 use quorate::roster::{Rules, Standard};
-use quorate_checker::check::shown_model;
-use quorate_checker::entry::MutantSummary;
+use quorate_checker::check::{AnyModel, shown_model};
+use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
+use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use serde_json::{Value, json};
 
@@ -13,9 +14,8 @@ use super::parameters::{Parameters, bounds};
 use super::properties::{self, NO_WRITE_LOST, claimed};
 use super::shown::InWords;
 use super::world::Cluster;
-use crate::declaration::{All, Built, Declaration};
-use crate::instances::{Instances, NothingAdded};
-use crate::presentation::{self, Bounds, Group, Sizes, Titles, count};
+use crate::instances::Instances;
+use crate::presentation::{self, Bounds, Described, Group, Sizes, Titles, count};
 
 static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
 
@@ -23,29 +23,33 @@ static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.
 #[derive(Clone, Copy, Debug)]
 pub struct RosterEntry;
 
-impl Declaration for RosterEntry {
+impl Family for RosterEntry {
     type Parameters = Parameters;
-    type Added = NothingAdded;
     const NAME: &'static str = "roster";
     const SUMMARY: &'static str = "Raft's members as nodes keep them: operators, addresses, disks";
-    const INSTANCES: &'static Instances<Parameters> = &INSTANCES;
 
-    fn validate(parameters: &All<Self>) -> Result<(), String> {
+    fn instances() -> Vec<Instance<Parameters>> {
+        INSTANCES.all()
+    }
+
+    fn placements() -> Vec<Placement> {
+        INSTANCES.placements()
+    }
+
+    fn validate(parameters: &Parameters) -> Result<(), String> {
         parameters.scenario().map(drop)
     }
 
-    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
-        let (raft_rules, rules): (&dyn raft::Rules, &dyn Rules) = match mutant.map(mutants::bug) {
-            None => (&Published, &Standard),
-            Some(Bug::Rule(_, rules)) => (&Published, rules),
-            Some(Bug::RaftRule(_, rules)) => (rules, &Standard),
-        };
-        let build = move || claimed(Cluster::new(&parameters, raft_rules, rules));
-        Ok(shown_model(build, InWords))
+    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+        build(parameters.clone(), None)
     }
 
     fn mutants() -> Vec<MutantSummary> {
         mutants::summaries(Self::NAME)
+    }
+
+    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        Ok(build(parameters.clone(), Some(name)))
     }
 
     fn presentation() -> Presentation {
@@ -58,12 +62,14 @@ impl Declaration for RosterEntry {
             (Group::Faults, "returns wipes isolated forced relocates"),
         ];
         let mut shown =
-            presentation::new(&TITLES, &flags, "add replace remove-leader wiped-member");
+            presentation::new::<Self>(&TITLES, &flags, "add replace remove-leader wiped-member");
         let headline = Headline::holds(NO_WRITE_LOST, "operators lose no write");
         shown.headlines = vec![headline.with_bounds_of("wiped-member-forced")];
         shown
     }
+}
 
+impl Described for RosterEntry {
     fn bounds(parameters: &Value) -> Bounds {
         let before = parameters["before"].as_str().unwrap_or_default();
         let added = before.split(',').filter(|it| *it == "add").count() as u64;
@@ -87,4 +93,15 @@ impl Declaration for RosterEntry {
             .into();
         play
     }
+}
+
+/// Builds the model from valid parameters, with the bug `mutant` if one is given.
+fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
+    let (raft_rules, rules): (&dyn raft::Rules, &dyn Rules) = match mutant.map(mutants::bug) {
+        None => (&Published, &Standard),
+        Some(Bug::Rule(_, rules)) => (&Published, rules),
+        Some(Bug::RaftRule(_, rules)) => (rules, &Standard),
+    };
+    let build = move || claimed(Cluster::new(&parameters, raft_rules, rules));
+    shown_model(build, InWords)
 }

@@ -1,8 +1,10 @@
 //! Declares how the *sketches* are built, checked and presented. A sketch is the simplified version
 //! of a protocol that a textbook gives.
 
-use quorate_checker::entry::MutantSummary;
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::Family;
 use quorate_checker::explorer::About;
+use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use serde_json::Value;
 
@@ -10,45 +12,37 @@ use super::instances::{REASONS, instances};
 use super::parameters::{Parameters, Which};
 use super::{paxos, raft, two_phase_commit};
 use crate::atomic_commit::AGREEMENT;
-use crate::declaration::{All, Built, Declaration};
 use crate::entry::in_system;
-use crate::instances::{Instances, NothingAdded, map};
-use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, REQUESTS, Sizes, Titles};
-
-static INSTANCES: Instances<Parameters> = Instances::by("", |_| {
-    instances()
-        .into_iter()
-        .map(|it| map(it, Into::into))
-        .collect()
-});
+use crate::presentation::{
+    self, Bounds, Described, Group, OPERATIONS, Play, REQUESTS, Sizes, Titles,
+};
 
 /// The catalogue entry for the simplified versions of protocols that textbooks give.
 #[derive(Clone, Copy, Debug)]
 pub struct SketchesEntry;
 
-impl Declaration for SketchesEntry {
+impl Family for SketchesEntry {
     type Parameters = Parameters;
-    type Added = NothingAdded;
     const NAME: &'static str = "sketches";
     const SUMMARY: &'static str = "flawed textbook versions of 2PC, Raft and Paxos";
-    const INSTANCES: &'static Instances<Parameters> = &INSTANCES;
 
-    fn validate(parameters: &All<Self>) -> Result<(), String> {
-        parameters.released.validate()
+    fn instances() -> Vec<Instance<Parameters>> {
+        instances()
     }
 
-    fn model(parameters: All<Self>, _: Option<&str>) -> Built {
-        Ok(match parameters.sketch {
+    fn validate(parameters: &Parameters) -> Result<(), String> {
+        parameters.validate()
+    }
+
+    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+        let parameters = parameters.clone();
+        match parameters.sketch {
             Which::TwoPhaseCommit(reading) => {
                 in_system(move || two_phase_commit::model(&parameters, reading))
             }
             Which::Raft(reading) => in_system(move || raft::model(&parameters, reading)),
             Which::Paxos(reading) => in_system(move || paxos::model(&parameters, reading)),
-        })
-    }
-
-    fn mutants() -> Vec<MutantSummary> {
-        Vec::new()
+        }
     }
 
     fn presentation() -> Presentation {
@@ -70,13 +64,15 @@ impl Declaration for SketchesEntry {
             (Group::Protocol, "gives-up"),
         ];
         let first = "2pc-empty 2pc-crash raft-all-3 paxos-accepted";
-        let mut shown = presentation::new(&TITLES, &flags, first);
+        let mut shown = presentation::new::<Self>(&TITLES, &flags, first);
         let text = "textbook 2PC is unsafe in a crash";
         shown.headlines = vec![Headline::violated_in(AGREEMENT, "2pc-crash", text)];
         shown.free_play_instance = Some("2pc-crash");
         shown
     }
+}
 
+impl Described for SketchesEntry {
     fn bounds(parameters: &Value) -> Bounds {
         let [member, round, value] = match &parameters["sketch"] {
             sketch if sketch.get("raft").is_some() => ["server", "term", "command"],

@@ -3,81 +3,83 @@
 use quorate::three_phase_commit::{Published, Rules, ThreePhaseCommit};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use quorate_checker::Options;
-use quorate_checker::entry::MutantSummary;
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
+use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
-use quorate_checker::report::AddedTable;
+use quorate_checker::report::{AddedTable, CheckReport};
 use serde_json::Value;
 
 use super::mutants::{MUTANTS, TimeoutsAlone};
 use super::parameters::{INSTANCES, OnFailure, Parameters};
 use super::properties::{AGREEMENT_PARTED, NON_BLOCKING};
 use super::{model, properties, protocol};
-use crate::actor_mutants::Exception;
+use crate::actor_mutants::{Exception, actor_mutants};
 use crate::atomic_commit::AGREEMENT;
 use crate::atomic_commit::comparison::{self, Comparison, compared};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
-use crate::declaration::{All, Built, Declaration, features};
-use crate::entry::{ACCURATE, find, in_actor_system, in_system, summaries};
+use crate::entry::{ACCURATE, features, find, in_actor_system, in_system, summaries};
 use crate::framework::Framework;
-use crate::instances::{Instances, NothingAdded};
 use crate::mutant::Mutated;
-use crate::presentation::{self, Bounds, Group, Titles};
+use crate::presentation::{self, Bounds, Described, Group, Titles};
 use crate::{atomic_commit, cost};
 
 /// The protocol's rules without any injected bug. The type is `&dyn Rules`, as for the mutants, so
 /// that the generic model code is compiled once for all of them.
 const PUBLISHED: &dyn Rules = &Published;
 
+/// The mutants that `--framework actor-model` cannot check in their usual instances.
+const IN_ACTOR_MODEL: &[Exception] = &[
+    Exception::Buffered("promise-not-forced"),
+    Exception::Buffered("own-abort-not-forced"),
+    Exception::Buffered("epoch-not-forced"),
+];
+
 /// The models of three-phase commit.
 #[derive(Clone, Copy, Debug)]
 pub struct ThreePhaseCommitEntry;
 
-impl Declaration for ThreePhaseCommitEntry {
+impl Family for ThreePhaseCommitEntry {
     type Parameters = Parameters;
-    type Added = NothingAdded;
     const NAME: &'static str = "three-phase-commit";
     const SUMMARY: &'static str = "non-blocking atomic commit, given accurate timeouts";
-    const INSTANCES: &'static Instances<Parameters> = &INSTANCES;
     const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
-    const IN_ACTOR_MODEL: Option<&'static [Exception]> = Some(&[
-        Exception::Buffered("promise-not-forced"),
-        Exception::Buffered("own-abort-not-forced"),
-        Exception::Buffered("epoch-not-forced"),
-    ]);
 
-    fn validate(parameters: &All<Self>) -> Result<(), String> {
-        parameters.released.validate()
+    fn instances() -> Vec<Instance<Parameters>> {
+        INSTANCES.all()
     }
 
-    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
-        let (mutant, framework) = (mutant.map(|name| find(name, MUTANTS)), parameters.framework);
-        let build = move || {
-            let protocol = match (mutant, parameters.on_failure) {
-                (Some(mutant), _) => mutant.protocol(&parameters),
-                (None, OnFailure::Terminate) => Mutated::of(protocol(&parameters, PUBLISHED)),
-                (None, OnFailure::DecideAlone) => {
-                    Mutated::of(protocol(&parameters, &TimeoutsAlone as _))
-                }
-            };
-            model(&parameters, protocol)
-        };
-        Ok(match framework {
-            Framework::System => in_system(build),
-            Framework::ActorModel => in_actor_system(build),
-        })
+    fn placements() -> Vec<Placement> {
+        INSTANCES.placements()
+    }
+
+    fn validate(parameters: &Parameters) -> Result<(), String> {
+        parameters.validate()
+    }
+
+    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+        build(parameters.clone(), None)
     }
 
     fn mutants() -> Vec<MutantSummary> {
         summaries(Self::NAME, MUTANTS)
     }
 
-    fn liveness_assumptions(_: &All<Self>) -> Vec<String> {
+    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        Ok(build(parameters.clone(), Some(name)))
+    }
+
+    fn actor_mutants() -> Vec<ActorMutant> {
+        actor_mutants(summaries(Self::NAME, MUTANTS), IN_ACTOR_MODEL)
+    }
+
+    fn liveness_assumptions(_: &Parameters) -> Vec<String> {
         vec![ACCURATE.to_owned()]
     }
 
-    fn tables(options: &Options<'_>) -> Vec<AddedTable> {
+    fn tables(_: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable> {
         let participants = usize::from(PARTICIPANTS);
         let two = || {
             let rules: &dyn two_phase_commit::Rules = &two_phase_commit::Published;
@@ -114,7 +116,7 @@ impl Declaration for ThreePhaseCommitEntry {
             ),
             (Group::Clients, "aborts requests"),
         ];
-        let mut shown = presentation::new(&TITLES, &flags, "default three partition");
+        let mut shown = presentation::new::<Self>(&TITLES, &flags, "default three partition");
         (shown.heading, shown.alias) = (Some("Three-phase commit"), Some("3pc"));
         shown.headlines = vec![
             Headline::holds(AGREEMENT, "agreement").with_bounds_of("three"),
@@ -128,7 +130,9 @@ impl Declaration for ThreePhaseCommitEntry {
         shown.actor_instance = Some("actor-crash");
         shown
     }
+}
 
+impl Described for ThreePhaseCommitEntry {
     fn bounds(parameters: &Value) -> Bounds {
         atomic_commit::bounds(parameters)
     }
@@ -141,5 +145,24 @@ impl Declaration for ThreePhaseCommitEntry {
                             even the correct protocol violates agreement.";
         }
         play.in_environment(parameters)
+    }
+}
+
+/// Builds the model from valid parameters, with the bug `mutant` if one is given.
+fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
+    let (mutant, framework) = (mutant.map(|name| find(name, MUTANTS)), parameters.framework);
+    let build = move || {
+        let protocol = match (mutant, parameters.on_failure) {
+            (Some(mutant), _) => mutant.protocol(&parameters),
+            (None, OnFailure::Terminate) => Mutated::of(protocol(&parameters, PUBLISHED)),
+            (None, OnFailure::DecideAlone) => {
+                Mutated::of(protocol(&parameters, &TimeoutsAlone as _))
+            }
+        };
+        model(&parameters, protocol)
+    };
+    match framework {
+        Framework::System => in_system(build),
+        Framework::ActorModel => in_actor_system(build),
     }
 }

@@ -1,7 +1,6 @@
 //! The parameters of a three-phase-commit model, and its named instances.
 
 use clap::{ArgAction, Args, ValueEnum};
-use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use crate::framework::{Framework, RequestOrder};
@@ -91,9 +90,5 @@ impl Parameters {
     }
 }
 
-pub(super) static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
-
 /// The named instances.
-pub fn instances() -> Vec<Instance<Parameters>> {
-    INSTANCES.released()
-}
+pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

@@ -220,7 +220,7 @@ fn agreement_name(parameters: &Parameters, holds: bool) -> &'static str {
     } else if parameters.environment.timers == Timers::Accurate {
         AGREEMENT_PARTED
     } else if parameters.framework == Framework::ActorModel {
-        // A violation is expected here too. For backward compatibility, the name omits the cause.
+        // A violation is expected here too. Programs match on the name, which omits the cause.
         AGREEMENT
     } else {
         AGREEMENT_ERRING

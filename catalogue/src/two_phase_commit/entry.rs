@@ -2,93 +2,84 @@
 
 use quorate::two_phase_commit::{Published, Rules, TwoPhaseCommit};
 use quorate_checker::Options;
-use quorate_checker::entry::MutantSummary;
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::{ActorMutant, Family, FixedInstance, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
+use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
-use quorate_checker::report::AddedTable;
+use quorate_checker::report::{AddedTable, CheckReport};
 use serde_json::Value;
 
 use super::abstraction::Mapping;
 use super::liveness::{BLOCKS, DOUBT_ENDS, NON_BLOCKING};
 use super::mutants::{MUTANTS, unmutated};
-use super::parameters::{Added, INSTANCES, Parameters};
+use super::parameters::{INSTANCES, Parameters};
 use super::{liveness, model, promises, properties};
-use crate::actor_mutants::Exception;
+use crate::actor_mutants::{Exception, actor_mutants};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
 use crate::atomic_commit::{AGREEMENT, STABILITY, VALIDITY};
-use crate::declaration::{All, Built, Declaration, features};
-use crate::entry::{find, in_actor_system, in_system_or_orbits, summaries};
+use crate::entry::{features, find, in_actor_system, in_system_or_orbits, summaries};
 use crate::framework::Framework;
-use crate::instances::Instances;
 use crate::mutant::Mutated;
-use crate::presentation::{self, Bounds, Group, Titles};
+use crate::presentation::{self, Bounds, Described, Group, Titles};
 use crate::refinable::settles::SETTLES;
 use crate::system::refinement::refine;
 use crate::{actors, atomic_commit, cost};
+
+/// The mutants that `--framework actor-model` cannot check in their usual instances.
+const IN_ACTOR_MODEL: &[Exception] = &[
+    Exception::Buffered("commit-sent-before-logged"),
+    Exception::Buffered("own-abort-not-forced"),
+    Exception::Buffered("epoch-not-forced"),
+    Exception::Buffered("promise-not-forced"),
+    Exception::Buffered("commit-not-forced"),
+];
 
 /// The models of two-phase commit.
 #[derive(Clone, Copy, Debug)]
 pub struct TwoPhaseCommitEntry;
 
-impl Declaration for TwoPhaseCommitEntry {
+impl Family for TwoPhaseCommitEntry {
     type Parameters = Parameters;
-    type Added = Added;
     const NAME: &'static str = "two-phase-commit";
     const SUMMARY: &'static str = "atomic commit with presumed abort";
-    const INSTANCES: &'static Instances<Parameters, Added> = &INSTANCES;
     const FEATURES: &'static str = features!();
     const COMBINATIONS: &'static str = include_str!("combinations.txt");
     const TOURS: &'static str = include_str!("tours.txt");
-    const IN_ACTOR_MODEL: Option<&'static [Exception]> = Some(&[
-        Exception::Buffered("commit-sent-before-logged"),
-        Exception::Buffered("own-abort-not-forced"),
-        Exception::Buffered("epoch-not-forced"),
-        Exception::Buffered("promise-not-forced"),
-        Exception::Buffered("commit-not-forced"),
-    ]);
 
-    fn validate(parameters: &All<Self>) -> Result<(), String> {
-        parameters.released.validate()?;
-        let Added {
-            refinement,
-            settles,
-        } = &parameters.added;
-        settles.validate(
-            (parameters.framework, &parameters.environment),
-            refinement,
-            &[],
-        )?;
-        refinement.validate(parameters.framework, parameters.symmetry)
+    fn instances() -> Vec<Instance<Parameters>> {
+        INSTANCES.all()
     }
 
-    fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
-        let mutant = mutant.map(|name| find(name, MUTANTS));
-        let protocol = move |parameters: &Parameters| match mutant {
-            Some(mutant) => mutant.protocol(parameters),
-            None => unmutated(parameters),
-        };
-        if parameters.framework == Framework::ActorModel {
-            return Ok(in_actor_system(move || {
-                model(&parameters, protocol(&parameters))
-            }));
-        }
-        let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
-        Ok(in_system_or_orbits(interchangeable, move || {
-            let mut checked = model(&parameters, protocol(&parameters));
-            if parameters.added.refinement.refinement {
-                let mapping = Mapping::new(parameters.participants, parameters.transactions);
-                refine(&mut checked, Box::new(mapping));
-            }
-            (parameters.added.settles).apply(&mut checked, || liveness::goals(&parameters));
-            checked
-        }))
+    fn placements() -> Vec<Placement> {
+        INSTANCES.placements()
+    }
+
+    fn fixed_instance() -> Option<FixedInstance> {
+        actors::instance(Self::NAME)
+    }
+
+    fn validate(parameters: &Parameters) -> Result<(), String> {
+        parameters.validate()
+    }
+
+    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+        build(parameters.clone(), None)
     }
 
     fn mutants() -> Vec<MutantSummary> {
         summaries(Self::NAME, MUTANTS)
     }
 
-    fn liveness_assumptions(_: &All<Self>) -> Vec<String> {
+    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        Ok(build(parameters.clone(), Some(name)))
+    }
+
+    fn actor_mutants() -> Vec<ActorMutant> {
+        actor_mutants(summaries(Self::NAME, MUTANTS), IN_ACTOR_MODEL)
+    }
+
+    fn liveness_assumptions(_: &Parameters) -> Vec<String> {
         let choices = [
             SETTLES,
             "--symmetry false",
@@ -97,7 +88,7 @@ impl Declaration for TwoPhaseCommitEntry {
         choices.map(str::to_owned).into()
     }
 
-    fn tables(_: &Options<'_>) -> Vec<AddedTable> {
+    fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
         let participants = usize::from(PARTICIPANTS);
         let protocol = || {
             let published = TwoPhaseCommit::with_rules(participants, &Published as &dyn Rules);
@@ -124,7 +115,7 @@ impl Declaration for TwoPhaseCommitEntry {
             (Group::Clients, "aborts requests"),
         ];
         let first = "default five buffered-disk gone-for-good actors";
-        let mut shown = presentation::new(&TITLES, &flags, first);
+        let mut shown = presentation::new::<Self>(&TITLES, &flags, first);
         (shown.heading, shown.alias) = (Some("Two-phase commit"), Some("2pc"));
         shown.headlines = vec![
             Headline::holds(AGREEMENT, "agreement").with_bounds_of("five"),
@@ -143,7 +134,9 @@ impl Declaration for TwoPhaseCommitEntry {
         shown.actor_instance = Some("actor-three");
         shown
     }
+}
 
+impl Described for TwoPhaseCommitEntry {
     fn bounds(parameters: &Value) -> Bounds {
         atomic_commit::bounds(parameters)
     }
@@ -151,4 +144,28 @@ impl Declaration for TwoPhaseCommitEntry {
     fn free_play(_: &About, parameters: &Value) -> FreePlay {
         atomic_commit::play(parameters).in_environment(parameters)
     }
+}
+
+/// Builds the model from valid parameters, with the bug `mutant` if one is given.
+fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
+    let mutant = mutant.map(|name| find(name, MUTANTS));
+    let protocol = move |parameters: &Parameters| match mutant {
+        Some(mutant) => mutant.protocol(parameters),
+        None => unmutated(parameters),
+    };
+    if parameters.framework == Framework::ActorModel {
+        return in_actor_system(move || model(&parameters, protocol(&parameters)));
+    }
+    let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
+    in_system_or_orbits(interchangeable, move || {
+        let mut checked = model(&parameters, protocol(&parameters));
+        if parameters.refinement.refinement {
+            let mapping = Mapping::new(parameters.participants, parameters.transactions);
+            refine(&mut checked, Box::new(mapping));
+        }
+        parameters
+            .settles
+            .apply(&mut checked, || liveness::goals(&parameters));
+        checked
+    })
 }

@@ -2,7 +2,6 @@
 
 use clap::{ArgAction, Args};
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use crate::framework::{Framework, RequestOrder};
@@ -38,11 +37,6 @@ pub struct Parameters {
     /// The environment's assumptions.
     #[command(flatten)]
     pub environment: Environment,
-}
-
-/// Further parameters. Adding them to the public [`Parameters`] would break compatibility.
-#[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
-pub(crate) struct Added {
     #[serde(flatten)]
     #[command(flatten)]
     pub refinement: Refinement,
@@ -62,6 +56,8 @@ impl Default for Parameters {
             requests: RequestOrder::Orderly,
             symmetry: false,
             environment: Environment::default(),
+            refinement: Refinement::default(),
+            settles: Settles::default(),
         }
     }
 }
@@ -92,7 +88,10 @@ impl Parameters {
                 .validate_symmetry(&self.environment, &self.interchangeable())?;
         }
         self.environment
-            .validate(1 + usize::from(self.participants))
+            .validate(1 + usize::from(self.participants))?;
+        self.settles
+            .validate(self.framework, &self.environment, &self.refinement, &[])?;
+        self.refinement.validate(self.framework, self.symmetry)
     }
 
     /// The sets of participants that symmetry reduction may permute. More than seven participants
@@ -106,11 +105,5 @@ impl Parameters {
     }
 }
 
-pub(super) static INSTANCES: Instances<Parameters, Added> =
-    Instances::of(include_str!("instances.txt"));
-
-/// Returns the named instances of this model. Omits those that need a special search algorithm,
-/// such as the subsumption search, and those with a setting for which `Parameters` has no field.
-pub fn instances() -> Vec<Instance<Parameters>> {
-    INSTANCES.released()
-}
+/// The named instances.
+pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

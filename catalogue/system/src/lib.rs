@@ -54,7 +54,7 @@
 //! * [`refinement`] checks that each step is a sequence of actions of an abstract protocol.
 //! * [`renumbering`] and [`other_words`] renumber ballots and terms to keep the state space finite.
 //! * [`framework`] runs a model as a [`System`] or as an [`ActorSystem`], which uses Stateright's
-//!   `ActorModel`. [`actor`] wraps a protocol as a plain `stateright::actor::Actor`.
+//!   `ActorModel`.
 //! * [`adversary`] partitions a protocol's network, as in the proof of the CAP theorem.
 //! * [`mod@cost`] counts the messages, message delays and log writes of one decision.
 
@@ -68,7 +68,6 @@ mod model;
 mod processes;
 mod reductions;
 
-pub use actors::actor;
 pub use actors::actor_system::ActorSystem;
 pub use checks::protocol_check::{ProtocolCheck, ProtocolState};
 pub use checks::subject::{Searchable, explore};
@@ -84,8 +83,8 @@ pub use model::{
     scoped, settle,
 };
 pub use processes::{
-    Action, Envelope, Envelopes, Event, InternedProcess, Journal, Knowledge, Network, Outbox,
-    Process, mutant, other_words,
+    Action, Envelope, Envelopes, Event, InternedProcess, Knowledge, Network, Outbox, Process,
+    mutant, other_words,
 };
 pub use reductions::forgetting::{Asked, Fault, Violation};
 pub use reductions::renumbering::{Number, Numbers, Renumbering};

@@ -4,7 +4,7 @@ use quorate::consistency::Consistency;
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_models::replication::atlas::ROWS;
-use quorate_models::replication::entry::ModelParameters;
+use quorate_models::replication::entry::{ModelParameters, Replication};
 use quorate_models::replication::promise::Promise;
 use quorate_models::replication::{
     operation_based, primary_backup, quorum, state_based, t_connected,
@@ -53,8 +53,8 @@ fn the_benchmark_expects_the_message_delays_that_the_models_count() {
     assert_eq!(delays::MESSAGE_DELAYS, delays_of_models());
 }
 
-fn kept<P: ModelParameters>(name: &str) -> Vec<Consistency> {
-    let mut instances = P::instances().into_iter();
+fn kept<R: Replication>(name: &str) -> Vec<Consistency> {
+    let mut instances = R::instances().all().into_iter();
     let named = instances.find(|instance| instance.name == name);
     let parameters = named.expect("an instance of this name").parameters;
     let promises = parameters.scenario().keeps.iter();
@@ -67,11 +67,11 @@ fn kept<P: ModelParameters>(name: &str) -> Vec<Consistency> {
 
 #[test]
 fn real_clusters_are_held_to_the_consistency_models_of_the_atlas() {
-    use operation_based::parameters::Parameters as OperationBased;
-    use primary_backup::parameters::Parameters as PrimaryBackup;
-    use quorum::parameters::Parameters as Quorum;
-    use state_based::parameters::Parameters as StateBased;
-    use t_connected::parameters::Parameters as TConnected;
+    use operation_based::entry::OperationBased;
+    use primary_backup::entry::PrimaryBackup;
+    use quorum::entry::QuorumRegisters;
+    use state_based::entry::StateBased;
+    use t_connected::entry::TConnected;
 
     assert_eq!(
         kept::<PrimaryBackup>("default"),
@@ -86,12 +86,15 @@ fn real_clusters_are_held_to_the_consistency_models_of_the_atlas() {
         promises::READS_AT_BACKUPS
     );
     assert_eq!(kept::<TConnected>("default"), promises::T_CONNECTED);
-    assert_eq!(kept::<Quorum>("default"), promises::ABD);
+    assert_eq!(kept::<QuorumRegisters>("default"), promises::ABD);
     assert_eq!(
-        kept::<Quorum>("last-writer-wins"),
+        kept::<QuorumRegisters>("last-writer-wins"),
         promises::LAST_WRITER_WINS
     );
-    assert_eq!(kept::<Quorum>("own-replica"), promises::ANY_REPLICA);
+    assert_eq!(
+        kept::<QuorumRegisters>("own-replica"),
+        promises::ANY_REPLICA
+    );
     assert_eq!(kept::<OperationBased>("memory"), promises::CAUSAL_MEMORY);
     assert_eq!(kept::<StateBased>("register"), promises::MERGED_REGISTERS);
 }

@@ -51,27 +51,27 @@ where
 
 #[test]
 fn a_flag_changes_its_own_parameter_and_no_other() {
-    assert_that_flags_change_nothing_else(two_phase_commit::parameters::instances());
-    assert_that_flags_change_nothing_else(three_phase_commit::parameters::instances());
-    assert_that_flags_change_nothing_else(paxos::parameters::instances());
-    assert_that_flags_change_nothing_else(raft::parameters::instances());
-    assert_that_flags_change_nothing_else(registers::parameters::instances());
-    assert_that_flags_change_nothing_else(ledger::parameters::instances());
+    assert_that_flags_change_nothing_else(two_phase_commit::parameters::INSTANCES.all());
+    assert_that_flags_change_nothing_else(three_phase_commit::parameters::INSTANCES.all());
+    assert_that_flags_change_nothing_else(paxos::parameters::INSTANCES.all());
+    assert_that_flags_change_nothing_else(raft::parameters::INSTANCES.all());
+    assert_that_flags_change_nothing_else(registers::parameters::INSTANCES.all());
+    assert_that_flags_change_nothing_else(ledger::parameters::INSTANCES.all());
     assert_that_flags_change_nothing_else(sketches::instances::instances());
 }
 
 #[test]
 fn the_parameters_of_every_instance_make_sense() {
-    for instance in raft::parameters::instances() {
+    for instance in raft::parameters::INSTANCES.all() {
         assert_eq!(instance.parameters.validate(), Ok(()), "{}", instance.name);
     }
-    for instance in paxos::parameters::instances() {
+    for instance in paxos::parameters::INSTANCES.all() {
         assert_eq!(instance.parameters.validate(), Ok(()), "{}", instance.name);
     }
-    for instance in two_phase_commit::parameters::instances() {
+    for instance in two_phase_commit::parameters::INSTANCES.all() {
         assert_eq!(instance.parameters.validate(), Ok(()), "{}", instance.name);
     }
-    for instance in three_phase_commit::parameters::instances() {
+    for instance in three_phase_commit::parameters::INSTANCES.all() {
         assert_eq!(instance.parameters.validate(), Ok(()), "{}", instance.name);
     }
 }

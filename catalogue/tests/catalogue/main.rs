@@ -5,7 +5,6 @@ mod features;
 mod flags;
 mod main_protocols;
 mod recorded_histories;
-mod released;
 mod tiers;
 mod titles;
 

@@ -23,7 +23,7 @@ use quorate_models::two_phase_commit::liveness::{self, IN_DOUBT_DECIDES};
 use quorate_models::two_phase_commit::mutants::{
     MUTANTS, Mutant, MutatedTwoPhaseCommit as TwoPhaseCommit, unmutated,
 };
-use quorate_models::two_phase_commit::parameters::{Parameters, instances};
+use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
 use quorate_models::two_phase_commit::{self, Model};
 use quorate_models::{catalogue, three_phase_commit};
 use serde_json::json;
@@ -295,7 +295,7 @@ async fn opens_a_lasso(page: &Page) -> Result {
 
 /// Three-phase commit whose network parts, for good.
 fn parted() -> Claimed<System<ThreePhaseCommit, Clients>> {
-    let mut instances = three_phase_commit::parameters::instances().into_iter();
+    let mut instances = three_phase_commit::parameters::INSTANCES.all().into_iter();
     let found = instances.find(|instance| instance.name == "partition");
     let parameters = found.expect("a named instance").parameters;
     let protocol = three_phase_commit::protocol(&parameters, &Published as &dyn Rules);
@@ -321,7 +321,7 @@ async fn shows_partition_and_suspicion(page: &Page<ThreePhaseCommit>) -> Result 
 }
 
 fn instance(name: &str) -> Parameters {
-    let mut instances = instances().into_iter();
+    let mut instances = INSTANCES.all().into_iter();
     let found = instances.find(|instance| instance.name == name);
     found.expect("a named instance").parameters
 }

@@ -2,6 +2,7 @@
 
 use std::io::BufReader;
 
+use clojure_reader::edn::Edn;
 use fastrand::Rng;
 use itertools::Itertools;
 use libtest_mimic::Trial;
@@ -64,7 +65,7 @@ fn damaged_files_never_panic_and_read_the_same_in_any_chunks() {
         let sample = &samples[random.usize(..samples.len())];
         let (mut bytes, is_plain) = match random.u8(..40) {
             0 => (gzip(sample.as_bytes()), false),
-            1 | 2 => (utf16(sample, u16::to_le_bytes), false),
+            1 | 2 => (utf16(&format!("\u{feff}{sample}"), u16::to_le_bytes), false),
             _ => (sample.clone().into_bytes(), true),
         };
         for _ in 0..random.u8(..4) {
@@ -119,13 +120,32 @@ fn random_value(random: &mut Rng, depth: u32) -> String {
     }
 }
 
+fn datum(edn: &Edn<'_>) -> Datum {
+    match edn {
+        Edn::Nil => Datum::Nil,
+        Edn::Bool(value) => Datum::Bool(*value),
+        Edn::Int(value) => Datum::Integer(*value),
+        Edn::Str(text) => Datum::Text(text.to_string()),
+        Edn::Key(name) | Edn::Symbol(name) => Datum::Name(name.to_string()),
+        Edn::Vector(values) | Edn::List(values) => Datum::List(values.iter().map(datum).collect()),
+        Edn::Set(values) => Datum::List(values.iter().map(datum).sorted().collect()),
+        Edn::Map(entries) => {
+            let entries = entries
+                .iter()
+                .map(|(key, value)| (datum(key), datum(value)));
+            Datum::map(entries.collect())
+        }
+        other => Datum::Other(other.to_string()),
+    }
+}
+
 fn our_edn_parser_agrees_with_an_independent_one() {
     for seed in seeds() {
         let value = random_value(&mut Rng::with_seed(seed), 0);
         let theirs = clojure_reader::edn::read_string(&value).expect("it is valid");
         let event = format!("{{:process 0 :type :invoke :f :write :value {value}}}");
         let ours = parsed(event.as_bytes(), 1 << 16).expect("it is valid");
-        assert_eq!(ours[0].1.value, Datum::from(&theirs), "{value}");
+        assert_eq!(ours[0].1.value, datum(&theirs), "{value}");
     }
 }
 

@@ -12,7 +12,7 @@ use quorate_models::system::{
     sequence_diagram,
 };
 use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
-use quorate_models::two_phase_commit::parameters::{Parameters, instances};
+use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
 use quorate_models::two_phase_commit::{self, Model};
 use quorate_test_support::Text;
 use roxmltree::{Document, Node};
@@ -356,7 +356,7 @@ proptest! {
     fn whatever_happens_every_delivery_and_every_loss_has_its_arrow(
         choices in prop::collection::vec(any::<prop::sample::Index>(), 0..40),
     ) {
-        for instance in instances().into_iter().filter(|i| !i.name.starts_with("actor-")) {
+        for instance in INSTANCES.all().into_iter().filter(|i| !i.name.starts_with("actor-")) {
             let mut parameters = instance.parameters;
             parameters.environment.drops = 1;
             parameters.environment.partitions = 1;

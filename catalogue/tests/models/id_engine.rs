@@ -26,7 +26,7 @@ type Raft = raft::Model<MutatedRaft>;
 type RaftState = SystemState<MutatedRaft, raft::application::Clients>;
 
 fn raft_parameters(name: &str) -> raft::parameters::Parameters {
-    let listed = instance("raft", name, raft::parameters::instances());
+    let listed = instance("raft", name, raft::parameters::INSTANCES.all());
     listed.unwrap().parameters
 }
 
@@ -93,7 +93,7 @@ fn the_engine_finds_the_witnesses_and_lassos_that_a_typed_search_finds() {
     let listed = instance(
         "",
         "gone-for-good",
-        two_phase_commit::parameters::instances(),
+        two_phase_commit::parameters::INSTANCES.all(),
     );
     let parameters = listed.unwrap().parameters;
     assert_both_engines_agree(|| {
@@ -112,7 +112,7 @@ fn the_engine_finds_the_orbits_that_a_typed_search_finds() {
 }
 
 fn livelock() -> Claimed<paxos::liveness::Unbounded<paxos::mutants::MutatedPaxos>> {
-    let parameters = instance("", "duel", paxos::parameters::instances())
+    let parameters = instance("", "duel", paxos::parameters::INSTANCES.all())
         .unwrap()
         .parameters;
     paxos::unbounded_model(&parameters, paxos::mutants::unmutated(&parameters))

@@ -26,7 +26,11 @@ fn a_property_that_a_bound_leaves_undecided_comes_with_the_run_that_uses_the_bou
 
 #[test]
 fn the_steps_before_stabilisation_are_not_stored_and_the_verdicts_stay() {
-    let named = instance("", "back-off-asynchronous", paxos::parameters::instances());
+    let named = instance(
+        "",
+        "back-off-asynchronous",
+        paxos::parameters::INSTANCES.all(),
+    );
     let parameters = named.unwrap().parameters;
     let mut checked = paxos::unbounded_model(&parameters, paxos::mutants::unmutated(&parameters));
     let options = Options::default();
@@ -51,7 +55,11 @@ fn the_steps_before_stabilisation_are_not_stored_and_the_verdicts_stay() {
 
 #[test]
 fn a_trigger_before_stabilisation_fails_a_search_that_stores_no_steps_there() {
-    let named = instance("", "stabilising", two_phase_commit::parameters::instances());
+    let named = instance(
+        "",
+        "stabilising",
+        two_phase_commit::parameters::INSTANCES.all(),
+    );
     let parameters = named.unwrap().parameters;
     let protocol = two_phase_commit::mutants::unmutated(&parameters);
     let mut checked = two_phase_commit::model(&parameters, protocol);

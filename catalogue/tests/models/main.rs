@@ -1,7 +1,6 @@
 //! What is shown of the models and of the checker: that searches agree, that reductions lose nothing, that each mutant is
 //! found, and what holds beyond the instances that have names. One program, for all of it instantiates the same models.
 
-mod actor_model;
 mod actor_system;
 mod combinations;
 mod comparison;

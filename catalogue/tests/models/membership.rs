@@ -5,7 +5,7 @@ use quorate_checker::instances::instance;
 use quorate_checker::{Condition, Options, Property, Settings};
 use quorate_models::catalogue;
 use quorate_models::membership::mutants::{Bug, MUTANTS};
-use quorate_models::membership::parameters::instances;
+use quorate_models::membership::parameters::INSTANCES;
 use quorate_models::membership::{Model, ModelState, model};
 use quorate_models::system::{Action, explore};
 use stateright::Model as _;
@@ -44,7 +44,7 @@ fn step(
 
 /// Whether servers 1, 3 and 4 can complete the replacement of server 3 once server 2 has failed.
 fn survivors_complete_the_replacement(bug: Option<Bug>) -> bool {
-    let mut parameters = instance("", "replace", instances())
+    let mut parameters = instance("", "replace", INSTANCES.all())
         .expect("an instance")
         .parameters;
     (parameters.terms, parameters.early) = (3, "all".parse().expect("servers"));

@@ -8,8 +8,7 @@ use quorate_checker::Options;
 use quorate_checker::instances::instance;
 use quorate_checker::report::{Engine, Outcome};
 use quorate_models::catalogue::MODELS;
-use quorate_models::entry::mutant;
-use quorate_models::framework::Framework;
+use quorate_models::entry::find;
 use quorate_models::museum::EXHIBITS;
 use quorate_models::mutant::{Bug, Mutant};
 use quorate_models::system::explore;
@@ -102,9 +101,8 @@ fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
 /// What of its claims does not come out as expected.
 macro_rules! broken_in {
     ($protocol:ident, $mutant:expr, $instance:expr) => {{
-        let mutant =
-            mutant($mutant, $protocol::mutants::MUTANTS, Framework::System).expect("a mutant");
-        let instances = $protocol::parameters::instances();
+        let mutant = find($mutant, $protocol::mutants::MUTANTS);
+        let instances = $protocol::parameters::INSTANCES.all();
         let parameters = instance("", $instance, instances).expect("a named instance");
         let parameters = parameters.parameters;
         let checked = $protocol::model(&parameters, mutant.protocol(&parameters));

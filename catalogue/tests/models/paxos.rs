@@ -2,7 +2,7 @@
 
 use quorate_models::paxos::clients;
 use quorate_models::paxos::mutants::unmutated;
-use quorate_models::paxos::parameters::{Parameters, instances};
+use quorate_models::paxos::parameters::{INSTANCES, Parameters};
 use quorate_models::system::System;
 
 use crate::nothing_is_lost::assert_nothing_is_lost;
@@ -10,7 +10,7 @@ use crate::nothing_is_lost::assert_nothing_is_lost;
 /// The whole model is that in which nothing is forgotten.
 #[test]
 fn forgetting_spent_messages_loses_no_state_and_no_step() {
-    let mut parameters = (instances().into_iter())
+    let mut parameters = (INSTANCES.all().into_iter())
         .find(|instance| instance.name == "two-ballots")
         .expect("a named instance")
         .parameters;

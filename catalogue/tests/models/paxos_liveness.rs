@@ -13,7 +13,7 @@ use quorate_models::paxos::application::{Clients, Value};
 use quorate_models::paxos::ballots::canonical_with_gaps;
 use quorate_models::paxos::liveness::{LIVELOCK, PROGRESS, PROGRESS_OF_LEADER, Unbounded};
 use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
-use quorate_models::paxos::parameters::{Parameters, instances};
+use quorate_models::paxos::parameters::{INSTANCES, Parameters};
 use quorate_models::paxos::unbounded_model;
 use quorate_models::system::{Event, SystemState, explore};
 use stateright::Model;
@@ -25,7 +25,7 @@ type Protocol = MutatedPaxos;
 type ModelState = SystemState<Protocol, Clients>;
 
 fn parameters(instance: &str) -> Parameters {
-    let mut instances = instances().into_iter();
+    let mut instances = INSTANCES.all().into_iter();
     let instance = instances.find(|known| known.name == instance);
     instance.expect("a named instance").parameters
 }

@@ -48,7 +48,7 @@ fn each<P: Protocol>(mut effects: Vec<Effect<P>>, change: fn(&mut Effect<P>)) ->
 /// Rewrites the effects that match a pattern, and expects a promise to be violated.
 macro_rules! assert_broken_if {
     ($protocol:ident, $instance:expr, $breaks:expr, $pattern:pat => $change:expr) => {{
-        let named = instance("", $instance, $protocol::parameters::instances());
+        let named = instance("", $instance, $protocol::parameters::INSTANCES.all());
         let (parameters, breaks) = (named.unwrap().parameters, $breaks);
         let mut protocol = $protocol::mutants::unmutated(&parameters);
         protocol.effects = Some(|_, _, effects| {

@@ -10,7 +10,7 @@ use quorate_models::raft::application::{Clients, somebody_has_led};
 use quorate_models::raft::bounded_liveness::{APPLIES, CATCHES_UP, LEADS_FOR_GOOD};
 use quorate_models::raft::liveness::{ELECTED, SPLIT_VOTES, Unbounded};
 use quorate_models::raft::mutants::{MutatedRaft, unmutated};
-use quorate_models::raft::parameters::{Parameters, instances};
+use quorate_models::raft::parameters::{INSTANCES, Parameters};
 use quorate_models::raft::terms::canonical_with_gaps;
 use quorate_models::raft::{model, unbounded_model};
 use quorate_models::system::{Disk, SystemState, Timers, explore};
@@ -22,7 +22,7 @@ type Protocol = MutatedRaft;
 type ModelState = SystemState<Protocol, Clients>;
 
 pub fn parameters(instance: &str) -> Parameters {
-    let mut instances = instances().into_iter();
+    let mut instances = INSTANCES.all().into_iter();
     let instance = instances.find(|known| known.name == instance);
     instance.expect("a named instance").parameters
 }

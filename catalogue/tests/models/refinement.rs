@@ -189,25 +189,6 @@ fn rafts_quorums_satisfy_the_axiom_of_intersection() {
 }
 
 #[test]
-fn the_released_families_keep_the_types_of_their_parameters() {
-    use quorate_checker::entry::Family;
-    use quorate_models::{paxos, raft, two_phase_commit};
-
-    fn accepts<F: Family>(parameters: F::Parameters) -> bool {
-        F::validate(&parameters).is_ok()
-    }
-    assert!(accepts::<raft::entry::RaftEntry>(
-        raft::parameters::Parameters::default()
-    ));
-    assert!(accepts::<paxos::entry::PaxosEntry>(
-        paxos::parameters::Parameters::default()
-    ));
-    assert!(accepts::<two_phase_commit::entry::TwoPhaseCommitEntry>(
-        two_phase_commit::parameters::Parameters::default()
-    ));
-}
-
-#[test]
 fn the_refinement_of_multi_paxos_fails_for_bugs_of_snapshots_and_of_buffered_disks() {
     let entry = quorate_models::catalogue::model("multi-paxos").unwrap();
     for (mutant, instance) in [

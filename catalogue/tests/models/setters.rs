@@ -48,7 +48,6 @@ setters!(OptionsSetters for Options<'_> {
 
 setters!(PaxosSetters for paxos::parameters::Parameters {
     with_acceptors(acceptors: u16),
-    with_ballots(ballots: u64),
 });
 
 setters!(RaftSetters for raft::parameters::Parameters {

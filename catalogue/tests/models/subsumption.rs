@@ -101,7 +101,7 @@ fn permutations(processes: usize, interchangeable: Option<&[ProcessSet]>) -> Vec
 /// Compares subsumption, with or without symmetry, with the full search without it.
 macro_rules! assert_same_tuples {
     ($protocol:ident, $name:expr, $instance:expr, $flags:expr, $is_symmetric:expr) => {{
-        let named = instance("", $instance, $protocol::parameters::instances()).unwrap();
+        let named = instance("", $instance, $protocol::parameters::INSTANCES.all()).unwrap();
         let flags = parsed_flags(model($name).unwrap(), $flags).unwrap();
         let parameters = with_flags(named.parameters, &flags).unwrap();
         let alike = $is_symmetric.then(|| parameters.interchangeable());
@@ -171,8 +171,12 @@ fn allows_subsumption(parameters: &serde_json::Value) -> bool {
 fn subsumption_reaches_the_tuples_of_every_default_instance_that_allows_it() {
     macro_rules! compare_all {
         ($protocol:ident, $name:expr) => {{
-            let mut all = $protocol::parameters::instances();
+            let mut all = $protocol::parameters::INSTANCES.all();
             all.retain(|it| it.by_default && allows_subsumption(&it.summary("").parameters));
+            // An instance that names a reduced search is too large for the full one.
+            for placed in $protocol::parameters::INSTANCES.placements() {
+                all.retain(|it| it.name != placed.instance || placed.search.is_none());
+            }
             for listed in &all {
                 assert_same_tuples!($protocol, $name, listed.name, "", false);
             }
@@ -458,7 +462,7 @@ fn merging_has_the_verdicts_of_subsumption_with_fewer_states() {
 
 #[test]
 fn an_invariant_that_names_a_server_fails_the_check_of_symmetry() {
-    let parameters = instance("", "election", raft::parameters::instances());
+    let parameters = instance("", "election", raft::parameters::INSTANCES.all());
     let parameters = parameters.unwrap().parameters;
     for server in 0..3 {
         let parameters = parameters.clone();

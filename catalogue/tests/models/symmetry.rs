@@ -59,7 +59,7 @@ fn flags(model: &dyn Entry, flags: &[&str]) -> ArgMatches {
 /// that order.
 macro_rules! states_without_order {
     ($protocol:ident, $instance:expr) => {{
-        let named = instance("", $instance, $protocol::parameters::instances());
+        let named = instance("", $instance, $protocol::parameters::INSTANCES.all());
         let parameters = named.expect("an instance").parameters;
         let protocol = $protocol::mutants::unmutated(&parameters);
         let claimed = orbits($protocol::model(&parameters, protocol), Vec::new());
@@ -152,10 +152,17 @@ fn in_each_default_instance_the_orbits_have_as_many_states_as_there_are_without_
 
 /// Looks for each mutant without symmetry and with it, where it can be had with symmetry. Returns how many were compared.
 fn assert_mutants_are_found<F: Family>(with_symmetry: fn(&mut F::Parameters)) -> usize {
+    let placements = F::placements();
+    // An instance that names a reduced search is too large for the full one.
+    let is_large = |name| {
+        placements
+            .iter()
+            .any(|it| it.instance == name && it.search.is_some())
+    };
     let mut found = 0;
     for mutant in F::mutants()
         .into_iter()
-        .filter(|it| !is_generated(it.instance))
+        .filter(|it| !is_generated(it.instance) && !is_large(it.instance))
     {
         let instance = instance(F::NAME, mutant.instance, F::instances()).expect("an instance");
         let mut parameters = instance.parameters.clone();

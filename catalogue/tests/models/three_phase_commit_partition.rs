@@ -5,7 +5,7 @@ use quorate_checker::Options;
 use quorate_models::mutant::Mutated;
 use quorate_models::system::explore;
 use quorate_models::three_phase_commit::mutants::MutatedThreePhaseCommit;
-use quorate_models::three_phase_commit::parameters::instances;
+use quorate_models::three_phase_commit::parameters::INSTANCES;
 use quorate_models::three_phase_commit::properties::AGREEMENT_PARTED;
 use quorate_models::three_phase_commit::{Model, model, protocol};
 use quorate_test_support::Text;
@@ -20,7 +20,7 @@ const PICTURE: &str = include_str!("../../../docs/guide/partition.svg");
 
 #[test]
 fn the_shortest_run_to_two_outcomes_reads_as_it_always_did_and_its_picture_has_the_cut() {
-    let mut instances = instances().into_iter();
+    let mut instances = INSTANCES.all().into_iter();
     let instance = instances.find(|instance| instance.name == "partition");
     let parameters = instance.expect("a named instance").parameters;
     let protocol = Mutated::of(protocol(&parameters, &Published as &dyn Rules));

@@ -10,7 +10,7 @@ use quorate_models::two_phase_commit::liveness::{
     self, COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
 };
 use quorate_models::two_phase_commit::mutants::{MUTANTS, MutatedTwoPhaseCommit, unmutated};
-use quorate_models::two_phase_commit::parameters::{Parameters, instances};
+use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
 use quorate_models::two_phase_commit::{Model, model};
 
 use crate::setters::{EnvironmentSetters, TwoPhaseCommitSetters};
@@ -18,7 +18,7 @@ use crate::setters::{EnvironmentSetters, TwoPhaseCommitSetters};
 type TheModel = Model<MutatedTwoPhaseCommit>;
 
 fn parameters(instance: &str) -> Parameters {
-    let mut instances = instances().into_iter();
+    let mut instances = INSTANCES.all().into_iter();
     let found = instances.find(|listed| listed.name == instance);
     found.expect("a named instance").parameters
 }

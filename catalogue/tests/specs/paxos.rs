@@ -195,6 +195,7 @@ fn parameters(instance: &Instance) -> Parameters {
         requests: RequestOrder::Orderly,
         symmetry: false,
         environment: environment(instance),
+        ..Parameters::default()
     };
     instance.assert_valid(parameters.validate());
     parameters

@@ -251,6 +251,7 @@ fn parameters(instance: &Instance) -> Parameters {
         entries_max: instance.number("EntriesMax"),
         in_flight_max: instance.number("InFlightMax"),
         environment: environment(instance),
+        ..Parameters::default()
     };
     instance.assert_valid(parameters.validate());
     parameters

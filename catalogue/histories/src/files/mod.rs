@@ -8,8 +8,8 @@
 //! * **Jepsen's `history.txt`**: lines such as `3 :invoke :write 5`.
 //! * **Jepsen's log**: the same lines from the logger `jepsen.util` or `jepsen.print`.
 //!
-//! A file may be UTF-8, UTF-16 or Latin-1, and may be compressed with gzip. Events of the process
-//! `nemesis`, which injects faults, are skipped.
+//! A file may be UTF-8, Latin-1, or UTF-16 with a byte order mark, and may be compressed with gzip.
+//! Events of the process `nemesis`, which injects faults, are skipped.
 
 mod columns;
 pub(crate) mod edn;
@@ -97,7 +97,7 @@ pub fn events<'a>(input: impl BufRead + 'a) -> Result<Events<'a>, FileError> {
 pub(crate) struct Parser<'a> {
     window: Window<'a>,
     syntax: Syntax,
-    encodings: Vec<&'static str>,
+    is_gzip: bool,
     ignores_times: bool,
     previous_line: u32,
     is_cut_off: bool,
@@ -116,7 +116,7 @@ pub(crate) struct Description {
 
 impl<'a> Parser<'a> {
     pub fn new(input: Box<dyn BufRead + 'a>, ignores_times: bool) -> Result<Self, FileError> {
-        let (input, encodings) = encoding::decoded(input).map_err(FileError::of_file)?;
+        let (input, is_gzip) = encoding::decoded(input).map_err(FileError::of_file)?;
         let mut window = Window::new(input);
         if !window.skip_space()? {
             return Err(FileError::of_file("the file has no events"));
@@ -130,7 +130,7 @@ impl<'a> Parser<'a> {
         Ok(Self {
             window,
             syntax,
-            encodings,
+            is_gzip,
             ignores_times,
             previous_line: 0,
             is_cut_off: false,
@@ -140,9 +140,9 @@ impl<'a> Parser<'a> {
 
     pub fn description(&self) -> Description {
         Description {
-            format: match &self.encodings[..] {
-                [] => self.syntax.name().to_owned(),
-                encodings => format!("{} ({})", self.syntax.name(), encodings.join(", ")),
+            format: match self.is_gzip {
+                true => format!("{} (gzip)", self.syntax.name()),
+                false => self.syntax.name().to_owned(),
             },
             has_events: self.previous_line > 0,
             unterminated_line: self.is_cut_off.then_some(self.previous_line),

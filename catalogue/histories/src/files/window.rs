@@ -17,9 +17,6 @@ const CHUNK: usize = 64 << 10;
 /// the buffered text has doubled.
 const SHORT: usize = 4 << 10;
 
-/// Concatenated files can have a byte order mark between two events.
-const BYTE_ORDER_MARK: char = '\u{feff}';
-
 pub(super) struct Window<'a> {
     input: Box<dyn BufRead + 'a>,
     buffer: String,
@@ -97,9 +94,6 @@ impl<'a> Window<'a> {
                 [byte, ..] if byte.is_ascii_whitespace() => {
                     self.parsed += 1;
                     self.column += 1;
-                }
-                [0xef, ..] if self.rest().starts_with(BYTE_ORDER_MARK) => {
-                    self.parsed += BYTE_ORDER_MARK.len_utf8();
                 }
                 [] if self.is_last => return Ok(false),
                 [] => self.grow()?,

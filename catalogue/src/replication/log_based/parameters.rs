@@ -2,14 +2,12 @@
 
 use clap::{Args, ValueEnum};
 use quorate::replication::log_based::{Configuration, LogBased, Reads, Rules};
-use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::interface::ModelParameters;
 use super::super::object;
 use super::super::scenario::Scenario;
 use super::Registers;
-use crate::instances::Instances;
 
 /// The value that a read returns.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -66,11 +64,6 @@ impl Parameters {
 }
 
 impl ModelParameters for Parameters {
-    fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
-        INSTANCES.released()
-    }
-
     fn validate(&self) -> Result<(), String> {
         let registers = LogBased::<char, u8>::new(self.configuration());
         let registers = registers.map_err(|error| error.to_string())?;

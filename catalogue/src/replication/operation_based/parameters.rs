@@ -4,7 +4,6 @@ use std::num::NonZeroU16;
 
 use clap::{Args, ValueEnum};
 use quorate::replication::operation_based::{DataType, OperationBased, Published, Register, Rules};
-use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::Value;
@@ -12,7 +11,6 @@ use super::super::interface::ModelParameters;
 use super::super::object::{Registers, Sets};
 use super::super::scenario::Scenario;
 use super::Objects;
-use crate::instances::Instances;
 
 /// A data type.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -60,11 +58,6 @@ impl Parameters {
 }
 
 impl ModelParameters for Parameters {
-    fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
-        INSTANCES.released()
-    }
-
     fn validate(&self) -> Result<(), String> {
         let protocol = self.protocol::<Register<Value>>(&Published);
         match self.objects {

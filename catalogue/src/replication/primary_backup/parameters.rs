@@ -4,14 +4,12 @@ use clap::{Args, ValueEnum};
 use quorate::replication::primary_backup::{
     Configuration, PrimaryBackup, Reads, Replication, Rules,
 };
-use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::interface::ModelParameters;
 use super::super::object;
 use super::super::scenario::Scenario;
 use super::Registers;
-use crate::instances::Instances;
 
 /// The time at which the primary responds to a write.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -91,11 +89,6 @@ impl Parameters {
 }
 
 impl ModelParameters for Parameters {
-    fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
-        INSTANCES.released()
-    }
-
     fn validate(&self) -> Result<(), String> {
         let registers = PrimaryBackup::<char, u8>::new(self.configuration());
         let registers = registers.map_err(|error| error.to_string())?;

@@ -2,13 +2,11 @@
 
 use clap::{ArgAction, Args, ValueEnum};
 use quorate::replication::quorum::{Configuration, QuorumRegisters, Repair, Rules, Tags};
-use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::interface::ModelParameters;
 use super::super::object;
 use super::super::scenario::Scenario;
-use crate::instances::Instances;
 
 /// How a write chooses its tag, the timestamp that orders it among other writes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -102,11 +100,6 @@ impl Parameters {
 }
 
 impl ModelParameters for Parameters {
-    fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
-        INSTANCES.released()
-    }
-
     fn validate(&self) -> Result<(), String> {
         let registers = QuorumRegisters::<char, u8>::new(self.configuration());
         let registers = registers.map_err(|error| error.to_string())?;

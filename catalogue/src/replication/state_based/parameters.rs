@@ -4,14 +4,12 @@ use std::num::NonZeroU16;
 
 use clap::{Args, ValueEnum};
 use quorate::replication::state_based::{Counter, DataType, Published, Rules, StateBased};
-use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::interface::ModelParameters;
 use super::super::object::{Counters, Registers, Sets};
 use super::super::scenario::Scenario;
 use super::Objects;
-use crate::instances::Instances;
 
 /// A data type.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -59,11 +57,6 @@ impl Parameters {
 }
 
 impl ModelParameters for Parameters {
-    fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
-        INSTANCES.released()
-    }
-
     fn validate(&self) -> Result<(), String> {
         let protocol = self.protocol::<Counter>(&Published);
         match self.objects {

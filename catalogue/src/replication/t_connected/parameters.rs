@@ -4,14 +4,12 @@ use std::num::NonZeroU16;
 
 use clap::Args;
 use quorate::replication::t_connected::{Rules, TConnected};
-use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::interface::ModelParameters;
 use super::super::object;
 use super::super::scenario::Scenario;
 use super::Registers;
-use crate::instances::Instances;
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
@@ -42,11 +40,6 @@ impl Parameters {
 }
 
 impl ModelParameters for Parameters {
-    fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
-        INSTANCES.released()
-    }
-
     fn validate(&self) -> Result<(), String> {
         let protocol = TConnected::<char, u8>::new(self.processes);
         self.scenario.validate(object::Registers, &protocol)

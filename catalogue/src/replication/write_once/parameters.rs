@@ -2,7 +2,6 @@
 
 use clap::Args;
 use quorate::paxos::Rules;
-use quorate_checker::instances::Instance;
 use serde::Serialize;
 
 use super::super::interface::ModelParameters;
@@ -10,7 +9,6 @@ use super::super::object::WriteOnceRegisters;
 use super::super::scenario::Scenario;
 use super::super::{Key, Value};
 use super::Registers;
-use crate::instances::Instances;
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
@@ -43,11 +41,6 @@ impl Parameters {
 }
 
 impl ModelParameters for Parameters {
-    fn instances() -> Vec<Instance<Self>> {
-        static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
-        INSTANCES.released()
-    }
-
     fn validate(&self) -> Result<(), String> {
         let registers = quorate::registers::Registers::<Key, Value>::new(self.nodes.into());
         let registers = registers.map_err(|error| error.to_string())?;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use clap::{ArgAction, Args};
 use quorate::protocol::{ProcessId, Protocol};
-use quorate_checker::instances::Extended;
 use quorate_checker::presentation::Presentation;
 use quorate_checker::program::Program;
 use quorate_checker::report::CheckReport;
@@ -28,9 +27,12 @@ pub type ProtocolState<P> = SystemState<P, Script<P>>;
 
 type Model<P> = System<P, Script<P>>;
 
-/// The flags that `ProtocolCheck` adds to the `Environment` flags.
+/// The flags of a `ProtocolCheck`.
 #[derive(Args, Clone, Serialize)]
-struct Added {
+struct Parameters {
+    #[serde(flatten)]
+    #[command(flatten)]
+    environment: Environment,
     /// Check liveness on an unreliable network that eventually becomes synchronous
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     settles: bool,
@@ -206,25 +208,28 @@ where
         self.program().assert_properties()
     }
 
-    fn program(self) -> Program<Extended<Environment, Added>> {
+    fn program(self) -> Program<Parameters> {
         let settles = self.settling.is_some();
         Program {
             name: None,
-            parameters: Extended::new(self.environment.clone(), Added { settles }),
+            parameters: Parameters {
+                environment: self.environment.clone(),
+                settles,
+            },
             presentation: presentation(),
-            build: Box::new(
-                move |Extended {
-                          released, added, ..
-                      }| {
-                    released.validate(self.protocol.processes())?;
-                    let mut check = self.clone().environment(released.clone());
-                    check.settling = added.settles.then(|| check.settling.unwrap_or_default());
-                    if added.settles {
-                        released.validate_settling()?;
-                    }
-                    Ok(in_system(move || check.clone().build()))
-                },
-            ),
+            build: Box::new(move |parameters: &Parameters| {
+                let Parameters {
+                    environment,
+                    settles,
+                } = parameters;
+                environment.validate(self.protocol.processes())?;
+                let mut check = self.clone().environment(environment.clone());
+                check.settling = settles.then(|| check.settling.unwrap_or_default());
+                if *settles {
+                    environment.validate_settling()?;
+                }
+                Ok(in_system(move || check.clone().build()))
+            }),
         }
     }
 

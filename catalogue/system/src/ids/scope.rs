@@ -1,9 +1,8 @@
 //! A *scope* declares which parts of a state a predicate reads.
 //!
-//! A `Condition` holds its predicates as plain functions, and adding a field for the scope would
-//! break the public API. So the predicate itself stores its [`Scope`]. To get the scope, [`ask`]
-//! sets a thread-local flag and calls the predicate. The predicate sees the flag, reports its scope
-//! and returns early.
+//! A `Condition` holds its predicates as plain functions, so the predicate itself stores its
+//! [`Scope`]. To get the scope, [`ask`] sets a thread-local flag and calls the predicate. The
+//! predicate sees the flag, reports its scope and returns early.
 //!
 //! A wrapper around a scoped predicate does not inherit the scope, because the wrapper may read
 //! more of the state or negate the result.

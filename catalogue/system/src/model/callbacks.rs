@@ -47,9 +47,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
 
     fn view_after(&self, view: Id, update: ViewUpdate) -> Id {
         let (before, stores) = (self.views.get(view), &self.stores);
-        let refined = self.refinement.as_ref().zip(before.memo().2.as_ref());
+        let refined = self.refinement.as_ref().zip(before.memo().history.as_ref());
         let (mut after, history);
-        let mut stage = before.memo().3;
+        let mut stage = before.memo().stage;
         match update {
             ViewUpdate::Submitted(id) => {
                 let (process, request) = (stores.requests.owner(id), stores.requests.get(id));
@@ -74,7 +74,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
                 }
             }
         }
-        if after.is_none() && history == before.memo().2 && stage == before.memo().3 {
+        if after.is_none() && history == before.memo().history && stage == before.memo().stage {
             return view;
         }
         self.view_id_with(
@@ -130,14 +130,18 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
         let processes = parts(state).0.iter();
         let all: Vec<_> = processes.map(|id| self.stores.processes.get(*id)).collect();
         let running: Vec<_> = all.iter().map(|it| &**it).filter(|it| it.is_up()).collect();
-        for (to, request) in work.requests(self.views.get(state[VIEW]).memo().3, &running) {
+        for (to, request) in work.requests(self.views.get(state[VIEW]).memo().stage, &running) {
             actions.push(Action::Submit(to, self.stores.requests.intern(to, request)));
         }
     }
 
     fn view_at(&self, view: Id, stage: u8) -> Id {
         let view = self.views.get(view);
-        self.view_id_with(A::View::clone(&view), view.memo().2.clone(), Stage(stage))
+        self.view_id_with(
+            A::View::clone(&view),
+            view.memo().history.clone(),
+            Stage(stage),
+        )
     }
 
     fn is_recorded(&self, message: Id) -> bool {

@@ -164,7 +164,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             processes.push(process.text(&narrator));
         }
         let view = narrator.notation.words(&*state.view);
-        let work = (self.new_work.as_ref()).and_then(|it| it.words(state.view.memo().3));
+        let work = (self.new_work.as_ref()).and_then(|it| it.words(state.view.memo().stage));
         narrator.beliefs(&StateText {
             processes,
             links: state.network.links_in_words(narrator.notation),

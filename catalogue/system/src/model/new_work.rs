@@ -92,8 +92,8 @@ impl<P: Protocol> NewWork<P> {
 
 /// The client's progress: twice the number of responses, plus one if a request is outstanding.
 ///
-/// The value is stored with the application's state, in `SystemState::view`, because adding a field
-/// to `SystemState` would break the public API.
+/// The value is stored with the application's state, in `SystemState::view`, so that it does not
+/// make the states of a search longer.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub(crate) struct Stage(pub u8);
 

@@ -196,7 +196,9 @@ impl<P: Protocol> Refinement<P> {
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     fn history(&self, state: &SystemState<P, A>) -> Option<(&Refinement<P>, &'static History)> {
-        self.refinement.as_ref().zip(state.view.memo().2.as_ref())
+        self.refinement
+            .as_ref()
+            .zip(state.view.memo().history.as_ref())
     }
 
     /// Describes the actions of the abstract protocol that correspond to `action`. If `action`

@@ -149,7 +149,7 @@ pub fn settle<P: Protocol + 'static, A: Application<P> + 'static>(
     if let Some(work) = &settling.new_work {
         let last = work.last();
         let is_served = Condition::EventuallyAlways(scoped!(
-            |_system: &System<P, A>, state: &SystemState<P, A>| state.view.memo().3 == last,
+            |_system: &System<P, A>, state: &SystemState<P, A>| state.view.memo().stage == last,
             Reads::Running.only_for(Purpose::EventuallyAlways)
         ));
         (checked.properties).push(Property::holds(work.property, is_served));

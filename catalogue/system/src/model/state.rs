@@ -20,12 +20,14 @@ pub type InternedView<P, A> = Interned<<A as Application<P>>::View, ViewMemo<P, 
 
 /// The checker's own data about an interned `Application::View`, such as its id.
 #[derive_where(Debug)]
-pub struct ViewMemo<P, A>(
-    pub(crate) Identity,
-    pub(crate) PhantomData<fn() -> (P, A)>,
-    pub(crate) Option<History>,
-    pub(crate) Stage,
-);
+pub struct ViewMemo<P, A> {
+    pub(crate) identity: Identity,
+    /// The abstract state of the refinement check.
+    pub(crate) history: Option<History>,
+    /// The progress of the client that starts after stabilisation.
+    pub(crate) stage: Stage,
+    pub(crate) system: PhantomData<fn() -> (P, A)>,
+}
 
 /// A state of a [`System`](super::System). Large values, such as the processes, are interned.
 /// Dereference a handle to read its value.

@@ -345,12 +345,12 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             self.tables
                 .views
                 .push(ViewRecord::new(hash, &requests, stage.0));
-            ViewMemo(
-                self.stores.identity(id),
-                PhantomData,
-                history.clone(),
+            ViewMemo {
+                identity: self.stores.identity(id),
+                history: history.clone(),
                 stage,
-            )
+                system: PhantomData,
+            }
         })
     }
 
@@ -366,9 +366,13 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 
     pub(crate) fn id_of_view(&self, view: InternedView<P, A>) -> Id {
-        let own = self.stores.own(&view.memo().0);
+        let own = self.stores.own(&view.memo().identity);
         own.unwrap_or_else(|| {
-            self.view_id_with(A::View::clone(&view), view.memo().2.clone(), view.memo().3)
+            self.view_id_with(
+                A::View::clone(&view),
+                view.memo().history.clone(),
+                view.memo().stage,
+            )
         })
     }
 

@@ -31,24 +31,3 @@ pub enum Event<P: Protocol> {
     /// Faults came to an end, and timers became accurate.
     Stabilised,
 }
-
-/// Records [`Event`]s, unless switched off. See also [`System::explain`](crate::System::explain).
-#[derive_where(Debug)]
-pub struct Journal<P: Protocol>(Option<Vec<Event<P>>>);
-
-impl<P: Protocol> Journal<P> {
-    /// A journal that keeps nothing.
-    pub fn off() -> Self {
-        Self(None)
-    }
-
-    /// A journal that keeps everything.
-    pub fn recording() -> Self {
-        Self(Some(Vec::new()))
-    }
-
-    /// The events that were kept, in order.
-    pub fn into_events(self) -> Vec<Event<P>> {
-        self.0.unwrap_or_default()
-    }
-}

@@ -10,6 +10,6 @@ pub(crate) mod text;
 mod timers;
 
 pub use action::Action;
-pub use event::{Event, Journal};
+pub use event::Event;
 pub use network::{Envelope, Envelopes, Network, Outbox};
 pub use process::{InternedProcess, Knowledge, Process};

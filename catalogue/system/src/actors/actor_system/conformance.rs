@@ -13,9 +13,8 @@ use quorate_checker::{Claimed, Condition, Property};
 use stateright::Model;
 use stateright::actor::{ActorModelAction, Timers};
 
-use super::member::{MemberState, Sent};
+use super::member::{ActorTimer, MemberState, Sent};
 use super::{ActorSystem, History, State, actor_action, network};
-use crate::actors::actor::ActorTimer;
 use crate::environment::NetworkKind;
 use crate::ids::interned::content_hash;
 use crate::model::{Application, System, SystemState};

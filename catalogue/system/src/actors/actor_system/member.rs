@@ -11,10 +11,17 @@ use quorate::protocol::{
 };
 use stateright::actor::{Actor, Id, Out, model_timeout};
 
-use crate::actors::actor::ActorTimer;
 use crate::ids::interned::Interned;
 use crate::model::{Application, System};
 use crate::processes::{Envelope, InternedProcess, Process};
+
+/// A protocol timer or a client request. Requests are modelled as timers, because Stateright may
+/// fire a timer at any moment.
+#[derive_where(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
+pub enum ActorTimer<P: Protocol> {
+    Timer(P::Timer),
+    Request(P::Request),
+}
 
 /// Wraps a process as a Stateright actor. The actor uses the same [`Driver`] as a production node,
 /// but its disk writes become durable immediately.
@@ -183,9 +190,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Actor for Member<P, A> 
     ) {
         let input = match timer.clone() {
             ActorTimer::Timer(timer) => Input::Timeout(timer),
-            ActorTimer::Request(request) | ActorTimer::RequestOnce(request, _) => {
-                Input::Submit(request)
-            }
+            ActorTimer::Request(request) => Input::Submit(request),
         };
         self.handle(state, input, out);
     }

@@ -11,7 +11,6 @@ use quorate::protocol::{ProcessId, ProcessSet, Protocol};
 use stateright::actor::{ActorModel, ActorModelAction, ActorModelState, Id, LossyNetwork};
 use stateright::{Model, Path};
 
-use super::actor::ActorTimer;
 use crate::environment::{Campaigns, Disk, Environment, NetworkKind};
 use crate::model::shown::OfSystem;
 use crate::model::{Application, System, SystemState};
@@ -23,7 +22,7 @@ mod member;
 mod network;
 
 pub(crate) use conformance::{CONFORMANCE, conform};
-use member::{Member, Sent};
+use member::{ActorTimer, Member, Sent};
 
 type State<P, A> = ActorModelState<Member<P, A>, History<P, A>>;
 type ActorAction<P> = ActorModelAction<Sent<<P as Protocol>::Message>, ActorTimer<P>, ()>;

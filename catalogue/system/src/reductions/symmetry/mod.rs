@@ -190,7 +190,7 @@ where
             Part::Message(id) => self.message_id(self.envelope(id).permuted(to)),
             Part::View(id) => {
                 let view = self.views.get(id);
-                self.view_id_with(view.permuted(to), None, view.memo().3)
+                self.view_id_with(view.permuted(to), None, view.memo().stage)
             }
         }
     }
