@@ -1,11 +1,11 @@
-//! Helpers for the catalogue entries of all models. Re-exports [`quorate_system::entry`].
+//! Helpers for the catalogue entries of all models.
 
 use quorate::protocol::Protocol;
 use quorate_checker::entry::MutantSummary;
-pub use quorate_system::entry::*;
+use quorate_system::Environment;
+use quorate_system::mutant::Mutated;
 
-use crate::mutant::{Mutant, Mutated};
-use crate::system::Environment;
+use crate::mutant::Mutant;
 
 /// Builds a model's `FEATURES` text from two files. `environment.txt` declares the faults that all
 /// models share, and the model's own `features.txt` declares the rest.

@@ -31,10 +31,6 @@
 //! The crate [`quorate_actors`] has four smaller models, which are easier to read. The environment
 //! is the crate [`quorate_system`]. Depend on that crate to check a protocol of your own.
 
-pub use quorate_system as system;
-#[doc(hidden)]
-pub use quorate_system::{adversary, cost, framework, other_words, reduction};
-
 mod actor_mutants;
 mod actors;
 pub mod atomic_commit;

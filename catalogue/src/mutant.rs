@@ -1,10 +1,9 @@
-//! Defines the named mutants of the models. Re-exports [`quorate_system::mutant`], which injects
-//! bugs into protocols.
+//! Defines the named mutants of the models. [`quorate_system::mutant`] injects their bugs.
 
 use derive_where::derive_where;
 use quorate::protocol::{Effect, Protocol};
 use quorate_checker::entry::MutantSummary;
-pub use quorate_system::mutant::*;
+use quorate_system::mutant::Bug;
 
 /// A protocol with an injected bug, and the check that must detect the bug.
 #[derive_where(Clone, Copy, Debug)]
@@ -121,11 +120,11 @@ macro_rules! constant_rule {
 }
 pub(crate) use constant_rule;
 
-/// Builds a bug that writes the records that match the pattern lazily. See [`unforced`].
+/// Builds a bug that writes the records that match the pattern lazily. See `unforced`.
 macro_rules! not_forced {
     ($record:pat) => {
         Bug::Effects(|_, _, effects| {
-            $crate::mutant::unforced(effects, |record| matches!(record, $record))
+            quorate_system::mutant::unforced(effects, |record| matches!(record, $record))
         })
     };
 }

@@ -3,10 +3,11 @@
 
 use quorate::protocol::Protocol;
 use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
+use quorate_system::scoped::{
+    Quantifier, {self},
+};
+use quorate_system::{Application, Disk, Environment, Process, System};
 use stateright::Model;
-
-use crate::system::scoped::{self, Quantifier};
-use crate::system::{Application, Disk, Environment, Process, System};
 
 /// An invariant.
 pub(crate) fn always<M: Model>(

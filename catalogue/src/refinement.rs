@@ -8,10 +8,10 @@ use quorate_checker::Settings;
 use quorate_checker::cli::{AddedCommand, Format, json, paragraph, print};
 use quorate_checker::entry::{Entry, MutantSummary, UsageError, find};
 use quorate_checker::report::{MutantReport, Outcome};
+use quorate_system::refinement::REFINES;
 use serde::Serialize;
 
 use crate::catalogue::MODELS;
-use crate::system::refinement::REFINES;
 use crate::{atomic_commit, ledger, paxos, raft};
 
 /// The properties that `quorate-proofs` proves, either as theorems or as intermediate steps.

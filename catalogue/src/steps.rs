@@ -2,8 +2,7 @@
 //! features a step exercises. The features are listed in `features.txt`.
 
 use quorate::protocol::Protocol;
-
-use crate::system::{Action, Event};
+use quorate_system::{Action, Event};
 
 pub fn received<P: Protocol>(action: &Action<P>) -> Option<&P::Message> {
     match action {

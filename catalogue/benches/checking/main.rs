@@ -38,11 +38,13 @@ use quorate_checker::{
     StaterightSearch, check_with_stateright, explore,
 };
 use quorate_models::atomic_commit::application::Clients;
-use quorate_models::framework::{Framework, RequestOrder};
+use quorate_models::catalogue;
 use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
-use quorate_models::two_phase_commit::{self as model_of, Model};
-use quorate_models::{catalogue, system};
+use quorate_models::two_phase_commit::{
+    Model, {self as model_of},
+};
 use quorate_system::ActorSystem;
+use quorate_system::framework::{Framework, RequestOrder};
 use stateright::{Checker, Model as StaterightModel};
 
 mod actors;
@@ -201,7 +203,7 @@ fn small(criterion: &mut Criterion) {
         (&mut group, name),
         "two-crashes",
         &[1, 2],
-        system::explore,
+        quorate_system::explore,
         || system(&two_crashes),
     );
     tlc(&mut group);
@@ -213,7 +215,7 @@ fn small(criterion: &mut Criterion) {
         (&mut group, name),
         "any order in System",
         &[2],
-        system::explore,
+        quorate_system::explore,
         || system(&any_order),
     );
     let in_actor_model = Parameters {
@@ -238,7 +240,7 @@ fn large(criterion: &mut Criterion) {
         (&mut group, name),
         "two-phase-commit large",
         &[2],
-        system::explore,
+        quorate_system::explore,
         || system(&large),
     );
     searches(

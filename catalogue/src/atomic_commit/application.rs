@@ -2,16 +2,19 @@
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{self, Debug};
+use std::fmt::{
+    Debug, {self},
+};
 
-use super::{AnyAtomicCommit, Shown};
-use crate::framework::RequestOrder;
-use crate::steps;
-use crate::system::{Action, Application, Event, Process};
 use quorate::atomic_commit::{COORDINATOR, Decision, Output, Request, TransactionId};
 use quorate::protocol::{Permute, ProcessId, ProcessSet};
 use quorate::{three_phase_commit, two_phase_commit};
 use quorate_checker::shown::Fact;
+use quorate_system::framework::RequestOrder;
+use quorate_system::{Action, Application, Event, Process};
+
+use super::{AnyAtomicCommit, Shown};
+use crate::steps;
 
 /// The application. It begins transactions, submits work to every participant, and then requests a
 /// commit or an abort.

@@ -3,9 +3,9 @@
 
 use quorate::atomic_commit::TransactionId;
 use quorate::protocol::ProcessId;
+use quorate_system::Environment;
 
 use super::application::Clients;
-use crate::system::Environment;
 
 /// The maximum number of coordinator epochs. Each restart begins a new epoch.
 pub fn epochs(environment: &Environment) -> usize {

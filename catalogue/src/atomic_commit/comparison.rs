@@ -2,6 +2,8 @@
 
 use quorate_checker::report::{AddedTable, Cell, json_line};
 use quorate_checker::{Answer, Fairness, Options, Strength};
+use quorate_system::scoped::without_network;
+use quorate_system::{Action, Environment, NetworkKind, System, SystemState, Timers, explore};
 use serde::Serialize;
 
 use super::application::Clients;
@@ -9,8 +11,6 @@ use super::cases::{epochs, participant};
 use super::cost::{PARTICIPANTS, clients};
 use super::{AnyAtomicCommit, agreement};
 use crate::property;
-use crate::system::scoped::without_network;
-use crate::system::{Action, Environment, NetworkKind, System, SystemState, Timers, explore};
 
 /// The result of an exhaustive search of one protocol in one environment.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]

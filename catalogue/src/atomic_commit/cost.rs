@@ -2,12 +2,12 @@
 
 use quorate::atomic_commit::Request;
 use quorate::protocol::ProcessId;
+use quorate_system::SystemState;
+use quorate_system::cost::{CostReport, Counted, cost};
+use quorate_system::framework::RequestOrder;
 
 use super::AnyAtomicCommit;
 use super::application::Clients;
-use crate::cost::{CostReport, Counted, cost};
-use crate::framework::RequestOrder;
-use crate::system::SystemState;
 
 /// The number of participants in the measured transaction.
 pub const PARTICIPANTS: u16 = 2;

@@ -8,11 +8,11 @@ use quorate::atomic_commit::Decision;
 use quorate::ledger::{Ledger, Message, Output, Record};
 use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_proofs::{Element, Evaluator};
+use quorate_system::mutant::Mutated;
+use quorate_system::refinement::{AbstractState, Abstraction};
+use quorate_system::{Event, Process};
 
 use super::parameters::{Parameters, SHARDS};
-use crate::mutant::Mutated;
-use crate::system::refinement::{AbstractState, Abstraction};
-use crate::system::{Event, Process};
 use crate::two_phase_commit::abstraction::{Mapping, Meaning};
 
 type Checked = Mutated<Ledger<TwoPhaseCommit>>;

@@ -9,17 +9,20 @@ use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
 use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use quorate_system::entry::in_system;
+use quorate_system::mutant::Mutated;
+use quorate_system::refinement::refine;
 use serde_json::Value;
 
 use super::abstraction::LedgerMapping;
 use super::mutants::MUTANTS;
 use super::parameters::{Commitment, INSTANCES, Parameters, SHARDS};
 use super::{ATOMIC, Checked, Model, clients, goals, model};
-use crate::entry::{features, in_system, right_or_wrong, summaries};
-use crate::mutant::Mutated;
-use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, Titles};
+use crate::entry::{features, right_or_wrong, summaries};
+use crate::presentation::{
+    Bounds, Described, Group, Play, Sizes, Titles, {self},
+};
 use crate::refinable::settles::SETTLES;
-use crate::system::refinement::refine;
 
 /// Declares the ledger model for the command line and the Explorer.
 #[derive(Clone, Copy, Debug)]

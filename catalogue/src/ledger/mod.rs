@@ -11,12 +11,14 @@ use quorate::protocol::{DiskState, ProcessId};
 use quorate::three_phase_commit::Message::PreCommit;
 use quorate_checker::shown::Fact;
 use quorate_checker::{Claimed, Condition, Property};
+use quorate_system::mutant::Like;
+use quorate_system::scoped::{
+    All, without_network, {self},
+};
+use quorate_system::{Action, Application, Event, Process, Settling, System, SystemState};
 
 use crate::atomic_commit::Shown;
-use crate::mutant::Like;
 use crate::presentation::properties;
-use crate::system::scoped::{self, All, without_network};
-use crate::system::{Action, Application, Event, Process, Settling, System, SystemState};
 use crate::{property, steps};
 
 mod abstraction;
@@ -58,7 +60,7 @@ impl<P: Checked> AnyLedger for Ledger<P> {
     type Commitment = P;
 }
 
-impl<P: Checked> AnyLedger for crate::mutant::Mutated<Ledger<P>> {
+impl<P: Checked> AnyLedger for quorate_system::mutant::Mutated<Ledger<P>> {
     type Commitment = P;
 }
 

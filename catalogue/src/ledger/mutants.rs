@@ -3,10 +3,13 @@
 
 use quorate::ledger::{Ledger, Message, Output, Record};
 use quorate::protocol::{Effect, Protocol};
-use quorate::two_phase_commit::{self, TwoPhaseCommit};
+use quorate::two_phase_commit::{
+    TwoPhaseCommit, {self},
+};
+use quorate_system::mutant::Bug;
 
 use super::{AGREEMENT, ATOMIC, HAS_WORK, UNLOCKS, UP_TO_DATE};
-use crate::mutant::{self, Bug};
+use crate::mutant::{self};
 
 /// A mutant of the ledger that uses two-phase commit.
 pub type Mutant = mutant::Mutant<(), Ledger<TwoPhaseCommit>>;

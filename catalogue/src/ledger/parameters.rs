@@ -1,13 +1,13 @@
 //! The parameters of a ledger's model, and its named instances.
 
 use clap::{ArgAction, Args, ValueEnum};
+use quorate_system::framework::Framework;
+use quorate_system::{Environment, Timers};
 use serde::Serialize;
 
-use crate::framework::Framework;
 use crate::instances::Instances;
 use crate::refinable::{Refinement, Settles};
 use crate::refusal::refuse;
-use crate::system::{Environment, Timers};
 
 /// The number of shards. Each holds one of the two accounts.
 pub const SHARDS: usize = 2;

@@ -8,10 +8,10 @@
 
 use quorate::protocol::{Input, ProcessId, ProcessSet};
 use quorate::replicated_log::Timer;
+use quorate_system::promises::ProtocolStep;
 
 use super::{AnyLog, LogState};
 use crate::presentation::properties;
-use crate::system::promises::ProtocolStep;
 
 properties! {
     pub(crate) KEEPS_LEADER = "a leader steps down only after a whole period without a quorum";

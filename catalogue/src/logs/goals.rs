@@ -3,11 +3,11 @@
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{ClientId, Origin, Output, Proposal, Register, Request, Ticket};
 use quorate_checker::{Condition, Property};
+use quorate_system::scoped::{running_eventually_always, without_network};
+use quorate_system::{Application, NewWork, Process, Settling, System, SystemState};
 
 use super::{AnyLog, LogState, Replica, replica};
 use crate::presentation::properties;
-use crate::system::scoped::{running_eventually_always, without_network};
-use crate::system::{Application, NewWork, Process, Settling, System, SystemState};
 
 properties! {
     pub(crate) SETTLES = "one leader stays, and all running servers commit its log",

@@ -11,8 +11,7 @@ use quorate::replicated_log::{
     StateMachine, Term, Transfer,
 };
 use quorate::{multi_paxos, raft};
-
-use crate::system::Process;
+use quorate_system::Process;
 
 pub(crate) mod check_quorum;
 pub(crate) mod features;

@@ -3,10 +3,12 @@
 
 use quorate::replicated_log::{Limits, Register, Sending};
 use quorate_checker::{Growth, Property};
+use quorate_system::scoped::{
+    All, {self},
+};
+use quorate_system::{Application, Process, System};
 
 use super::{AnyLog, Replica, replica};
-use crate::system::scoped::{self, All};
-use crate::system::{Application, Process, System};
 
 pub(crate) fn within<P: AnyLog, A: Application<P> + 'static>(
     limits: Limits,

@@ -6,11 +6,13 @@
 use itertools::Itertools;
 use quorate::replicated_log::{Register, Sending, StateMachine};
 use quorate_checker::Condition;
+use quorate_system::scoped::{
+    Any, {self},
+};
+use quorate_system::{Application, Process, System};
 
 use super::{AnyLog, LogState, Replica, replica};
 use crate::presentation::properties;
-use crate::system::scoped::{self, Any};
-use crate::system::{Application, Process, System};
 
 properties! {
     pub(crate) LOSES_COMMITS = "a server crashes with a commit index that its disk lacks";

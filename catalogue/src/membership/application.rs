@@ -2,7 +2,9 @@
 //! read and write a replicated register.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{self, Debug};
+use std::fmt::{
+    Debug, {self},
+};
 use std::ops::Deref;
 
 use itertools::Itertools;
@@ -12,6 +14,9 @@ use quorate::raft::{
     Output, Proposal, Request, Role, Rules, Stage, State, Term, Ticket, Timer,
 };
 use quorate_checker::shown::Fact;
+use quorate_system::{
+    Action, Application, Envelope, Environment, Event, Knowledge, Process, Timers,
+};
 
 use super::parameters::Parameters;
 use super::{Machine, ModelState, MutatedRaft};
@@ -21,9 +26,6 @@ use crate::raft::shown;
 use crate::raft::spent::{is_late, is_rejected};
 use crate::register::{History, Operation, Register};
 use crate::steps;
-use crate::system::{
-    Action, Application, Envelope, Environment, Event, Knowledge, Process, Timers,
-};
 
 /// The search has two rules for discarding obsolete messages. Rule 0 discards late responses. Rule
 /// 1, `REJECTED`, discards requests that the receiver will always reject.

@@ -6,13 +6,16 @@ use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
 use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use quorate_system::entry::in_system;
 use serde_json::Value;
 
 use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
 use super::{liveness, model, properties};
-use crate::entry::{features, find, in_system, liveness_choices, summaries};
-use crate::presentation::{self, Bounds, Described, Group, Sizes, Titles};
+use crate::entry::{features, find, liveness_choices, summaries};
+use crate::presentation::{
+    Bounds, Described, Group, Sizes, Titles, {self},
+};
 use crate::raft;
 use crate::refinable::settles::SETTLES;
 

@@ -7,6 +7,8 @@
 use quorate::protocol::ProcessId;
 use quorate::raft::{Membership, Role, Stage, State};
 use quorate_checker::{Condition, Fairness, Property, Strength};
+use quorate_system::scoped::without_network;
+use quorate_system::{Disk, NetworkKind, Settling, Timers};
 
 use super::application::{Operator, has_quorums, running};
 use super::parameters::Parameters;
@@ -14,8 +16,6 @@ use super::{Machine, Model, ModelState, MutatedRaft};
 use crate::presentation::properties;
 use crate::property;
 use crate::raft::predicates::leading;
-use crate::system::scoped::without_network;
-use crate::system::{Disk, NetworkKind, Settling, Timers};
 
 properties! {
     pub(super) FOLLOW_ONE = "once faults end, the running members follow one of them";

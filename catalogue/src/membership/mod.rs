@@ -6,9 +6,8 @@ use std::num::NonZeroU16;
 
 use quorate::raft::{Extensions, Limits, Published, Raft, Register, Rules, WithMembers};
 use quorate_checker::Claimed;
-
-use crate::mutant::Mutated;
-use crate::system::{System, SystemState};
+use quorate_system::mutant::Mutated;
+use quorate_system::{System, SystemState};
 
 pub mod application;
 pub mod entry;

@@ -1,18 +1,20 @@
 //! The parameters of the membership model, and its named instances.
 
-use std::fmt::{self, Display};
+use std::fmt::{
+    Display, {self},
+};
 use std::str::FromStr;
 
 use clap::{ArgAction, Args, ValueEnum};
 use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::Membership;
+use quorate_system::framework::Framework;
+use quorate_system::{Environment, PROCESSES_MAX, Timers};
 use serde::{Serialize, Serializer};
 
-use crate::framework::Framework;
 use crate::instances::Instances;
 use crate::refinable::{Refinement, Settles};
-use crate::system::{Environment, PROCESSES_MAX, Timers};
 
 /// A set of servers, written as `1,2,3`, `none` or `all`. Servers are numbered from 1.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

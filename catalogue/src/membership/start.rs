@@ -3,11 +3,11 @@
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Proposal, Request, Stage};
+use quorate_system::Action;
 use stateright::Model as _;
 
 use super::parameters::Start;
 use super::{Machine, Model, ModelState, MutatedRaft};
-use crate::system::Action;
 
 /// Runs the cluster's start-up to build the initial state. Returns `None` if the model is
 /// configured to start with empty disks.

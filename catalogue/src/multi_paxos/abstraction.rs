@@ -9,13 +9,13 @@ use quorate::multi_paxos::{Ballot, Message, Output, Record, Slot};
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Entries, Entry, Proposal, Register, Request};
 use quorate_proofs::{Element, Evaluator, PAXOS};
+use quorate_system::refinement::{AbstractState, Abstraction};
+use quorate_system::{Event, Process};
 
 use super::Paxos;
 use super::parameters::Parameters;
 use crate::raft::value_of;
 use crate::refinable::{evaluator, number, quorums};
-use crate::system::refinement::{AbstractState, Abstraction};
-use crate::system::{Event, Process};
 
 pub(super) struct Mapping {
     evaluator: Evaluator,

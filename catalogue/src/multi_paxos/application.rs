@@ -1,7 +1,9 @@
 //! Runs the Raft model's clients on Multi-Paxos, and records the chosen values.
 
 use std::collections::BTreeMap;
-use std::fmt::{self, Debug};
+use std::fmt::{
+    Debug, {self},
+};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use itertools::Itertools;
@@ -10,14 +12,16 @@ use quorate::multi_paxos::{
 };
 use quorate::protocol::{DiskState, ProcessId};
 use quorate::raft::Raft;
-use quorate::replicated_log::{self, Batch, Entry, Register, Request, Timer};
+use quorate::replicated_log::{
+    Batch, Entry, Register, Request, Timer, {self},
+};
 use quorate_checker::shown::Fact;
+use quorate_system::{Action, Application, Envelope, Event, Knowledge, Process};
 
 use super::parameters::Parameters;
 use super::{Paxos, shown, situations};
 use crate::raft::{application as raft, batches};
 use crate::register;
-use crate::system::{Action, Application, Envelope, Event, Knowledge, Process};
 
 /// The search discards obsolete messages according to numbered rules. Rule 0 discards responses,
 /// such as `Promise`. Rule 1 discards requests, such as `Prepare`.

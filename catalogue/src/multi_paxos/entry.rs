@@ -8,23 +8,28 @@ use quorate_checker::entry::{Family, FixedInstance, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
 use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use quorate_system::System;
+use quorate_system::entry::in_system;
+use quorate_system::refinement::refine;
 use serde_json::Value;
 
 use super::abstraction::Mapping;
 use super::application::Clients;
 use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
-use super::properties::{self, AGREEMENT};
+use super::properties::{
+    AGREEMENT, {self},
+};
 use super::{promises, protocol, situations};
 use crate::actors;
-use crate::entry::{features, in_system, right_or_wrong, summaries};
+use crate::entry::{features, right_or_wrong, summaries};
 use crate::keep_alives::announce;
 use crate::logs::goals::SETTLES;
 use crate::logs::{self};
-use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, Titles};
+use crate::presentation::{
+    Bounds, Described, Group, Play, Sizes, Titles, {self},
+};
 use crate::refinable::settles;
-use crate::system::System;
-use crate::system::refinement::refine;
 
 /// Returns a small keep-alive message that stands in for `message`, or `None` if `message` has no
 /// payload that could be large. A large message may take a long time to arrive, and the keep-alive

@@ -4,9 +4,8 @@ use std::num::NonZeroU16;
 
 use quorate::multi_paxos::{MultiPaxos, Rules};
 use quorate::replicated_log::Register;
-
-use crate::mutant::Mutated;
-use crate::system::System;
+use quorate_system::System;
+use quorate_system::mutant::Mutated;
 
 mod abstraction;
 mod application;

@@ -8,6 +8,9 @@ use quorate::replicated_log::{
     Batch, ClientId, Entries, Entry, Register, Sending, Timer, is_probe,
 };
 use quorate_actors::mutants::wrong_rules;
+use quorate_system::mutant::instead;
+use quorate_system::reduction::SPENT;
+use quorate_system::refinement::REFINES;
 
 use super::promises::{
     ASKS, DEFERS, FORCES, KEEPS_VOTES, NAMES, NEVER_WAITS, NO_LATE_TRANSFER, REPORTS,
@@ -19,13 +22,13 @@ use super::properties::{
 };
 use crate::logs::check_quorum::KEEPS_LEADER;
 use crate::logs::goals::{SERVES, SETTLES};
-use crate::mutant::{self, constant_rule, instead, not_forced, rule, sent_message};
-use crate::reduction::SPENT;
-use crate::system::refinement::REFINES;
+use crate::mutant::{
+    constant_rule, not_forced, rule, sent_message, {self},
+};
 
 type Protocol = MultiPaxos<Register, &'static dyn Rules>;
 type Mutant = mutant::Mutant<&'static dyn Rules, Protocol>;
-type Bug = mutant::Bug<&'static dyn Rules, Protocol>;
+type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Protocol>;
 type Effects = Vec<Effect<Protocol>>;
 
 /// Bug: an acceptor that has compacted the requested slots reports that it has no votes.

@@ -1,13 +1,13 @@
 //! The parameters of the model.
 
 use clap::{ArgAction, Args};
+use quorate_system::Environment;
+use quorate_system::framework::Framework;
 use serde::Serialize;
 
-use crate::framework::Framework;
 use crate::instances::Instances;
 use crate::raft::parameters as raft;
 use crate::refinable::{Refinement, Restarts, Settles};
-use crate::system::Environment;
 
 /// The named instances.
 pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

@@ -5,6 +5,10 @@ use quorate::multi_paxos::{Durable, Leader, Message, Record, Role, State};
 use quorate::protocol::{DiskState, ProcessId};
 use quorate::replicated_log::{Entry, Proposal, Register};
 use quorate_checker::{Condition, Property};
+use quorate_system::scoped::{
+    All, Any, {self},
+};
+use quorate_system::{Action, Process, Settling, SystemState, Timers};
 
 use super::application::{Clients, STAR_VOTE, View};
 use super::parameters::Parameters;
@@ -14,8 +18,6 @@ use crate::logs::queues;
 use crate::presentation::properties;
 use crate::raft::application::FORGED;
 use crate::register::History;
-use crate::system::scoped::{self, All, Any};
-use crate::system::{Action, Process, Settling, SystemState, Timers};
 
 type Server = Process<Paxos>;
 type ModelState = SystemState<Paxos, Clients>;

@@ -2,17 +2,23 @@
 //! protocol features that `features.txt` lists.
 
 use quorate::multi_paxos::{Message, Output, Role, State};
-use quorate::replicated_log::{self, Entry, Progress, Register, Request, Sending, Timer, is_probe};
+use quorate::replicated_log::{
+    Entry, Progress, Register, Request, Sending, Timer, is_probe, {self},
+};
 use quorate_checker::{Condition, Property};
+use quorate_system::scoped::{
+    Any, {self},
+};
+use quorate_system::{Action, Campaigns, Envelope, Event, NetworkKind, Process, Timers};
 
 use super::parameters::{INSTANCES, Parameters};
 use super::{Model, Paxos};
 use crate::logs::LogState;
-use crate::logs::situations::{self as shared, *};
+use crate::logs::situations::{
+    *, {self as shared},
+};
 use crate::presentation::properties;
 use crate::raft::application::FORGED;
-use crate::system::scoped::{self, Any};
-use crate::system::{Action, Campaigns, Envelope, Event, NetworkKind, Process, Timers};
 use crate::{logs, steps};
 
 properties! {

@@ -6,14 +6,14 @@ use quorate::paxos::{
 };
 use quorate::protocol::ProcessId;
 use quorate_proofs::{Element, Evaluator, PAXOS};
+use quorate_system::refinement::{AbstractState, Abstraction};
+use quorate_system::{Envelope, Event, Process};
 
 use super::application::{Clients, Value};
 use super::letters::Letter;
 use super::parameters::Parameters;
 use super::properties::AnyPaxos;
 use crate::refinable::{evaluator, number, quorums};
-use crate::system::refinement::{AbstractState, Abstraction};
-use crate::system::{Envelope, Event, Process};
 
 pub(super) struct Mapping {
     evaluator: Evaluator,

@@ -3,7 +3,9 @@
 use std::any::Any;
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
-use std::fmt::{self, Debug};
+use std::fmt::{
+    Debug, {self},
+};
 use std::ops::Deref;
 
 use quorate::paxos::{
@@ -11,15 +13,19 @@ use quorate::paxos::{
 };
 use quorate::protocol::{Permute, ProcessId, Protocol};
 use quorate_checker::shown::Fact;
+use quorate_system::framework::RequestOrder;
+use quorate_system::{Action, Application, Envelope, Event, Interned, Knowledge, Process};
 
-use super::letters::{self, Letter};
+use super::letters::{
+    Letter, {self},
+};
 use super::other_ballots::with_other_ballots;
 use super::parameters::Parameters;
 use super::shown;
-use crate::framework::RequestOrder;
-use crate::register::{self, History, Operation, Register};
+use crate::register::{
+    History, Operation, Register, {self},
+};
 use crate::steps;
-use crate::system::{Action, Application, Envelope, Event, Interned, Knowledge, Process};
 
 /// A message with its sender and its receiver.
 type Posted = Envelope<Message<Value>>;

@@ -16,13 +16,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::paxos::{Ballot, Progress, Published, Rules, State};
 use quorate::protocol::ProcessId;
+use quorate_system::renumbering::{Faults, Numbering, Renaming};
+use quorate_system::{Number, Process, SystemState};
 
 use super::Model;
 use super::application::{Clients, Value};
 use super::other_ballots::{Rename, renamed_message, renamed_process};
 use super::properties::AnyPaxos;
-use crate::system::renumbering::{Faults, Numbering, Renaming};
-use crate::system::{Number, Process, SystemState};
 
 /// Renumbers ballots as low as possible, preserving their order and their owners. Small gaps
 /// between ballots are preserved too, because they determine whether a restarted proposer's next

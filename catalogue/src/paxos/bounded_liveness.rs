@@ -7,6 +7,8 @@
 
 use quorate::paxos::State;
 use quorate_checker::{Claimed, Fairness, Property, Strength};
+use quorate_system::scoped::without_network;
+use quorate_system::{Disk, NetworkKind, System, SystemState, Timers};
 
 use super::Model;
 use super::application::Clients;
@@ -15,8 +17,6 @@ use super::parameters::Parameters;
 use super::properties::AnyPaxos;
 use crate::presentation::properties;
 use crate::property;
-use crate::system::scoped::without_network;
-use crate::system::{Disk, NetworkKind, System, SystemState, Timers};
 
 properties! {
     /// With a single proposer, a value is eventually chosen and learned, even under asynchrony.

@@ -1,13 +1,13 @@
 //! Measures the cost of choosing one value in the Paxos model.
 
 use quorate::paxos::{Progress, State};
+use quorate_system::SystemState;
+use quorate_system::cost::{CostReport, Counted, cost};
 
 use super::application::Clients;
 use super::clients;
 use super::mutants::{MutatedPaxos, unmutated};
 use super::parameters::Parameters;
-use crate::cost::{CostReport, Counted, cost};
-use crate::system::SystemState;
 
 /// The number of acceptors in the cost reports.
 pub const ACCEPTORS: u16 = 3;

@@ -7,6 +7,11 @@ use quorate_checker::explorer::About;
 use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_checker::report::{AddedTable, CheckReport};
+use quorate_system::cost;
+use quorate_system::entry::{in_actor_system, in_quotient, in_system_or_orbits};
+use quorate_system::framework::Framework;
+use quorate_system::refinement::refine;
+use quorate_system::renumbering::bound_unstable_campaigns;
 use serde_json::Value;
 
 use super::abstraction::Mapping;
@@ -19,15 +24,12 @@ use super::parameters::{INSTANCES, Parameters};
 use super::properties::{AGREEMENT, CHOSEN_ONCE, PROMISES_GROW, VALIDITY};
 use super::{bounded_liveness, liveness, model, promises, properties, settling, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants, moved};
-use crate::entry::{
-    features, find, in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, summaries,
+use crate::actors;
+use crate::entry::{features, find, liveness_choices, summaries};
+use crate::presentation::{
+    Bounds, Described, Group, Play, Sizes, TERMS, Titles, count, {self},
 };
-use crate::framework::Framework;
-use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, TERMS, Titles, count};
 use crate::refinable::settles::symmetric_choices;
-use crate::system::refinement::refine;
-use crate::system::renumbering::bound_unstable_campaigns;
-use crate::{actors, cost};
 
 /// The mutants that `--framework actor-model` cannot check in their usual instances.
 const IN_ACTOR_MODEL: &[Exception] = &[

@@ -12,6 +12,10 @@ use quorate::paxos::{Learner, Progress, State};
 use quorate::protocol::ProcessId;
 use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, Fairness, Property};
+use quorate_system::scoped::{
+    on_classes, without_network, {self},
+};
+use quorate_system::{Campaigns, SystemState, Timers, renumbering};
 
 use super::Model;
 use super::application::{Clients, Value};
@@ -23,8 +27,6 @@ use super::properties::{
 };
 use crate::presentation::properties;
 use crate::property;
-use crate::system::scoped::{self, on_classes, without_network};
-use crate::system::{Campaigns, SystemState, Timers, renumbering};
 
 /// Paxos with any number of ballots.
 pub type Unbounded<P> = Quotient<Model<P>>;

@@ -2,10 +2,10 @@
 
 use quorate::paxos::{Paxos, Rules};
 use quorate_checker::Claimed;
+use quorate_system::System;
+use quorate_system::renumbering::same_steps;
 
 use crate::property;
-use crate::system::System;
-use crate::system::renumbering::same_steps;
 
 mod abstraction;
 pub mod application;

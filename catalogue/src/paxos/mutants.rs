@@ -2,12 +2,15 @@
 
 use quorate::paxos::{Ballot, Message, Paxos, Phase, Published, Quorums, Record, Rules, Timer};
 use quorate::protocol::{Effect, ProcessId, ProcessSet};
+use quorate_system::mutant::Mutated;
+use quorate_system::reduction::SPENT;
 
 use super::application::Value;
 use super::parameters::Parameters;
 use super::{liveness, properties, protocol};
-use crate::mutant::{self, Mutated, constant_rule, not_forced, rule, wrong_rule};
-use crate::reduction::SPENT;
+use crate::mutant::{
+    constant_rule, not_forced, rule, wrong_rule, {self},
+};
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
 /// injects its bug through the `Mutated` wrapper.
@@ -21,7 +24,7 @@ pub fn unmutated(parameters: &Parameters) -> MutatedPaxos {
 /// A mutant of Paxos.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Paxos<Value, &'static dyn Rules>>;
 /// The bug that a mutant injects.
-pub type Bug = mutant::Bug<&'static dyn Rules, Paxos<Value, &'static dyn Rules>>;
+pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Paxos<Value, &'static dyn Rules>>;
 
 impl Mutant {
     /// Builds the protocol with this mutant's bug.

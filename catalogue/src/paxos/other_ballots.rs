@@ -7,11 +7,11 @@ use quorate::paxos::{
     Acceptor, Ballot, Durable, Learner, Message, Paxos, Progress, Proposer, Record, State, Vote,
 };
 use quorate::protocol::Driver;
+use quorate_system::mutant::Like;
+use quorate_system::other_words::hold_back_in_other_words;
+use quorate_system::{Envelope, Interned, Process};
 
-use crate::mutant::Like;
-use crate::other_words::hold_back_in_other_words;
 use crate::register::Value;
-use crate::system::{Envelope, Interned, Process};
 
 /// Returns every variant of the messages in `sent` that results from renumbering their ballots.
 ///

@@ -3,13 +3,13 @@
 use clap::{ArgAction, Args};
 use quorate::paxos::{ConfigurationError, Quorums};
 use quorate::protocol::{ProcessId, ProcessSet};
+use quorate_system::framework::{Framework, RequestOrder};
+use quorate_system::{Environment, NetworkKind, PROCESSES_MAX, Timers};
 use serde::Serialize;
 
-use crate::framework::{Framework, RequestOrder};
 use crate::instances::Instances;
 use crate::refinable::{Refinement, Restarts, Settles};
 use crate::refusal::refuse;
-use crate::system::{Environment, NetworkKind, PROCESSES_MAX, Timers};
 
 /// The maximum number of proposers if ballots are unbounded. See [`ballots`](super::ballots).
 pub const PROPOSERS_MAX: u16 = 2;

@@ -5,12 +5,12 @@
 use quorate::paxos::{Learner, Message, Output, Phase, Progress, Quorums, State, Vote};
 use quorate::protocol::{Effect, ProcessId, ProcessSet};
 use quorate_checker::Claimed;
+use quorate_system::promises::{ProtocolStep, promise};
 
 use super::Model;
 use super::application::Value;
 use super::properties::AnyPaxos;
 use crate::presentation::properties;
-use crate::system::promises::{ProtocolStep, promise};
 
 properties! {
     PREPARES = "a Prepare has a ballot of its sender's own, which is never used again",

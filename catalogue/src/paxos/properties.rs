@@ -7,16 +7,18 @@ use std::collections::BTreeMap;
 use quorate::paxos::{Ballot, Message, Paxos, Phase, Progress, Quorums, State};
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_checker::Property;
+use quorate_system::mutant::Like;
+use quorate_system::scoped::{
+    All, Any, without_network, {self},
+};
+use quorate_system::{Envelope, Interned, NetworkKind, Process, SystemState};
 
 use super::Model;
 use super::application::{Clients, Value, View};
 use super::parameters::Parameters;
-use crate::mutant::Like;
 use crate::presentation::properties;
 use crate::property;
 use crate::register::History;
-use crate::system::scoped::{self, All, Any, without_network};
-use crate::system::{Envelope, Interned, NetworkKind, Process, SystemState};
 
 /// Paxos, or one of its mutants.
 pub trait AnyPaxos: Like<Paxos<Value>> + 'static {
@@ -273,7 +275,7 @@ impl<R: quorate::paxos::Rules + 'static> AnyPaxos for quorate::paxos::Paxos<Valu
     }
 }
 
-impl<P: AnyPaxos> AnyPaxos for crate::mutant::Mutated<P> {
+impl<P: AnyPaxos> AnyPaxos for quorate_system::mutant::Mutated<P> {
     fn quorums(&self) -> &Quorums {
         self.protocol.quorums()
     }

@@ -3,13 +3,13 @@
 use quorate::paxos::{Learner, Progress, State};
 use quorate::protocol::ProcessId;
 use quorate_checker::Property;
+use quorate_system::scoped::running_eventually_always;
+use quorate_system::{Process, Settling};
 
 use super::Model;
 use super::parameters::Parameters;
 use super::properties::AnyPaxos;
 use crate::presentation::properties;
-use crate::system::scoped::running_eventually_always;
-use crate::system::{Process, Settling};
 
 properties! {
     pub(super) LEARNS = "if a running proposer has a value, every running learner and such proposer learns",

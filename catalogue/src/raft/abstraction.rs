@@ -13,13 +13,13 @@ use quorate::raft::{
     Term,
 };
 use quorate_proofs::{Element, Evaluator, RAFT};
+use quorate_system::refinement::{AbstractState, Abstraction};
+use quorate_system::{Envelope, Event, Process};
 
 use super::parameters::Parameters;
 use super::predicates::entries;
 use super::properties::AnyRaft;
 use crate::refinable::{evaluator, number, quorums};
-use crate::system::refinement::{AbstractState, Abstraction};
-use crate::system::{Envelope, Event, Process};
 
 pub(super) struct Mapping(Evaluator);
 

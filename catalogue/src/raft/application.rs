@@ -1,7 +1,9 @@
 //! Models the clients of a register replicated by Raft, and records the outputs they receive.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{self, Debug};
+use std::fmt::{
+    Debug, {self},
+};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::ops::Deref;
 
@@ -11,19 +13,21 @@ use quorate::raft::{
     Role, State, Term, Ticket, Timer,
 };
 use quorate_checker::shown::Fact;
+use quorate_system::framework::RequestOrder;
+use quorate_system::{
+    Action, Application, Envelope, Environment, Event, Interned, Knowledge, Process, SystemState,
+    Timers,
+};
 
 use super::other_terms::with_other_terms;
 use super::parameters::Parameters;
 use super::predicates::{indexed, record};
 use super::shown;
 use super::spent::{is_late, is_rejected};
-use crate::framework::RequestOrder;
-use crate::register::{self, History, Operation};
-use crate::steps;
-use crate::system::{
-    Action, Application, Envelope, Environment, Event, Interned, Knowledge, Process, SystemState,
-    Timers,
+use crate::register::{
+    History, Operation, {self},
 };
+use crate::steps;
 
 /// A message with its sender and its receiver.
 type Posted = Envelope<Message<Register>>;

@@ -3,12 +3,12 @@
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
 use quorate::raft::{Proposal, Register, Request, Ticket};
+use quorate_system::framework::{Framework, RequestOrder};
 
 use super::Model;
 use super::application::{Clients, View};
 use super::parameters::Parameters;
 use super::properties::AnyRaft;
-use crate::framework::{Framework, RequestOrder};
 
 type Requests = Vec<(ProcessId, Request<Register>)>;
 

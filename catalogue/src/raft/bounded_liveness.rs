@@ -8,6 +8,8 @@
 use quorate::protocol::ProcessId;
 use quorate::raft::{Index, Request, Role};
 use quorate_checker::{Condition, Fairness, Property, Strength};
+use quorate_system::scoped::without_network;
+use quorate_system::{Action, Disk, System};
 
 use super::Model;
 use super::parameters::Parameters;
@@ -15,8 +17,6 @@ use super::predicates::leading;
 use super::properties::{AnyRaft, ModelState};
 use crate::presentation::properties;
 use crate::property;
-use crate::system::scoped::without_network;
-use crate::system::{Action, Disk, System};
 
 properties! {
     /// One server eventually leads permanently.

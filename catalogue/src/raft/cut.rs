@@ -1,4 +1,4 @@
-//! Runs Raft in the [scenario](crate::adversary) of the CAP theorem: the network partitions
+//! Runs Raft in the [scenario](quorate_system::adversary) of the CAP theorem: the network partitions
 //! permanently, one client writes on one side, and another client reads on the other side.
 //!
 //! The minority side starts elections forever, so terms are [renumbered](super::terms) to keep the
@@ -6,14 +6,14 @@
 
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::{Output, Proposal, Register, Request, Role, State, Term};
+use quorate_system::adversary::{Access, Adversary, Answer, Attack, Served, attack};
+use quorate_system::{Application, Renumbering, System, SystemState};
 
 use super::mutants::Mutant;
 use super::other_terms::{HaveTerms, Servers};
 use super::parameters::Parameters;
 use super::properties::AnyRaft;
 use super::terms::Terms;
-use crate::adversary::{Access, Adversary, Answer, Attack, Served, attack};
-use crate::system::{Application, Renumbering, System, SystemState};
 
 /// Checks the mutant on three servers. One server receives a write and another receives a read.
 /// Tries every choice of these two servers, with every partition that separates them.

@@ -8,14 +8,16 @@
 use quorate::protocol::Effect;
 use quorate::raft::{Message, Register, Role, State, Timer};
 use quorate_checker::Property;
+use quorate_system::Envelope;
+use quorate_system::scoped::{
+    All, {self},
+};
 
 use super::Model;
 use super::parameters::Parameters;
 use super::properties::AnyRaft;
 use crate::mutant::sent_message;
 use crate::presentation::properties;
-use crate::system::Envelope;
-use crate::system::scoped::{self, All};
 
 properties! {
     pub(super) RESTARTS =

@@ -6,6 +6,9 @@ use quorate_checker::entry::{ActorMutant, Family, FixedInstance, MutantSummary, 
 use quorate_checker::explorer::About;
 use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use quorate_system::entry::{in_actor_system, in_quotient, in_system_or_orbits};
+use quorate_system::framework::Framework;
+use quorate_system::refinement::refine;
 use serde_json::Value;
 
 use super::abstraction::Mapping;
@@ -22,18 +25,14 @@ use super::transfers::SUCCEEDS;
 use super::{batches, model, settling, ties, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants, moved};
 use crate::actors;
-use crate::entry::{
-    features, find, in_actor_system, in_quotient, in_system_or_orbits, liveness_choices, summaries,
-};
-use crate::framework::Framework;
+use crate::entry::{features, find, liveness_choices, summaries};
 use crate::keep_alives::announce;
 use crate::logs::goals::SETTLES;
 use crate::logs::{self};
 use crate::presentation::{
-    self, Bounds, Described, Group, OPERATIONS, Play, REQUESTS, Sizes, TERMS, Titles,
+    Bounds, Described, Group, OPERATIONS, Play, REQUESTS, Sizes, TERMS, Titles, {self},
 };
 use crate::refinable::settles::symmetric_choices;
-use crate::system::refinement::refine;
 
 /// Returns the keep-alive that the model sends ahead of a large `message`, or `None` if `message`
 /// is small. The keep-alive stops the receiver from timing out during the slow transfer.

@@ -11,18 +11,22 @@ use derive_where::derive_where;
 use itertools::Itertools;
 use quorate::raft::{Durable, Index, Log, Message, Position, Register, Role, Sending, State, Term};
 use quorate_checker::{Condition, Property};
+use quorate_system::framework::Framework;
+use quorate_system::scoped::{
+    Any, without_network, {self},
+};
+use quorate_system::{Action, Envelope, NetworkKind, Process};
 
 use super::Model;
 use super::application::View;
 use super::parameters::{INSTANCES, Parameters};
 use super::predicates::{both, leading};
 use super::properties::{AnyRaft, ModelState, leaders, logs};
-use crate::framework::Framework;
-use crate::logs::situations::{self, *};
+use crate::logs::situations::{
+    *, {self},
+};
 use crate::presentation::properties;
 use crate::refinable::{Refinement, Restarts, Settles};
-use crate::system::scoped::{self, Any, without_network};
-use crate::system::{Action, Envelope, NetworkKind, Process};
 
 properties! {
     pub(super) LEADERSHIP_PASSES = "different servers lead different terms";

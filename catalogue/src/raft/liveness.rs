@@ -4,6 +4,13 @@
 //! ([`super::terms`]). Once a leader is elected, the model disables campaigns and drops the
 //! leader's messages. Neither restriction affects the properties of that first election.
 
+use quorate_checker::quotient::Quotient;
+use quorate_checker::{Condition, Fairness, Property};
+use quorate_system::scoped::{
+    on_classes, without_network, {self},
+};
+use quorate_system::{Timers, renumbering};
+
 use super::Model;
 use super::application::somebody_has_led;
 use super::parameters::Parameters;
@@ -11,10 +18,6 @@ use super::properties::{AnyRaft, LEADS, ModelState, RECOVERY_READS_BACK};
 use super::terms::TermNumbering;
 use crate::presentation::properties;
 use crate::property;
-use crate::system::scoped::{self, on_classes, without_network};
-use crate::system::{Timers, renumbering};
-use quorate_checker::quotient::Quotient;
-use quorate_checker::{Condition, Fairness, Property};
 
 /// A model with unbounded terms. States that differ only by a renumbering of terms are equivalent.
 pub type Unbounded<P> = Quotient<Model<P>>;

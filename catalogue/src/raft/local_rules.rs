@@ -7,6 +7,10 @@ use itertools::Itertools;
 use quorate::protocol::Effect;
 use quorate::raft::{Entry, Message, Register, State};
 use quorate_checker::Property;
+use quorate_system::scoped::{
+    All, {self},
+};
+use quorate_system::{Envelope, Process};
 
 use super::Model;
 use super::application::FORGED;
@@ -16,8 +20,6 @@ use super::properties::AnyRaft;
 use crate::logs::queues;
 use crate::mutant::sent_message;
 use crate::presentation::properties;
-use crate::system::scoped::{self, All};
-use crate::system::{Envelope, Process};
 
 properties! {
     pub(crate) ELECTION_RESTRICTION = "a server votes only for a log that is up to date",

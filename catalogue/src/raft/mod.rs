@@ -5,10 +5,10 @@ use std::num::NonZeroU16;
 use quorate::protocol::ProcessId;
 use quorate::raft::{ENTRY_BYTES, Extensions, Limits, Raft, Register, Rules};
 use quorate_checker::Claimed;
+use quorate_system::System;
+use quorate_system::renumbering::same_steps;
 
 use crate::property;
-use crate::system::System;
-use crate::system::renumbering::same_steps;
 
 mod abstraction;
 pub mod application;

@@ -11,6 +11,8 @@ use quorate::raft::{
 use quorate::replicated_log::is_probe;
 use quorate_actors::mutants::wrong_rules;
 use quorate_checker::quotient::SAME_STEPS;
+use quorate_system::mutant::{Mutated, instead, unforced};
+use quorate_system::reduction::SPENT;
 
 use super::parameters::Parameters;
 use super::{
@@ -20,9 +22,8 @@ use super::{
 use crate::logs::check_quorum::KEEPS_LEADER;
 use crate::logs::goals::{SERVES, SETTLES};
 use crate::mutant::{
-    self, Mutated, constant_rule, instead, not_forced, rule, sent_message, unforced, wrong_rule,
+    constant_rule, not_forced, rule, sent_message, wrong_rule, {self},
 };
-use crate::reduction::SPENT;
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or uses
 /// the `Mutated` wrapper to tamper with the protocol's effects, recovery or timers.
@@ -36,7 +37,7 @@ pub fn unmutated(parameters: &Parameters) -> MutatedRaft {
 /// A mutant of Raft.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Raft<Register, &'static dyn Rules>>;
 /// The bug that a mutant injects.
-pub type Bug = mutant::Bug<&'static dyn Rules, Raft<Register, &'static dyn Rules>>;
+pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Raft<Register, &'static dyn Rules>>;
 
 impl Mutant {
     /// Builds the protocol with this mutant's bug.

@@ -4,10 +4,9 @@ use itertools::Itertools;
 use quorate::protocol::{Driver, Protocol};
 use quorate::raft::{Durable, Message, Raft, Record, Register, State, StateMachine, Term};
 use quorate_actors::renumber::Renumber;
-
-use crate::mutant::Like;
-use crate::other_words::hold_back_in_other_words;
-use crate::system::{Envelope, Interned, Process};
+use quorate_system::mutant::Like;
+use quorate_system::other_words::hold_back_in_other_words;
+use quorate_system::{Envelope, Interned, Process};
 
 /// Returns copies of the messages in `sent`, with the sender's term replaced by every value from 0
 /// to the highest term in `sent`. A copy with term 0 represents an arbitrarily old message.

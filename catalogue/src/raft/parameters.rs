@@ -2,14 +2,14 @@
 
 use clap::{ArgAction, Args};
 use quorate::protocol::{ProcessId, ProcessSet};
+use quorate_system::framework::{Framework, RequestOrder};
+use quorate_system::{Environment, FullLinks, PROCESSES_MAX, Timers};
 use serde::Serialize;
 
 use super::batches;
-use crate::framework::{Framework, RequestOrder};
 use crate::instances::Instances;
 use crate::refinable::{Refinement, Restarts, Settles};
 use crate::refusal::refuse;
-use crate::system::{Environment, FullLinks, PROCESSES_MAX, Timers};
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]

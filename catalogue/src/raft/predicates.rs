@@ -7,8 +7,7 @@ use quorate::raft::{
     Durable, Entries, Entry, Index, Leader, Log, Message, Output, Position, Role, State,
     StateMachine, Term,
 };
-
-use crate::system::{Envelope, Process};
+use quorate_system::{Envelope, Process};
 
 /// A correct or mutated Raft that replicates the state machine `M`.
 pub(crate) trait RaftOf<M: StateMachine>:

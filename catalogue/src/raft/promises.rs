@@ -10,14 +10,14 @@ use quorate::raft::{
 };
 use quorate::replicated_log::is_probe;
 use quorate_checker::Claimed;
+use quorate_system::promises::{ProtocolStep, promise};
+use quorate_system::{Application, System};
 
 use super::Model;
 use super::predicates::{RaftOf, entries, indexed};
 use super::properties::AnyRaft;
 use crate::logs::check_quorum::{KEEPS_LEADER, keeps_leader};
 use crate::presentation::properties;
-use crate::system::promises::{ProtocolStep, promise};
-use crate::system::{Application, System};
 
 properties! {
     TERMS = "a message carries its sender's term",

@@ -4,6 +4,11 @@ use itertools::Itertools;
 use quorate::protocol::ProcessId;
 use quorate::raft::{Entry, Log, Message, Raft, Register, Role, State};
 use quorate_checker::Property;
+use quorate_system::mutant::Like;
+use quorate_system::scoped::{
+    All, Any, {self},
+};
+use quorate_system::{Disk, Envelope, NetworkKind, Process, SystemState, Timers};
 
 use super::Model;
 use super::application::{Clients, FORGED, View};
@@ -13,12 +18,9 @@ use super::predicates::{
     leaders_append, leaders_are_complete, leading, log, log_terms_grow, logs_match, replicas_agree,
     terms_grow, two_lead,
 };
-use crate::mutant::Like;
 use crate::presentation::properties;
 use crate::property;
 use crate::register::History;
-use crate::system::scoped::{self, All, Any};
-use crate::system::{Disk, Envelope, NetworkKind, Process, SystemState, Timers};
 
 /// Raft, or one of its mutants.
 pub trait AnyRaft: Like<Raft<Register>> + 'static {}

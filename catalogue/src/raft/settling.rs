@@ -1,6 +1,7 @@
 //! The liveness properties of Raft under partial synchrony.
 
 use quorate_checker::Property;
+use quorate_system::Settling;
 
 use super::Model;
 use super::application::View;
@@ -10,7 +11,6 @@ use super::properties::AnyRaft;
 use super::transfers::ENDS;
 use crate::logs::goals::Goals;
 use crate::presentation::properties;
-use crate::system::Settling;
 
 properties! {
     RESPONDS = "a client that retries gets its response",

@@ -6,13 +6,13 @@
 use quorate::protocol::ProcessId;
 use quorate::raft::Role;
 use quorate_checker::{Condition, Property};
+use quorate_system::{NetworkKind, Timers};
 
 use super::Model;
 use super::bounded_liveness::has_uncommitted;
 use super::parameters::Parameters;
 use super::properties::{AnyRaft, ModelState};
 use crate::presentation::properties;
-use crate::system::{NetworkKind, Timers};
 
 const CANDIDATE: ProcessId = ProcessId(0);
 

@@ -1,5 +1,5 @@
 //! Obsolete (spent) messages, whose delivery can no longer have any effect. Models discard them,
-//! and each search [checks](crate::system::System::check_forgetting) that this is sound.
+//! and each search [checks](quorate_system::System::check_forgetting) that this is sound.
 //!
 //! A server's durable term never decreases, even across a crash. Once a message's term is too old
 //! for its receiver, it therefore stays too old.

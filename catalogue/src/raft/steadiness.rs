@@ -7,13 +7,13 @@
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{Message, Role};
 use quorate_checker::{Condition, Property};
+use quorate_system::{Action, Timers};
 
 use super::Model;
 use super::bounded_liveness::is_out_of_terms;
 use super::parameters::Parameters;
 use super::properties::{AnyRaft, ModelState, leaders};
 use crate::presentation::properties;
-use crate::system::{Action, Timers};
 
 properties! {
     /// Despite a partition, a majority eventually follows one leader, and can both send to it and

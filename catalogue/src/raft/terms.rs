@@ -14,15 +14,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::protocol::Protocol;
 use quorate::raft::Term;
+use quorate_system::renumbering::{Faults, Numbering, Renaming};
+use quorate_system::{
+    Application, Envelope, Interned, InternedProcess, Number, Process, System, SystemState,
+};
 
 use super::Model;
 use super::application::Clients;
 use super::other_terms::{HaveTerms, Kind, Rename, Servers, renamed_message, renamed_process};
 use super::properties::AnyRaft;
-use crate::system::renumbering::{Faults, Numbering, Renaming};
-use crate::system::{
-    Application, Envelope, Interned, InternedProcess, Number, Process, System, SystemState,
-};
 
 /// Renumbers the terms of `state` canonically.
 ///

@@ -8,11 +8,11 @@ use std::cmp::Reverse;
 use quorate::protocol::{Effect, Input, ProcessSet};
 use quorate::raft::{Message, Register, Role, State, Timer};
 use quorate_checker::Claimed;
+use quorate_system::promises::{ProtocolStep, promise};
 
 use super::Model;
 use super::properties::AnyRaft;
 use crate::presentation::properties;
-use crate::system::promises::{ProtocolStep, promise};
 
 properties! {
     pub(super) DEFERS = "a pre-candidate defers to a better rival once, if ties are broken";

@@ -2,12 +2,12 @@
 
 use quorate::raft::{Role, Timer};
 use quorate_checker::{Condition, Property};
+use quorate_system::{Action, Timers};
 
 use super::Model;
 use super::parameters::Parameters;
 use super::properties::{AnyRaft, ModelState, leaders};
 use crate::presentation::properties;
-use crate::system::{Action, Timers};
 
 properties! {
     /// A leader rejects proposals during a leadership transfer, so every transfer must end.

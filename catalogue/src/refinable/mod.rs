@@ -6,9 +6,8 @@
 use clap::{ArgAction, Args};
 use itertools::Itertools;
 use quorate_proofs::{Element, Evaluator, Specification};
+use quorate_system::framework::Framework;
 use serde::Serialize;
-
-use crate::framework::Framework;
 
 mod restarts;
 pub(crate) mod settles;

@@ -3,10 +3,9 @@
 
 use clap::{ArgAction, Args};
 use quorate::protocol::Protocol;
+use quorate_system::framework::Framework;
+use quorate_system::{Application, Environment, System, Timers};
 use serde::Serialize;
-
-use crate::framework::Framework;
-use crate::system::{Application, Environment, System, Timers};
 
 /// The bound on restarts.
 #[derive(Args, Clone, Debug, Default, Eq, PartialEq, Serialize)]

@@ -5,11 +5,11 @@
 use clap::{ArgAction, Args};
 use quorate::protocol::Protocol;
 use quorate_checker::{Claimed, Property};
+use quorate_system::framework::Framework;
+use quorate_system::{Application, Environment, Settling, System, settle};
 use serde::Serialize;
 
 use super::Refinement;
-use crate::framework::Framework;
-use crate::system::{Application, Environment, Settling, System, settle};
 
 /// `--liveness` adds flags to the command line to enable a model's liveness properties. It tries
 /// this flag first, if the model supports it.

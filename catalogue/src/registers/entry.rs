@@ -5,14 +5,17 @@ use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
 use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use quorate_system::entry::in_system;
+use quorate_system::mutant::Mutated;
 use serde_json::Value;
 
 use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
 use super::{LINEARIZABLE, model, protocol};
-use crate::entry::{features, find, in_system, summaries};
-use crate::mutant::Mutated;
-use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, TERMS, Titles};
+use crate::entry::{features, find, summaries};
+use crate::presentation::{
+    Bounds, Described, Group, Play, Sizes, TERMS, Titles, {self},
+};
 
 /// Declares the model of write-once registers.
 #[derive(Clone, Copy, Debug)]

@@ -3,22 +3,30 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use quorate::paxos::{self, Progress, Published, Rules};
+use quorate::paxos::{
+    Progress, Published, Rules, {self},
+};
 use quorate::protocol::ProcessId;
 use quorate::registers::{Decree, Kept, Message, Register, Registers, Role, State, Timer};
-use quorate::replication::{self, Output, Request};
+use quorate::replication::{
+    Output, Request, {self},
+};
 use quorate_checker::shown::Fact;
 use quorate_checker::{Claimed, Condition, Property};
-
-use crate::mutant::Like;
-use crate::presentation::properties;
-use crate::register::{self, History, Operation, Value};
-use crate::replication::Key;
-use crate::replication::object::{Object, WriteOnceRegisters};
-use crate::system::scoped::{self, without_network};
-use crate::system::{
+use quorate_system::mutant::Like;
+use quorate_system::scoped::{
+    without_network, {self},
+};
+use quorate_system::{
     Action, Application, Envelope, Event, Knowledge, Process, System, SystemState,
 };
+
+use crate::presentation::properties;
+use crate::register::{
+    History, Operation, Value, {self},
+};
+use crate::replication::Key;
+use crate::replication::object::{Object, WriteOnceRegisters};
 use crate::{property, steps};
 
 pub mod entry;

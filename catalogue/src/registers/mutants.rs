@@ -4,10 +4,11 @@
 use quorate::paxos;
 use quorate::protocol::{Effect, Protocol};
 use quorate::registers::{Durable, Kept, Message, Registers};
+use quorate_system::mutant::{Bug, Mutated};
 
 use super::parameters::Parameters;
 use super::{AGREEMENT, LINEARIZABLE, protocol};
-use crate::mutant::{self, Bug, Mutated};
+use crate::mutant::{self};
 use crate::register::Value;
 use crate::replication::Key;
 

@@ -2,12 +2,12 @@
 
 use clap::{ArgAction, Args};
 use quorate::registers::Registers;
+use quorate_system::{Environment, PROCESSES_MAX};
 use serde::Serialize;
 
 use crate::instances::Instances;
 use crate::register::Value;
 use crate::replication::Key;
-use crate::system::{Environment, PROCESSES_MAX};
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]

@@ -1,15 +1,17 @@
 //! Rules for discarding the registers' obsolete messages, whose delivery can no longer have any
 //! effect.
 
-use quorate::paxos::{self, Ballot, Progress};
+use quorate::paxos::{
+    Ballot, Progress, {self},
+};
 use quorate::registers::{Kept, Message, Register, Role};
 use quorate::replication::Ticket;
+use quorate_system::Knowledge;
 
 use super::AnyRegisters;
 use crate::paxos::application::{has_passed, is_busy, is_preparing};
 use crate::register::Value;
 use crate::replication::Key;
-use crate::system::Knowledge;
 
 /// The id of the rule that discards a message once its receiver has stored the chosen value.
 pub const SETTLED: usize = 0;

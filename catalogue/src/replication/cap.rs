@@ -5,6 +5,8 @@ use clap::{ArgMatches, Command};
 use quorate_checker::cli::{AddedCommand, Format, print, tables};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::{AddedTable, Cell, Outcome, RunReport, json_line};
+use quorate_system::adversary::{Attack, GivenUp};
+use quorate_system::mutant::{Bug, Mutated};
 use serde::Serialize;
 
 use super::atlas::{ROWS, WAYS};
@@ -13,8 +15,6 @@ use super::cut::ToAttack;
 use super::interface::Visitor;
 use super::object::WriteOnceRegisters;
 use super::write_once::parameters as write_once;
-use crate::adversary::{Attack, GivenUp};
-use crate::mutant::{Bug, Mutated};
 use crate::paxos::mutants::MUTANTS as MUTANTS_OF_PAXOS;
 use crate::raft::cut::attacks_on;
 use crate::raft::mutants::MUTANTS as MUTANTS_OF_RAFT;

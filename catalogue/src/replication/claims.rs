@@ -5,6 +5,10 @@ use itertools::Itertools;
 use quorate::protocol::Release;
 use quorate::replication::Ticket;
 use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
+use quorate_system::scoped::{
+    All, without_network, {self},
+};
+use quorate_system::{Process, System, SystemState, Timers};
 
 use super::Replicated;
 use super::clients::Clients;
@@ -13,8 +17,6 @@ use super::promise::Promise;
 use super::scenario::Scenario;
 use crate::presentation::properties;
 use crate::property;
-use crate::system::scoped::{self, All, without_network};
-use crate::system::{Process, System, SystemState, Timers};
 
 /// The model of protocol `P`, which replicates objects `O` for its clients.
 pub type Model<P, O = Registers> = System<P, Clients<O>>;

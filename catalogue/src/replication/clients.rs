@@ -1,7 +1,9 @@
 //! Clients of replicated objects, and the history that they observe.
 
 use std::collections::BTreeMap;
-use std::fmt::{self, Debug};
+use std::fmt::{
+    Debug, {self},
+};
 use std::hash::{Hash, Hasher};
 use std::sync::OnceLock;
 
@@ -10,14 +12,16 @@ use quorate::consistency::{Budget, Consistency, History, Session, satisfies};
 use quorate::protocol::ProcessId;
 use quorate::replication::{Operation, Output, Request, Ticket};
 use quorate_checker::shown::Fact;
-
-use super::object::{Object, Registers};
-use super::workload::{self, Client, Workload};
-use super::{BY_COPIES, BY_REQUEST, Key, Replicated};
-use crate::steps;
-use crate::system::{
+use quorate_system::{
     Action, Application, Envelope, Environment, Event, Knowledge, Process, SystemState,
 };
+
+use super::object::{Object, Registers};
+use super::workload::{
+    Client, Workload, {self},
+};
+use super::{BY_COPIES, BY_REQUEST, Key, Replicated};
+use crate::steps;
 
 /// The clients of the replicated objects, which issue the operations of a workload.
 #[derive(Clone, Debug)]

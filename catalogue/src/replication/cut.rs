@@ -1,15 +1,14 @@
-//! Tests the CAP trade-off on replicated objects. The [adversary](crate::adversary) partitions the
+//! Tests the CAP trade-off on replicated objects. The [adversary](quorate_system::adversary) partitions the
 //! network between a writer and a reader, and looks for a loss of availability or linearizability.
 
 use quorate::protocol::ProcessId;
 use quorate::replication::{Operation, Output, Request, Response};
+use quorate_system::adversary::{Access, Adversary, Answer, Attack, Served, attack};
+use quorate_system::{System, SystemState};
 
 use super::interface::Visitor;
 use super::object::Object;
-
 use super::{Key, Replicated};
-use crate::adversary::{Access, Adversary, Answer, Attack, Served, attack};
-use crate::system::{System, SystemState};
 
 /// A visitor that checks a protocol with a partition between a writer and a reader.
 #[derive(Clone, Copy, Debug)]

@@ -5,14 +5,14 @@
 //! processes that each write one register and read the other would both read the initial value.
 
 use quorate::protocol::ProcessId;
+use quorate_system::SystemState;
+use quorate_system::cost::{Counted, cost_when};
 
 use super::Replicated;
 use super::clients::Clients;
 use super::interface::Visitor;
 use super::object::Object;
 use super::workload::{Action, Client, Workload};
-use crate::cost::{Counted, cost_when};
-use crate::system::SystemState;
 
 /// The latency of operations, in message delays, at the slowest process that serves clients.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

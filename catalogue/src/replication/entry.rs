@@ -7,6 +7,8 @@ use quorate_checker::entry::{Entry, Family, MutantSummary, UsageError, parsed_fl
 use quorate_checker::instances::{DEFAULT, Instance, Placement, instance, with_flags};
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, CheckReport};
+use quorate_system::adversary::Attack;
+use quorate_system::entry::in_system;
 
 use super::cut::ToAttack;
 use super::delays::{Delays, ToCount};
@@ -15,8 +17,7 @@ use super::object::Object;
 use super::promise::Promise;
 use super::scenario::Scenario;
 use super::{Replicated, atlas_table, claims};
-use crate::adversary::Attack;
-use crate::entry::{ACCURATE, in_system};
+use crate::entry::ACCURATE;
 
 /// Makes the replication protocol `R` available as a model on the command line.
 #[derive(Clone, Copy, Debug)]

@@ -13,9 +13,9 @@ use std::collections::BTreeMap;
 use quorate::protocol::{DiskState, ProcessId, Protocol};
 use quorate::replication::{Output, Request, Ticket};
 use quorate_checker::shown::Fact;
+use quorate_system::{Application, Envelope, Knowledge, System, SystemState};
 
 use self::object::Object;
-use crate::system::{Application, Envelope, Knowledge, System, SystemState};
 
 pub mod atlas;
 mod atlas_table;

@@ -1,10 +1,10 @@
 //! Implements `Replication` for each of the seven replication protocols.
 
-use quorate::paxos;
 use quorate::protocol::Protocol;
-use quorate::replication as cores;
+use quorate::{paxos, replication as cores};
 use quorate_checker::entry::{MutantSummary, UsageError};
 use quorate_checker::presentation::{Headline, Presentation};
+use quorate_system::mutant::{Bug, Mutated};
 
 use super::interface::{Replication, Visitor};
 use super::object::{Counters, Registers, Sets, WriteOnceRegisters};
@@ -14,7 +14,7 @@ use super::{
 };
 use crate::entry::{find, right_or_wrong, summaries};
 use crate::instances::Instances;
-use crate::mutant::{Bug, Mutant, Mutated};
+use crate::mutant::Mutant;
 use crate::presentation::{Group, Titles};
 
 /// Implements [`Replication`] for a protocol. `$module` must have the submodules `entry`,

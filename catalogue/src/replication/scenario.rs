@@ -2,12 +2,12 @@
 
 use clap::{ArgAction, Args};
 use quorate::protocol::Protocol;
+use quorate_system::{Environment, NetworkKind, Timers};
 use serde::Serialize;
 
 use super::object::Object;
 use super::promise::Promise;
 use super::workload::Workload;
-use crate::system::{Environment, NetworkKind, Timers};
 
 /// The default workloads:
 /// 1. Two clients write while a third reads twice.

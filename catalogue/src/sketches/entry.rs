@@ -6,15 +6,15 @@ use quorate_checker::entry::Family;
 use quorate_checker::explorer::About;
 use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use quorate_system::entry::in_system;
 use serde_json::Value;
 
 use super::instances::{REASONS, instances};
 use super::parameters::{Parameters, Which};
 use super::{paxos, raft, two_phase_commit};
 use crate::atomic_commit::AGREEMENT;
-use crate::entry::in_system;
 use crate::presentation::{
-    self, Bounds, Described, Group, OPERATIONS, Play, REQUESTS, Sizes, Titles,
+    Bounds, Described, Group, OPERATIONS, Play, REQUESTS, Sizes, Titles, {self},
 };
 
 /// The catalogue entry for the simplified versions of protocols that textbooks give.

@@ -1,6 +1,7 @@
 //! Preset parameters for the textbook protocols. Each preset lists the properties that it violates.
 
 use quorate_checker::instances::Instance;
+use quorate_system::Environment;
 
 use super::parameters::{Compares, Parameters, Participants, Peers, Which};
 use super::raft::CAN_ELECT;
@@ -15,7 +16,6 @@ use crate::raft::properties::{
     ANSWERS_ARE_DURABLE, COMMITS, ELECTION_SAFETY, LEADER_APPEND_ONLY, LOG_MATCHING,
     LOG_TERMS_GROW, TERMS_GROW,
 };
-use crate::system::Environment;
 use crate::two_phase_commit::liveness::IN_DOUBT_DECIDES;
 use crate::two_phase_commit::properties::{COMMITTED_NEVER_PREPARED, NO_ABORT_WITHOUT_CAUSE};
 

@@ -10,7 +10,9 @@
 //! * [`raft`]: a vote is not tied to a term, and a received log replaces the node's own.
 //! * [`paxos`]: an acceptor stores only one ballot, and a proposer may ignore accepted values.
 
-use std::fmt::{self, Debug};
+use std::fmt::{
+    Debug, {self},
+};
 use std::hash::Hash;
 
 use quorate::protocol::{
@@ -26,9 +28,10 @@ pub mod paxos;
 pub mod raft;
 pub mod two_phase_commit;
 
-use crate::property;
-use crate::system::{Application, System};
 use parameters::Parameters;
+use quorate_system::{Application, System};
+
+use crate::property;
 
 /// A simplified textbook protocol. Its processes have no disks: a crash erases their state.
 pub trait Sketch: Sized {

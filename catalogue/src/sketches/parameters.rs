@@ -2,10 +2,10 @@
 //! protocols. Where the pseudocode is ambiguous, a parameter selects the interpretation.
 
 use clap::{ArgAction, Args};
+use quorate_system::{Environment, PROCESSES_MAX};
 use serde::Serialize;
 
 use crate::refusal::refuse;
-use crate::system::{Environment, PROCESSES_MAX};
 
 /// How participants vote in two-phase commit. The textbook pseudocode allows two interpretations.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]

@@ -6,7 +6,9 @@
 
 use std::any::Any;
 use std::collections::BTreeSet;
-use std::fmt::{self, Debug};
+use std::fmt::{
+    Debug, {self},
+};
 
 use itertools::Itertools;
 use quorate::paxos::Ballot;
@@ -14,6 +16,7 @@ use quorate::protocol::{Effects, ProcessId};
 use quorate_checker::shown::Fact;
 use quorate_checker::words::words;
 use quorate_checker::{Claimed, Condition, Property};
+use quorate_system::{Action, Application, NetworkKind, Process, System, SystemState};
 use serde::{Deserialize, Serialize};
 
 use super::parameters::{Compares, Parameters};
@@ -25,7 +28,6 @@ use crate::paxos::properties::{
     PROMISES_GROW, VALIDITY,
 };
 use crate::property;
-use crate::system::{Action, Application, NetworkKind, Process, System, SystemState};
 
 /// A simplified textbook version of Paxos.
 #[derive(Clone, Copy, Debug)]

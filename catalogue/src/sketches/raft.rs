@@ -18,6 +18,10 @@ use std::collections::BTreeSet;
 use itertools::Itertools;
 use quorate::protocol::{Effects, ProcessId};
 use quorate_checker::{Claimed, Property};
+use quorate_system::scoped::{
+    All, without_network, {self},
+};
+use quorate_system::{Application, Envelope, Process, System, SystemState};
 use serde::{Deserialize, Serialize};
 
 use super::parameters::{Parameters, Peers};
@@ -28,8 +32,6 @@ use crate::raft::properties::{
     ANSWERS_ARE_DURABLE, COMMITS, ELECTION_SAFETY, LEADER_APPEND_ONLY, LEADS, LOG_MATCHING,
     LOG_TERMS_GROW, TERMS_GROW,
 };
-use crate::system::scoped::{self, All, without_network};
-use crate::system::{Application, Envelope, Process, System, SystemState};
 
 /// The textbook's version of Raft.
 #[derive(Clone, Copy, Debug)]

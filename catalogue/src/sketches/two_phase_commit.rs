@@ -2,11 +2,14 @@
 //! coordinator calls `prepare` on each participant in turn. At the first No vote it calls
 //! `rollback` on all of them, even those not yet asked. Otherwise it calls `commit` on each.
 
-use std::fmt::{self, Debug};
+use std::fmt::{
+    Debug, {self},
+};
 
 use quorate::atomic_commit::{COORDINATOR, Decision, Output, TransactionId};
 use quorate::protocol::{Effects, ProcessId};
 use quorate_checker::{Claimed, Condition, Property};
+use quorate_system::{Application, System, SystemState};
 use serde::{Deserialize, Serialize};
 
 use super::parameters::{Parameters, Participants};
@@ -17,7 +20,6 @@ use crate::atomic_commit::{
 };
 use crate::presentation::properties;
 use crate::property;
-use crate::system::{Application, System, SystemState};
 use crate::two_phase_commit::liveness::IN_DOUBT_DECIDES;
 use crate::two_phase_commit::properties::{COMMITTED_NEVER_PREPARED, NO_ABORT_WITHOUT_CAUSE};
 

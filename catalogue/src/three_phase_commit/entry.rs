@@ -1,7 +1,9 @@
 //! Declares how the three-phase commit model is built, checked and presented.
 
 use quorate::three_phase_commit::{Published, Rules, ThreePhaseCommit};
-use quorate::two_phase_commit::{self, TwoPhaseCommit};
+use quorate::two_phase_commit::{
+    TwoPhaseCommit, {self},
+};
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
@@ -9,6 +11,10 @@ use quorate_checker::explorer::About;
 use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_checker::report::{AddedTable, CheckReport};
+use quorate_system::cost;
+use quorate_system::entry::{in_actor_system, in_system};
+use quorate_system::framework::Framework;
+use quorate_system::mutant::Mutated;
 use serde_json::Value;
 
 use super::mutants::{MUTANTS, TimeoutsAlone};
@@ -16,14 +22,16 @@ use super::parameters::{INSTANCES, OnFailure, Parameters};
 use super::properties::{AGREEMENT_PARTED, NON_BLOCKING};
 use super::{model, properties, protocol};
 use crate::actor_mutants::{Exception, actor_mutants};
+use crate::atomic_commit;
 use crate::atomic_commit::AGREEMENT;
-use crate::atomic_commit::comparison::{self, Comparison, compared};
+use crate::atomic_commit::comparison::{
+    Comparison, compared, {self},
+};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
-use crate::entry::{ACCURATE, features, find, in_actor_system, in_system, summaries};
-use crate::framework::Framework;
-use crate::mutant::Mutated;
-use crate::presentation::{self, Bounds, Described, Group, Titles};
-use crate::{atomic_commit, cost};
+use crate::entry::{ACCURATE, features, find, summaries};
+use crate::presentation::{
+    Bounds, Described, Group, Titles, {self},
+};
 
 /// The protocol's rules without any injected bug. The type is `&dyn Rules`, as for the mutants, so
 /// that the generic model code is compiled once for all of them.

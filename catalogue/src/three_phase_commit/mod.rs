@@ -2,10 +2,10 @@
 
 use quorate::three_phase_commit::{Rules, ThreePhaseCommit};
 use quorate_checker::Claimed;
+use quorate_system::System;
 
 use crate::atomic_commit::application::Clients;
 use crate::property;
-use crate::system::System;
 
 pub mod entry;
 pub mod mutants;

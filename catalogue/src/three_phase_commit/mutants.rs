@@ -5,11 +5,14 @@ use quorate::three_phase_commit::{
     Decision, Message, Published, Record, Rules, Standing, State, Termination, ThreePhaseCommit,
     Timer, Vote,
 };
+use quorate_system::mutant::Mutated;
 
 use super::parameters::Parameters;
 use super::{properties, protocol};
 use crate::atomic_commit;
-use crate::mutant::{self, Mutated, constant_rule, not_forced, rule, sent_message, wrong_rule};
+use crate::mutant::{
+    constant_rule, not_forced, rule, sent_message, wrong_rule, {self},
+};
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
 /// injects its bug through the `Mutated` wrapper.
@@ -18,7 +21,8 @@ pub type MutatedThreePhaseCommit = Mutated<ThreePhaseCommit<&'static dyn Rules>>
 /// A mutant of three-phase commit.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, ThreePhaseCommit<&'static dyn Rules>>;
 /// The bug that a mutant injects.
-pub type Bug = mutant::Bug<&'static dyn Rules, ThreePhaseCommit<&'static dyn Rules>>;
+pub type Bug =
+    quorate_system::mutant::Bug<&'static dyn Rules, ThreePhaseCommit<&'static dyn Rules>>;
 
 impl Mutant {
     /// Builds the protocol with this mutant's bug.

@@ -1,11 +1,11 @@
 //! The parameters of a three-phase-commit model, and its named instances.
 
 use clap::{ArgAction, Args, ValueEnum};
+use quorate_system::framework::{Framework, RequestOrder};
+use quorate_system::{Environment, NetworkKind, PROCESSES_MAX, Timers};
 use serde::Serialize;
 
-use crate::framework::{Framework, RequestOrder};
 use crate::instances::Instances;
-use crate::system::{Environment, NetworkKind, PROCESSES_MAX, Timers};
 
 /// How an undecided participant proceeds after its coordinator has failed.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]

@@ -9,6 +9,12 @@ use quorate::three_phase_commit::{
     Progress, Remembered, Standing, ThreePhaseCommit, TransactionId,
 };
 use quorate_checker::{Fairness, Property, Strength};
+use quorate_system::framework::{Framework, RequestOrder};
+use quorate_system::mutant::Like;
+use quorate_system::scoped::{
+    All, without_network, {self},
+};
+use quorate_system::{Disk, NetworkKind, Process, System, SystemState, Timers};
 
 use super::Model;
 use super::parameters::{OnFailure, Parameters};
@@ -18,12 +24,8 @@ use crate::atomic_commit::{
     ABORTS, AGREEMENT, ALL_COMMIT, COMMITS, NAMES_ARE_UNIQUE, PROMISE_NEEDS_WORK,
     RECOVERY_READS_BACK, STABILITY, VALIDITY, aborts, agreement, commits, stability, validity,
 };
-use crate::framework::{Framework, RequestOrder};
-use crate::mutant::Like;
 use crate::presentation::properties;
 use crate::property;
-use crate::system::scoped::{self, All, without_network};
-use crate::system::{Disk, NetworkKind, Process, System, SystemState, Timers};
 
 /// Three-phase commit, or one of its mutants.
 pub trait AnyThreePhaseCommit: Like<ThreePhaseCommit> + 'static {}

@@ -6,11 +6,11 @@ use quorate::two_phase_commit::{
     COORDINATOR, Decision, Durable, Message, Output, Record, Status, TransactionId, Vote,
 };
 use quorate_proofs::{Element, Evaluator, TWO_PHASE_COMMIT};
+use quorate_system::refinement::{AbstractState, Abstraction};
+use quorate_system::{Envelope, Event, Process};
 
 use super::properties::AnyTwoPhaseCommit;
 use crate::refinable::{evaluator, number};
-use crate::system::refinement::{AbstractState, Abstraction};
-use crate::system::{Envelope, Event, Process};
 
 /// The refinement mapping from the two-phase commit code to its specification. The model of the
 /// sharded ledger uses this mapping too, because the ledger runs two-phase commit.

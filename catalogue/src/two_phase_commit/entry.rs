@@ -8,6 +8,11 @@ use quorate_checker::explorer::About;
 use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_checker::report::{AddedTable, CheckReport};
+use quorate_system::cost;
+use quorate_system::entry::{in_actor_system, in_system_or_orbits};
+use quorate_system::framework::Framework;
+use quorate_system::mutant::Mutated;
+use quorate_system::refinement::refine;
 use serde_json::Value;
 
 use super::abstraction::Mapping;
@@ -18,13 +23,12 @@ use super::{liveness, model, promises, properties};
 use crate::actor_mutants::{Exception, actor_mutants};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
 use crate::atomic_commit::{AGREEMENT, STABILITY, VALIDITY};
-use crate::entry::{features, find, in_actor_system, in_system_or_orbits, summaries};
-use crate::framework::Framework;
-use crate::mutant::Mutated;
-use crate::presentation::{self, Bounds, Described, Group, Titles};
+use crate::entry::{features, find, summaries};
+use crate::presentation::{
+    Bounds, Described, Group, Titles, {self},
+};
 use crate::refinable::settles::SETTLES;
-use crate::system::refinement::refine;
-use crate::{actors, atomic_commit, cost};
+use crate::{actors, atomic_commit};
 
 /// The mutants that `--framework actor-model` cannot check in their usual instances.
 const IN_ACTOR_MODEL: &[Exception] = &[

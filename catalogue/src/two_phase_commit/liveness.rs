@@ -7,17 +7,17 @@
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{COORDINATOR, Phase, Progress, State, Status, TransactionId};
 use quorate_checker::{Fairness, Property, Strength};
+use quorate_system::framework::RequestOrder;
+use quorate_system::scoped::{running_eventually_always, without_network};
+use quorate_system::{NetworkKind, Process, Settling, System, Timers};
 
 use super::new_work;
 use super::parameters::Parameters;
 use super::properties::{AnyTwoPhaseCommit, Model, ModelState};
 use crate::atomic_commit::ALL_COMMIT;
 use crate::atomic_commit::cases::{epochs, participant, process, transaction};
-use crate::framework::RequestOrder;
 use crate::presentation::properties;
 use crate::property;
-use crate::system::scoped::{running_eventually_always, without_network};
-use crate::system::{NetworkKind, Process, Settling, System, Timers};
 
 pub(super) const BLOCKS: &str = "A prepared participant may neither commit nor abort alone, so it \
                                  blocks while the coordinator is down.";

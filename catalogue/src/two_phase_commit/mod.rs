@@ -2,8 +2,7 @@
 
 use quorate::two_phase_commit::{Rules, TwoPhaseCommit};
 use quorate_checker::Claimed;
-
-use crate::system::System;
+use quorate_system::System;
 
 pub(crate) mod abstraction;
 pub mod entry;
@@ -15,10 +14,11 @@ mod promises;
 pub mod properties;
 mod shown;
 
-use crate::atomic_commit::application::Clients;
-use crate::property;
 use parameters::Parameters;
 use properties::AnyTwoPhaseCommit;
+
+use crate::atomic_commit::application::Clients;
+use crate::property;
 
 /// A [`System`] that runs two-phase commit with its clients.
 pub type Model<P> = System<P, Clients>;

@@ -5,11 +5,14 @@ use quorate::two_phase_commit::{
     COORDINATOR, Decision, Durable, Phase, Published, Record, Rules, Standing, Timer,
     TransactionId, TwoPhaseCommit, Vote,
 };
+use quorate_system::mutant::Mutated;
 
 use super::parameters::Parameters;
 use super::{liveness, properties, protocol};
 use crate::atomic_commit;
-use crate::mutant::{self, Mutated, constant_rule, not_forced, rule};
+use crate::mutant::{
+    constant_rule, not_forced, rule, {self},
+};
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
 /// injects its bug through the `Mutated` wrapper.
@@ -23,7 +26,7 @@ pub fn unmutated(parameters: &Parameters) -> MutatedTwoPhaseCommit {
 /// A mutant of two-phase commit.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, TwoPhaseCommit<&'static dyn Rules>>;
 /// The bug that a mutant injects.
-pub type Bug = mutant::Bug<&'static dyn Rules, TwoPhaseCommit<&'static dyn Rules>>;
+pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, TwoPhaseCommit<&'static dyn Rules>>;
 
 impl Mutant {
     /// Builds the protocol with this mutant's bug.

@@ -4,9 +4,9 @@
 use quorate::atomic_commit::{Decision, Output, Request};
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{COORDINATOR, Coordinator, Phase, State, TransactionId};
+use quorate_system::{NewWork, Process};
 
 use super::properties::AnyTwoPhaseCommit;
-use crate::system::{NewWork, Process};
 
 type Requests = Vec<(ProcessId, Request)>;
 

@@ -2,12 +2,12 @@
 
 use clap::{ArgAction, Args};
 use quorate::protocol::{ProcessId, ProcessSet};
+use quorate_system::framework::{Framework, RequestOrder};
+use quorate_system::{Environment, PROCESSES_MAX};
 use serde::Serialize;
 
-use crate::framework::{Framework, RequestOrder};
 use crate::instances::Instances;
 use crate::refinable::{Refinement, Settles};
-use crate::system::{Environment, PROCESSES_MAX};
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]

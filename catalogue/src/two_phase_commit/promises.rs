@@ -8,10 +8,10 @@ use quorate::two_phase_commit::{
     COORDINATOR, Decision, Message, Output, Progress, State, Status, TransactionId, Vote,
 };
 use quorate_checker::Claimed;
+use quorate_system::promises::{ProtocolStep, promise};
 
 use super::properties::{AnyTwoPhaseCommit, Model};
 use crate::presentation::properties;
-use crate::system::promises::{ProtocolStep, promise};
 
 properties! {
     PREPARES = "a Prepare retires only finished transactions",

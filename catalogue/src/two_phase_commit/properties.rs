@@ -8,6 +8,12 @@ use quorate::two_phase_commit::{
     COORDINATOR, Decision, Message, Phase, Progress, State, Status, TransactionId, TwoPhaseCommit,
 };
 use quorate_checker::{Condition, Property};
+use quorate_system::framework::RequestOrder;
+use quorate_system::mutant::Like;
+use quorate_system::scoped::{
+    All, Any, without_network, {self},
+};
+use quorate_system::{Action, Envelope, Process, System, SystemState, Timers};
 
 use super::parameters::Parameters;
 use crate::atomic_commit::application::Clients;
@@ -15,12 +21,8 @@ use crate::atomic_commit::{
     ABORTS, AGREEMENT, COMMITS, NAMES_ARE_UNIQUE, PROMISE_NEEDS_WORK, RECOVERY_READS_BACK,
     STABILITY, VALIDITY, aborts, agreement, commits, stability, validity,
 };
-use crate::framework::RequestOrder;
-use crate::mutant::Like;
 use crate::presentation::properties;
 use crate::property;
-use crate::system::scoped::{self, All, Any, without_network};
-use crate::system::{Action, Envelope, Process, System, SystemState, Timers};
 
 /// Two-phase commit, or one of its mutants.
 pub trait AnyTwoPhaseCommit: Like<TwoPhaseCommit> + 'static {}

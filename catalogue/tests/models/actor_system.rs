@@ -7,10 +7,10 @@ use quorate_checker::entry::{ActorMutant, Entry, Subject, parsed_flags};
 use quorate_checker::report::{CheckReport, Engine, Outcome};
 use quorate_checker::{Options, Settings};
 use quorate_models::catalogue::model;
-use quorate_models::entry::in_actor_system;
 use quorate_models::raft::properties::ANSWERS_ARE_DURABLE;
-use quorate_models::system::{ActorSystem, Environment, NetworkKind, OfSystem};
 use quorate_models::two_phase_commit;
+use quorate_system::entry::in_actor_system;
+use quorate_system::{ActorSystem, Environment, NetworkKind, OfSystem};
 
 use crate::setters::{EnvironmentSetters, TwoPhaseCommitSetters};
 

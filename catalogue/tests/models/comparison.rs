@@ -4,9 +4,11 @@ use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_checker::Options;
 use quorate_models::atomic_commit::comparison::{Compared, compared, environments};
-use quorate_models::atomic_commit::cost::{self, PARTICIPANTS};
-use quorate_models::cost::{Cost, CostReport};
+use quorate_models::atomic_commit::cost::{
+    PARTICIPANTS, {self},
+};
 use quorate_models::paxos;
+use quorate_system::cost::{Cost, CostReport};
 
 fn fares(compared: &Compared) -> Vec<(&'static str, &'static str)> {
     let environments = environments().into_iter().map(|(what, _)| what);

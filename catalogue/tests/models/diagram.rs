@@ -7,13 +7,15 @@ use quorate::two_phase_commit::{
     COORDINATOR, Message, Output, Record, Request, Timer, TransactionId,
 };
 use quorate_checker::shown::Colours;
-use quorate_models::system::{
+use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
+use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
+use quorate_models::two_phase_commit::{
+    Model, {self},
+};
+use quorate_system::{
     Action, Disk, Envelope, Environment, Event, Interned, NetworkKind, RecordedStep, Recording,
     sequence_diagram,
 };
-use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
-use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
-use quorate_models::two_phase_commit::{self, Model};
 use quorate_test_support::Text;
 use roxmltree::{Document, Node};
 use stateright::{Model as _, Path};

@@ -1,7 +1,7 @@
 //! The model's environment: reports of durability come in order, and what is held back is not lost.
 
 use quorate::protocol::{Effects, Input, ProcessId, Protocol, TimerKind};
-use quorate_models::system::{
+use quorate_system::{
     Action, Application, Disk, Envelope, Environment, Interned, NetworkKind, System,
 };
 use serde::{Deserialize, Serialize};

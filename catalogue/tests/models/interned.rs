@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use quorate_models::system::{Interned, Interner, Memo};
+use quorate_system::{Interned, Interner, Memo};
 
 fn hash<T: Hash>(value: &T) -> u64 {
     let mut hasher = DefaultHasher::new();

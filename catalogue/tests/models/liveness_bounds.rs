@@ -5,8 +5,8 @@ use quorate_checker::instances::instance;
 use quorate_checker::report::Engine;
 use quorate_checker::{Condition, Options, Property};
 use quorate_models::catalogue::model;
-use quorate_models::system::explore;
 use quorate_models::{paxos, two_phase_commit};
+use quorate_system::explore;
 use quorate_test_support::Text;
 
 #[test]

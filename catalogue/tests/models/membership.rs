@@ -7,7 +7,7 @@ use quorate_models::catalogue;
 use quorate_models::membership::mutants::{Bug, MUTANTS};
 use quorate_models::membership::parameters::INSTANCES;
 use quorate_models::membership::{Model, ModelState, model};
-use quorate_models::system::{Action, explore};
+use quorate_system::{Action, explore};
 use stateright::Model as _;
 
 /// Server 1 alone has the joint entry, and the learner alone receives the no-op of term 2.

@@ -10,11 +10,12 @@ use quorate_checker::report::{Engine, Outcome};
 use quorate_models::catalogue::MODELS;
 use quorate_models::entry::find;
 use quorate_models::museum::EXHIBITS;
-use quorate_models::mutant::{Bug, Mutant};
-use quorate_models::system::explore;
+use quorate_models::mutant::Mutant;
 use quorate_models::{
     membership, paxos, raft, replication, roster, three_phase_commit, two_phase_commit,
 };
+use quorate_system::explore;
+use quorate_system::mutant::Bug;
 
 /// The names of the methods that a trait declares in a source file.
 fn methods_of_trait<'a>(source: &'a str, name: &str) -> BTreeSet<&'a str> {

@@ -6,7 +6,7 @@ use std::hash::Hash;
 
 use itertools::Itertools;
 use quorate::protocol::{Protocol, Release};
-use quorate_models::system::{Application, Envelope, System, SystemState};
+use quorate_system::{Application, Envelope, System, SystemState};
 use stateright::Model;
 
 /// A state in words, without the messages that are spent.

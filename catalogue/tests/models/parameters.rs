@@ -3,11 +3,11 @@
 
 use itertools::iproduct;
 use quorate_checker::Options;
-use quorate_models::framework::RequestOrder;
-use quorate_models::system::{Disk, Environment, NetworkKind, Timers, explore};
 use quorate_models::two_phase_commit::model;
 use quorate_models::two_phase_commit::mutants::unmutated;
 use quorate_models::two_phase_commit::parameters::Parameters;
+use quorate_system::framework::RequestOrder;
+use quorate_system::{Disk, Environment, NetworkKind, Timers, explore};
 
 use crate::setters::EnvironmentSetters;
 

@@ -3,7 +3,7 @@
 use quorate_models::paxos::clients;
 use quorate_models::paxos::mutants::unmutated;
 use quorate_models::paxos::parameters::{INSTANCES, Parameters};
-use quorate_models::system::System;
+use quorate_system::System;
 
 use crate::nothing_is_lost::assert_nothing_is_lost;
 

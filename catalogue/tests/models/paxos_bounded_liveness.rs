@@ -7,7 +7,7 @@ use quorate_models::paxos::bounded_liveness::{ALL_LEARN, BALLOT_DECIDES, claims,
 use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
 use quorate_models::paxos::parameters::Parameters;
 use quorate_models::paxos::{Model, model};
-use quorate_models::system::{Disk, Environment, NetworkKind, explore};
+use quorate_system::{Disk, Environment, NetworkKind, explore};
 
 use crate::setters::EnvironmentSetters;
 

@@ -15,7 +15,7 @@ use quorate_models::paxos::liveness::{LIVELOCK, PROGRESS, PROGRESS_OF_LEADER, Un
 use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
 use quorate_models::paxos::parameters::{INSTANCES, Parameters};
 use quorate_models::paxos::unbounded_model;
-use quorate_models::system::{Event, SystemState, explore};
+use quorate_system::{Event, SystemState, explore};
 use stateright::Model;
 
 use crate::quotients::{assert_commutes, assert_commutes_everywhere, turns, walks};

@@ -7,8 +7,8 @@ use quorate::{paxos as synod, raft as consensus, two_phase_commit as commit};
 use quorate_checker::instances::instance;
 use quorate_checker::{Options, Settings};
 use quorate_models::catalogue::model;
-use quorate_models::system::explore;
 use quorate_models::{paxos, raft, two_phase_commit};
+use quorate_system::explore;
 
 use crate::setters::MutantSummarySetters;
 

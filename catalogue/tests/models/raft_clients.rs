@@ -5,7 +5,7 @@ use quorate::raft::{Output, Proposal, Published, Raft, Refusal, Register, Reques
 use quorate_models::raft::application::{Clients, View};
 use quorate_models::raft::clients;
 use quorate_models::raft::parameters::Parameters;
-use quorate_models::system::Application;
+use quorate_system::Application;
 
 use crate::setters::RaftSetters;
 

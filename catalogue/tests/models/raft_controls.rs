@@ -8,7 +8,7 @@ use quorate_models::raft::mutants::{MUTANTS, unmutated};
 use quorate_models::raft::parameters::Parameters;
 use quorate_models::raft::properties::{ANSWERS_ARE_DURABLE, AnyRaft};
 use quorate_models::raft::{model, protocol};
-use quorate_models::system::explore;
+use quorate_system::explore;
 
 use crate::raft_liveness::parameters;
 use crate::setters::RaftSetters;

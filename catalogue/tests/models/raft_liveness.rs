@@ -13,7 +13,7 @@ use quorate_models::raft::mutants::{MutatedRaft, unmutated};
 use quorate_models::raft::parameters::{INSTANCES, Parameters};
 use quorate_models::raft::terms::canonical_with_gaps;
 use quorate_models::raft::{model, unbounded_model};
-use quorate_models::system::{Disk, SystemState, Timers, explore};
+use quorate_system::{Disk, SystemState, Timers, explore};
 
 use crate::quotients::{assert_commutes, assert_commutes_everywhere, turns, walks};
 use crate::setters::RaftSetters;

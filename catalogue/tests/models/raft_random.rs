@@ -10,12 +10,13 @@ use quorate::raft::Role;
 use quorate_checker::quotient::SAME_STEPS;
 use quorate_checker::{Claimed, Condition, Property};
 use quorate_models::catalogue;
+use quorate_models::raft::application::Clients;
 use quorate_models::raft::mutants::{MUTANTS, Mutant, unmutated};
 use quorate_models::raft::parameters::Parameters;
 use quorate_models::raft::properties::AnyRaft;
-use quorate_models::raft::{Model, application::Clients, model};
-use quorate_models::reduction::SPENT;
-use quorate_models::system::{Action, SystemState};
+use quorate_models::raft::{Model, model};
+use quorate_system::reduction::SPENT;
+use quorate_system::{Action, SystemState};
 use stateright::Model as _;
 
 use crate::setters::EnvironmentSetters;

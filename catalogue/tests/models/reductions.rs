@@ -2,18 +2,22 @@
 
 use std::collections::HashSet;
 
-use quorate::paxos::{self, Ballot};
+use quorate::paxos::{
+    Ballot, {self},
+};
 use quorate::protocol::{Effect, ProcessId, ProcessSet, Protocol};
 use quorate::raft::{
-    self, Configuration, Entries, Output, Position, Purpose, Raft, Record, Register, State, Term,
+    Configuration, Entries, Output, Position, Purpose, Raft, Record, Register, State, Term, {self},
 };
 use quorate_checker::{Claimed, End, Options};
-use quorate_models::mutant::instead;
-use quorate_models::reduction::{self, Forgetful, SPENT};
-use quorate_models::system::{
+use quorate_models::{paxos as paxos_models, raft as raft_models};
+use quorate_system::mutant::instead;
+use quorate_system::reduction::{
+    Forgetful, SPENT, {self},
+};
+use quorate_system::{
     Action, Application, Environment, FullLinks, NetworkKind, System, SystemState, explore,
 };
-use quorate_models::{paxos as paxos_models, raft as raft_models};
 use stateright::Model;
 
 use crate::nothing_is_lost::{all_states, assert_nothing_is_lost};

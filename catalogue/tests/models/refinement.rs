@@ -8,7 +8,7 @@ use quorate_checker::report::{Engine, MutantReport, Outcome};
 use quorate_checker::{Options, Walks};
 use quorate_models::catalogue::{MODELS, model};
 use quorate_models::refinement::{Detection, cases};
-use quorate_models::system::refinement::REFINES;
+use quorate_system::refinement::REFINES;
 use quorate_test_support::Text;
 
 use crate::setters::MutantSummarySetters;
@@ -200,7 +200,7 @@ fn the_refinement_of_multi_paxos_fails_for_bugs_of_snapshots_and_of_buffered_dis
         let moved = listed
             .unwrap()
             .with_instance(instance)
-            .with_breaks(quorate_models::system::refinement::REFINES);
+            .with_breaks(quorate_system::refinement::REFINES);
         let report = entry.check_mutant_in(&moved, "", &Default::default());
         assert!(report.unwrap().counterexample.is_some(), "{mutant}");
     }

@@ -9,7 +9,7 @@ use quorate_models::register::Value;
 use quorate_models::registers::parameters::Parameters;
 use quorate_models::registers::{KEY, model, protocol};
 use quorate_models::replication::Key;
-use quorate_models::system::{Disk, Environment};
+use quorate_system::{Disk, Environment};
 
 use crate::nothing_is_lost::assert_nothing_is_lost;
 use crate::setters::{EnvironmentSetters, RegistersSetters};

@@ -11,16 +11,16 @@ use quorate::replication::primary_backup::{
 use quorate::replication::{Operation, Output, Request, Response};
 use quorate_checker::Options;
 use quorate_checker::report::{CheckReport, Engine};
-use quorate_models::adversary::{Access, Answer, GivenUp, Served, attack};
 use quorate_models::catalogue::model;
-use quorate_models::mutant::Mutated;
-use quorate_models::reduction::SPENT;
 use quorate_models::replication::atlas::{ROWS, Row, failed_premises, table};
 use quorate_models::replication::cap::{Attacks, attack_all, cap};
 use quorate_models::replication::delays::Delays;
 use quorate_models::replication::primary_backup::AnyPrimaryBackup;
 use quorate_models::replication::promise::Promise;
 use quorate_models::replication::workload::Workload;
+use quorate_system::adversary::{Access, Answer, GivenUp, Served, attack};
+use quorate_system::mutant::Mutated;
+use quorate_system::reduction::SPENT;
 use quorate_test_support::Text;
 
 fn check(name: &str, instance: &str, flags: &str) -> CheckReport {

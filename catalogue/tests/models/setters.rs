@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::{FingerprintBits, Options};
-use quorate_models::system::{Disk, Environment, NetworkKind, Timers};
 use quorate_models::{paxos, raft, registers, two_phase_commit};
+use quorate_system::{Disk, Environment, NetworkKind, Timers};
 
 /// Defines a trait whose methods each replace one field, and implements it for a struct.
 macro_rules! setters {

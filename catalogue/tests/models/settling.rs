@@ -12,11 +12,11 @@ use quorate_checker::instances::with_flags;
 use quorate_checker::report::{Engine, MutantReport, Outcome};
 use quorate_checker::{Claimed, Condition, Options, Property, Search, Settings};
 use quorate_models::catalogue::model;
-use quorate_models::system::scoped::{running_eventually_always, without_network};
-use quorate_models::system::{
+use quorate_models::{paxos, raft, two_phase_commit};
+use quorate_system::scoped::{running_eventually_always, without_network};
+use quorate_system::{
     Action, Application, Process, Settling, System, SystemState, explore, settle,
 };
-use quorate_models::{paxos, raft, two_phase_commit};
 use quorate_test_support::Text;
 use stateright::Model;
 

@@ -6,7 +6,7 @@ use quorate::protocol::{DiskState, ProcessId, Protocol};
 use quorate::two_phase_commit::{
     COORDINATOR, Decision, Output, Request, Rules, State, Status, TransactionId, TwoPhaseCommit,
 };
-use quorate_models::system::{Action, Application, System, SystemState};
+use quorate_system::{Action, Application, System, SystemState};
 use stateright::Model as _;
 
 /// The rules, whichever they are.

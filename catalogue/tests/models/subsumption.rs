@@ -16,14 +16,16 @@ use quorate_checker::quotient::SAME_STEPS;
 use quorate_checker::report::{CheckReport, Engine, Outcome, PropertyReport};
 use quorate_checker::{Claimed, Condition, Property, Search, Settings};
 use quorate_models::catalogue::{MODELS, model};
-use quorate_models::entry::{in_system, in_system_or_orbits};
 use quorate_models::raft::mutants::MutatedRaft;
-use quorate_models::system::refinement::REFINES;
-use quorate_models::system::scoped::{self, All, without_network};
-use quorate_models::system::{
+use quorate_models::{paxos, raft, two_phase_commit};
+use quorate_system::entry::{in_system, in_system_or_orbits};
+use quorate_system::refinement::REFINES;
+use quorate_system::scoped::{
+    All, without_network, {self},
+};
+use quorate_system::{
     Application, Envelope, Environment, Permutable, ProtocolCheck, System, SystemState,
 };
-use quorate_models::{paxos, raft, two_phase_commit};
 
 use crate::setters::MutantSummarySetters;
 

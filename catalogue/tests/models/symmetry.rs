@@ -12,14 +12,14 @@ use quorate_checker::quotient::SAME_STEPS;
 use quorate_checker::report::{CheckReport, Engine, Outcome};
 use quorate_checker::{Condition, Options, Property};
 use quorate_models::catalogue::MODELS;
-use quorate_models::mutant::Mutated;
 use quorate_models::paxos::entry::PaxosEntry;
 use quorate_models::raft::entry::RaftEntry;
 use quorate_models::raft::mutants::MutatedRaft;
-use quorate_models::reduction::{INTERCHANGEABLE, SPENT};
-use quorate_models::system::{SystemState, explore, orbits};
 use quorate_models::two_phase_commit::entry::TwoPhaseCommitEntry;
 use quorate_models::{paxos, raft, two_phase_commit};
+use quorate_system::mutant::Mutated;
+use quorate_system::reduction::{INTERCHANGEABLE, SPENT};
+use quorate_system::{SystemState, explore, orbits};
 
 use crate::combinations::is_generated;
 use crate::setters::RaftSetters;

@@ -4,12 +4,12 @@
 use itertools::iproduct;
 use quorate::three_phase_commit::{Published, Rules};
 use quorate_checker::Options;
-use quorate_models::framework::RequestOrder;
-use quorate_models::mutant::Mutated;
-use quorate_models::system::{Disk, Environment, NetworkKind, Timers, explore};
 use quorate_models::three_phase_commit::mutants::TimeoutsAlone;
 use quorate_models::three_phase_commit::parameters::{OnFailure, Parameters};
 use quorate_models::three_phase_commit::{model, protocol};
+use quorate_system::framework::RequestOrder;
+use quorate_system::mutant::Mutated;
+use quorate_system::{Disk, Environment, NetworkKind, Timers, explore};
 
 const NETWORKS: [NetworkKind; 3] = [NetworkKind::Set, NetworkKind::Bag, NetworkKind::Fifo];
 const BOTH: [bool; 2] = [false, true];

@@ -2,12 +2,12 @@
 
 use quorate::three_phase_commit::{Published, Rules};
 use quorate_checker::Options;
-use quorate_models::mutant::Mutated;
-use quorate_models::system::explore;
 use quorate_models::three_phase_commit::mutants::MutatedThreePhaseCommit;
 use quorate_models::three_phase_commit::parameters::INSTANCES;
 use quorate_models::three_phase_commit::properties::AGREEMENT_PARTED;
 use quorate_models::three_phase_commit::{Model, model, protocol};
+use quorate_system::explore;
+use quorate_system::mutant::Mutated;
 use quorate_test_support::Text;
 use stateright::{Model as _, Path};
 

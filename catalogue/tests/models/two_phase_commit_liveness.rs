@@ -5,13 +5,14 @@ use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::COORDINATOR;
 use quorate_checker::{Answer, Claimed, Exploration, Fairness, Options, Property, Run};
 use quorate_models::atomic_commit::ALL_COMMIT;
-use quorate_models::system::{Action, explore};
 use quorate_models::two_phase_commit::liveness::{
-    self, COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
+    COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
+    {self},
 };
 use quorate_models::two_phase_commit::mutants::{MUTANTS, MutatedTwoPhaseCommit, unmutated};
 use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
 use quorate_models::two_phase_commit::{Model, model};
+use quorate_system::{Action, explore};
 
 use crate::setters::{EnvironmentSetters, TwoPhaseCommitSetters};
 

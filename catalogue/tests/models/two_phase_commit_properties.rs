@@ -6,11 +6,11 @@ use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{COORDINATOR, Progress, State, TransactionId};
 use quorate_checker::{Claimed, Condition};
 use quorate_models::atomic_commit::application::Clients;
-use quorate_models::system::{Action, Process, SystemState};
 use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
 use quorate_models::two_phase_commit::parameters::Parameters;
 use quorate_models::two_phase_commit::properties::DECISION_NEVER_UNDONE;
 use quorate_models::two_phase_commit::{Model, model};
+use quorate_system::{Action, Process, SystemState};
 use stateright::Model as _;
 
 type TheModel = Model<MutatedTwoPhaseCommit>;

@@ -3,17 +3,18 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use crate::setters::EnvironmentSetters;
-use crate::subsets::{AnyRules, Model, ModelState, Subsets, calm_down, violation};
-use crate::walker::{Schedule, actions, check, environments, sample, schedules};
 use proptest::prelude::*;
 use proptest::test_runner::TestError;
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{
     Decision, Phase, Published, Request, Rules, Standing, TransactionId, TwoPhaseCommit, Vote,
 };
-use quorate_models::system::{Environment, System};
+use quorate_system::{Environment, System};
 use stateright::Model as _;
+
+use crate::setters::EnvironmentSetters;
+use crate::subsets::{AnyRules, Model, ModelState, Subsets, calm_down, violation};
+use crate::walker::{Schedule, actions, check, environments, sample, schedules};
 
 /// A walk: where, and which way at each crossing.
 #[derive(Clone, Debug)]

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use crate::setters::EnvironmentSetters;
-use crate::subsets::{AnyRules, Model, ModelState, Subsets, violation};
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{Published, TwoPhaseCommit};
 use quorate_checker::{Condition, Options, Property};
-use quorate_models::system::{Disk, Environment, System, explore};
+use quorate_system::{Disk, Environment, System, explore};
+
+use crate::setters::EnvironmentSetters;
+use crate::subsets::{AnyRules, Model, ModelState, Subsets, violation};
 
 /// The participants of the first transaction, and those of the second.
 fn model(plans: [&[u16]; 2], is_cooperative: bool, environment: Environment) -> Model {

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{RngAlgorithm, TestError, TestRng, TestRunner};
 use quorate::protocol::{ProcessId, Protocol};
-use quorate_models::system::{
+use quorate_system::{
     Action, Application, Disk, Environment, Interned, NetworkKind, System, SystemState,
 };
 use stateright::Model;

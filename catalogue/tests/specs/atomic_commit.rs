@@ -11,7 +11,7 @@ use quorate_models::atomic_commit::{
     AGREEMENT, AnyAtomicCommit, RECOVERY_READS_BACK, STABILITY, VALIDITY, agreement, stability,
     validity,
 };
-use quorate_models::system::{System, SystemState};
+use quorate_system::{System, SystemState};
 
 use super::instance::Instance;
 use super::spec::Named;

@@ -3,9 +3,7 @@
 use std::collections::BTreeMap;
 
 use quorate::protocol::{ProcessId, Protocol};
-use quorate_models::system::{
-    Application, Disk, Envelope, Environment, NetworkKind, SystemState, Timers,
-};
+use quorate_system::{Application, Disk, Envelope, Environment, NetworkKind, SystemState, Timers};
 
 use super::instance::Instance;
 use super::value::Value;

@@ -2,7 +2,7 @@
 
 use quorate::protocol::{ProcessId, Protocol};
 use quorate_checker::{Fairness, Strength};
-use quorate_models::system::{Action, Application, System};
+use quorate_system::{Action, Application, System};
 
 use super::spec::Named;
 

@@ -3,7 +3,7 @@
 
 use libtest_mimic::Failed;
 use quorate_checker::{Answer, Fairness, Options, Property};
-use quorate_models::system::explore;
+use quorate_system::explore;
 
 use super::instance::{Instance, instances};
 use super::spec::Spec;

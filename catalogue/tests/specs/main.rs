@@ -17,7 +17,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use libtest_mimic::{Arguments, Failed, Trial};
 use quorate_checker::Options;
-use quorate_models::system::explore;
+use quorate_system::explore;
 
 mod actor_fairness;
 mod atomic_commit;

@@ -12,12 +12,14 @@ use quorate_models::membership::{Machine, Model, ModelState, MutatedRaft, model}
 use quorate_models::raft::properties::{
     ELECTION_SAFETY, LEADER_APPEND_ONLY, LEADER_COMPLETENESS, LOG_MATCHING, STATE_MACHINE_SAFETY,
 };
-use quorate_models::system::Process;
+use quorate_system::Process;
 
 use super::environment::{environment, with_environment};
 use super::instance::Instance;
 use super::raft::{candidate, committed, server, servers};
-use super::spec::{self, Changed, Named, Spec};
+use super::spec::{
+    Changed, Named, Spec, {self},
+};
 use super::value::Value;
 
 type Command = OrMembership<u8>;

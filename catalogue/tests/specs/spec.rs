@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 use quorate_checker::{Fairness, Property};
-use quorate_models::system::Searchable;
+use quorate_system::Searchable;
 use stateright::Model;
 
 use super::instance::Instance;

@@ -14,15 +14,17 @@ use quorate::three_phase_commit::{
 use quorate_checker::{Condition, Fairness, Property, Strength};
 use quorate_models::atomic_commit::ALL_COMMIT;
 use quorate_models::atomic_commit::application::{Clients, Told};
-use quorate_models::framework::{Framework, RequestOrder};
-use quorate_models::mutant::Mutated;
-use quorate_models::system::{Envelope, System, SystemState};
 use quorate_models::three_phase_commit::mutants::{MutatedThreePhaseCommit, TimeoutsAlone};
 use quorate_models::three_phase_commit::parameters::{OnFailure, Parameters};
 use quorate_models::three_phase_commit::properties::{
-    self, NON_BLOCKING, NONE_UNCERTAIN, RECOVERED_LEARN, none_uncertain,
+    NON_BLOCKING, NONE_UNCERTAIN, RECOVERED_LEARN, none_uncertain, {self},
 };
-use quorate_models::three_phase_commit::{self, model, protocol};
+use quorate_models::three_phase_commit::{
+    model, protocol, {self},
+};
+use quorate_system::framework::{Framework, RequestOrder};
+use quorate_system::mutant::Mutated;
+use quorate_system::{Envelope, System, SystemState};
 
 use super::atomic_commit::{
     each, facts, invariants, name, output, participants as participants_of, process_ids,
@@ -30,7 +32,9 @@ use super::atomic_commit::{
 use super::environment::environment;
 use super::fairness::{Per, fair, timers};
 use super::instance::Instance;
-use super::spec::{self, Named, Spec};
+use super::spec::{
+    Named, Spec, {self},
+};
 use super::translator::Translator;
 use super::value::{Fields, Value, process_id};
 

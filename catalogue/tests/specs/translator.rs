@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use quorate::protocol::{Pending, ProcessId, Protocol, RecordOf, Release};
-use quorate_models::system::{Application, Envelope, SystemState};
+use quorate_system::{Application, Envelope, SystemState};
 
 use super::environment::with_environment;
 use super::instance::Instance;

@@ -7,14 +7,16 @@ use quorate::multi_paxos::{
     Ballot, Candidate, Leader, Log, Message, Output, Published, Role, Slot, Span, State,
 };
 use quorate::protocol::{Input, ProcessId};
-use quorate::replicated_log::{self, Entries, Entry, Register};
+use quorate::replicated_log::{
+    Entries, Entry, Register, {self},
+};
 use quorate_checker::Claimed;
+use quorate_system::promises::{ProtocolStep, promise};
 
 use super::parameters::Parameters;
 use super::{Model, Paxos, protocol};
 use crate::logs::check_quorum::{KEEPS_LEADER, keeps_leader};
 use crate::presentation::properties;
-use crate::system::promises::{ProtocolStep, promise};
 
 mod acceptor;
 mod candidate;

@@ -3,21 +3,23 @@
 use std::collections::BTreeMap;
 
 use quorate::protocol::{Driver, ProcessId};
-use quorate::raft::{self, Durable, Role, Term};
+use quorate::raft::{
+    Durable, Role, Term, {self},
+};
 use quorate::replication::log_based::{LogBased, Message, Replica, Rules, State, Timer, Write};
 use quorate::replication::{Operation, Ticket};
 use quorate_checker::shown::Fact;
+use quorate_system::mutant::Mutated;
+use quorate_system::other_words::hold_back_in_other_words;
+use quorate_system::{Application, Envelope, Knowledge, Process, System, SystemState};
 
 use super::{BY_COPIES, BY_REQUEST, Key, Replicated, Value, object};
-use crate::mutant::Mutated;
-use crate::other_words::hold_back_in_other_words;
 use crate::raft::cut::canonical_on_each_side;
 use crate::raft::other_terms::{
     HaveTerms, Rename, renamed_durable, renamed_message, renamed_record, renamed_state,
 };
 use crate::raft::shown;
 use crate::raft::spent::is_late;
-use crate::system::{Application, Envelope, Knowledge, Process, System, SystemState};
 
 pub mod mutants;
 pub mod parameters;

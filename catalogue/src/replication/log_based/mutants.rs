@@ -10,7 +10,7 @@ use crate::mutant::{self, constant_rule};
 /// A mutant of the log-based register protocol.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
-pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
+pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[

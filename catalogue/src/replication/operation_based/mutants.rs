@@ -15,7 +15,7 @@ pub type AnySets = Objects<ObservedRemoveSet<char>>;
 /// A mutant of the operation-based CRDTs.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;
 /// The bug that a mutant injects.
-pub type Bug = mutant::Bug<&'static dyn Rules, AnySets>;
+pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, AnySets>;
 
 wrong_rule!(
     DeliversAtOnce,

@@ -8,10 +8,10 @@ use quorate::replication::primary_backup::{
 };
 use quorate::replication::{Operation, Ticket};
 use quorate_checker::shown::Fact;
+use quorate_system::mutant::Mutated;
+use quorate_system::{Envelope, Knowledge};
 
 use super::{BY_COPIES, Key, Replicated, Value, object};
-use crate::mutant::Mutated;
-use crate::system::{Envelope, Knowledge};
 
 pub mod mutants;
 pub mod parameters;

@@ -6,10 +6,10 @@ use quorate::protocol::ProcessId;
 use quorate::replication::Ticket;
 use quorate::replication::quorum::{Message, Phase, QuorumRegisters, Rules, State, Tag, Timer};
 use quorate_checker::shown::Fact;
+use quorate_system::mutant::Mutated;
+use quorate_system::{Envelope, Knowledge};
 
 use super::{Key, Replicated, Value, object};
-use crate::mutant::Mutated;
-use crate::system::{Envelope, Knowledge};
 
 pub mod mutants;
 pub mod parameters;

@@ -3,14 +3,17 @@
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replication::Ticket;
 use quorate::replication::quorum::{Durable, Rules, Tag, Timer};
+use quorate_system::mutant::unforced;
 
 use super::Registers;
-use crate::mutant::{self, constant_rule, rule, unforced};
+use crate::mutant::{
+    constant_rule, rule, {self},
+};
 
 /// A mutant of the quorum registers.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
-pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
+pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[

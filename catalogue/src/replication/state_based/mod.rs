@@ -8,11 +8,11 @@ use quorate::replication::state_based::{
 };
 use quorate::replication::{Behind, Ticket};
 use quorate_checker::shown::Fact;
+use quorate_system::mutant::Mutated;
+use quorate_system::{Envelope, Knowledge};
 
 use super::object::Object;
 use super::{BY_COPIES, Key, Replicated};
-use crate::mutant::Mutated;
-use crate::system::{Envelope, Knowledge};
 
 pub mod mutants;
 pub mod parameters;

@@ -2,10 +2,13 @@
 
 use quorate::replication::state_based::{ObservedRemoveSet, Rules, Timer};
 use quorate::replication::{Durable, Tag};
+use quorate_system::mutant::unforced;
+use quorate_system::reduction::SPENT;
 
 use super::Objects;
-use crate::mutant::{self, constant_rule, rule, unforced};
-use crate::reduction::SPENT;
+use crate::mutant::{
+    constant_rule, rule, {self},
+};
 
 /// The protocol that replicates observed-remove sets. A `Bug::Rule` can be injected into any CRDT,
 /// but the other kinds of `Bug` are defined only for this protocol.
@@ -13,7 +16,7 @@ pub type AnySets = Objects<ObservedRemoveSet<char>>;
 /// A mutant of the state-based CRDTs.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;
 /// The bug that a mutant injects.
-pub type Bug = mutant::Bug<&'static dyn Rules, AnySets>;
+pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, AnySets>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[

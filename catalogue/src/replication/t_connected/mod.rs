@@ -7,10 +7,10 @@ use quorate::protocol::ProcessId;
 use quorate::replication::t_connected::{Message, Rules, State, TConnected};
 use quorate::replication::{Ticket, VectorClock};
 use quorate_checker::shown::Fact;
+use quorate_system::mutant::Mutated;
+use quorate_system::{Envelope, Knowledge};
 
 use super::{BY_COPIES, Key, Replicated, Value, object};
-use crate::mutant::Mutated;
-use crate::system::{Envelope, Knowledge};
 
 pub mod mutants;
 pub mod parameters;

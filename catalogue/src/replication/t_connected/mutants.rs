@@ -3,15 +3,18 @@
 
 use quorate::replication::t_connected::{Rules, Timer};
 use quorate::replication::{Durable, VectorClock};
+use quorate_system::mutant::unforced;
+use quorate_system::reduction::SPENT;
 
 use super::Registers;
-use crate::mutant::{self, constant_rule, rule, unforced};
-use crate::reduction::SPENT;
+use crate::mutant::{
+    constant_rule, rule, {self},
+};
 
 /// A mutant of the t-connected registers.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
-pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
+pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[

@@ -5,17 +5,21 @@
 
 use std::collections::BTreeMap;
 
-use quorate::paxos::{self, Rules};
+use quorate::paxos::{
+    Rules, {self},
+};
 use quorate::protocol::ProcessId;
-use quorate::registers::{self, Durable, Message, Register, State, Timer};
+use quorate::registers::{
+    Durable, Message, Register, State, Timer, {self},
+};
 use quorate::replication::Ticket;
 use quorate_checker::shown::Fact;
+use quorate_system::mutant::Mutated;
+use quorate_system::{Envelope, Knowledge};
 
 use super::object::WriteOnceRegisters;
 use super::{BY_COPIES, BY_REQUEST, Key, Replicated, Value};
-use crate::mutant::Mutated;
 use crate::registers::{next_round, shown, spent};
-use crate::system::{Envelope, Knowledge};
 
 pub mod mutants;
 pub mod parameters;

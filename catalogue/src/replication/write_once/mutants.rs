@@ -11,7 +11,7 @@ use crate::paxos::mutants::OneIsEnough;
 /// A deliberately broken variant of the write-once register protocol.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
-pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
+pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[

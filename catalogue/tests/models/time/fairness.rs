@@ -5,10 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 use quorate::protocol::Protocol;
 use quorate_checker::{Answer, Condition, Fairness, Options, Property, Strength};
-use quorate_models::mutant::Mutated;
-use quorate_models::system::{
-    Action, Environment, NetworkKind, System, SystemState, Timers, explore,
-};
+use quorate_system::mutant::Mutated;
+use quorate_system::{Action, Environment, NetworkKind, System, SystemState, Timers, explore};
 use stateright::Model;
 
 use super::town::{

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_checker::{Answer, Condition, Fairness, Options, Property};
-use quorate_models::system::{Action, Disk, Environment, NetworkKind, Timers, cuts, explore};
+use quorate_system::{Action, Disk, Environment, NetworkKind, Timers, cuts, explore};
 use quorate_test_support::Text;
 use stateright::Model;
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::protocol::{Effect, ProcessId, Protocol, TimerKind};
 use quorate_checker::{Condition, Options};
-use quorate_models::mutant::Mutated;
-use quorate_models::system::{Action, Environment, NetworkKind, System, Timers, explore};
+use quorate_system::mutant::Mutated;
+use quorate_system::{Action, Environment, NetworkKind, System, Timers, explore};
 use stateright::Model;
 
 use super::town::{

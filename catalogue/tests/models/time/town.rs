@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use quorate::protocol::{DiskState, Effects, Input, ProcessId, Protocol, TimerKind};
 use quorate_checker::{Condition, Options, Property};
-use quorate_models::system::{
+use quorate_system::{
     Action, Application, Disk, Envelope, Environment, Interned, NetworkKind, System, SystemState,
     Timers, explore,
 };
