@@ -9,13 +9,9 @@ use crate::paxos::entry::PaxosEntry;
 use crate::raft::entry::RaftEntry;
 use crate::registers::entry::RegistersEntry;
 use crate::replication::entry::ReplicationEntry;
-use crate::replication::log_based::entry::LogBased;
-use crate::replication::operation_based::entry::OperationBased;
-use crate::replication::primary_backup::entry::PrimaryBackup;
-use crate::replication::quorum::entry::QuorumRegisters;
-use crate::replication::state_based::entry::StateBased;
-use crate::replication::t_connected::entry::TConnected;
-use crate::replication::write_once::entry::WriteOnce;
+use crate::replication::protocols::{
+    LogBased, OperationBased, PrimaryBackup, QuorumRegisters, StateBased, TConnected, WriteOnce,
+};
 use crate::roster::entry::RosterEntry;
 use crate::sketches::entry::SketchesEntry;
 use crate::three_phase_commit::entry::ThreePhaseCommitEntry;

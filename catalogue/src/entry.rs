@@ -20,7 +20,7 @@ macro_rules! features {
 pub(crate) use features;
 
 /// Summarises the mutants for listings.
-pub fn summaries<R: Copy, P: Protocol>(
+pub(crate) fn summaries<R: Copy, P: Protocol>(
     model: &'static str,
     mutants: &[Mutant<R, P>],
 ) -> Vec<MutantSummary> {
@@ -42,7 +42,7 @@ pub fn find<R: Copy, P: Protocol>(
 ///
 /// Some mutants inject their bug by overriding the protocol's rules (`R`). `protocol(Some(rules))`
 /// must build the protocol with those rules, and `protocol(None)` must build the correct protocol.
-pub fn right_or_wrong<R, P>(
+pub(crate) fn right_or_wrong<R, P>(
     name: Option<&str>,
     mutants: &'static [Mutant<R, P>],
     protocol: impl Fn(Option<R>) -> P + Send + Sync + 'static,

@@ -14,49 +14,53 @@
 //! # Ok::<(), quorate_checker::entry::UsageError>(())
 //! ```
 //!
-//! | modules | contents |
-//! | --- | --- |
-//! | [`two_phase_commit`], [`three_phase_commit`], [`paxos`], [`raft`] | the core protocols |
-//! | [`membership`] | Raft while it changes its members |
-//! | [`roster`] | membership changes by operators, including node addresses and disks |
-//! | [`atomic_commit`] | the application and properties that the commit protocols share |
-//! | [`ledger`] | sharded accounts on a commit protocol |
-//! | [`registers`], [`register`] | write-once registers on Paxos, and their specification |
-//! | [`replication`] | replicated objects, and a table of their consistency guarantees |
-//! | [`sketches`] | three protocols exactly as a textbook presents them |
-//! | [`museum`] | bugs of public Raft and Paxos implementations, reproduced as mutants |
-//! | [`prove`], [`refinement`] | proofs of the abstract protocols, and refinement checks |
-//! | [`catalogue`], [`mod@entry`], [`mutant`] | the list of models for the command line |
-//!
 //! The crate [`quorate_actors`] has four smaller models, which are easier to read. The environment
 //! is the crate [`quorate_system`]. Depend on that crate to check a protocol of your own.
 
+// Only this package's program, tests and benchmarks use the hidden modules.
 mod actor_mutants;
 mod actors;
+#[doc(hidden)]
 pub mod atomic_commit;
 pub mod catalogue;
+#[doc(hidden)]
 pub mod entry;
 mod instances;
 mod keep_alives;
+#[doc(hidden)]
 pub mod ledger;
 mod logs;
+#[doc(hidden)]
 pub mod membership;
 mod multi_paxos;
+#[doc(hidden)]
 pub mod museum;
+#[doc(hidden)]
 pub mod mutant;
+#[doc(hidden)]
 pub mod paxos;
 mod presentation;
 mod property;
+#[doc(hidden)]
 pub mod prove;
+#[doc(hidden)]
 pub mod raft;
 mod refinable;
+#[doc(hidden)]
 pub mod refinement;
 mod refusal;
+#[doc(hidden)]
 pub mod register;
+#[doc(hidden)]
 pub mod registers;
+#[doc(hidden)]
 pub mod replication;
+#[doc(hidden)]
 pub mod roster;
+#[doc(hidden)]
 pub mod sketches;
 mod steps;
+#[doc(hidden)]
 pub mod three_phase_commit;
+#[doc(hidden)]
 pub mod two_phase_commit;

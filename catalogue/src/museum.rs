@@ -224,7 +224,7 @@ impl Exhibit {
     /// # Errors
     ///
     /// If there is no such mutant.
-    pub fn check(&self) -> Result<MutantReport, UsageError> {
+    pub(crate) fn check(&self) -> Result<MutantReport, UsageError> {
         model(self.model)?.check_mutant(self.mutant, &Options::default())
     }
 

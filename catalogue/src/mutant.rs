@@ -22,7 +22,7 @@ pub struct Mutant<R: Copy, P: Protocol> {
 
 impl<R: Copy, P: Protocol> Mutant<R, P> {
     /// Summarises the mutant for listings.
-    pub fn summary(&self, model: &'static str) -> MutantSummary {
+    pub(crate) fn summary(&self, model: &'static str) -> MutantSummary {
         MutantSummary {
             model,
             mutant: self.name,

@@ -3,9 +3,7 @@
 
 use quorate::protocol::Protocol;
 use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
-use quorate_system::scoped::{
-    Quantifier, {self},
-};
+use quorate_system::scoped::{self, Quantifier};
 use quorate_system::{Application, Disk, Environment, Process, System};
 use stateright::Model;
 

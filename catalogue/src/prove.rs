@@ -11,7 +11,7 @@ use itertools::Itertools;
 use quorate_checker::cli::{AddedCommand, Format, json, paragraph, print};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::Outcome;
-use quorate_proofs::{PROTOCOLS, Proof, Solver, Specification, prove_with_warnings};
+use quorate_proofs::{PROTOCOLS, Proof, Solver, Specification, prove};
 use serde_json::{Value, json};
 
 /// The command `prove`.
@@ -97,7 +97,7 @@ impl<'a> Attempt<'a> {
         threads: usize,
     ) -> Self {
         let (start, mut warnings) = (Instant::now(), Vec::new());
-        let result = match prove_with_warnings(specification, solver, threads) {
+        let result = match prove(specification, solver, threads) {
             Ok((_, found)) if !is_file(name) && !found.is_empty() => Err(found.iter().join("\n")),
             Ok((proof, found)) => {
                 warnings.extend(found.iter().map(ToString::to_string));

@@ -142,7 +142,7 @@ impl Detection {
 /// without. Both searches use the same instance.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
-pub struct Comparison {
+pub(crate) struct Comparison {
     /// The search for a violation of the property that the mutant is known to break.
     pub without: Detection,
     /// The search for a violation of the refinement.

@@ -80,14 +80,14 @@ impl History {
     }
 
     /// How many operations a client has invoked.
-    pub fn invoked(&self, client: u16) -> u8 {
+    pub(crate) fn invoked(&self, client: u16) -> u8 {
         let operations = self.operations.operations().iter();
         let its = operations.filter(|operation| operation.session == Session::from(client));
         u8::try_from(its.count()).expect("a history of a model is small")
     }
 
     /// Whether a client is waiting for an answer.
-    pub fn waits(&self, client: u16) -> bool {
+    pub(crate) fn waits(&self, client: u16) -> bool {
         self.operations.is_pending(client.into())
     }
 

@@ -37,7 +37,7 @@ pub(crate) struct Origin {
 
 /// Possible harmless explanations of a violation, such as a wrong guess at the initial value.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Hints {
+pub struct Hints {
     /// An initial value that removes the violation, guessed from the first reads. Always `None` if
     /// the user gave the initial value.
     pub initial: Option<Datum>,
@@ -51,7 +51,7 @@ pub(crate) struct Hints {
 /// reads that returned nil.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum WithoutNilReads {
+pub enum WithoutNilReads {
     Holds,
     /// The history is inconsistent even without the reads that returned nil.
     Violated,

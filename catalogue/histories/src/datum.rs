@@ -59,7 +59,6 @@ pub enum Datum {
 
 impl Datum {
     /// Builds a map. The order of `entries` does not matter.
-    #[doc(hidden)]
     pub fn map(mut entries: Vec<(Self, Self)>) -> Self {
         entries.sort_unstable();
         let mut text = String::from("{");
@@ -191,11 +190,11 @@ impl<'de> Visitor<'de> for DatumVisitor<'_> {
 }
 
 /// The id of a value in [`Data`].
-pub type DatumId = u32;
+pub(crate) type DatumId = u32;
 
 /// Interned values, numbered in the order of their first occurrence.
 #[derive(Debug, Default)]
-pub struct Data {
+pub(crate) struct Data {
     all: Vec<Datum>,
     /// Pairs of an id and its value's hash. Storing the hash lets the table grow without rehashing
     /// the values.
@@ -213,7 +212,7 @@ impl Data {
     /// # Panics
     ///
     /// If 2³² values are already interned.
-    pub fn id(&mut self, datum: Datum) -> DatumId {
+    pub(crate) fn id(&mut self, datum: Datum) -> DatumId {
         let Self {
             all, ids, hasher, ..
         } = self;
@@ -259,7 +258,7 @@ impl Data {
     }
 
     /// The value with this id.
-    pub fn get(&self, id: DatumId) -> &Datum {
+    pub(crate) fn get(&self, id: DatumId) -> &Datum {
         &self.all[id as usize]
     }
 }

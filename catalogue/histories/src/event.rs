@@ -25,14 +25,6 @@ pub struct Event {
 impl Event {
     /// In a history of several objects, an event's value may be a pair `[key value]`. This function
     /// splits that pair into the fields `key` and `value`.
-    ///
-    /// # Errors
-    ///
-    /// If the event is an invocation, and its value is not a pair.
-    pub fn keyed(mut self) -> Result<Self, String> {
-        self.split_key().map(|()| self)
-    }
-
     pub(crate) fn split_key(&mut self) -> Result<(), String> {
         match std::mem::take(&mut self.value) {
             Datum::List(pair) if pair.len() == 2 => {
@@ -60,7 +52,7 @@ pub enum Process {
 
 impl Process {
     /// Whether this process is the fault injector rather than a client.
-    pub fn is_nemesis(&self) -> bool {
+    pub(crate) fn is_nemesis(&self) -> bool {
         matches!(self, Self::Name(name) if name == "nemesis")
     }
 }
@@ -126,7 +118,7 @@ macro_rules! functions {
 
         impl Function {
             /// True if the value of an `ok` event only echoes the argument, as it does for a write.
-            pub fn repeats_argument(self) -> bool {
+            pub(crate) fn repeats_argument(self) -> bool {
                 !matches!(
                     self,
                     Self::Read
@@ -140,7 +132,7 @@ macro_rules! functions {
             }
 
             /// The function's name in history files.
-            pub fn name(self) -> &'static str {
+            pub(crate) fn name(self) -> &'static str {
                 match self {
                     $(Self::$function => $name,)*
                 }

@@ -48,7 +48,7 @@ pub struct Witnesses {
 
 impl Witnesses {
     /// A history that `first` admits and `second` does not.
-    pub fn get(&self, first: Consistency, second: Consistency) -> Option<&[ToldOperation]> {
+    pub(crate) fn get(&self, first: Consistency, second: Consistency) -> Option<&[ToldOperation]> {
         self.found.get(&(first, second)).map(Vec::as_slice)
     }
 

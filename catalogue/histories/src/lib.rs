@@ -9,27 +9,29 @@
 //! cargo catalogue history history.edn --consistency all  # finds the strongest models that hold
 //! ```
 //!
-//! * [`files`] parses events from JSON, EDN, or Jepsen's `history.txt` and log.
-//! * [`notation`] maps those events to the operations of an object, such as a register or a queue.
-//! * [`read`] builds a history from a file, and [`FileHistory::judge`] checks it against a model.
-//! * [`picture`] draws the operations of a violation on a timeline, as text or SVG.
-//! * [`lattice`] compares the strength of the models by enumerating small histories.
+//! [`files`] describes the formats of history files.
 
 mod command;
 mod context;
+#[doc(hidden)]
 pub mod datum;
-pub mod event;
+mod event;
 pub mod files;
 mod history;
+#[doc(hidden)]
 pub mod lattice;
-pub mod notation;
+mod notation;
+#[doc(hidden)]
 pub mod picture;
 mod text;
 mod workloads;
 
 pub use command::HistoryCommand;
+// Only Quorate's own tests and benchmarks use these.
+#[doc(hidden)]
 pub use history::{
     FailedCas, FileHistory, Finding, Judgement, ObjectKind, Reading, Reason, ToldOperation, read,
     read_live,
 };
+#[doc(inline)]
 pub use lattice::LatticeCommand;

@@ -13,7 +13,7 @@ use crate::datum::{Data, Datum, DatumId};
 use crate::event::Function;
 
 /// How an object's operations are written in files.
-pub trait Notation: Specification + Sized {
+pub(crate) trait Notation: Specification + Sized {
     /// The name of the object's type.
     const NAME: &'static str;
 

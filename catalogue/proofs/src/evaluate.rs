@@ -154,6 +154,7 @@ impl Evaluator {
     }
 
     /// Returns the descriptions of the invariant conjuncts and properties that `state` violates.
+    #[doc(hidden)]
     pub fn violations(&self, state: &State) -> Vec<&str> {
         let both = [
             &self.specification.invariant,

@@ -64,7 +64,7 @@
 //! # Vacuous proofs
 //!
 //! A proof fails if the axioms contradict the initial conditions, if no action can change the
-//! initial state, or if an action is provably never enabled. [`prove_with_warnings`] reports these
+//! initial state, or if an action is provably never enabled. [`prove`] reports these
 //! findings as warnings:
 //!
 //! * An action's updates provably never change the state.
@@ -94,7 +94,7 @@ mod verdict;
 
 pub use counterexample::Counterexample;
 pub use evaluate::{Element, Evaluator, State, Tuple};
-pub use proof::{prove, prove_with_warnings};
+pub use proof::prove;
 pub use solver::{Solver, SolverError};
 pub use specification::{Specification, SpecificationError};
 pub use verdict::{Failure, Proof, Warning};

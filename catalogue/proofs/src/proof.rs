@@ -10,33 +10,6 @@ use crate::{
     Failure, Proof, Solver, SolverError, Specification, Warning, counterexample, reachability,
 };
 
-/// Like [`prove_with_warnings`], but treats an unnecessary guard as an error, and discards all
-/// other warnings.
-///
-/// A guard is unnecessary if its action preserves the invariant even without that guard. Only
-/// actions that update the state have their guards checked.
-///
-/// # Errors
-///
-/// If [`prove_with_warnings`] fails, if a guard is unnecessary, or if the solver cannot decide
-/// whether a guard is necessary.
-pub fn prove(
-    specification: &Specification,
-    solver: &Solver,
-    threads: usize,
-) -> Result<Proof, Failure> {
-    let (proof, warnings) = prove_with_warnings(specification, solver, threads)?;
-    let failure = warnings.into_iter().find_map(|warning| match warning {
-        Warning::NeedlessGuard { guard, .. } => Some(Failure::NeedlessGuard(guard)),
-        Warning::UndecidedGuard { guard, error, .. } => {
-            let question = format!("The proof needs this guard: {guard}");
-            Some(Failure::undecided(&question, error))
-        }
-        _ => None,
-    });
-    failure.map_or(Ok(proof), Err)
-}
-
 /// Proves the properties for domains of every size. Runs up to `threads` solvers at a time.
 ///
 /// The invariant must hold initially, be preserved by every action, and imply the properties.
@@ -47,7 +20,7 @@ pub fn prove(
 /// # Errors
 ///
 /// The first failure, in the order above. It does not depend on the number of threads.
-pub fn prove_with_warnings(
+pub fn prove(
     specification: &Specification,
     solver: &Solver,
     threads: usize,

@@ -141,6 +141,7 @@ impl Specification {
     }
 
     /// The name of each action, with the names of its parameters' sorts.
+    #[doc(hidden)]
     pub fn actions(&self) -> impl Iterator<Item = (&str, Vec<&str>)> {
         self.actions.iter().map(|action| {
             let sorts = action.parameters.iter().map(|&it| self.sort_name(it));

@@ -38,9 +38,6 @@ pub enum Failure {
     /// The named action is never enabled, because its guards contradict the invariant.
     #[error("The action {0} is never enabled.\nIts guards contradict each other or the invariant.")]
     NeverEnabled(String),
-    /// The proof does not need one of the guards. The string describes that guard.
-    #[error("The properties hold, but their proof does not need this guard: {0}")]
-    NeedlessGuard(String),
     /// The axioms are satisfiable, but no state satisfies both them and the initial conditions.
     #[error("The initial conditions contradict each other or the axioms.")]
     NoInitialState,

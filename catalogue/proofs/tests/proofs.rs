@@ -7,7 +7,6 @@ use std::time::Duration;
 use libtest_mimic::{Arguments, Trial};
 use quorate_proofs::{
     Element, Evaluator, Failure, PAXOS, RAFT, Solver, Specification, TWO_PHASE_COMMIT, prove,
-    prove_with_warnings,
 };
 
 macro_rules! tests {
@@ -368,7 +367,7 @@ fn random_runs_take_every_action_and_keep_the_invariant() {
 }
 
 fn a_correct_lock_is_proved() {
-    let proof = prove(&parsed(LOCK), &z3(), 1).expect("the lock is correct");
+    let (proof, _) = prove(&parsed(LOCK), &z3(), 1).expect("the lock is correct");
     assert_eq!((proof.obligations, proof.guards), (4, 1));
 }
 
@@ -404,10 +403,6 @@ fn each_kind_of_unsound_or_vacuous_proof_fails() {
             r#"action a(c: client) require "" exists C. holds(C) and holds(c) and C != c"#,
             "The action a is never enabled.",
         ),
-        (
-            r#"action a(c: client) require "Owner." holds(c) remove holds(c)"#,
-            "The properties hold, but their proof does not need this guard: Owner.",
-        ),
     ] {
         let failure = failure(&parsed(&format!("{LOCK}{added}")));
         assert_eq!(failure.lines().next(), Some(expected));
@@ -417,7 +412,7 @@ fn each_kind_of_unsound_or_vacuous_proof_fails() {
 }
 
 fn warnings(text: &str) -> Vec<String> {
-    let proved = prove_with_warnings(&parsed(text), &z3(), 2);
+    let proved = prove(&parsed(text), &z3(), 2);
     let (_, warnings) = proved.unwrap_or_else(|failure| panic!("{failure}"));
     warnings.iter().map(ToString::to_string).collect()
 }

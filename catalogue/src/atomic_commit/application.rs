@@ -2,9 +2,7 @@
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{
-    Debug, {self},
-};
+use std::fmt::{self, Debug};
 
 use quorate::atomic_commit::{COORDINATOR, Decision, Output, Request, TransactionId};
 use quorate::protocol::{Permute, ProcessId, ProcessSet};
@@ -47,7 +45,7 @@ pub struct Told {
 
 impl Told {
     /// True if `process` has reported a commit or an abort.
-    pub fn has_decided(&self, process: ProcessId) -> bool {
+    pub(crate) fn has_decided(&self, process: ProcessId) -> bool {
         self.committed.contains(process) || self.aborted.contains(process)
     }
 }
@@ -79,7 +77,7 @@ impl Clients {
     /// Lists every request that the application may send to `process` under `RequestOrder::Any`,
     /// including invalid requests. The number beside a request limits how often it is sent, and
     /// `None` means no limit. All transaction ids use the coordinator's first epoch.
-    pub fn any_order(&self, process: ProcessId) -> Vec<(Request, Option<u8>)> {
+    pub(crate) fn any_order(&self, process: ProcessId) -> Vec<(Request, Option<u8>)> {
         let transaction = |number| TransactionId { epoch: 1, number };
         let transactions = (1..=u64::from(self.transactions)).map(transaction);
         let begins = (process == COORDINATOR).then_some(self.transactions);
@@ -239,7 +237,7 @@ impl View {
 
     /// Records an output. Duplicates have no effect, except for `Begun`: a second `Begun` means
     /// that the coordinator has reused a transaction id.
-    pub fn told(&mut self, process: ProcessId, output: &Output) {
+    pub(crate) fn told(&mut self, process: ProcessId, output: &Output) {
         match *output {
             Output::Begun(transaction) => {
                 let earlier = std::mem::replace(&mut self.entry(transaction).begun, true);

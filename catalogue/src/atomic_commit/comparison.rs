@@ -35,7 +35,7 @@ pub struct Compared {
 
 /// The results of each protocol in each environment.
 #[derive(Clone, Debug, Serialize)]
-pub struct Comparison {
+pub(crate) struct Comparison {
     /// The number of participants in each protocol.
     pub participants: u16,
     /// A description of each environment's faults.
@@ -203,7 +203,7 @@ fn label(environment: &str) -> &str {
 
 impl Comparison {
     /// The table that is printed with a protocol's check results.
-    pub fn table(&self) -> AddedTable {
+    pub(crate) fn table(&self) -> AddedTable {
         // Strip any parenthesised suffix from the names, so that the table fits in 80 columns.
         let names = self.protocols.iter().map(|compared| {
             let name = compared.protocol;
@@ -230,7 +230,7 @@ impl Comparison {
     }
 
     /// Whether every search visited every state.
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         let mut protocols = self.protocols.iter();
         protocols.all(|compared| compared.survivals.iter().all(Option::is_some))
     }

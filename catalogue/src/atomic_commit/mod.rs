@@ -12,7 +12,7 @@ use quorate_checker::shown::Fact;
 use serde_json::Value;
 
 pub mod application;
-pub mod cases;
+pub(crate) mod cases;
 pub mod comparison;
 pub mod cost;
 
@@ -96,12 +96,12 @@ pub fn validity(view: &View, participants: u16) -> bool {
 }
 
 /// Some process has committed a transaction.
-pub fn commits(view: &View) -> bool {
+pub(crate) fn commits(view: &View) -> bool {
     view.transactions.values().any(|t| !t.committed.is_empty())
 }
 
 /// Some process has aborted a transaction.
-pub fn aborts(view: &View) -> bool {
+pub(crate) fn aborts(view: &View) -> bool {
     view.transactions.values().any(|t| !t.aborted.is_empty())
 }
 

@@ -19,9 +19,7 @@ use super::mutants::MUTANTS;
 use super::parameters::{Commitment, INSTANCES, Parameters, SHARDS};
 use super::{ATOMIC, Checked, Model, clients, goals, model};
 use crate::entry::{features, right_or_wrong, summaries};
-use crate::presentation::{
-    Bounds, Described, Group, Play, Sizes, Titles, {self},
-};
+use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, Titles};
 use crate::refinable::settles::SETTLES;
 
 /// Declares the ledger model for the command line and the Explorer.

@@ -12,9 +12,7 @@ use quorate::three_phase_commit::Message::PreCommit;
 use quorate_checker::shown::Fact;
 use quorate_checker::{Claimed, Condition, Property};
 use quorate_system::mutant::Like;
-use quorate_system::scoped::{
-    All, without_network, {self},
-};
+use quorate_system::scoped::{self, All, without_network};
 use quorate_system::{Action, Application, Event, Process, Settling, System, SystemState};
 
 use crate::atomic_commit::Shown;
@@ -22,21 +20,21 @@ use crate::presentation::properties;
 use crate::{property, steps};
 
 mod abstraction;
-pub mod entry;
-pub mod mutants;
+pub(crate) mod entry;
+pub(crate) mod mutants;
 pub mod parameters;
 mod shown;
 
 use parameters::{Parameters, SHARDS};
 
 /// A ledger or a mutant ledger, built on any atomic commit protocol.
-pub trait AnyLedger: Like<Ledger<Self::Commitment>> + 'static {
+pub(crate) trait AnyLedger: Like<Ledger<Self::Commitment>> + 'static {
     /// The underlying atomic commit protocol.
     type Commitment: Checked;
 }
 
 /// An atomic commit protocol whose types can be shared between threads.
-pub trait Checked:
+pub(crate) trait Checked:
     AtomicCommit<
         State: Shown + Send + Sync,
         Message: Send + Sync,
@@ -66,7 +64,7 @@ impl<P: Checked> AnyLedger for quorate_system::mutant::Mutated<Ledger<P>> {
 
 /// The clients. They request each transfer once, and read at most one balance.
 #[derive(Clone, Debug)]
-pub struct Clients {
+pub(crate) struct Clients {
     /// The balance changes of each transfer, indexed by the transfer's request id (`Ticket`).
     pub transfers: Vec<Vec<Change>>,
     /// The shard and account whose balance is read, if any.
@@ -75,7 +73,7 @@ pub struct Clients {
 
 /// The clients' requests and responses, and the shards' outputs.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
-pub struct View {
+pub(crate) struct View {
     /// The ids of the transfers that clients have requested.
     pub asked: BTreeSet<Ticket>,
     /// The outcomes that clients have received.
@@ -186,11 +184,11 @@ impl<P: AnyLedger> Application<P> for Clients {
 }
 
 /// The model: a [`System`] of a ledger and its clients.
-pub type Model<P> = System<P, Clients>;
+pub(crate) type Model<P> = System<P, Clients>;
 
 /// The clients for these parameters. The first transfer credits two accounts on different shards.
 /// The optional second transfer moves money from one account to the other.
-pub fn clients<P: AtomicCommit>(parameters: &Parameters, ledger: &Ledger<P>) -> Clients {
+pub(crate) fn clients<P: AtomicCommit>(parameters: &Parameters, ledger: &Ledger<P>) -> Clients {
     let change = |account: &str, by| Change {
         account: account.to_owned(),
         by,
@@ -207,7 +205,7 @@ pub fn clients<P: AtomicCommit>(parameters: &Parameters, ledger: &Ledger<P>) -> 
 }
 
 /// Builds the model and its properties.
-pub fn model<P: AnyLedger>(
+pub(crate) fn model<P: AnyLedger>(
     parameters: &Parameters,
     clients: Clients,
     protocol: P,

@@ -3,13 +3,11 @@
 
 use quorate::ledger::{Ledger, Message, Output, Record};
 use quorate::protocol::{Effect, Protocol};
-use quorate::two_phase_commit::{
-    TwoPhaseCommit, {self},
-};
+use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use quorate_system::mutant::Bug;
 
 use super::{AGREEMENT, ATOMIC, HAS_WORK, UNLOCKS, UP_TO_DATE};
-use crate::mutant::{self};
+use crate::mutant;
 
 /// A mutant of the ledger that uses two-phase commit.
 pub type Mutant = mutant::Mutant<(), Ledger<TwoPhaseCommit>>;

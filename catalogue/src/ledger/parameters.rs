@@ -10,7 +10,7 @@ use crate::refinable::{Refinement, Settles};
 use crate::refusal::refuse;
 
 /// The number of shards. Each holds one of the two accounts.
-pub const SHARDS: usize = 2;
+pub(crate) const SHARDS: usize = 2;
 const TRANSFERS_MAX: u8 = 2;
 
 /// The protocol that commits transfers.
@@ -71,7 +71,7 @@ impl Parameters {
     /// # Errors
     ///
     /// Returns a message that names the invalid parameter and says how to fix it.
-    pub fn validate(&self) -> Result<(), String> {
+    pub(crate) fn validate(&self) -> Result<(), String> {
         if self.transfers == 0 || self.transfers > TRANSFERS_MAX {
             return Err(format!(
                 "--transfers {} is out of range: use 1 to {TRANSFERS_MAX}",
@@ -92,7 +92,7 @@ impl Parameters {
 
     /// Whether transfers are expected to be atomic. Three-phase commit is atomic only if a running
     /// process is never suspected of having crashed.
-    pub fn is_atomic(&self) -> bool {
+    pub(crate) fn is_atomic(&self) -> bool {
         let Environment {
             timers, partitions, ..
         } = self.environment;
@@ -105,7 +105,7 @@ impl Parameters {
     }
 
     /// Whether a failure, a timeout or a conflict can abort a transfer.
-    pub fn may_abort(&self) -> bool {
+    pub(crate) fn may_abort(&self) -> bool {
         let Environment {
             timers, crashes, ..
         } = self.environment;

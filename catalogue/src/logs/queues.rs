@@ -3,9 +3,7 @@
 
 use quorate::replicated_log::{Limits, Register, Sending};
 use quorate_checker::{Growth, Property};
-use quorate_system::scoped::{
-    All, {self},
-};
+use quorate_system::scoped::{self, All};
 use quorate_system::{Application, Process, System};
 
 use super::{AnyLog, Replica, replica};

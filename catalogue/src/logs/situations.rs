@@ -6,9 +6,7 @@
 use itertools::Itertools;
 use quorate::replicated_log::{Register, Sending, StateMachine};
 use quorate_checker::Condition;
-use quorate_system::scoped::{
-    Any, {self},
-};
+use quorate_system::scoped::{self, Any};
 use quorate_system::{Application, Process, System};
 
 use super::{AnyLog, LogState, Replica, replica};

@@ -2,9 +2,7 @@
 //! read and write a replicated register.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{
-    Debug, {self},
-};
+use std::fmt::{self, Debug};
 use std::ops::Deref;
 
 use itertools::Itertools;

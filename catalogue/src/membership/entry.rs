@@ -13,9 +13,7 @@ use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
 use super::{liveness, model, properties};
 use crate::entry::{features, find, liveness_choices, summaries};
-use crate::presentation::{
-    Bounds, Described, Group, Sizes, Titles, {self},
-};
+use crate::presentation::{self, Bounds, Described, Group, Sizes, Titles};
 use crate::raft;
 use crate::refinable::settles::SETTLES;
 

@@ -9,8 +9,8 @@ use quorate_checker::Claimed;
 use quorate_system::mutant::Mutated;
 use quorate_system::{System, SystemState};
 
-pub mod application;
-pub mod entry;
+pub(crate) mod application;
+pub(crate) mod entry;
 mod liveness;
 pub mod mutants;
 pub mod parameters;

@@ -23,7 +23,7 @@ type Server = State<Machine>;
 type Effects = Vec<Effect<Protocol>>;
 
 /// A mutant of Raft.
-pub type Mutant = mutant::Mutant<&'static dyn Rules, Protocol>;
+pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, Protocol>;
 /// The bug that a mutant injects.
 pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Protocol>;
 

@@ -1,8 +1,6 @@
 //! The parameters of the membership model, and its named instances.
 
-use std::fmt::{
-    Display, {self},
-};
+use std::fmt::{self, Display};
 use std::str::FromStr;
 
 use clap::{ArgAction, Args, ValueEnum};

@@ -7,9 +7,7 @@ use quorate::raft::{
     Entry, Index, Log, Membership, Message, OrMembership, Purpose, Role, Stage, State, Term, Timer,
 };
 use quorate_checker::{Condition, Property};
-use quorate_system::scoped::{
-    All, Any, without_network, {self},
-};
+use quorate_system::scoped::{self, All, Any, without_network};
 use quorate_system::{Action, Envelope, Process, Timers};
 
 use super::application::{View, has_majorities};
@@ -17,9 +15,7 @@ use super::parameters::{Parameters, Start};
 use super::{Machine, Model, ModelState, MutatedRaft};
 use crate::mutant::sent_message;
 use crate::presentation::properties;
-use crate::raft::predicates::{
-    both, entries, leading, log, {self},
-};
+use crate::raft::predicates::{self, both, entries, leading, log};
 use crate::raft::properties as raft;
 use crate::register::History;
 

@@ -1,9 +1,7 @@
 //! Runs the Raft model's clients on Multi-Paxos, and records the chosen values.
 
 use std::collections::BTreeMap;
-use std::fmt::{
-    Debug, {self},
-};
+use std::fmt::{self, Debug};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use itertools::Itertools;
@@ -12,9 +10,7 @@ use quorate::multi_paxos::{
 };
 use quorate::protocol::{DiskState, ProcessId};
 use quorate::raft::Raft;
-use quorate::replicated_log::{
-    Batch, Entry, Register, Request, Timer, {self},
-};
+use quorate::replicated_log::{self, Batch, Entry, Register, Request, Timer};
 use quorate_checker::shown::Fact;
 use quorate_system::{Action, Application, Envelope, Event, Knowledge, Process};
 

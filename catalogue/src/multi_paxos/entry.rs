@@ -17,18 +17,14 @@ use super::abstraction::Mapping;
 use super::application::Clients;
 use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
-use super::properties::{
-    AGREEMENT, {self},
-};
+use super::properties::{self, AGREEMENT};
 use super::{promises, protocol, situations};
 use crate::actors;
 use crate::entry::{features, right_or_wrong, summaries};
 use crate::keep_alives::announce;
+use crate::logs;
 use crate::logs::goals::SETTLES;
-use crate::logs::{self};
-use crate::presentation::{
-    Bounds, Described, Group, Play, Sizes, Titles, {self},
-};
+use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, Titles};
 use crate::refinable::settles;
 
 /// Returns a small keep-alive message that stands in for `message`, or `None` if `message` has no
@@ -125,6 +121,9 @@ impl Family for MultiPaxosEntry {
 
 impl Described for MultiPaxosEntry {
     fn bounds(parameters: &Value) -> Bounds {
+        if let Some(bounds) = actors::bounds(parameters) {
+            return bounds;
+        }
         Sizes::of(parameters)
             .main("servers", "server")
             .main("ballots", "ballot")

@@ -22,9 +22,7 @@ use super::properties::{
 };
 use crate::logs::check_quorum::KEEPS_LEADER;
 use crate::logs::goals::{SERVES, SETTLES};
-use crate::mutant::{
-    constant_rule, not_forced, rule, sent_message, {self},
-};
+use crate::mutant::{self, constant_rule, not_forced, rule, sent_message};
 
 type Protocol = MultiPaxos<Register, &'static dyn Rules>;
 type Mutant = mutant::Mutant<&'static dyn Rules, Protocol>;

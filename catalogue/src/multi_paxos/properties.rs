@@ -5,9 +5,7 @@ use quorate::multi_paxos::{Durable, Leader, Message, Record, Role, State};
 use quorate::protocol::{DiskState, ProcessId};
 use quorate::replicated_log::{Entry, Proposal, Register};
 use quorate_checker::{Condition, Property};
-use quorate_system::scoped::{
-    All, Any, {self},
-};
+use quorate_system::scoped::{self, All, Any};
 use quorate_system::{Action, Process, Settling, SystemState, Timers};
 
 use super::application::{Clients, STAR_VOTE, View};

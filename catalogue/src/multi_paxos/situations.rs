@@ -2,13 +2,9 @@
 //! protocol features that `features.txt` lists.
 
 use quorate::multi_paxos::{Message, Output, Role, State};
-use quorate::replicated_log::{
-    Entry, Progress, Register, Request, Sending, Timer, is_probe, {self},
-};
+use quorate::replicated_log::{self, Entry, Progress, Register, Request, Sending, Timer, is_probe};
 use quorate_checker::{Condition, Property};
-use quorate_system::scoped::{
-    Any, {self},
-};
+use quorate_system::scoped::{self, Any};
 use quorate_system::{Action, Campaigns, Envelope, Event, NetworkKind, Process, Timers};
 
 use super::parameters::{INSTANCES, Parameters};

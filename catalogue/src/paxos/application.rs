@@ -3,9 +3,7 @@
 use std::any::Any;
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
-use std::fmt::{
-    Debug, {self},
-};
+use std::fmt::{self, Debug};
 use std::ops::Deref;
 
 use quorate::paxos::{
@@ -16,15 +14,11 @@ use quorate_checker::shown::Fact;
 use quorate_system::framework::RequestOrder;
 use quorate_system::{Action, Application, Envelope, Event, Interned, Knowledge, Process};
 
-use super::letters::{
-    Letter, {self},
-};
+use super::letters::{self, Letter};
 use super::other_ballots::with_other_ballots;
 use super::parameters::Parameters;
 use super::shown;
-use crate::register::{
-    History, Operation, Register, {self},
-};
+use crate::register::{self, History, Operation, Register};
 use crate::steps;
 
 /// A message with its sender and its receiver.
@@ -56,12 +50,12 @@ pub struct View {
 
 impl View {
     /// The values that are chosen.
-    pub fn values(&self) -> BTreeSet<Value> {
+    pub(crate) fn values(&self) -> BTreeSet<Value> {
         self.chosen.iter().map(|(_, value)| *value).collect()
     }
 
     /// Records an output of a process.
-    pub fn told(&mut self, process: ProcessId, output: &Output<Value>) {
+    pub(crate) fn told(&mut self, process: ProcessId, output: &Output<Value>) {
         match output {
             Output::Chosen(value) => {
                 self.chosen.insert((process, *value));
@@ -80,7 +74,7 @@ impl Clients {
     /// Ballots are ordered by round and then by proposer id. A higher id gets a lower value, so the
     /// vote with the highest ballot need not have the highest value. This exposes the bug of
     /// comparing votes by value instead of by ballot.
-    pub fn value(&self, proposer: ProcessId) -> Value {
+    pub(crate) fn value(&self, proposer: ProcessId) -> Value {
         u8::try_from(self.proposers - proposer.0).expect("few proposers")
     }
 
@@ -95,7 +89,7 @@ impl Clients {
 
     /// The requests that `process` may receive in any order. Each request is paired with the number
     /// of times that it may be submitted, where `None` means no limit.
-    pub fn any_order(&self, process: ProcessId) -> Vec<(Request<Value>, Option<u8>)> {
+    pub(crate) fn any_order(&self, process: ProcessId) -> Vec<(Request<Value>, Option<u8>)> {
         let values: BTreeSet<Value> = match process.0 < self.proposers {
             true => self.proposers().map(|p| self.value(p)).collect(),
             false => BTreeSet::from([self.value(ProcessId(0))]),
@@ -105,12 +99,12 @@ impl Clients {
     }
 
     /// A ballot's position in the order of all ballots, from 1.
-    pub fn rank(&self, ballot: Ballot) -> u64 {
+    pub(crate) fn rank(&self, ballot: Ballot) -> u64 {
         (ballot.round - 1) * u64::from(self.proposers) + u64::from(ballot.proposer.0) + 1
     }
 
     /// Whether the bound on ballots prevents a waiting proposer from campaigning.
-    pub fn is_out_of_ballots(&self, process: ProcessId, knows: &State<Value>) -> bool {
+    pub(crate) fn is_out_of_ballots(&self, process: ProcessId, knows: &State<Value>) -> bool {
         match knows {
             State::Proposer(proposer) => match &proposer.progress {
                 Progress::Waiting { heard } => {

@@ -10,7 +10,7 @@
 //! are preserved, and larger gaps shrink to n.
 //!
 //! With three proposers, gaps of any size matter, because a rejected proposer may not know the
-//! third one's ballot. This is the reason for [`PROPOSERS_MAX`](super::parameters::PROPOSERS_MAX).
+//! third one's ballot. This is the reason for `PROPOSERS_MAX`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,28 +24,8 @@ use super::application::{Clients, Value};
 use super::other_ballots::{Rename, renamed_message, renamed_process};
 use super::properties::AnyPaxos;
 
-/// Renumbers ballots as low as possible, preserving their order and their owners. Small gaps
-/// between ballots are preserved too, because they determine whether a restarted proposer's next
-/// ballot exceeds its rival's.
-pub fn canonical<P: AnyPaxos>(
-    model: &Model<P>,
-    state: &SystemState<P, Clients>,
-) -> SystemState<P, Clients> {
-    model.renamed(state, &BallotNumbering, canonical_rounds)
-}
-
-/// Returns an equivalent state in which all ballots are one round higher.
-///
-/// If a proposer may still pick its first ballot, the state is returned unchanged. That ballot has
-/// a fixed round, so raising the other ballots could change how it compares with them.
-pub fn raised<P: AnyPaxos>(
-    model: &Model<P>,
-    state: &SystemState<P, Clients>,
-) -> SystemState<P, Clients> {
-    model.renamed(state, &BallotNumbering, |numbers, _| raised_rounds(numbers))
-}
-
-/// Like [`canonical`], but caps each gap between consecutive ballots at `gap_max` rounds.
+/// Renumbers ballots as low as possible, preserving their order and their owners. Each gap between
+/// consecutive ballots is capped at `gap_max` rounds.
 pub fn canonical_with_gaps<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,

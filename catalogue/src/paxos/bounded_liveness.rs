@@ -55,7 +55,7 @@ pub fn claims<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
 }
 
 /// The properties that apply under these parameters, with their expected verdicts.
-pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
+pub(crate) fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let is_asynchronous = environment.timers == Timers::Asynchronous
         && !environment.stabilises

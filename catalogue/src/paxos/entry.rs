@@ -26,9 +26,7 @@ use super::{bounded_liveness, liveness, model, promises, properties, settling, u
 use crate::actor_mutants::{Exception, actor_mutants, moved};
 use crate::actors;
 use crate::entry::{features, find, liveness_choices, summaries};
-use crate::presentation::{
-    Bounds, Described, Group, Play, Sizes, TERMS, Titles, count, {self},
-};
+use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, TERMS, Titles, count};
 use crate::refinable::settles::symmetric_choices;
 
 /// The mutants that `--framework actor-model` cannot check in their usual instances.
@@ -163,6 +161,9 @@ impl Family for PaxosEntry {
 
 impl Described for PaxosEntry {
     fn bounds(parameters: &Value) -> Bounds {
+        if let Some(bounds) = actors::bounds(parameters) {
+            return bounds;
+        }
         Sizes::of(parameters)
             .main("acceptors", "acceptor")
             .main("proposers", "proposer")

@@ -12,9 +12,7 @@ use quorate::paxos::{Learner, Progress, State};
 use quorate::protocol::ProcessId;
 use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, Fairness, Property};
-use quorate_system::scoped::{
-    on_classes, without_network, {self},
-};
+use quorate_system::scoped::{self, on_classes, without_network};
 use quorate_system::{Campaigns, SystemState, Timers, renumbering};
 
 use super::Model;
@@ -33,7 +31,7 @@ pub type Unbounded<P> = Quotient<Model<P>>;
 
 /// Makes `model` finite without a bound on ballots, by treating states as equal if they differ only
 /// by a renumbering of their ballots.
-pub fn unbounded<P: AnyPaxos>(model: Model<P>) -> Unbounded<P> {
+pub(crate) fn unbounded<P: AnyPaxos>(model: Model<P>) -> Unbounded<P> {
     renumbering::quotient(model, &BallotNumbering)
 }
 
@@ -52,7 +50,7 @@ properties! {
 }
 
 /// The properties that apply under these parameters.
-pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounded<P>>> {
+pub(crate) fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounded<P>>> {
     let properties = [
         property::every_view(AGREEMENT, agree),
         property::every_view(VALIDITY, is_valid),
@@ -121,7 +119,7 @@ pub(super) fn progress<P: AnyPaxos>(parameters: &Parameters) -> Property<Model<P
 }
 
 /// The fairness assumptions that this module's liveness properties need.
-pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Unbounded<P>>> {
+pub(crate) fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Unbounded<P>>> {
     let environment = &parameters.environment;
     Model::<P>::fairness_of_classes(environment, environment.crashes > 0 && environment.recovery)
 }

@@ -21,7 +21,7 @@ pub mod parameters;
 mod promises;
 pub mod properties;
 mod settling;
-pub mod shown;
+pub(crate) mod shown;
 
 use application::{Clients, Value};
 use liveness::Unbounded;

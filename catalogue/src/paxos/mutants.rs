@@ -8,9 +8,7 @@ use quorate_system::reduction::SPENT;
 use super::application::Value;
 use super::parameters::Parameters;
 use super::{liveness, properties, protocol};
-use crate::mutant::{
-    constant_rule, not_forced, rule, wrong_rule, {self},
-};
+use crate::mutant::{self, constant_rule, not_forced, rule, wrong_rule};
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
 /// injects its bug through the `Mutated` wrapper.
@@ -22,13 +20,13 @@ pub fn unmutated(parameters: &Parameters) -> MutatedPaxos {
 }
 
 /// A mutant of Paxos.
-pub type Mutant = mutant::Mutant<&'static dyn Rules, Paxos<Value, &'static dyn Rules>>;
+pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, Paxos<Value, &'static dyn Rules>>;
 /// The bug that a mutant injects.
 pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Paxos<Value, &'static dyn Rules>>;
 
 impl Mutant {
     /// Builds the protocol with this mutant's bug.
-    pub fn protocol(&self, parameters: &Parameters) -> MutatedPaxos {
+    pub(crate) fn protocol(&self, parameters: &Parameters) -> MutatedPaxos {
         self.bug
             .put_into(|wrong| protocol(parameters, wrong.unwrap_or(&Published)))
     }

@@ -12,7 +12,7 @@ use crate::refinable::{Refinement, Restarts, Settles};
 use crate::refusal::refuse;
 
 /// The maximum number of proposers if ballots are unbounded. See [`ballots`](super::ballots).
-pub const PROPOSERS_MAX: u16 = 2;
+pub(crate) const PROPOSERS_MAX: u16 = 2;
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
@@ -106,7 +106,7 @@ impl Parameters {
     /// # Errors
     ///
     /// If the quorums are not guaranteed to intersect.
-    pub fn quorums(&self) -> Result<Quorums, ConfigurationError> {
+    pub(crate) fn quorums(&self) -> Result<Quorums, ConfigurationError> {
         let acceptors = usize::from(self.acceptors);
         let count = |wanted: u16| match wanted {
             0 => acceptors / 2 + 1,
@@ -228,18 +228,18 @@ impl Parameters {
     }
 
     /// The number of processes. The parameters must be valid.
-    pub fn processes(&self) -> u16 {
+    pub(crate) fn processes(&self) -> u16 {
         self.proposers + self.acceptors + self.learners
     }
 
     /// Whether the number of ballots is unbounded.
-    pub fn is_unbounded(&self) -> bool {
+    pub(crate) fn is_unbounded(&self) -> bool {
         self.ballots == 0
     }
 
     /// Whether a message stays in the network until it is obsolete, even after delivery. Properties
     /// can then find past proposals in the network.
-    pub fn keeps_proposals(&self) -> bool {
+    pub(crate) fn keeps_proposals(&self) -> bool {
         self.environment.network == NetworkKind::Set && self.environment.drops == 0
     }
 }

@@ -8,9 +8,7 @@ use quorate::paxos::{Ballot, Message, Paxos, Phase, Progress, Quorums, State};
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_checker::Property;
 use quorate_system::mutant::Like;
-use quorate_system::scoped::{
-    All, Any, without_network, {self},
-};
+use quorate_system::scoped::{self, All, Any, without_network};
 use quorate_system::{Envelope, Interned, NetworkKind, Process, SystemState};
 
 use super::Model;

@@ -5,8 +5,6 @@ use quorate_checker::explorer::About;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use serde_json::Value;
 
-use crate::actors;
-
 mod bounds;
 mod free_play;
 mod titles;
@@ -62,10 +60,6 @@ pub(crate) trait Described {
     fn free_play(about: &About, parameters: &Value) -> FreePlay;
 }
 
-fn bounds<M: Described>(parameters: &Value) -> Bounds {
-    actors::bounds(parameters).unwrap_or_else(|| M::bounds(parameters))
-}
-
 /// Builds a model's display settings. `flags` assigns the model's own flags to groups, and need not
 /// list the flags that models share. `instances` names the instances to show first, separated by
 /// spaces.
@@ -80,8 +74,8 @@ pub(crate) fn new<M: Described>(
     (presentation.titles, presentation.reasons) = titles.texts();
     presentation.parameter_groups = groups.iter().map(|it| (it.0.heading(), it.1)).collect();
     presentation.headline_instances = instances.split_whitespace().collect();
-    presentation.bounds = |parameters| bounds::<M>(parameters).full;
-    presentation.largest_bounds = Some(|all| all.iter().map(|it| bounds::<M>(it).brief).join("; "));
+    presentation.bounds = |parameters| M::bounds(parameters).full;
+    presentation.largest_bounds = Some(|all| all.iter().map(|it| M::bounds(it).brief).join("; "));
     presentation.free_play = Some(M::free_play);
     presentation
 }

@@ -1,9 +1,7 @@
 //! Models the clients of a register replicated by Raft, and records the outputs they receive.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{
-    Debug, {self},
-};
+use std::fmt::{self, Debug};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::ops::Deref;
 
@@ -24,9 +22,7 @@ use super::parameters::Parameters;
 use super::predicates::{indexed, record};
 use super::shown;
 use super::spent::{is_late, is_rejected};
-use crate::register::{
-    History, Operation, {self},
-};
+use crate::register::{self, History, Operation};
 use crate::steps;
 
 /// A message with its sender and its receiver.
@@ -118,12 +114,12 @@ impl View {
     }
 
     /// Whether at most one server has led each term.
-    pub fn has_one_leader_a_term(&self) -> bool {
+    pub(crate) fn has_one_leader_a_term(&self) -> bool {
         self.leaders.values().all(|led| led.len() == 1)
     }
 
     /// Whether all entries committed at the same index have the same term.
-    pub fn has_one_entry_an_index(&self) -> bool {
+    pub(crate) fn has_one_entry_an_index(&self) -> bool {
         self.committed.values().all(|terms| terms.len() == 1)
     }
 
@@ -194,13 +190,13 @@ impl View {
 
 impl Clients {
     /// Whether `server` is down from the start of the run.
-    pub fn is_absent(&self, server: ProcessId) -> bool {
+    pub(crate) fn is_absent(&self, server: ProcessId) -> bool {
         server.0 >= self.servers - self.absent
     }
 
     /// The request, if any, that `server` may receive at any time under `--requests any`. Server 0
     /// gets command 1, server 1 gets command 2, and so on until the commands run out.
-    pub fn any_order(&self, server: ProcessId) -> Option<Request<Register>> {
+    pub(crate) fn any_order(&self, server: ProcessId) -> Option<Request<Register>> {
         let command = u8::try_from(server.0 + 1).ok()?;
         let origin = None;
         let is_asked = command <= self.commands;
@@ -272,7 +268,7 @@ impl Clients {
     }
 
     /// True if the server is up or if it may recover.
-    pub fn takes_part<P: Protocol>(
+    pub(crate) fn takes_part<P: Protocol>(
         &self,
         environment: &Environment,
         server: ProcessId,
@@ -284,7 +280,7 @@ impl Clients {
     /// True if `term` exceeds some server's term by at least `ahead_max`. Servers that are
     /// permanently down do not count. When terms are unbounded, the model stops a server that is
     /// this far ahead from starting another election.
-    pub fn is_far_ahead<P>(
+    pub(crate) fn is_far_ahead<P>(
         &self,
         environment: &Environment,
         state: &SystemState<P, Self>,
@@ -328,7 +324,7 @@ fn client_id(ticket: Ticket) -> ClientId {
 /// The id of a client that tries to use another client's session.
 const STRANGER: ClientId = ClientId([u8::MAX; 16]);
 /// The command that `STRANGER` sends.
-pub const FORGED: u8 = u8::MAX;
+pub(crate) const FORGED: u8 = u8::MAX;
 
 fn command(client: ClientId, session: Index, command: u8) -> Proposal<u8> {
     let origin = Some(Origin {

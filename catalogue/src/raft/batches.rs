@@ -3,21 +3,12 @@
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
 use quorate::raft::{Proposal, Register, Request, Ticket};
-use quorate_system::framework::{Framework, RequestOrder};
 
 use super::Model;
 use super::application::{Clients, View};
-use super::parameters::Parameters;
 use super::properties::AnyRaft;
 
 type Requests = Vec<(ProcessId, Request<Register>)>;
-
-pub(super) fn validate(parameters: &Parameters) -> Result<(), String> {
-    if parameters.framework != Framework::System || parameters.requests != RequestOrder::Orderly {
-        return Err("--batches needs --framework system and --requests orderly".into());
-    }
-    Ok(())
-}
 
 /// Lets the clients of `model` also submit batches.
 pub(super) fn allow<P: AnyRaft>(model: &mut Model<P>) {

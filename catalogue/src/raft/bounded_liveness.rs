@@ -111,7 +111,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
 
 /// The fairness assumptions. Once faults end, timers fire only when the system is idle. With
 /// `--persistent`, clients resend a command to each leader until they receive a response.
-pub fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
+pub(crate) fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
     let environment = &parameters.environment;
     let mut fairness = vec![System::deliveries(), property::timers(Strength::Strong)];
     if environment.disk == Disk::Buffered {

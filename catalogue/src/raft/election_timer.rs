@@ -9,9 +9,7 @@ use quorate::protocol::Effect;
 use quorate::raft::{Message, Register, Role, State, Timer};
 use quorate_checker::Property;
 use quorate_system::Envelope;
-use quorate_system::scoped::{
-    All, {self},
-};
+use quorate_system::scoped::{self, All};
 
 use super::Model;
 use super::parameters::Parameters;

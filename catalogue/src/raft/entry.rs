@@ -27,10 +27,10 @@ use crate::actor_mutants::{Exception, actor_mutants, moved};
 use crate::actors;
 use crate::entry::{features, find, liveness_choices, summaries};
 use crate::keep_alives::announce;
+use crate::logs;
 use crate::logs::goals::SETTLES;
-use crate::logs::{self};
 use crate::presentation::{
-    Bounds, Described, Group, OPERATIONS, Play, REQUESTS, Sizes, TERMS, Titles, {self},
+    self, Bounds, Described, Group, OPERATIONS, Play, REQUESTS, Sizes, TERMS, Titles,
 };
 use crate::refinable::settles::symmetric_choices;
 
@@ -192,6 +192,9 @@ impl Family for RaftEntry {
 
 impl Described for RaftEntry {
     fn bounds(parameters: &Value) -> Bounds {
+        if let Some(bounds) = actors::bounds(parameters) {
+            return bounds;
+        }
         let mut sizes = with_workload(Sizes::of(parameters).main("servers", "server"))
             .briefly((parameters["commands"] == 0).then(|| "no commands".to_owned()))
             .phrase("absent", "server", |it| it + " always down")

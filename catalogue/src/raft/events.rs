@@ -12,9 +12,7 @@ use itertools::Itertools;
 use quorate::raft::{Durable, Index, Log, Message, Position, Register, Role, Sending, State, Term};
 use quorate_checker::{Condition, Property};
 use quorate_system::framework::Framework;
-use quorate_system::scoped::{
-    Any, without_network, {self},
-};
+use quorate_system::scoped::{self, Any, without_network};
 use quorate_system::{Action, Envelope, NetworkKind, Process};
 
 use super::Model;
@@ -22,9 +20,7 @@ use super::application::View;
 use super::parameters::{INSTANCES, Parameters};
 use super::predicates::{both, leading};
 use super::properties::{AnyRaft, ModelState, leaders, logs};
-use crate::logs::situations::{
-    *, {self},
-};
+use crate::logs::situations::{self, *};
 use crate::presentation::properties;
 use crate::refinable::{Refinement, Restarts, Settles};
 
@@ -72,7 +68,7 @@ pub struct Event<M: stateright::Model> {
 /// Looks for an instance (a named parameter set) that equals `parameters`, apart from the flags
 /// that leave every situation reachable. Returns a reachability property for each situation that
 /// the instance must reach.
-pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
+pub(crate) fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let plain = |parameters: &Parameters| Parameters {
         symmetry: false,
         framework: Framework::System,

@@ -6,9 +6,7 @@
 
 use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, Fairness, Property};
-use quorate_system::scoped::{
-    on_classes, without_network, {self},
-};
+use quorate_system::scoped::{self, on_classes, without_network};
 use quorate_system::{Timers, renumbering};
 
 use super::Model;
@@ -23,7 +21,7 @@ use crate::property;
 pub type Unbounded<P> = Quotient<Model<P>>;
 
 /// The model of elections with any number of terms.
-pub fn unbounded<P: AnyRaft>(model: Model<P>) -> Unbounded<P> {
+pub(crate) fn unbounded<P: AnyRaft>(model: Model<P>) -> Unbounded<P> {
     renumbering::quotient(model, &TermNumbering)
 }
 
@@ -41,7 +39,7 @@ properties! {
 }
 
 /// The properties that apply under these parameters.
-pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded<P>>> {
+pub(crate) fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded<P>>> {
     let environment = &parameters.environment;
     let is_elected = Condition::leads_to(
         1,
@@ -77,7 +75,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded
 }
 
 /// The fairness assumptions that this module's liveness properties need.
-pub fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Unbounded<P>>> {
+pub(crate) fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Unbounded<P>>> {
     Model::<P>::fairness_of_classes(&parameters.environment, parameters.needs_recovery())
 }
 

@@ -7,9 +7,7 @@ use itertools::Itertools;
 use quorate::protocol::Effect;
 use quorate::raft::{Entry, Message, Register, State};
 use quorate_checker::Property;
-use quorate_system::scoped::{
-    All, {self},
-};
+use quorate_system::scoped::{self, All};
 use quorate_system::{Envelope, Process};
 
 use super::Model;

@@ -21,9 +21,7 @@ use super::{
 };
 use crate::logs::check_quorum::KEEPS_LEADER;
 use crate::logs::goals::{SERVES, SETTLES};
-use crate::mutant::{
-    constant_rule, not_forced, rule, sent_message, wrong_rule, {self},
-};
+use crate::mutant::{self, constant_rule, not_forced, rule, sent_message, wrong_rule};
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or uses
 /// the `Mutated` wrapper to tamper with the protocol's effects, recovery or timers.

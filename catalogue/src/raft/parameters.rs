@@ -6,7 +6,6 @@ use quorate_system::framework::{Framework, RequestOrder};
 use quorate_system::{Environment, FullLinks, PROCESSES_MAX, Timers};
 use serde::Serialize;
 
-use super::batches;
 use crate::instances::Instances;
 use crate::refinable::{Refinement, Restarts, Settles};
 use crate::refusal::refuse;
@@ -265,8 +264,10 @@ impl Parameters {
         ];
         self.settles
             .validate(self.framework, &self.environment, &self.refinement, &needs)?;
-        if self.batches {
-            batches::validate(self)?;
+        let is_orderly_system =
+            self.framework == Framework::System && self.requests == RequestOrder::Orderly;
+        if self.batches && !is_orderly_system {
+            refuse!("--batches needs --framework system and --requests orderly");
         }
         if self.breaks_ties && (!self.pre_vote || self.symmetry) {
             refuse!(
@@ -312,12 +313,12 @@ impl Parameters {
     }
 
     /// Whether the number of terms is unbounded.
-    pub fn is_unbounded(&self) -> bool {
+    pub(crate) fn is_unbounded(&self) -> bool {
         self.terms == 0
     }
 
     /// Whether the servers that eventually stay up form a quorum.
-    pub fn has_quorum(&self) -> bool {
+    pub(crate) fn has_quorum(&self) -> bool {
         let lost = match self.environment.recovery {
             true => 0,
             false => self.environment.crashes,
@@ -326,7 +327,7 @@ impl Parameters {
     }
 
     /// Whether the network topology and the initial logs allow some server to win an election.
-    pub fn has_voters(&self) -> bool {
+    pub(crate) fn has_voters(&self) -> bool {
         // In a star network, the hub cannot win if its log is behind. Every other server gets at
         // most two votes: its own and the hub's. Two votes are a majority only if the cluster has
         // at most three servers.
@@ -334,7 +335,7 @@ impl Parameters {
     }
 
     /// Whether crashes can leave less than a quorum running, so that progress needs a recovery.
-    pub fn needs_recovery(&self) -> bool {
+    pub(crate) fn needs_recovery(&self) -> bool {
         let Environment {
             crashes, down_max, ..
         } = self.environment;

@@ -5,9 +5,7 @@ use quorate::protocol::ProcessId;
 use quorate::raft::{Entry, Log, Message, Raft, Register, Role, State};
 use quorate_checker::Property;
 use quorate_system::mutant::Like;
-use quorate_system::scoped::{
-    All, Any, {self},
-};
+use quorate_system::scoped::{self, All, Any};
 use quorate_system::{Disk, Envelope, NetworkKind, Process, SystemState, Timers};
 
 use super::Model;

@@ -29,23 +29,7 @@ use super::properties::AnyRaft;
 /// A term is stale if it is below every server's current term. If log entries have `n` distinct
 /// stale terms, those become 1 to `n`, in order. A message that was sent in a stale term gets the
 /// term `n + 1`. The terms that are not stale are shifted so that they start at `n + 2`.
-pub fn canonical<P: AnyRaft>(
-    model: &Model<P>,
-    state: &SystemState<P, Clients>,
-) -> SystemState<P, Clients> {
-    canonical_with_gaps(model, state, Term::MAX)
-}
-
-/// Raises all terms by one, which gives an equivalent state.
-pub fn raised<P: AnyRaft>(
-    model: &Model<P>,
-    state: &SystemState<P, Clients>,
-) -> SystemState<P, Clients> {
-    model.renamed(state, &TermNumbering, |terms, _| raised_terms(terms))
-}
-
-/// Like `canonical`, but shrinks each gap between successive terms to at most `gap_max` unused
-/// numbers.
+/// Each gap between successive terms shrinks to at most `gap_max` unused numbers.
 ///
 /// A `gap_max` of 0 is unsound, because the size of a gap determines how many elections a lagging
 /// server must start before its term overtakes another server's term.

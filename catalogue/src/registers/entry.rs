@@ -13,9 +13,7 @@ use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
 use super::{LINEARIZABLE, model, protocol};
 use crate::entry::{features, find, summaries};
-use crate::presentation::{
-    Bounds, Described, Group, Play, Sizes, TERMS, Titles, {self},
-};
+use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, TERMS, Titles};
 
 /// Declares the model of write-once registers.
 #[derive(Clone, Copy, Debug)]

@@ -3,34 +3,26 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use quorate::paxos::{
-    Progress, Published, Rules, {self},
-};
+use quorate::paxos::{self, Progress, Published, Rules};
 use quorate::protocol::ProcessId;
 use quorate::registers::{Decree, Kept, Message, Register, Registers, Role, State, Timer};
-use quorate::replication::{
-    Output, Request, {self},
-};
+use quorate::replication::{self, Output, Request};
 use quorate_checker::shown::Fact;
 use quorate_checker::{Claimed, Condition, Property};
 use quorate_system::mutant::Like;
-use quorate_system::scoped::{
-    without_network, {self},
-};
+use quorate_system::scoped::{self, without_network};
 use quorate_system::{
     Action, Application, Envelope, Event, Knowledge, Process, System, SystemState,
 };
 
 use crate::presentation::properties;
-use crate::register::{
-    History, Operation, Value, {self},
-};
+use crate::register::{self, History, Operation, Value};
 use crate::replication::Key;
 use crate::replication::object::{Object, WriteOnceRegisters};
 use crate::{property, steps};
 
-pub mod entry;
-pub mod mutants;
+pub(crate) mod entry;
+pub(crate) mod mutants;
 pub mod parameters;
 pub(crate) mod shown;
 pub(crate) mod spent;
@@ -272,7 +264,7 @@ impl<P: AnyRegisters> Application<P> for Clients {
 }
 
 /// The model: a [`System`] of register nodes and their clients.
-pub type Model<P> = System<P, Clients>;
+pub(crate) type Model<P> = System<P, Clients>;
 
 properties! {
     /// The clients' history is linearizable.
@@ -295,7 +287,7 @@ properties! {
 }
 
 /// Builds the clients. Client `i` contacts node `i`, and the writers have the lowest indexes.
-pub fn clients(parameters: &Parameters) -> Clients {
+pub(crate) fn clients(parameters: &Parameters) -> Clients {
     let writes = (1..=parameters.writers).map(Operation::Write);
     let reads = (0..parameters.readers).map(|_| Operation::Read);
     let nodes = (0..).map(ProcessId);

@@ -8,7 +8,7 @@ use quorate_system::mutant::{Bug, Mutated};
 
 use super::parameters::Parameters;
 use super::{AGREEMENT, LINEARIZABLE, protocol};
-use crate::mutant::{self};
+use crate::mutant;
 use crate::register::Value;
 use crate::replication::Key;
 
@@ -20,7 +20,7 @@ pub type Mutant = mutant::Mutant<(), Registers<Key, Value>>;
 
 impl Mutant {
     /// Builds the protocol with this mutant's bug.
-    pub fn protocol(&self, parameters: &Parameters) -> Mutated<Registers<Key, Value>> {
+    pub(crate) fn protocol(&self, parameters: &Parameters) -> Mutated<Registers<Key, Value>> {
         self.bug.put_into(|_| protocol(parameters))
     }
 }

@@ -65,7 +65,7 @@ impl Parameters {
     /// # Errors
     ///
     /// Returns a message that names the invalid parameter and says how to fix it.
-    pub fn validate(&self) -> Result<(), String> {
+    pub(crate) fn validate(&self) -> Result<(), String> {
         if self.nodes == 0 {
             return Err("--nodes must be at least 1".into());
         }

@@ -1,9 +1,7 @@
 //! Rules for discarding the registers' obsolete messages, whose delivery can no longer have any
 //! effect.
 
-use quorate::paxos::{
-    Ballot, Progress, {self},
-};
+use quorate::paxos::{self, Ballot, Progress};
 use quorate::registers::{Kept, Message, Register, Role};
 use quorate::replication::Ticket;
 use quorate_system::Knowledge;

@@ -22,14 +22,10 @@ use super::atlas_table::{
 };
 use super::delays::Delays;
 use super::entry::{AnyReplication, ReplicationEntry};
-use super::log_based::entry::LogBased;
-use super::operation_based::entry::OperationBased;
-use super::primary_backup::entry::PrimaryBackup;
 use super::promise::Promise;
-use super::quorum::entry::QuorumRegisters;
-use super::state_based::entry::StateBased;
-use super::t_connected::entry::TConnected;
-use super::write_once::entry::WriteOnce;
+use super::protocols::{
+    LogBased, OperationBased, PrimaryBackup, QuorumRegisters, StateBased, TConnected, WriteOnce,
+};
 
 /// One replicated object in the atlas, which is the table of consistency guarantees.
 pub struct Row {
@@ -50,7 +46,7 @@ impl Debug for Row {
 /// One model per replication technique.
 ///
 /// This is a `static` because a `const` would compile the models again in each crate that uses it.
-pub static WAYS: [&dyn AnyReplication; 7] = [
+pub(crate) static WAYS: [&dyn AnyReplication; 7] = [
     PRIMARY,
     CENTRE,
     QUORUMS,
@@ -95,15 +91,6 @@ const fn row(index: usize) -> Row {
         model,
         instance,
     }
-}
-
-/// Tabulates the guarantees of one replication technique on an asynchronous network. `model` is the
-/// technique's name in `WAYS`. Each replicated object with a report in `checked` gets a row.
-pub fn lines(model: &str, checked: &[CheckReport]) -> Vec<AddedTable> {
-    atlas_table::of_model(model, checked, &|instance| {
-        let way = WAYS.iter().find(|way| way.name() == model);
-        way.expect("each row has a model").delays(instance)
-    })
 }
 
 /// Tabulates the reports in `checked`, with one line for each replicated object.

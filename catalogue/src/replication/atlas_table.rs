@@ -14,9 +14,7 @@ use self::Technique::{ByOperation, ByState, Centre, Decrees, Log, Primary, Quoru
 use super::delays::Delays;
 use super::interface::Replication;
 use super::promise::Promise;
-use super::{
-    log_based, operation_based, primary_backup, quorum, state_based, t_connected, write_once,
-};
+use super::protocols;
 
 /// A replication technique.
 #[derive(Clone, Copy)]
@@ -34,13 +32,13 @@ impl Technique {
     /// The command-line name of this technique's model.
     fn model(self) -> &'static str {
         match self {
-            Primary => primary_backup::entry::PrimaryBackup::NAME,
-            Centre => t_connected::entry::TConnected::NAME,
-            Quorums => quorum::entry::QuorumRegisters::NAME,
-            Log => log_based::entry::LogBased::NAME,
-            Decrees => write_once::entry::WriteOnce::NAME,
-            ByOperation => operation_based::entry::OperationBased::NAME,
-            ByState => state_based::entry::StateBased::NAME,
+            Primary => protocols::PrimaryBackup::NAME,
+            Centre => protocols::TConnected::NAME,
+            Quorums => protocols::QuorumRegisters::NAME,
+            Log => protocols::LogBased::NAME,
+            Decrees => protocols::WriteOnce::NAME,
+            ByOperation => protocols::OperationBased::NAME,
+            ByState => protocols::StateBased::NAME,
         }
     }
 }

@@ -5,9 +5,7 @@ use itertools::Itertools;
 use quorate::protocol::Release;
 use quorate::replication::Ticket;
 use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
-use quorate_system::scoped::{
-    All, without_network, {self},
-};
+use quorate_system::scoped::{self, All, without_network};
 use quorate_system::{Process, System, SystemState, Timers};
 
 use super::Replicated;

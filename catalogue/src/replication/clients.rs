@@ -1,9 +1,7 @@
 //! Clients of replicated objects, and the history that they observe.
 
 use std::collections::BTreeMap;
-use std::fmt::{
-    Debug, {self},
-};
+use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::sync::OnceLock;
 
@@ -17,9 +15,7 @@ use quorate_system::{
 };
 
 use super::object::{Object, Registers};
-use super::workload::{
-    Client, Workload, {self},
-};
+use super::workload::{self, Client, Workload};
 use super::{BY_COPIES, BY_REQUEST, Key, Replicated};
 use crate::steps;
 
@@ -95,7 +91,7 @@ impl<O: Object> View<O> {
     }
 
     /// Whether the history satisfies a consistency model. `model` must support the data type `O`.
-    pub fn satisfies(&self, model: Consistency) -> bool {
+    pub(crate) fn satisfies(&self, model: Consistency) -> bool {
         let satisfied = self.satisfied.0.get_or_init(|| {
             let object = O::specification();
             let operations = self.history.operations();
@@ -113,12 +109,12 @@ impl<O: Object> View<O> {
     }
 
     /// Whether a client waits for a response.
-    pub fn waits(&self, session: Session) -> bool {
+    pub(crate) fn waits(&self, session: Session) -> bool {
         self.history.is_pending(session)
     }
 
     /// The process and ticket of a client's pending request.
-    pub fn waiting_at(&self, session: Session) -> Option<(ProcessId, Ticket)> {
+    pub(crate) fn waiting_at(&self, session: Session) -> Option<(ProcessId, Ticket)> {
         let mut waiting = self.waiting.iter();
         let its = waiting.find(|(_, other)| **other == session);
         its.map(|(request, _)| *request)
@@ -153,13 +149,13 @@ impl<O: Object> Clients<O> {
     }
 
     /// The maximum number of clients in any workload.
-    pub fn clients_max(&self) -> usize {
+    pub(crate) fn clients_max(&self) -> usize {
         let clients = self.workloads.iter().map(|workload| workload.0.len());
         clients.max().unwrap_or(0)
     }
 
     /// Whether all operations have a response.
-    pub fn are_done(&self, view: &View<O>) -> bool {
+    pub(crate) fn are_done(&self, view: &View<O>) -> bool {
         let mut clients = self.clients(view);
         clients.all(|(session, client)| {
             !view.waits(session) && view.invoked(session) == client.operations.len()

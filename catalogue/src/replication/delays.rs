@@ -25,7 +25,7 @@ pub struct Delays {
 
 /// A visitor that counts a protocol's message delays.
 #[derive(Clone, Copy, Debug)]
-pub struct ToCount;
+pub(crate) struct ToCount;
 
 impl Visitor for ToCount {
     type Output = Delays;

@@ -21,7 +21,7 @@ use crate::entry::ACCURATE;
 
 /// Makes the replication protocol `R` available as a model on the command line.
 #[derive(Clone, Copy, Debug)]
-pub struct ReplicationEntry<R>(pub R);
+pub(crate) struct ReplicationEntry<R>(pub R);
 
 struct ToCheck(Scenario);
 

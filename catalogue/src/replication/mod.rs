@@ -6,7 +6,7 @@
 //! * [`atlas`] tabulates which guarantees each object provides in each environment.
 //! * [`cap`] covers partitions, and [`delays`] covers latency.
 //! * [`quorum`], [`primary_backup`], [`log_based`], [`operation_based`], [`state_based`],
-//!   [`t_connected`] and [`write_once`] are the models.
+//!   [`t_connected`] and `write_once` are the models.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ mod atlas_table;
 pub mod cap;
 pub mod claims;
 pub mod clients;
-pub mod cut;
+pub(crate) mod cut;
 pub mod delays;
 pub mod entry;
 mod interface;
@@ -32,13 +32,13 @@ pub mod operation_based;
 mod presented;
 pub mod primary_backup;
 pub mod promise;
-mod protocols;
+pub mod protocols;
 pub mod quorum;
 pub mod scenario;
 pub mod state_based;
 pub mod t_connected;
 pub mod workload;
-pub mod write_once;
+pub(crate) mod write_once;
 
 /// The name of an object.
 pub type Key = char;
@@ -47,10 +47,10 @@ pub type Value = u8;
 
 /// Identifies a rule for discarding obsolete messages. Under this rule, a message is obsolete once
 /// the client request that caused it has finished.
-pub const BY_REQUEST: usize = 0;
+pub(crate) const BY_REQUEST: usize = 0;
 /// Identifies the rule that discards a message once its data has been replicated. Only models
 /// without crashes use this rule, because a crash can make the message useful again.
-pub const BY_COPIES: usize = 1;
+pub(crate) const BY_COPIES: usize = 1;
 
 /// A replication protocol, with the hooks that its model needs.
 pub trait Replicated<O: Object>:
@@ -78,8 +78,8 @@ pub trait Replicated<O: Object>:
     fn request_of(envelope: &Envelope<Self::Message>) -> Option<(ProcessId, Ticket)>;
 
     /// Whether the sender's state allows the message to be discarded as obsolete. `rule` selects
-    /// the reason for discarding: the client request has finished ([`BY_REQUEST`]), or the data has
-    /// been replicated ([`BY_COPIES`]). See [`Application::is_past_for_sender`].
+    /// the reason for discarding: the client request has finished (`BY_REQUEST`), or the data has
+    /// been replicated (`BY_COPIES`). See [`Application::is_past_for_sender`].
     fn is_past_for_sender(
         rule: usize,
         envelope: &Envelope<Self::Message>,

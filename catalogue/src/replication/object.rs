@@ -114,7 +114,7 @@ impl Object for Registers {
 /// Write-once registers, which keep the first written value. An unwritten register holds `None`,
 /// which a history records as 0.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
-pub struct WriteOnceRegisters;
+pub(crate) struct WriteOnceRegisters;
 
 impl Object for WriteOnceRegisters {
     type Write = Value;
@@ -161,7 +161,7 @@ impl Object for WriteOnceRegisters {
 /// Counters. Each update adds or subtracts a different power of two, so a read reveals which
 /// updates it includes.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
-pub struct Counters;
+pub(crate) struct Counters;
 
 /// The number of powers of two that fit in a counter.
 const POWERS: Value = 62;
@@ -216,7 +216,7 @@ impl Object for Counters {
 
 /// Sets of letters.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
-pub struct Sets;
+pub(crate) struct Sets;
 
 impl Object for Sets {
     type Write = SetWrite<char>;

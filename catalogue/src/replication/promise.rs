@@ -76,7 +76,7 @@ impl Promise {
 
     /// Whether this guarantee is defined for objects of type `O`. Some consistency models are
     /// defined only for registers.
-    pub fn is_about<O: Object>(self) -> bool {
+    pub(crate) fn is_about<O: Object>(self) -> bool {
         match self {
             Self::Consistency(model) => {
                 !model.is_of_registers() || O::specification().as_register().is_some()

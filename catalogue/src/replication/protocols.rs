@@ -1,4 +1,4 @@
-//! Implements `Replication` for each of the seven replication protocols.
+//! A type that implements `Replication` for each of the seven replication protocols.
 
 use quorate::protocol::Protocol;
 use quorate::{paxos, replication as cores};
@@ -17,7 +17,7 @@ use crate::instances::Instances;
 use crate::mutant::Mutant;
 use crate::presentation::{Group, Titles};
 
-/// Implements [`Replication`] for a protocol. `$module` must have the submodules `entry`,
+/// Declares a protocol's type and implements [`Replication`]. `$module` must have the submodules
 /// `parameters` and `mutants`. The macro has two forms:
 ///
 /// * For a protocol that always replicates the same data type, `objects` is that type, such as
@@ -44,7 +44,10 @@ macro_rules! replication {
     ($type:ident in $module:ident, show: $show:expr;
      flags: $flags:expr, first: $first:literal, headline: $headline:expr $(, reason: $reason:expr)?;
      $($constant:item)*) => {
-        impl Replication for $module::entry::$type {
+        #[derive(Clone, Copy, Debug)]
+        pub struct $type;
+
+        impl Replication for $type {
             type Parameters = $module::parameters::Parameters;
             $($constant)*
             const FEATURES: &'static str = concat!(
@@ -64,7 +67,7 @@ macro_rules! replication {
             fn presentation() -> Presentation {
                 static TITLES: Titles = Titles::with_reasons(
                     presented::TITLES,
-                    &[$((<$module::entry::$type as Replication>::NAME, $reason))?],
+                    &[$((<$type as Replication>::NAME, $reason))?],
                 );
                 let mut shown = presented::new(&TITLES, &$flags, $first);
                 shown.headlines = vec![$headline];

@@ -91,7 +91,7 @@ fn workloads(texts: &[&str]) -> Vec<Workload> {
 impl Scenario {
     /// A smaller scenario for consensus protocols, with few clients and FIFO links. A process may
     /// campaign at any time, but only up to term `terms`.
-    pub fn of_consensus(terms: u64) -> Self {
+    pub(crate) fn of_consensus(terms: u64) -> Self {
         Self {
             clients: workloads(&WORKLOADS_OF_CONSENSUS),
             terms,
@@ -109,7 +109,7 @@ impl Scenario {
     /// # Errors
     ///
     /// Returns a message that names the invalid parameter and says how to fix it.
-    pub fn validate<O: Object>(&self, _: O, protocol: &impl Protocol) -> Result<(), String> {
+    pub(crate) fn validate<O: Object>(&self, _: O, protocol: &impl Protocol) -> Result<(), String> {
         let processes = protocol.processes();
         for workload in &self.clients {
             let mut clients = workload.0.iter();
@@ -149,7 +149,7 @@ impl Scenario {
     /// # Errors
     ///
     /// See [`Scenario::validate`].
-    pub fn validate_terms(&self, campaigns: bool) -> Result<(), String> {
+    pub(crate) fn validate_terms(&self, campaigns: bool) -> Result<(), String> {
         match (campaigns, self.terms, self.terms_left) {
             (true, 0, _) => Err("--terms must be at least 1 for Raft and Paxos".into()),
             (false, 0, 0) => Ok(()),
@@ -169,7 +169,7 @@ impl Scenario {
     }
 
     /// Whether a guarantee is expected to hold.
-    pub fn expects(&self, promise: Promise) -> bool {
+    pub(crate) fn expects(&self, promise: Promise) -> bool {
         self.keeps.iter().any(|kept| kept.implies(promise))
     }
 }

@@ -10,7 +10,7 @@
 //! fire only when no message is in flight, and a node campaigns only if no leader can reach it.
 
 mod action;
-pub mod entry;
+pub(crate) mod entry;
 mod machine;
 pub mod mutants;
 mod network;

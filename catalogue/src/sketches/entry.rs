@@ -14,7 +14,7 @@ use super::parameters::{Parameters, Which};
 use super::{paxos, raft, two_phase_commit};
 use crate::atomic_commit::AGREEMENT;
 use crate::presentation::{
-    Bounds, Described, Group, OPERATIONS, Play, REQUESTS, Sizes, Titles, {self},
+    self, Bounds, Described, Group, OPERATIONS, Play, REQUESTS, Sizes, Titles,
 };
 
 /// The catalogue entry for the simplified versions of protocols that textbooks give.

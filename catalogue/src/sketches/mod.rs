@@ -8,11 +8,9 @@
 //!
 //! * [`two_phase_commit`]: the coordinator calls the participants one at a time.
 //! * [`raft`]: a vote is not tied to a term, and a received log replaces the node's own.
-//! * [`paxos`]: an acceptor stores only one ballot, and a proposer may ignore accepted values.
+//! * `paxos`: an acceptor stores only one ballot, and a proposer may ignore accepted values.
 
-use std::fmt::{
-    Debug, {self},
-};
+use std::fmt::{self, Debug};
 use std::hash::Hash;
 
 use quorate::protocol::{
@@ -21,10 +19,10 @@ use quorate::protocol::{
 use quorate_checker::{Claimed, Property};
 use serde::{Deserialize, Serialize};
 
-pub mod entry;
+pub(crate) mod entry;
 pub mod instances;
-pub mod parameters;
-pub mod paxos;
+pub(crate) mod parameters;
+pub(crate) mod paxos;
 pub mod raft;
 pub mod two_phase_commit;
 
@@ -34,7 +32,7 @@ use quorate_system::{Application, System};
 use crate::property;
 
 /// A simplified textbook protocol. Its processes have no disks: a crash erases their state.
-pub trait Sketch: Sized {
+pub(crate) trait Sketch: Sized {
     /// The state of a process.
     type State: Clone + Debug + Eq + Hash;
     /// An RPC request or response.
@@ -92,11 +90,11 @@ pub trait Sketch: Sized {
 /// count. A process can tag its RPCs with that count, and so ignore responses to calls that it made
 /// before the crash.
 #[derive(Clone, Copy, Debug)]
-pub struct Volatile<S>(pub S);
+pub(crate) struct Volatile<S>(pub S);
 
 /// The state of a process that is up.
 #[derive(Clone, Eq, Hash, PartialEq)]
-pub struct Up<T> {
+pub(crate) struct Up<T> {
     /// The number of times that the process has booted.
     pub starts: u8,
     /// The protocol's own state (`Sketch::State`), which a crash erases.
@@ -111,7 +109,7 @@ impl<T: Debug> Debug for Up<T> {
 
 /// Identifies an RPC among all RPCs that one process makes. The response echoes this id.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-pub struct CallId {
+pub(crate) struct CallId {
     /// The caller's boot count at the time of the call, starting at 1.
     pub start: u8,
     /// The call's sequence number. It begins again at 1 whenever the caller restarts.
@@ -120,11 +118,11 @@ pub struct CallId {
 
 /// The record that a process writes to disk each time that it boots. It writes nothing else.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-pub struct Started;
+pub(crate) struct Started;
 
 /// The number of times that a process has booted.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
-pub struct Starts(pub u8);
+pub(crate) struct Starts(pub u8);
 
 impl DiskState for Starts {
     type Record = Started;

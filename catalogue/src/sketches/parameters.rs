@@ -109,7 +109,7 @@ impl Parameters {
     /// # Errors
     ///
     /// Returns a message that names the invalid parameter and says how to fix it.
-    pub fn validate(&self) -> Result<(), String> {
+    pub(crate) fn validate(&self) -> Result<(), String> {
         if self.members == 0 {
             refuse!("--members must be at least 1");
         }

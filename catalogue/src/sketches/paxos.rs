@@ -6,9 +6,7 @@
 
 use std::any::Any;
 use std::collections::BTreeSet;
-use std::fmt::{
-    Debug, {self},
-};
+use std::fmt::{self, Debug};
 
 use itertools::Itertools;
 use quorate::paxos::Ballot;

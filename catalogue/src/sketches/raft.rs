@@ -18,9 +18,7 @@ use std::collections::BTreeSet;
 use itertools::Itertools;
 use quorate::protocol::{Effects, ProcessId};
 use quorate_checker::{Claimed, Property};
-use quorate_system::scoped::{
-    All, without_network, {self},
-};
+use quorate_system::scoped::{self, All, without_network};
 use quorate_system::{Application, Envelope, Process, System, SystemState};
 use serde::{Deserialize, Serialize};
 
@@ -35,7 +33,7 @@ use crate::raft::properties::{
 
 /// The textbook's version of Raft.
 #[derive(Clone, Copy, Debug)]
-pub struct Raft {
+pub(crate) struct Raft {
     /// The number of nodes.
     pub nodes: u16,
     /// Whether a node's list of peers includes the node itself.
@@ -43,11 +41,11 @@ pub struct Raft {
 }
 
 /// A term.
-pub type Term = u8;
+pub(crate) type Term = u8;
 
 /// A log entry. The nodes never read its term, which exists only for checking properties.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-pub struct Entry {
+pub(crate) struct Entry {
     /// The term in which a leader appended the entry.
     pub term: Term,
     /// The command.
@@ -56,7 +54,7 @@ pub struct Entry {
 
 /// The role of a node.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
-pub enum Role {
+pub(crate) enum Role {
     /// The node has not campaigned yet.
     Follower,
     /// The node has campaigned.
@@ -67,7 +65,7 @@ pub enum Role {
 
 /// An RPC that awaits its response.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
-pub enum Call {
+pub(crate) enum Call {
     /// A call of `vote`.
     Vote {
         /// The index of the called node in the caller's list of peers.
@@ -84,7 +82,7 @@ pub enum Call {
 
 /// The state of a node.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
-pub struct State {
+pub(crate) struct State {
     /// The node's role.
     pub role: Role,
     /// The term of the node's last campaign, or 0 before the first.
@@ -101,7 +99,7 @@ pub struct State {
 
 /// An RPC request or response.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-pub enum Message {
+pub(crate) enum Message {
     /// A call of `vote`.
     Vote(CallId, Term),
     /// The response to `vote`: whether the vote is granted.
@@ -114,15 +112,15 @@ pub enum Message {
 
 /// The election timer.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-pub struct Election;
+pub(crate) struct Election;
 
 /// A client's command. A node accepts it only if the node is a leader and has no RPC pending.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-pub struct Propose(pub u8);
+pub(crate) struct Propose(pub u8);
 
 /// An event that a node reports to the clients.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-pub enum Output {
+pub(crate) enum Output {
     /// The node leads this term.
     Leads(Term),
     /// The node has appended this command.
@@ -310,7 +308,7 @@ impl Sketch for Raft {
 /// The model's clients. They may propose a command to any node, repeatedly, until some leader has
 /// appended that command to its log.
 #[derive(Clone, Copy, Debug)]
-pub struct Clients {
+pub(crate) struct Clients {
     nodes: u16,
     commands: u8,
     /// The model's bound on terms. No node campaigns in a higher term.
@@ -319,7 +317,7 @@ pub struct Clients {
 
 /// Everything that the nodes have reported to the clients so far.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
-pub struct View {
+pub(crate) struct View {
     /// The leaders of each term.
     pub leaders: BTreeSet<(Term, ProcessId)>,
     /// The commands that a leader has appended.
@@ -371,7 +369,7 @@ impl Application<Nodes> for Clients {
 }
 
 /// The whole system: the nodes, their clients and the network.
-pub type Model = System<Nodes, Clients>;
+pub(crate) type Model = System<Nodes, Clients>;
 type ModelState = SystemState<Nodes, Clients>;
 
 properties! {
@@ -382,7 +380,7 @@ properties! {
 }
 
 /// Builds a model that checks the textbook's simplified Raft against the properties of full Raft.
-pub fn model(parameters: &Parameters, peers: Peers) -> Claimed<Model> {
+pub(crate) fn model(parameters: &Parameters, peers: Peers) -> Claimed<Model> {
     let sketch = Raft {
         nodes: parameters.members,
         peers,

@@ -2,9 +2,7 @@
 //! coordinator calls `prepare` on each participant in turn. At the first No vote it calls
 //! `rollback` on all of them, even those not yet asked. Otherwise it calls `commit` on each.
 
-use std::fmt::{
-    Debug, {self},
-};
+use std::fmt::{self, Debug};
 
 use quorate::atomic_commit::{COORDINATOR, Decision, Output, TransactionId};
 use quorate::protocol::{Effects, ProcessId};
@@ -25,7 +23,7 @@ use crate::two_phase_commit::properties::{COMMITTED_NEVER_PREPARED, NO_ABORT_WIT
 
 /// A simplified textbook version of two-phase commit.
 #[derive(Clone, Copy, Debug)]
-pub struct TwoPhaseCommit {
+pub(crate) struct TwoPhaseCommit {
     /// The number of participants.
     pub participants: u16,
     /// How the participants vote.
@@ -34,7 +32,7 @@ pub struct TwoPhaseCommit {
 
 /// The remote procedure calls that the coordinator makes to a participant.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-pub enum Method {
+pub(crate) enum Method {
     /// Asks the participant to vote.
     Prepare,
     /// Commits the transaction.
@@ -45,7 +43,7 @@ pub enum Method {
 
 /// The state of the coordinator.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
-pub enum Coordinator {
+pub(crate) enum Coordinator {
     /// The coordinator is not handling a commit request from the client.
     Idle,
     /// The coordinator is waiting for a participant's response.
@@ -61,7 +59,7 @@ pub enum Coordinator {
 
 /// The state of the transaction at a participant.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
-pub enum Participant {
+pub(crate) enum Participant {
     /// The participant has no work for the transaction.
     Idle,
     /// The participant has work for the transaction, and will vote Yes when asked.
@@ -74,7 +72,7 @@ pub enum Participant {
 
 /// The state of a process.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
-pub enum State {
+pub(crate) enum State {
     /// Process 0.
     Coordinator(Coordinator),
     /// Every other process.
@@ -98,7 +96,7 @@ impl Debug for State {
 
 /// A call of a method, or its return.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-pub enum Message {
+pub(crate) enum Message {
     /// The coordinator calls a method of a participant.
     Call {
         /// Identifies the client's attempt to commit: 1 for the first attempt, and so on.
@@ -119,7 +117,7 @@ pub enum Message {
 
 /// A request from the client.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-pub enum Request {
+pub(crate) enum Request {
     /// Asks a participant to work on the transaction.
     Work,
     /// Asks a participant to abort its work, unless it has voted.
@@ -129,7 +127,7 @@ pub enum Request {
 }
 
 /// The transaction.
-pub const TRANSACTION: TransactionId = TransactionId {
+pub(crate) const TRANSACTION: TransactionId = TransactionId {
     epoch: 1,
     number: 1,
 };
@@ -291,7 +289,7 @@ impl Sketch for TwoPhaseCommit {
 
 /// The client. It gives every participant work, and then asks the coordinator to commit.
 #[derive(Clone, Copy, Debug)]
-pub struct Caller {
+pub(crate) struct Caller {
     sketch: TwoPhaseCommit,
     /// The maximum number of commit requests. The client stops retrying once the coordinator
     /// reports a decision.
@@ -350,7 +348,7 @@ fn told(view: &View) -> Told {
 }
 
 /// The model of the simplified two-phase commit and its client.
-pub type Model = System<Processes, Caller>;
+pub(crate) type Model = System<Processes, Caller>;
 type ModelState = SystemState<Processes, Caller>;
 
 properties! {
@@ -366,7 +364,7 @@ fn participant(case: usize) -> ProcessId {
 
 /// Builds the model of the simplified protocol. The properties to check are the guarantees of the
 /// full two-phase commit protocol.
-pub fn model(parameters: &Parameters, reading: Participants) -> Claimed<Model> {
+pub(crate) fn model(parameters: &Parameters, reading: Participants) -> Claimed<Model> {
     let sketch = TwoPhaseCommit {
         participants: parameters.members,
         reading,

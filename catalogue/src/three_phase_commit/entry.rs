@@ -1,9 +1,7 @@
 //! Declares how the three-phase commit model is built, checked and presented.
 
 use quorate::three_phase_commit::{Published, Rules, ThreePhaseCommit};
-use quorate::two_phase_commit::{
-    TwoPhaseCommit, {self},
-};
+use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
@@ -24,14 +22,10 @@ use super::{model, properties, protocol};
 use crate::actor_mutants::{Exception, actor_mutants};
 use crate::atomic_commit;
 use crate::atomic_commit::AGREEMENT;
-use crate::atomic_commit::comparison::{
-    Comparison, compared, {self},
-};
+use crate::atomic_commit::comparison::{self, Comparison, compared};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
 use crate::entry::{ACCURATE, features, find, summaries};
-use crate::presentation::{
-    Bounds, Described, Group, Titles, {self},
-};
+use crate::presentation::{self, Bounds, Described, Group, Titles};
 
 /// The protocol's rules without any injected bug. The type is `&dyn Rules`, as for the mutants, so
 /// that the generic model code is compiled once for all of them.

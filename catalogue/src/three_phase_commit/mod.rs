@@ -7,7 +7,7 @@ use quorate_system::System;
 use crate::atomic_commit::application::Clients;
 use crate::property;
 
-pub mod entry;
+pub(crate) mod entry;
 pub mod mutants;
 pub mod parameters;
 pub mod properties;
@@ -20,7 +20,7 @@ use properties::AnyThreePhaseCommit;
 pub type Model<P> = System<P, Clients>;
 
 /// Builds the clients from the parameters.
-pub fn clients(parameters: &Parameters) -> Clients {
+pub(crate) fn clients(parameters: &Parameters) -> Clients {
     Clients {
         participants: parameters.participants,
         transactions: parameters.transactions,

@@ -10,18 +10,16 @@ use quorate_system::mutant::Mutated;
 use super::parameters::Parameters;
 use super::{properties, protocol};
 use crate::atomic_commit;
-use crate::mutant::{
-    constant_rule, not_forced, rule, sent_message, wrong_rule, {self},
-};
+use crate::mutant::{self, constant_rule, not_forced, rule, sent_message, wrong_rule};
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
 /// injects its bug through the `Mutated` wrapper.
 pub type MutatedThreePhaseCommit = Mutated<ThreePhaseCommit<&'static dyn Rules>>;
 
 /// A mutant of three-phase commit.
-pub type Mutant = mutant::Mutant<&'static dyn Rules, ThreePhaseCommit<&'static dyn Rules>>;
+pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, ThreePhaseCommit<&'static dyn Rules>>;
 /// The bug that a mutant injects.
-pub type Bug =
+pub(crate) type Bug =
     quorate_system::mutant::Bug<&'static dyn Rules, ThreePhaseCommit<&'static dyn Rules>>;
 
 impl Mutant {

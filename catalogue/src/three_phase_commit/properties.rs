@@ -11,9 +11,7 @@ use quorate::three_phase_commit::{
 use quorate_checker::{Fairness, Property, Strength};
 use quorate_system::framework::{Framework, RequestOrder};
 use quorate_system::mutant::Like;
-use quorate_system::scoped::{
-    All, without_network, {self},
-};
+use quorate_system::scoped::{self, All, without_network};
 use quorate_system::{Disk, NetworkKind, Process, System, SystemState, Timers};
 
 use super::Model;
@@ -65,7 +63,9 @@ properties! {
 }
 
 /// The properties that apply under these parameters, with their expected verdicts.
-pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
+pub(crate) fn properties<P: AnyThreePhaseCommit>(
+    parameters: &Parameters,
+) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let crashes = environment.crashes > 0;
     let is_atomic = is_atomic(parameters);
@@ -191,7 +191,7 @@ fn is_expected(parameters: &Parameters, claim: &str) -> Option<bool> {
 }
 
 /// The fairness assumptions of the properties.
-pub fn fairness<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
+pub(crate) fn fairness<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
     let environment = &parameters.environment;
     let mut fairness = vec![System::deliveries()];
     // Without failures and aborts, no message has to be resent. Progress then does not depend on
@@ -208,7 +208,7 @@ pub fn fairness<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Fairness
 }
 
 /// Whether failures can be distinguished from delays.
-pub fn is_synchronous(parameters: &Parameters) -> bool {
+pub(crate) fn is_synchronous(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     environment.timers == Timers::Accurate && environment.partitions == 0
 }

@@ -24,9 +24,7 @@ use crate::actor_mutants::{Exception, actor_mutants};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
 use crate::atomic_commit::{AGREEMENT, STABILITY, VALIDITY};
 use crate::entry::{features, find, summaries};
-use crate::presentation::{
-    Bounds, Described, Group, Titles, {self},
-};
+use crate::presentation::{self, Bounds, Described, Group, Titles};
 use crate::refinable::settles::SETTLES;
 use crate::{actors, atomic_commit};
 
@@ -142,6 +140,9 @@ impl Family for TwoPhaseCommitEntry {
 
 impl Described for TwoPhaseCommitEntry {
     fn bounds(parameters: &Value) -> Bounds {
+        if let Some(bounds) = actors::bounds(parameters) {
+            return bounds;
+        }
         atomic_commit::bounds(parameters)
     }
 

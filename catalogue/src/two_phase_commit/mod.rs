@@ -24,7 +24,7 @@ use crate::property;
 pub type Model<P> = System<P, Clients>;
 
 /// Builds the clients that `parameters` describe.
-pub fn clients(parameters: &Parameters) -> Clients {
+pub(crate) fn clients(parameters: &Parameters) -> Clients {
     Clients {
         participants: parameters.participants,
         transactions: parameters.transactions,

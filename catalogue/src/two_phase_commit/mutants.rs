@@ -10,9 +10,7 @@ use quorate_system::mutant::Mutated;
 use super::parameters::Parameters;
 use super::{liveness, properties, protocol};
 use crate::atomic_commit;
-use crate::mutant::{
-    constant_rule, not_forced, rule, {self},
-};
+use crate::mutant::{self, constant_rule, not_forced, rule};
 
 /// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
 /// injects its bug through the `Mutated` wrapper.
@@ -26,7 +24,8 @@ pub fn unmutated(parameters: &Parameters) -> MutatedTwoPhaseCommit {
 /// A mutant of two-phase commit.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, TwoPhaseCommit<&'static dyn Rules>>;
 /// The bug that a mutant injects.
-pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, TwoPhaseCommit<&'static dyn Rules>>;
+pub(crate) type Bug =
+    quorate_system::mutant::Bug<&'static dyn Rules, TwoPhaseCommit<&'static dyn Rules>>;
 
 impl Mutant {
     /// Builds the protocol with this mutant's bug.

@@ -10,9 +10,7 @@ use quorate::two_phase_commit::{
 use quorate_checker::{Condition, Property};
 use quorate_system::framework::RequestOrder;
 use quorate_system::mutant::Like;
-use quorate_system::scoped::{
-    All, Any, without_network, {self},
-};
+use quorate_system::scoped::{self, All, Any, without_network};
 use quorate_system::{Action, Envelope, Process, System, SystemState, Timers};
 
 use super::parameters::Parameters;
@@ -52,7 +50,7 @@ properties! {
 }
 
 /// The properties that apply under these parameters.
-pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
+pub(crate) fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let crashes = environment.crashes > 0;
     let mut properties: Vec<Property<Model<P>>> = vec![

@@ -72,21 +72,29 @@ pub use actors::actor_system::ActorSystem;
 pub use checks::protocol_check::{ProtocolCheck, ProtocolState};
 pub use checks::subject::{Searchable, explore};
 pub use checks::{TITLES, adversary, cost, entry};
-pub use environment::cuts::{PROCESSES_MAX, cuts, one_way_cuts};
+pub use environment::cuts::PROCESSES_MAX;
 pub use environment::{Campaigns, Disk, Environment, FullLinks, NetworkKind, Timers, framework};
-pub use ids::interned::{Interned, Interner, Memo};
-pub use model::diagram::{RecordedStep, Recording, sequence_diagram};
+pub use ids::interned::{Interned, Interner};
 pub use model::script::{Observed, Script};
-pub use model::shown::{OfSystem, Processes};
 pub use model::{
     Application, InternedView, NewWork, Settling, Step, System, SystemState, promises, refinement,
     scoped, settle,
 };
 pub use processes::{
-    Action, Envelope, Envelopes, Event, InternedProcess, Knowledge, Network, Outbox, Process,
-    mutant, other_words,
+    Action, Envelope, Envelopes, Event, InternedProcess, Knowledge, Network, Process, mutant,
+    other_words,
 };
-pub use reductions::forgetting::{Asked, Fault, Violation};
-pub use reductions::renumbering::{Number, Numbers, Renumbering};
-pub use reductions::symmetry::{Permutable, orbits};
+pub use reductions::renumbering::{Number, Renumbering};
+pub use reductions::symmetry::Permutable;
 pub use reductions::{reduction, renumbering};
+
+// Only Quorate's own tests and benchmarks use these.
+#[doc(hidden)]
+pub use {
+    environment::cuts::cuts,
+    ids::interned::Memo,
+    model::diagram::{RecordedStep, Recording, sequence_diagram},
+    model::shown::{OfSystem, Processes},
+    reductions::forgetting::{Asked, Fault},
+    reductions::symmetry::orbits,
+};

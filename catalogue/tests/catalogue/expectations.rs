@@ -6,8 +6,8 @@ use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_models::replication::atlas::ROWS;
 use quorate_models::replication::entry::{ModelParameters, Replication};
 use quorate_models::replication::promise::Promise;
-use quorate_models::replication::{
-    operation_based, primary_backup, quorum, state_based, t_connected,
+use quorate_models::replication::protocols::{
+    OperationBased, PrimaryBackup, QuorumRegisters, StateBased, TConnected,
 };
 use quorate_models::{atomic_commit, paxos};
 
@@ -67,12 +67,6 @@ fn kept<R: Replication>(name: &str) -> Vec<Consistency> {
 
 #[test]
 fn real_clusters_are_held_to_the_consistency_models_of_the_atlas() {
-    use operation_based::entry::OperationBased;
-    use primary_backup::entry::PrimaryBackup;
-    use quorum::entry::QuorumRegisters;
-    use state_based::entry::StateBased;
-    use t_connected::entry::TConnected;
-
     assert_eq!(
         kept::<PrimaryBackup>("default"),
         promises::SYNCHRONOUS_BACKUPS

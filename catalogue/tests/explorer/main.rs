@@ -15,16 +15,12 @@ use quorate_checker::{Claimed, Condition, Options, Property, Run};
 use quorate_models::atomic_commit::agreement;
 use quorate_models::atomic_commit::application::Clients;
 use quorate_models::three_phase_commit::mutants::MutatedThreePhaseCommit as ThreePhaseCommit;
-use quorate_models::two_phase_commit::liveness::{
-    IN_DOUBT_DECIDES, {self},
-};
+use quorate_models::two_phase_commit::liveness::{self, IN_DOUBT_DECIDES};
 use quorate_models::two_phase_commit::mutants::{
     MUTANTS, Mutant, MutatedTwoPhaseCommit as TwoPhaseCommit, unmutated,
 };
 use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
-use quorate_models::two_phase_commit::{
-    Model, {self},
-};
+use quorate_models::two_phase_commit::{self, Model};
 use quorate_models::{catalogue, three_phase_commit};
 use quorate_system::mutant::Mutated;
 use quorate_system::{

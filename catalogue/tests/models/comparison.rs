@@ -4,9 +4,7 @@ use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_checker::Options;
 use quorate_models::atomic_commit::comparison::{Compared, compared, environments};
-use quorate_models::atomic_commit::cost::{
-    PARTICIPANTS, {self},
-};
+use quorate_models::atomic_commit::cost::{self, PARTICIPANTS};
 use quorate_models::paxos;
 use quorate_system::cost::{Cost, CostReport};
 

@@ -9,9 +9,7 @@ use quorate::two_phase_commit::{
 use quorate_checker::shown::Colours;
 use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
 use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
-use quorate_models::two_phase_commit::{
-    Model, {self},
-};
+use quorate_models::two_phase_commit::{self, Model};
 use quorate_system::{
     Action, Disk, Envelope, Environment, Event, Interned, NetworkKind, RecordedStep, Recording,
     sequence_diagram,

@@ -2,9 +2,7 @@
 
 use quorate::protocol::{DiskState, Effects, Input, ProcessId, Protocol, TimerKind};
 use quorate_checker::Options;
-use quorate_system::reduction::{
-    Finding, Forgetful, SPENT, {self},
-};
+use quorate_system::reduction::{self, Finding, Forgetful, SPENT};
 use quorate_system::{
     Application, Asked, Disk, Envelope, Environment, Fault, Knowledge, System, explore,
 };

@@ -15,9 +15,7 @@ use quorate_checker::{
 use quorate_models::catalogue::MODELS;
 use quorate_models::raft::mutants::{MutatedRaft, unmutated};
 use quorate_models::{paxos, raft, two_phase_commit};
-use quorate_system::scoped::{
-    All, Any, without_network, {self},
-};
+use quorate_system::scoped::{self, All, Any, without_network};
 use quorate_system::{Process, Searchable, SystemState, explore, orbits};
 
 use crate::combinations::is_generated;

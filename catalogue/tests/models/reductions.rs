@@ -2,19 +2,15 @@
 
 use std::collections::HashSet;
 
-use quorate::paxos::{
-    Ballot, {self},
-};
+use quorate::paxos::{self, Ballot};
 use quorate::protocol::{Effect, ProcessId, ProcessSet, Protocol};
 use quorate::raft::{
-    Configuration, Entries, Output, Position, Purpose, Raft, Record, Register, State, Term, {self},
+    self, Configuration, Entries, Output, Position, Purpose, Raft, Record, Register, State, Term,
 };
 use quorate_checker::{Claimed, End, Options};
 use quorate_models::{paxos as paxos_models, raft as raft_models};
 use quorate_system::mutant::instead;
-use quorate_system::reduction::{
-    Forgetful, SPENT, {self},
-};
+use quorate_system::reduction::{self, Forgetful, SPENT};
 use quorate_system::{
     Action, Application, Environment, FullLinks, NetworkKind, System, SystemState, explore,
 };

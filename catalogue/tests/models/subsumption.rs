@@ -20,9 +20,7 @@ use quorate_models::raft::mutants::MutatedRaft;
 use quorate_models::{paxos, raft, two_phase_commit};
 use quorate_system::entry::{in_system, in_system_or_orbits};
 use quorate_system::refinement::REFINES;
-use quorate_system::scoped::{
-    All, without_network, {self},
-};
+use quorate_system::scoped::{self, All, without_network};
 use quorate_system::{
     Application, Envelope, Environment, Permutable, ProtocolCheck, System, SystemState,
 };

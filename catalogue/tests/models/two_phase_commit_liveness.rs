@@ -6,8 +6,7 @@ use quorate::two_phase_commit::COORDINATOR;
 use quorate_checker::{Answer, Claimed, Exploration, Fairness, Options, Property, Run};
 use quorate_models::atomic_commit::ALL_COMMIT;
 use quorate_models::two_phase_commit::liveness::{
-    COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
-    {self},
+    self, COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
 };
 use quorate_models::two_phase_commit::mutants::{MUTANTS, MutatedTwoPhaseCommit, unmutated};
 use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};

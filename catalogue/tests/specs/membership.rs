@@ -17,9 +17,7 @@ use quorate_system::Process;
 use super::environment::{environment, with_environment};
 use super::instance::Instance;
 use super::raft::{candidate, committed, server, servers};
-use super::spec::{
-    Changed, Named, Spec, {self},
-};
+use super::spec::{self, Changed, Named, Spec};
 use super::value::Value;
 
 type Command = OrMembership<u8>;

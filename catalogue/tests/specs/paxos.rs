@@ -11,30 +11,22 @@ use quorate::paxos::{
 };
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_checker::{Condition, Fairness, Property, Strength};
-use quorate_models::paxos::application::{
-    Clients, {self},
-};
-use quorate_models::paxos::bounded_liveness::{
-    ALL_LEARN, BALLOT_DECIDES, {self},
-};
+use quorate_models::paxos::application::{self, Clients};
+use quorate_models::paxos::bounded_liveness::{self, ALL_LEARN, BALLOT_DECIDES};
 use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
 use quorate_models::paxos::parameters::Parameters;
 use quorate_models::paxos::properties::{
     AGREEMENT, ANSWERS_ARE_DURABLE, CHOSEN_ONCE, HIGHER_BALLOTS, LEARNED_IS_CHOSEN,
     ONE_VALUE_A_BALLOT, RECOVERY_READS_BACK, VALIDITY, chosen, properties,
 };
-use quorate_models::paxos::{
-    model, {self},
-};
+use quorate_models::paxos::{self, model};
 use quorate_system::framework::{Framework, RequestOrder};
 use quorate_system::{Envelope, System, SystemState};
 
 use super::environment::environment;
 use super::fairness::{Per, fair, timers};
 use super::instance::Instance;
-use super::spec::{
-    Changed, Named, Spec, {self},
-};
+use super::spec::{self, Changed, Named, Spec};
 use super::translator::Translator;
 use super::value::{Fields, Value, process_id};
 

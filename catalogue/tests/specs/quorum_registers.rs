@@ -7,9 +7,7 @@ use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf};
 use quorate::replication::Response;
 use quorate::replication::quorum::{Message, Phase, Published, State, Version};
 use quorate_checker::{Fairness, Property};
-use quorate_models::replication::claims::{
-    READS_BACK, model, {self},
-};
+use quorate_models::replication::claims::{self, READS_BACK, model};
 use quorate_models::replication::clients::{Clients, View};
 use quorate_models::replication::entry::ModelParameters;
 use quorate_models::replication::object::Registers;
@@ -17,18 +15,14 @@ use quorate_models::replication::promise::Promise;
 use quorate_models::replication::quorum::AnyQuorumRegisters;
 use quorate_models::replication::quorum::parameters::{Parameters, ReadRepair, TagsFrom};
 use quorate_models::replication::scenario::Scenario;
-use quorate_models::replication::{
-    Key, {self},
-};
+use quorate_models::replication::{self, Key};
 use quorate_system::mutant::Mutated;
 use quorate_system::{Envelope, Process, System, SystemState};
 
 use super::environment::environment;
 use super::fairness::fair;
 use super::instance::Instance;
-use super::spec::{
-    Changed, Named, Spec, {self},
-};
+use super::spec::{self, Changed, Named, Spec};
 use super::translator::Translator;
 use super::value::{Fields, Value, process_id};
 

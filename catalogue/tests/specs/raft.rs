@@ -14,9 +14,7 @@ use quorate::raft::{
 };
 use quorate_checker::{Fairness, Property, Strength};
 use quorate_models::raft::application::{Clients, View};
-use quorate_models::raft::bounded_liveness::{
-    CATCHES_UP, COMMITS, LEADS_FOR_GOOD, {self},
-};
+use quorate_models::raft::bounded_liveness::{self, CATCHES_UP, COMMITS, LEADS_FOR_GOOD};
 use quorate_models::raft::mutants::{MutatedRaft, unmutated};
 use quorate_models::raft::parameters::Parameters;
 use quorate_models::raft::properties::{
@@ -24,18 +22,14 @@ use quorate_models::raft::properties::{
     LOG_MATCHING, LOG_TERMS_GROW, RECOVERY_READS_BACK, REPLICAS_AGREE, STATE_MACHINE_SAFETY,
     TERMS_GROW, properties,
 };
-use quorate_models::raft::{
-    model, {self},
-};
+use quorate_models::raft::{self, model};
 use quorate_system::framework::{Framework, RequestOrder};
 use quorate_system::{Envelope, Environment, System, SystemState};
 
 use super::environment::environment;
 use super::fairness::{Per, each_link, fair, timers};
 use super::instance::Instance;
-use super::spec::{
-    Changed, Named, Spec, {self},
-};
+use super::spec::{self, Changed, Named, Spec};
 use super::translator::Translator;
 use super::value::{Fields, Value};
 

@@ -17,11 +17,9 @@ use quorate_models::atomic_commit::application::{Clients, Told};
 use quorate_models::three_phase_commit::mutants::{MutatedThreePhaseCommit, TimeoutsAlone};
 use quorate_models::three_phase_commit::parameters::{OnFailure, Parameters};
 use quorate_models::three_phase_commit::properties::{
-    NON_BLOCKING, NONE_UNCERTAIN, RECOVERED_LEARN, none_uncertain, {self},
+    self, NON_BLOCKING, NONE_UNCERTAIN, RECOVERED_LEARN, none_uncertain,
 };
-use quorate_models::three_phase_commit::{
-    model, protocol, {self},
-};
+use quorate_models::three_phase_commit::{self, model, protocol};
 use quorate_system::framework::{Framework, RequestOrder};
 use quorate_system::mutant::Mutated;
 use quorate_system::{Envelope, System, SystemState};
@@ -32,9 +30,7 @@ use super::atomic_commit::{
 use super::environment::environment;
 use super::fairness::{Per, fair, timers};
 use super::instance::Instance;
-use super::spec::{
-    Named, Spec, {self},
-};
+use super::spec::{self, Named, Spec};
 use super::translator::Translator;
 use super::value::{Fields, Value, process_id};
 

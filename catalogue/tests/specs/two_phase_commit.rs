@@ -15,14 +15,11 @@ use quorate_checker::{Fairness, Property, Strength};
 use quorate_models::atomic_commit::ALL_COMMIT;
 use quorate_models::atomic_commit::application::{Clients, Told};
 use quorate_models::two_phase_commit::liveness::{
-    COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
-    {self},
+    self, COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
 };
 use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
 use quorate_models::two_phase_commit::parameters::Parameters;
-use quorate_models::two_phase_commit::{
-    model, {self},
-};
+use quorate_models::two_phase_commit::{self, model};
 use quorate_system::framework::{Framework, RequestOrder};
 use quorate_system::{Envelope, System, SystemState};
 
@@ -32,9 +29,7 @@ use super::atomic_commit::{
 use super::environment::environment;
 use super::fairness::{Per, fair, recoveries, timers};
 use super::instance::Instance;
-use super::spec::{
-    Named, Spec, {self},
-};
+use super::spec::{self, Named, Spec};
 use super::translator::Translator;
 use super::value::{Fields, Value};
 

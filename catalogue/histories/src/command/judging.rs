@@ -13,14 +13,16 @@ use super::report::{Models, Report};
 use super::watch::{Message, Output};
 use super::{DELTA_ATOMIC, K_ATOMIC};
 use crate::files::FileError;
-use crate::history::{Checked, Finding, Hints, Judgement, Options, Reason, ToldOperation};
+use crate::history::{
+    FileHistory, Finding, Hints, Judgement, Reading, Reason, ToldOperation, read, read_live,
+};
 use crate::picture;
 
 /// The name that stands for standard input.
 const STANDARD_INPUT: &str = "-";
 
 pub(super) struct Judging {
-    pub options: Options,
+    pub reading: Reading,
     pub question: Question,
     pub budget: Budget,
     pub format: Format,
@@ -73,12 +75,12 @@ impl Judging {
         }
     }
 
-    fn read(&self, path: &Path) -> Result<Box<dyn Checked>, FileError> {
+    fn read(&self, path: &Path) -> Result<Box<dyn FileHistory>, FileError> {
         let mut history = if path.as_os_str() == STANDARD_INPUT {
-            self.options.read_live(Box::new(stdin().lock()))?
+            read_live(stdin().lock(), &self.reading)?
         } else {
             let file = File::open(path).map_err(FileError::of_file)?;
-            (self.options).read(Box::new(BufReader::with_capacity(1 << 16, file)))?
+            read(BufReader::with_capacity(1 << 16, file), &self.reading)?
         };
         let needs_times = matches!(
             self.question,
@@ -175,7 +177,7 @@ impl Judging {
     }
 
     /// Checks every applicable consistency model, and reports each verdict as soon as it is known.
-    fn all_models(&self, history: &dyn Checked, report: &Report<'_>) -> Models {
+    fn all_models(&self, history: &dyn FileHistory, report: &Report<'_>) -> Models {
         let mut models = Models::default();
         for model in Consistency::ALL {
             report.stage(model);

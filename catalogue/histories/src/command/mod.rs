@@ -21,7 +21,7 @@ use self::question::Question;
 use self::watch::Limits;
 use crate::datum::Datum;
 use crate::files::edn;
-use crate::history::{FailedCas, ObjectKind, Options, Reading};
+use crate::history::{FailedCas, ObjectKind, Reading};
 use crate::text::escaped;
 use crate::workloads::Workload;
 
@@ -56,8 +56,9 @@ Fields (others are ignored):
            delta-atomic requires whole nanoseconds.
 
 Jepsen's history.edn, history.txt and jepsen.log are also accepted, and so are
-gzip and UTF-16. A store directory gives one verdict for each run. The report
-lists what was assumed: the format, the object, the keys and the initial value.
+gzip and UTF-16 with a byte order mark. A store directory gives one verdict for
+each run. The report lists what was assumed: the format, the object, the keys
+and the initial value.
 
 Exit status:
   0  Every history satisfies the model (with --consistency all: every model
@@ -177,13 +178,11 @@ impl AddedCommand for HistoryCommand {
         let object = matches.get_one("object").copied();
         let consistency: &String = matches.get_one("consistency").expect("has a default");
         let judging = Judging {
-            options: Options {
-                reading: Reading {
-                    object: object.or(workload.map(Workload::object)),
-                    initial: initial.map(|text| datum(text)).transpose()?,
-                    failed_cas: *matches.get_one("failed-cas").expect("has a default"),
-                    is_keyed: matches.get_flag("keyed"),
-                },
+            reading: Reading {
+                object: object.or(workload.map(Workload::object)),
+                initial: initial.map(|text| datum(text)).transpose()?,
+                failed_cas: *matches.get_one("failed-cas").expect("has a default"),
+                is_keyed: matches.get_flag("keyed"),
                 has_no_keys: matches.get_flag("no-keys"),
                 ignores_times: matches.get_flag("ignore-times"),
                 ignores_nil_reads: matches.get_flag("ignore-nil-reads"),

@@ -12,7 +12,7 @@ use super::question::Question;
 use super::watch::{Message, Output};
 use crate::datum::AsEdn;
 use crate::history::{
-    Assumptions, Checked, Finding, Hints, Judgement, Reason, ToldOperation, WithoutNilReads,
+    Assumptions, FileHistory, Finding, Hints, Judgement, Reason, ToldOperation, WithoutNilReads,
 };
 use crate::picture;
 use crate::text::{abridged, counted};
@@ -135,7 +135,7 @@ fn verdict(holds: Option<bool>) -> &'static str {
 
 pub(super) struct Report<'a> {
     file: &'a str,
-    history: &'a dyn Checked,
+    history: &'a dyn FileHistory,
     format: Format,
     output: &'a Output,
 }
@@ -145,7 +145,7 @@ impl<'a> Report<'a> {
     /// its format and the object's initial value.
     pub fn begin(
         file: &'a str,
-        history: &'a dyn Checked,
+        history: &'a dyn FileHistory,
         question: Question,
         format: Format,
         output: &'a Output,

@@ -33,10 +33,11 @@ use crate::event::Event;
 use crate::text::abridged;
 
 /// An event with the 1-based number of its first line.
+#[doc(hidden)]
 pub type Numbered = (u64, Event);
 
 /// The events of a file. The first error ends the iteration.
-pub type Events<'a> = Box<dyn Iterator<Item = Result<Numbered, FileError>> + 'a>;
+pub(crate) type Events<'a> = Box<dyn Iterator<Item = Result<Numbered, FileError>> + 'a>;
 
 /// The reason why a file is not a valid history.
 #[derive(Clone, Debug, Eq, Error, PartialEq)]
@@ -83,6 +84,7 @@ impl fmt::Display for FileError {
 /// # Errors
 ///
 /// If the file is empty or cannot be read. The iterator returns all later errors.
+#[doc(hidden)]
 pub fn events<'a>(input: impl BufRead + 'a) -> Result<Events<'a>, FileError> {
     let records = Parser::new(Box::new(input), false)?;
     Ok(Box::new(records.map(|record| match record? {

@@ -13,7 +13,6 @@ use clap::ValueEnum;
 use quorate::consistency::{Budget, Consistency, Inapplicable, Least};
 use serde::Serialize;
 
-pub(crate) use self::reading::Options;
 pub use self::reading::{read, read_live};
 pub use crate::context::ObjectKind;
 pub(crate) use crate::context::{Hints, WithoutNilReads};
@@ -43,6 +42,15 @@ pub struct Reading {
     /// If `true`, each event's value is read as a `[key value]` pair, whose key names the object.
     /// If `false`, the reader infers from the file whether the values are such pairs.
     pub is_keyed: bool,
+    /// Disables the interpretation of two-element values as `[key value]` (`--no-keys`).
+    pub has_no_keys: bool,
+    /// Orders the events by line, and not by time (`--ignore-times`).
+    pub ignores_times: bool,
+    /// Leaves out the reads that returned nil (`--ignore-nil-reads`).
+    pub ignores_nil_reads: bool,
+    /// If a file is sorted by time, events with equal times are normally ordered by line. This
+    /// option treats such events as concurrent instead.
+    pub overlaps_ties: bool,
 }
 
 /// A history that was read from a file.
@@ -97,6 +105,32 @@ pub trait FileHistory {
     ///
     /// If k-atomicity is not defined for the operations in this history.
     fn least_k(&self, budget: Budget) -> Result<Least<u64>, Inapplicable>;
+
+    /// What was assumed while the file was read.
+    fn assumptions(&self) -> &Assumptions;
+
+    /// Lets the reader and the command add to the assumptions.
+    fn assumptions_mut(&mut self) -> &mut Assumptions;
+
+    /// Like [`FileHistory::judge`], but calls `report` with each judgement as soon as it is known.
+    /// For a violation, `report` also receives hints about what would make the history pass, such
+    /// as a different initial value.
+    fn judge_each(
+        &self,
+        consistency: Consistency,
+        budget: Budget,
+        report: &mut dyn FnMut(Judgement, Hints),
+    ) -> Result<(), Inapplicable>;
+
+    /// Looks for other assumptions, such as another initial value, under which the whole history
+    /// would satisfy `consistency`. Call this only after a violation.
+    fn hints(&self, consistency: Consistency, budget: Budget) -> Hints;
+
+    /// Whether any operation is known to have taken effect.
+    fn has_results(&self) -> bool;
+
+    /// Runs the Jepsen-style checker for `workload` on each key.
+    fn check_workload(&self, workload: Workload) -> Result<Vec<Summary>, String>;
 }
 
 /// A verdict on one object of a history, or on all objects.
@@ -150,37 +184,10 @@ pub struct ToldOperation {
     pub text: String,
 }
 
-/// The methods of a history that only the `history` command needs.
-pub(crate) trait Checked: FileHistory {
-    fn assumptions(&self) -> &Assumptions;
-
-    fn assumptions_mut(&mut self) -> &mut Assumptions;
-
-    /// Like [`FileHistory::judge`], but calls `report` with each judgement as soon as it is known.
-    /// For a violation, `report` also receives hints about what would make the history pass, such
-    /// as a different initial value.
-    fn judge_each(
-        &self,
-        consistency: Consistency,
-        budget: Budget,
-        report: &mut dyn FnMut(Judgement, Hints),
-    ) -> Result<(), Inapplicable>;
-
-    /// Looks for other assumptions, such as another initial value, under which the whole history
-    /// would satisfy `consistency`. Call this only after a violation.
-    fn hints(&self, consistency: Consistency, budget: Budget) -> Hints;
-
-    /// Whether any operation is known to have taken effect.
-    fn has_results(&self) -> bool;
-
-    /// Runs the Jepsen-style checker for `workload` on each key.
-    fn check_workload(&self, workload: Workload) -> Result<Vec<Summary>, String>;
-}
-
 /// What the checker assumed while reading a file, for display in the report. A field is `None` if
 /// no assumption was needed, for example because the user gave the value with a flag.
 #[derive(Debug, Default, Serialize)]
-pub(crate) struct Assumptions {
+pub struct Assumptions {
     pub format: String,
     pub object: Option<&'static str>,
     pub keys: Option<&'static str>,

@@ -5,7 +5,7 @@ use quorate::consistency::{Call, Moment, Object, Operation, Session};
 
 use super::clock::{Clock, Order};
 use super::guess::{CHOICE, Records};
-use super::{FailedCas, Options};
+use super::{FailedCas, Reading};
 use crate::context::Origin;
 use crate::datum::{Data, Datum, ELEMENTS_MAX};
 use crate::event::{EventKind, Function, Process};
@@ -41,12 +41,12 @@ pub(super) fn pair<S: Notation>(
     records: &mut Records<'_>,
     specification: &S,
     data: &mut Data,
-    options: &Options,
+    reading: &Reading,
 ) -> Result<Paired<S>, FileError> {
     let mut builder = Builder {
         specification,
         data,
-        failed_cas: options.reading.failed_cas,
+        failed_cas: reading.failed_cas,
         sessions: Sessions {
             has_keys_in_values: records.keys.are_in_values(),
             ..Sessions::default()
@@ -61,7 +61,7 @@ pub(super) fn pair<S: Notation>(
         builder.sessions.require_key(&record)?;
         builder.add(record).map_err(|error| place.error(error))?;
     }
-    builder.finish(options.overlaps_ties)
+    builder.finish(reading.overlaps_ties)
 }
 
 #[derive(Clone, Copy)]

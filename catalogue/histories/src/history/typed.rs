@@ -13,7 +13,7 @@ use super::guess::Records;
 use super::initial::{self, Initial, OwnValues};
 use super::pairing::{Paired, pair};
 use super::{
-    Assumptions, Checked, FileHistory, Finding, Hints, Judgement, Options, Reason, ToldOperation,
+    Assumptions, FileHistory, Finding, Hints, Judgement, Reading, Reason, ToldOperation,
     WithoutNilReads,
 };
 use crate::context::Origin;
@@ -40,11 +40,10 @@ const ISOLATION: &str = "Each txn is checked as one atomic operation, so lineari
 
 pub(super) fn build<S: Initial + Workloads + 'static>(
     records: &mut Records<'_>,
-    options: &Options,
-) -> Result<Box<dyn Checked>, FileError> {
+    reading: &Reading,
+) -> Result<Box<dyn FileHistory>, FileError> {
     let mut data = Data::default();
     let new = |initial, data: &mut Data| S::new(initial, data).map_err(FileError::of_file);
-    let reading = &options.reading;
     let given = match reading.initial.clone() {
         Some(given) if records.is_json()? => Some(initial::as_in_json(given)),
         given => given,
@@ -53,9 +52,9 @@ pub(super) fn build<S: Initial + Workloads + 'static>(
     let common = given.clone();
     let common = common.filter(|_| entries.is_none() || !S::HAS_REGISTERS);
     let mut specification = new(common, &mut data)?;
-    let mut paired = pair(records, &specification, &mut data, options)?;
+    let mut paired = pair(records, &specification, &mut data, reading)?;
     let nil = data.id(Datum::Nil);
-    if options.ignores_nil_reads {
+    if reading.ignores_nil_reads {
         if !S::IGNORES_NIL_READS {
             return Err(FileError::of_file(format_args!(
                 "--ignore-nil-reads applies only to registers, not to a {}",
@@ -345,7 +344,7 @@ fn ranked(mut operations: Vec<ToldOperation>) -> Vec<ToldOperation> {
     operations
 }
 
-impl<S: Initial> FileHistory for Typed<S> {
+impl<S: Initial + Workloads> FileHistory for Typed<S> {
     fn object_kind(&self) -> &'static str {
         S::NAME
     }
@@ -390,9 +389,7 @@ impl<S: Initial> FileHistory for Typed<S> {
     fn least_k(&self, budget: Budget) -> Result<Least<u64>, Inapplicable> {
         least_k(&self.specification, &self.paired.operations, budget)
     }
-}
 
-impl<S: Initial + Workloads> Checked for Typed<S> {
     fn assumptions(&self) -> &Assumptions {
         &self.assumptions
     }

@@ -14,7 +14,7 @@ use crate::datum::{Data, Datum, DatumId};
 use crate::notation::Notation;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-pub(crate) enum Workload {
+pub enum Workload {
     /// The final reads agree, and contain every acknowledged element
     Set,
     /// No element is duplicated, or lost after it was acknowledged or read
@@ -51,7 +51,7 @@ impl Workload {
 
 /// The result of checking one object.
 #[derive(Debug, Default)]
-pub(crate) struct Summary {
+pub struct Summary {
     pub object: Option<String>,
     pub operations: usize,
     /// How many items of each kind were checked, such as `("read", 12)`. The noun is singular.
@@ -69,7 +69,7 @@ pub(crate) struct Summary {
 /// The result of looking for one kind of anomaly, such as lost elements. `items` lists the
 /// occurrences, and may be empty.
 #[derive(Debug)]
-pub(crate) struct Anomaly {
+pub struct Anomaly {
     pub name: &'static str,
     pub meaning: &'static str,
     pub is_violation: bool,

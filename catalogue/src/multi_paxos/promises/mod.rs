@@ -7,9 +7,7 @@ use quorate::multi_paxos::{
     Ballot, Candidate, Leader, Log, Message, Output, Published, Role, Slot, Span, State,
 };
 use quorate::protocol::{Input, ProcessId};
-use quorate::replicated_log::{
-    Entries, Entry, Register, {self},
-};
+use quorate::replicated_log::{self, Entries, Entry, Register};
 use quorate_checker::Claimed;
 use quorate_system::promises::{ProtocolStep, promise};
 

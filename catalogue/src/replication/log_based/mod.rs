@@ -3,9 +3,7 @@
 use std::collections::BTreeMap;
 
 use quorate::protocol::{Driver, ProcessId};
-use quorate::raft::{
-    Durable, Role, Term, {self},
-};
+use quorate::raft::{self, Durable, Role, Term};
 use quorate::replication::log_based::{LogBased, Message, Replica, Rules, State, Timer, Write};
 use quorate::replication::{Operation, Ticket};
 use quorate_checker::shown::Fact;
@@ -22,22 +20,15 @@ use crate::raft::shown;
 use crate::raft::spent::is_late;
 
 pub mod mutants;
-pub mod parameters;
+pub(crate) mod parameters;
 
 /// A message with its sender and its receiver.
 type Posted = Envelope<Message<Key, Value>>;
 
-/// The type that selects this protocol on the command line.
-pub mod entry {
-    /// The model of read/write registers that are stored in a replicated log.
-    #[derive(Clone, Copy, Debug)]
-    pub struct LogBased;
-}
-
 /// The protocol under test. Its `Rules` are a trait object, so that a mutant can replace them.
-pub type Registers = LogBased<Key, Value, &'static dyn Rules>;
+pub(crate) type Registers = LogBased<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
-pub type AnyLogBased = Mutated<Registers>;
+pub(crate) type AnyLogBased = Mutated<Registers>;
 
 impl Replicated<object::Registers> for AnyLogBased {
     fn facts(

@@ -8,9 +8,9 @@ use super::Registers;
 use crate::mutant::{self, constant_rule};
 
 /// A mutant of the log-based register protocol.
-pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
+pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
-pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
+pub(crate) type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[

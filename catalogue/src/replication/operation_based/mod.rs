@@ -15,20 +15,13 @@ use super::object::Object;
 use super::{BY_COPIES, Key, Replicated};
 
 pub mod mutants;
-pub mod parameters;
+pub(crate) mod parameters;
 mod shown;
 
-/// Holds the marker type that represents this protocol in the command line's list of models.
-pub mod entry {
-    /// Operation-based CRDTs: each operation reaches all replicas, in causal order.
-    #[derive(Clone, Copy, Debug)]
-    pub struct OperationBased;
-}
-
 /// Operation-based CRDTs, whose `Rules` a mutant can override.
-pub type Objects<T> = OperationBased<Key, T, &'static dyn Rules>;
+pub(crate) type Objects<T> = OperationBased<Key, T, &'static dyn Rules>;
 /// Either the correct protocol or one of its mutants.
-pub type AnyOperationBased<T> = Mutated<Objects<T>>;
+pub(crate) type AnyOperationBased<T> = Mutated<Objects<T>>;
 
 impl<O, T> Replicated<O> for AnyOperationBased<T>
 where

@@ -11,11 +11,11 @@ use crate::mutant::{self, constant_rule, not_forced, wrong_rule};
 ///
 /// A mutant that overrides a `Rules` method works with the other CRDTs too. All other mutants work
 /// only with OR-sets.
-pub type AnySets = Objects<ObservedRemoveSet<char>>;
+pub(crate) type AnySets = Objects<ObservedRemoveSet<char>>;
 /// A mutant of the operation-based CRDTs.
-pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;
+pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;
 /// The bug that a mutant injects.
-pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, AnySets>;
+pub(crate) type Bug = quorate_system::mutant::Bug<&'static dyn Rules, AnySets>;
 
 wrong_rule!(
     DeliversAtOnce,

@@ -14,21 +14,14 @@ use quorate_system::{Envelope, Knowledge};
 use super::{BY_COPIES, Key, Replicated, Value, object};
 
 pub mod mutants;
-pub mod parameters;
+pub(crate) mod parameters;
 mod shown;
 
 /// A message with its sender and its receiver.
 type Posted = Envelope<Message<Key, Value>>;
 
-/// Holds the marker type that represents this protocol in the command line's list of models.
-pub mod entry {
-    /// The primary–backup replication protocol.
-    #[derive(Clone, Copy, Debug)]
-    pub struct PrimaryBackup;
-}
-
 /// Primary–backup registers. A mutant plants its bug by overriding a method of `Rules`.
-pub type Registers = PrimaryBackup<Key, Value, &'static dyn Rules>;
+pub(crate) type Registers = PrimaryBackup<Key, Value, &'static dyn Rules>;
 /// Either the correct protocol or one of its mutants.
 pub type AnyPrimaryBackup = Mutated<Registers>;
 

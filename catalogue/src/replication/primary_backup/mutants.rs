@@ -5,14 +5,12 @@ use quorate::replication::primary_backup::{Durable, Record, Rules, Timer};
 use quorate_system::reduction::SPENT;
 
 use super::Registers;
-use crate::mutant::{
-    constant_rule, not_forced, rule, {self},
-};
+use crate::mutant::{self, constant_rule, not_forced, rule};
 
 /// A mutant of primary–backup replication.
-pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
+pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
-pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
+pub(crate) type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[

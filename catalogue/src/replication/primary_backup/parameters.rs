@@ -83,7 +83,7 @@ impl Parameters {
 
     /// Builds the protocol. `rules` supplies its decision logic, which a mutant can replace. The
     /// parameters must be valid.
-    pub fn protocol(&self, rules: &'static dyn Rules) -> Registers {
+    pub(crate) fn protocol(&self, rules: &'static dyn Rules) -> Registers {
         PrimaryBackup::with_rules(self.configuration(), rules).expect("valid parameters")
     }
 }

@@ -18,16 +18,9 @@ mod shown;
 /// A message with its sender and its receiver.
 type Posted = Envelope<Message<Key, Value>>;
 
-/// The type that selects this protocol on the command line.
-pub mod entry {
-    /// Registers that are read and written through quorums of replicas.
-    #[derive(Clone, Copy, Debug)]
-    pub struct QuorumRegisters;
-}
-
 /// Quorum registers that make their decisions through `dyn Rules`, so that a mutant can inject a
 /// bug by overriding one method.
-pub type Registers = QuorumRegisters<Key, Value, &'static dyn Rules>;
+pub(crate) type Registers = QuorumRegisters<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyQuorumRegisters = Mutated<Registers>;
 

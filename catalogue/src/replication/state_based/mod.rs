@@ -15,20 +15,13 @@ use super::object::Object;
 use super::{BY_COPIES, Key, Replicated};
 
 pub mod mutants;
-pub mod parameters;
+pub(crate) mod parameters;
 pub(super) mod shown;
 
-/// The type that selects this protocol on the command line.
-pub mod entry {
-    /// State-based CRDTs, whose replicas merge their states.
-    #[derive(Clone, Copy, Debug)]
-    pub struct StateBased;
-}
-
 /// The state-based CRDT protocol, with dynamic `Rules` so that mutants can override them.
-pub type Objects<T> = StateBased<Key, T, &'static dyn Rules>;
+pub(crate) type Objects<T> = StateBased<Key, T, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
-pub type AnyStateBased<T> = Mutated<Objects<T>>;
+pub(crate) type AnyStateBased<T> = Mutated<Objects<T>>;
 
 impl<O, T> Replicated<O> for AnyStateBased<T>
 where

@@ -6,17 +6,15 @@ use quorate_system::mutant::unforced;
 use quorate_system::reduction::SPENT;
 
 use super::Objects;
-use crate::mutant::{
-    constant_rule, rule, {self},
-};
+use crate::mutant::{self, constant_rule, rule};
 
 /// The protocol that replicates observed-remove sets. A `Bug::Rule` can be injected into any CRDT,
 /// but the other kinds of `Bug` are defined only for this protocol.
-pub type AnySets = Objects<ObservedRemoveSet<char>>;
+pub(crate) type AnySets = Objects<ObservedRemoveSet<char>>;
 /// A mutant of the state-based CRDTs.
-pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;
+pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;
 /// The bug that a mutant injects.
-pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, AnySets>;
+pub(crate) type Bug = quorate_system::mutant::Bug<&'static dyn Rules, AnySets>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[

@@ -51,7 +51,7 @@ impl Default for Parameters {
 impl Parameters {
     /// Builds the protocol for the data type `T`. `rules` supplies the protocol's logic: pass
     /// `Published` for the unmodified algorithm.
-    pub fn protocol<T: DataType>(&self, rules: &'static dyn Rules) -> Objects<T> {
+    pub(crate) fn protocol<T: DataType>(&self, rules: &'static dyn Rules) -> Objects<T> {
         StateBased::with_rules(self.processes, rules)
     }
 }

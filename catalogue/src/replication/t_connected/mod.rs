@@ -13,23 +13,16 @@ use quorate_system::{Envelope, Knowledge};
 use super::{BY_COPIES, Key, Replicated, Value, object};
 
 pub mod mutants;
-pub mod parameters;
+pub(crate) mod parameters;
 mod shown;
 
 /// A message with its sender and its receiver.
 type Posted = Envelope<Message<Key, Value>>;
 
-/// The type that selects this protocol on the command line.
-pub mod entry {
-    /// Registers whose writes are ordered centrally. After a timeout, a process answers locally.
-    #[derive(Clone, Copy, Debug)]
-    pub struct TConnected;
-}
-
 /// The register protocol, whose `Rules` a mutant can override.
-pub type Registers = TConnected<Key, Value, &'static dyn Rules>;
+pub(crate) type Registers = TConnected<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
-pub type AnyTConnected = Mutated<Registers>;
+pub(crate) type AnyTConnected = Mutated<Registers>;
 
 impl Replicated<object::Registers> for AnyTConnected {
     fn copy(

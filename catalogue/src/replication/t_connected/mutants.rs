@@ -7,14 +7,12 @@ use quorate_system::mutant::unforced;
 use quorate_system::reduction::SPENT;
 
 use super::Registers;
-use crate::mutant::{
-    constant_rule, rule, {self},
-};
+use crate::mutant::{self, constant_rule, rule};
 
 /// A mutant of the t-connected registers.
-pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
+pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
-pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
+pub(crate) type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[

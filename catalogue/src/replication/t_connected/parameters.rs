@@ -34,7 +34,7 @@ impl Default for Parameters {
 
 impl Parameters {
     /// Builds the protocol with the given rules.
-    pub fn protocol(&self, rules: &'static dyn Rules) -> Registers {
+    pub(crate) fn protocol(&self, rules: &'static dyn Rules) -> Registers {
         TConnected::with_rules(self.processes, rules)
     }
 }

@@ -5,13 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use quorate::paxos::{
-    Rules, {self},
-};
+use quorate::paxos::{self, Rules};
 use quorate::protocol::ProcessId;
-use quorate::registers::{
-    Durable, Message, Register, State, Timer, {self},
-};
+use quorate::registers::{self, Durable, Message, Register, State, Timer};
 use quorate::replication::Ticket;
 use quorate_checker::shown::Fact;
 use quorate_system::mutant::Mutated;
@@ -21,18 +17,11 @@ use super::object::WriteOnceRegisters;
 use super::{BY_COPIES, BY_REQUEST, Key, Replicated, Value};
 use crate::registers::{next_round, shown, spent};
 
-pub mod mutants;
-pub mod parameters;
+pub(crate) mod mutants;
+pub(crate) mod parameters;
 
 /// A message with its sender and its receiver.
 type Posted = Envelope<Message<Key, Value>>;
-
-/// Defines the marker type that represents this protocol in the list of models.
-pub mod entry {
-    /// Registers that are written once.
-    #[derive(Clone, Copy, Debug)]
-    pub struct WriteOnce;
-}
 
 /// Write-once registers that run Paxos. The Paxos rules are a trait object, so that a mutant can
 /// replace one rule with a buggy version.

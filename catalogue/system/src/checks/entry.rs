@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use quorate::protocol::{Permute, ProcessSet, Protocol};
 use quorate_checker::Claimed;
-use quorate_checker::check::{AnyModel, any_model};
+use quorate_checker::check::AnyModel;
 use quorate_checker::quotient::{Comparable, Quotient};
 use stateright::Model;
 
@@ -69,14 +69,4 @@ where
     A: Application<P, View: Send + Sync> + Send + Sync + 'static,
 {
     Box::new(ActorChecks(Rc::new(build)))
-}
-
-/// Wraps a Stateright model, such as an `ActorModel`, for the command line.
-pub fn in_actor_model<M>(build: impl Fn() -> Claimed<M> + 'static) -> Box<dyn AnyModel>
-where
-    M: Model + Send + Sync + 'static,
-    M::State: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
-    M::Action: Clone + Debug + PartialEq + Send + Sync,
-{
-    any_model(build)
 }

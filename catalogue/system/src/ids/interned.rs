@@ -24,6 +24,7 @@ struct Kept<T, M> {
 
 impl<T: Hash> Interned<T> {
     /// Allocates a value that is never freed.
+    #[doc(hidden)]
     pub fn new(value: T) -> Self {
         Self::with_memo(value, ())
     }
@@ -50,6 +51,7 @@ impl<T, M> Interned<T, M> {
     }
 
     /// A 128-bit hash that depends only on the value. Collisions are negligible in practice.
+    #[doc(hidden)]
     pub fn content_hash(self) -> u128 {
         self.0.hash
     }
@@ -135,6 +137,7 @@ impl<T: Eq + Hash, M> Interner<T, M> {
 
 impl<T, M> Interner<T, M> {
     /// All interned values, in no particular order.
+    #[doc(hidden)]
     pub fn all(&self) -> Vec<Interned<T, M>> {
         self.0.pairs().into_iter().map(|(kept, ())| *kept).collect()
     }
@@ -159,6 +162,7 @@ pub struct Memo<K: 'static, V: 'static>(Table<K, V>);
 impl<K: Copy + Eq + Hash, V: Copy> Memo<K, V> {
     /// Returns the cached value for `key`. On a miss, `work_out` computes the value.
     #[inline]
+    #[doc(hidden)]
     pub fn recall(&self, key: K, work_out: impl FnOnce() -> V) -> V {
         let hash = fast::FixedState::default().hash_one(key);
         match self.0.find(hash, |known| *known == key) {
@@ -176,6 +180,7 @@ impl<K: Copy + Eq + Hash, V: Copy> Memo<K, V> {
 
 impl<K, V> Memo<K, V> {
     /// All cached pairs, in no particular order.
+    #[doc(hidden)]
     pub fn pairs(&self) -> Vec<&'static (K, V)> {
         self.0.pairs()
     }

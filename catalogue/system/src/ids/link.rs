@@ -1,8 +1,7 @@
 //! Applies the network's rules to the messages that one process has in flight.
 //!
 //! The messages are sorted by receiver. Messages to the same receiver stay in sending order on a
-//! FIFO network, and are sorted by content otherwise. The functions are generic over `Handle`, so
-//! they work on both message ids and the typed messages of an [`Outbox`](crate::Outbox).
+//! FIFO network, and are sorted by content otherwise.
 
 use std::cmp::Ordering;
 
@@ -12,24 +11,19 @@ use quorate::protocol::ProcessId;
 use super::Message;
 use crate::environment::{Environment, NetworkKind};
 
-/// A handle to a message.
-pub trait Handle: Copy + PartialEq {
+impl Message {
     /// The sender and the receiver.
-    fn link(self) -> (ProcessId, ProcessId);
-}
-
-impl Handle for Message {
     #[inline]
-    fn link(self) -> (ProcessId, ProcessId) {
+    pub(super) fn link(self) -> (ProcessId, ProcessId) {
         (self.from, self.to)
     }
 }
 
-fn order<H: Handle>(
+fn order(
     kind: NetworkKind,
-    one: H,
-    other: H,
-    by_value: impl Fn(H, H) -> Ordering,
+    one: Message,
+    other: Message,
+    by_value: impl Fn(Message, Message) -> Ordering,
 ) -> Ordering {
     one.link().cmp(&other.link()).then_with(|| match kind {
         NetworkKind::Fifo => Ordering::Equal,
@@ -38,11 +32,11 @@ fn order<H: Handle>(
 }
 
 /// Returns `false` if the message is dropped because too many copies of it are already in flight.
-pub fn send<H: Handle>(
-    in_flight: &mut Vec<H>,
+pub fn send(
+    in_flight: &mut Vec<Message>,
     environment: &Environment,
-    message: H,
-    by_value: impl Fn(H, H) -> Ordering,
+    message: Message,
+    by_value: impl Fn(Message, Message) -> Ordering,
 ) -> bool {
     let copies = in_flight.iter().filter(|other| **other == message).count();
     if copies >= usize::from(environment.copies_max) {
@@ -53,21 +47,21 @@ pub fn send<H: Handle>(
 }
 
 /// Like `send`, but does not limit the number of copies in flight.
-pub fn insert<H: Handle>(
-    in_flight: &mut Vec<H>,
+pub fn insert(
+    in_flight: &mut Vec<Message>,
     kind: NetworkKind,
-    message: H,
-    by_value: impl Fn(H, H) -> Ordering,
+    message: Message,
+    by_value: impl Fn(Message, Message) -> Ordering,
 ) {
-    let is_before = |other: &H| order(kind, *other, message, &by_value).is_le();
+    let is_before = |other: &Message| order(kind, *other, message, &by_value).is_le();
     in_flight.insert(in_flight.partition_point(is_before), message);
 }
 
 /// Sorts `in_flight` into canonical order. `by_value` compares messages on the same link.
-pub fn sort<H: Handle>(
-    in_flight: &mut Vec<H>,
+pub fn sort(
+    in_flight: &mut Vec<Message>,
     kind: NetworkKind,
-    by_value: impl Fn(H, H) -> Ordering,
+    by_value: impl Fn(Message, Message) -> Ordering,
 ) {
     in_flight.sort_by(|one, other| order(kind, *one, *other, &by_value));
     if kind == NetworkKind::Set {
@@ -76,14 +70,14 @@ pub fn sort<H: Handle>(
 }
 
 /// Groups the messages by link.
-pub fn links<H: Handle>(in_flight: &[H]) -> impl Iterator<Item = &[H]> {
+pub fn links(in_flight: &[Message]) -> impl Iterator<Item = &[Message]> {
     in_flight.chunk_by(|one, other| one.link() == other.link())
 }
 
 /// The distinct messages that may be delivered or dropped next.
 #[inline]
-pub fn deliverable<H: Handle>(in_flight: &[H], kind: NetworkKind) -> impl Iterator<Item = H> {
-    let mut before: Option<H> = None;
+pub fn deliverable(in_flight: &[Message], kind: NetworkKind) -> impl Iterator<Item = Message> {
+    let mut before: Option<Message> = None;
     in_flight.iter().copied().filter(move |message| {
         before.replace(*message).is_none_or(|before| match kind {
             NetworkKind::Set | NetworkKind::Bag => before != *message,
@@ -93,13 +87,13 @@ pub fn deliverable<H: Handle>(in_flight: &[H], kind: NetworkKind) -> impl Iterat
 }
 
 /// Removes the oldest copy of a message.
-pub fn remove<H: Handle>(in_flight: &mut Vec<H>, message: H) {
+pub fn remove(in_flight: &mut Vec<Message>, message: Message) {
     let at = in_flight.iter().position(|other| *other == message);
     in_flight.remove(at.expect("what is removed is in flight"));
 }
 
 /// Removes the newest copy of each of `messages`.
-pub fn remove_last<H: Handle>(in_flight: &mut Vec<H>, messages: &[H]) {
+pub fn remove_last(in_flight: &mut Vec<Message>, messages: &[Message]) {
     for message in messages.iter().rev() {
         let at = in_flight.iter().rposition(|other| other == message);
         in_flight.remove(at.expect("what is removed is in flight"));
@@ -112,8 +106,8 @@ pub fn remove_last<H: Handle>(in_flight: &mut Vec<H>, messages: &[H]) {
 /// A `Bag` network loses any subset. A `Fifo` network loses a suffix of each link, as a broken
 /// connection does. A `Set` network loses nothing, because it may already leave any message
 /// undelivered.
-pub fn crash_losses<H: Handle>(in_flight: &[H], kind: NetworkKind) -> Vec<Vec<H>> {
-    let groups: Vec<&[H]> = match kind {
+pub fn crash_losses(in_flight: &[Message], kind: NetworkKind) -> Vec<Vec<Message>> {
+    let groups: Vec<&[Message]> = match kind {
         NetworkKind::Set => Vec::new(),
         NetworkKind::Bag => in_flight.chunk_by(|one, other| one == other).collect(),
         NetworkKind::Fifo => links(in_flight).collect(),
@@ -129,11 +123,11 @@ pub fn crash_losses<H: Handle>(in_flight: &[H], kind: NetworkKind) -> Vec<Vec<H>
 /// Drops the oldest messages of each overfull link, and returns `(kept, lost)`. A link may hold
 /// `link_max` useful messages plus `link_max` obsolete ones (`is_spent`), so an obsolete message
 /// never displaces a useful one.
-pub fn push_out<H: Handle>(
-    in_flight: &[H],
+pub fn push_out(
+    in_flight: &[Message],
     link_max: u8,
-    mut is_spent: impl FnMut(H) -> bool,
-) -> (Vec<H>, Vec<H>) {
+    mut is_spent: impl FnMut(Message) -> bool,
+) -> (Vec<Message>, Vec<Message>) {
     let (mut kept, mut lost) = (Vec::new(), Vec::new());
     for link in links(in_flight) {
         let begin = kept.len();

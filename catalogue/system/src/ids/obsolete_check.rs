@@ -7,7 +7,6 @@ use std::ops::Range;
 use foldhash::{HashMap, HashSet};
 use quorate::protocol::ProcessId;
 
-use super::link::Handle;
 use super::tables::Tables;
 use super::{Id, IdSystem, Input, Message, RuleOperand};
 

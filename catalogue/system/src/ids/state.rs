@@ -71,7 +71,7 @@ impl Counters {
     }
 
     #[inline]
-    pub fn write(self, state: &mut [Id]) {
+    pub(crate) fn write(self, state: &mut [Id]) {
         let bytes = [
             self.crashes,
             self.drops,
@@ -84,7 +84,7 @@ impl Counters {
     }
 
     #[inline]
-    pub fn update(state: &mut [Id], change: impl FnOnce(&mut Self)) {
+    pub(crate) fn update(state: &mut [Id], change: impl FnOnce(&mut Self)) {
         let mut counters = Self::read(state);
         change(&mut counters);
         counters.write(state);
@@ -92,7 +92,7 @@ impl Counters {
 
     /// Whether the partition blocks messages from one process to another.
     #[inline]
-    pub fn is_cut(self, one_way: bool, from: ProcessId, to: ProcessId) -> bool {
+    pub(crate) fn is_cut(self, one_way: bool, from: ProcessId, to: ProcessId) -> bool {
         let is_beyond = |id: ProcessId| id.0 < 16 && self.cut >> id.0 & 1 == 1;
         self.cut != 0
             && match one_way {

@@ -112,7 +112,7 @@ pub trait Application<P: Protocol> {
     /// are all true for the same rule.
     ///
     /// Delivering an obsolete message, or a reply to one, must never change a process's state, even
-    /// after a crash. This is [checked](crate::System::check_forgetting) at the end of a search.
+    /// after a crash. This is checked at the end of a search.
     fn spent_rules(&self) -> usize {
         0
     }

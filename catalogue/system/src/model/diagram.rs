@@ -10,7 +10,6 @@
 use derive_where::derive_where;
 use itertools::Itertools;
 use quorate::protocol::{ProcessId, Protocol};
-use quorate_checker::Run;
 use quorate_checker::sequence::{
     Beat, End, Flight, Line, LineKind, Mark, Outage, Sequence, TurningPoint,
 };
@@ -244,11 +243,6 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             }
         }
         self.draw(&IdRun::of(states, actions), false, WIDTH, Colours::Dark)
-    }
-
-    /// Draws a run as an SVG sequence diagram that is about `width` pixels wide.
-    pub fn diagram(&self, run: &Run<Self>, width: u16, colours: Colours) -> String {
-        self.draw(&self.ids_of_run(run, |state| state), false, width, colours)
     }
 
     /// Draws `run` as SVG. Set `is_part` if the run does not begin in an initial state.

@@ -97,11 +97,13 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 
     /// An action as a sentence.
+    #[doc(hidden)]
     pub fn sentence(&self, action: &Action<P>) -> String {
         self.narrator().sentence(&action.text(Notation(A::shown)))
     }
 
     /// Describes each step of a run: its action, its events and the resulting state.
+    #[doc(hidden)]
     pub fn describe_run(&self, run: &Run<Self>) -> RunReport {
         self.describe_ids(&self.ids_of_run(run, |state| state))
     }
@@ -145,20 +147,15 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 
     /// Describes a step in words: first its `events`, and then the state `next` that it leads to.
-    pub fn describe(&self, events: &[Event<P>], next: &SystemState<P, A>) -> String {
+    pub(crate) fn describe(&self, events: &[Event<P>], next: &SystemState<P, A>) -> String {
         match events.is_empty() {
             true => self.beliefs(next),
             false => sentences(&self.narrator(), events).join("\n") + "\n\n" + &self.beliefs(next),
         }
     }
 
-    /// An event as a sentence.
-    pub fn event(&self, event: &Event<P>) -> String {
-        self.narrator().event(&event.text(Notation(A::shown)))
-    }
-
     /// Describes a state: the processes, the messages in flight and the clients.
-    pub fn beliefs(&self, state: &SystemState<P, A>) -> String {
+    pub(crate) fn beliefs(&self, state: &SystemState<P, A>) -> String {
         let (narrator, mut processes) = (self.narrator(), Vec::new());
         for process in &state.processes {
             processes.push(process.text(&narrator));

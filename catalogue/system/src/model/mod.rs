@@ -241,7 +241,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
 
     /// Searches breadth-first from `start` for a state whose running processes satisfy `is_true`.
     /// The search submits no requests and starts no partitions. It gives up after 1,000 states.
-    pub fn when(
+    pub(crate) fn when(
         &self,
         start: &SystemState<P, A>,
         is_true: impl Fn(&[&P::State]) -> bool,
@@ -272,6 +272,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 
     /// The names of the processes, indexed by process id.
+    #[doc(hidden)]
     pub fn names(&self) -> Vec<String> {
         self.tables.names(&|id| self.protocol.name(id))
     }
@@ -286,6 +287,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// Whether each running process has written everything that it needs for recovery. After its
     /// pending writes are flushed, its disk must equal the value that `Protocol::durable` computes
     /// from its in-memory state.
+    #[doc(hidden)]
     pub fn recovery_reads_back(&self, state: &SystemState<P, A>) -> bool {
         let mut processes = state.processes.iter();
         processes.all(|process| self.tables.process(self.id_of_process(*process)).reads_back)
@@ -309,6 +311,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
 
     /// Applies `action` to `state`. Returns the next state and the events of that step, such as the
     /// sending of a message. Returns `None` if the action changes nothing or is blocked.
+    #[doc(hidden)]
     pub fn explain(&self, state: &SystemState<P, A>, action: &Action<P>) -> Option<Step<P, A>> {
         let (next, events) = self.explain_ids(&self.ids_of(state), self.id_of_action(*action))?;
         Some((self.typed(&next), events))

@@ -294,6 +294,7 @@ impl<P: Protocol + 'static> Stores<P> {
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// Interns a process for use in this system's states.
+    #[doc(hidden)]
     pub fn intern_process(&self, process: Process<P>) -> InternedProcess<P> {
         self.stores.processes.get(self.process_id(process))
     }

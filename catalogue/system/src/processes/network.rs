@@ -11,9 +11,7 @@ use quorate::protocol::{Data, Permute, ProcessId};
 use smallvec::SmallVec;
 
 use super::text::Notation;
-use crate::environment::{Environment, NetworkKind};
 use crate::ids::interned::{Identity, Interned};
-use crate::ids::link::{self, Handle};
 use crate::ids::subsumption::probe;
 
 /// A message with its sender and receiver.
@@ -99,7 +97,8 @@ impl<M: Data> Network<M> {
         notation: Notation,
     ) -> Vec<(ProcessId, ProcessId, Vec<String>)> {
         let mut links = Vec::new();
-        for link in (self.outboxes().iter()).flat_map(|outbox| link::links(&outbox.in_flight)) {
+        let outboxes = self.outboxes().iter();
+        for link in outboxes.flat_map(|it| it.in_flight.chunk_by(|one, next| one.to == next.to)) {
             let messages = link
                 .iter()
                 .map(|envelope| notation.words(&envelope.message));
@@ -123,12 +122,6 @@ pub type InternedOutbox<M> = Interned<Outbox<M>, Identity>;
 /// An interned list of messages.
 pub type Envelopes<M> = Interned<Vec<Interned<Envelope<M>>>>;
 
-impl<M: Data> Handle for Interned<Envelope<M>> {
-    fn link(self) -> (ProcessId, ProcessId) {
-        (self.from, self.to)
-    }
-}
-
 impl<M: Data> Outbox<M> {
     /// `in_flight` must be sorted by receiver. Unless links are FIFO, the messages to each receiver
     /// must also be sorted by value.
@@ -136,29 +129,8 @@ impl<M: Data> Outbox<M> {
         Self { in_flight }
     }
 
-    /// Adds a message and returns `true`. If `environment.copies_max` identical messages are
-    /// already in flight, drops the message and returns `false`.
-    pub fn send(&mut self, environment: &Environment, envelope: Interned<Envelope<M>>) -> bool {
-        link::send(&mut self.in_flight, environment, envelope, |one, other| {
-            Envelope::cmp(&one, &other)
-        })
-    }
-
     pub(crate) fn in_flight(&self) -> impl Iterator<Item = Interned<Envelope<M>>> {
         self.in_flight.iter().copied()
-    }
-
-    /// The distinct messages that may be delivered or dropped next.
-    pub fn deliverable(
-        &self,
-        kind: NetworkKind,
-    ) -> impl Iterator<Item = Interned<Envelope<M>>> + use<'_, M> {
-        link::deliverable(&self.in_flight, kind)
-    }
-
-    /// Removes the oldest copy of `envelope`.
-    pub fn remove(&mut self, envelope: Interned<Envelope<M>>) {
-        link::remove(&mut self.in_flight, envelope);
     }
 
     /// The multiset difference `self - other`.
@@ -175,20 +147,5 @@ impl<M: Data> Outbox<M> {
             },
         );
         beyond
-    }
-
-    /// Lists every combination of messages that may be lost when the sender crashes.
-    ///
-    /// - `NetworkKind::Bag` may lose any of the messages.
-    /// - `NetworkKind::Fifo` may lose the newest messages of each link.
-    /// - `NetworkKind::Set` loses none, because it may already leave any message undelivered.
-    pub fn parts(&self, kind: NetworkKind) -> Vec<Vec<Interned<Envelope<M>>>> {
-        link::crash_losses(&self.in_flight, kind)
-    }
-
-    /// Removes `envelopes`, the messages that were lost when the sender crashed. If a message has
-    /// several copies in flight, removes the newest copy.
-    pub fn remove_last(&mut self, envelopes: &[Interned<Envelope<M>>]) {
-        link::remove_last(&mut self.in_flight, envelopes);
     }
 }

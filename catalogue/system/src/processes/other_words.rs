@@ -34,7 +34,9 @@ pub fn hold_back_in_other_words<P: Protocol, W>(
 }
 
 /// Builds a queue of unflushed disk writes. `pending` must list the oldest write first.
-pub fn hold_back_of<P: Protocol>(pending: impl IntoIterator<Item = Pending<P>>) -> HoldBack<P> {
+pub(crate) fn hold_back_of<P: Protocol>(
+    pending: impl IntoIterator<Item = Pending<P>>,
+) -> HoldBack<P> {
     let mut hold_back = HoldBack::new();
     let mut released = Vec::new();
     for pending in pending {

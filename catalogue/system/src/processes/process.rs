@@ -136,6 +136,7 @@ impl<P: Protocol> Process<P> {
     }
 
     /// How many records are not durable.
+    #[doc(hidden)]
     pub fn pending_len(&self) -> usize {
         let driver = self.driver.as_ref();
         driver.map_or(0, |driver| driver.hold_back.len())
@@ -344,7 +345,7 @@ pub struct Knowledge<'a, P: Protocol> {
 
 impl<P: Protocol> Process<P> {
     /// The state of the process and the contents of its disk.
-    pub fn knowledge(&self) -> Knowledge<'_, P> {
+    pub(crate) fn knowledge(&self) -> Knowledge<'_, P> {
         Knowledge {
             state: self.state(),
             durable: &self.durable,

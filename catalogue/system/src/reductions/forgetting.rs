@@ -14,7 +14,7 @@
 //!   states, which matters because accurate timers wait for quiescence. So they agree on properties
 //!   of processes, views and all other messages.
 //! * **Condition:** items 1 to 4 below hold for each message and each rule that makes it obsolete.
-//! * **Checked:** by [`System::check_forgetting`], which runs the protocol's code after the search.
+//! * **Checked:** by `System::check_forgetting`, which runs the protocol's code after the search.
 //!
 //! # Conditions
 //!
@@ -76,7 +76,7 @@ use crate::model::{Application, System, SystemState};
 use crate::processes::text::Notation;
 use crate::processes::{Action, Envelope, Process};
 
-/// The result of [`System::check_forgetting`].
+/// The result of `System::check_forgetting`.
 #[derive_where(Debug)]
 pub struct Asked<P: Protocol + 'static> {
     /// The number of messages that are obsolete in at least one combination of a sender state, a
@@ -139,7 +139,7 @@ pub enum Fault<P: Protocol + 'static> {
 
 impl<P: Protocol + 'static> Violation<P> {
     /// Describes the violation. `names` holds the process names, indexed by id.
-    pub fn sentences(&self, names: &[String]) -> Vec<String> {
+    pub(crate) fn sentences(&self, names: &[String]) -> Vec<String> {
         self.sentences_in(Notation::PLAIN, names)
     }
 
@@ -198,6 +198,7 @@ impl<P: Protocol + 'static> Violation<P> {
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// True if the model declares the message obsolete, which means that the message can no longer
     /// have an effect. States that differ only in obsolete messages are equivalent.
+    #[doc(hidden)]
     pub fn is_spent(&self, state: &SystemState<P, A>, envelope: &Envelope<P::Message>) -> bool {
         let message = self
             .tables
@@ -207,7 +208,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 
     /// Keeps obsolete messages in flight instead of discarding them.
-    pub fn whole(mut self) -> Self {
+    pub(crate) fn whole(mut self) -> Self {
         self.tables.forgetting.keeps_spent = true;
         self
     }
@@ -218,7 +219,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// * Every message that is obsolete in `state` is still obsolete in `next`.
     /// * If `action` delivers an obsolete message, the receiver does nothing but reply. Each reply
     ///   is itself obsolete, or is always lost.
-    pub fn keeps_spent_messages_spent(
+    pub(crate) fn keeps_spent_messages_spent(
         &self,
         state: &SystemState<P, A>,
         action: &Action<P>,
@@ -268,7 +269,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
 
     /// Checks that obsolete messages have no effect, by running the protocol on each of
     /// them. Call this only after an exhaustive search of this system.
-    pub fn check_forgetting(&self) -> Asked<P> {
+    pub(crate) fn check_forgetting(&self) -> Asked<P> {
         let result = self.on_ids().check_forgetting();
         Asked {
             messages: result.messages,

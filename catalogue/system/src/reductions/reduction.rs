@@ -1,7 +1,7 @@
 //! Checks that each state-space reduction was sound, and reports the result like a property.
 //!
 //! One reduction is symmetry. The other removes obsolete messages, whose delivery can no longer
-//! have any effect. After an exhaustive search, [`System::check_forgetting`] verifies that the
+//! have any effect. After an exhaustive search, `System::check_forgetting` verifies that the
 //! removed messages really were obsolete. If that check fails, a second search keeps all messages
 //! and looks for a counterexample.
 
@@ -11,25 +11,26 @@ use std::time::Instant;
 
 use derive_where::derive_where;
 use quorate::protocol::Protocol;
-use quorate_checker::quotient::{Quotient, Representative, SAME_STEPS};
+use quorate_checker::quotient::{Quotient, Representative};
 use quorate_checker::report::{PropertyReport, RunReport};
-use quorate_checker::{Answer, Condition, End, Exploration, Options, Property, Run, explore};
+use quorate_checker::{Condition, End, Exploration, Options, Property, Run, explore};
 use stateright::Model;
 
 use super::forgetting::Asked;
 use crate::ids::tables::Tables;
-use crate::model::shown::OfSystem;
 use crate::model::{Application, System, SystemState};
 
 /// The name of a property: removing obsolete messages is sound.
 pub const SPENT: &str = "spent messages change nothing";
 /// The name of the property that justifies symmetry reduction: permuting the process ids before a
 /// step gives the same result as permuting them after the step.
+#[doc(hidden)]
 pub const INTERCHANGEABLE: &str = "interchangeable processes take the same steps";
 /// The property kind that reports show for `SPENT` and `INTERCHANGEABLE`.
-pub const KIND: &str = "reduction";
+pub(crate) const KIND: &str = "reduction";
 
 /// A model that may remove obsolete messages from its states.
+#[doc(hidden)]
 pub trait Forgetful: Model + Sized {
     /// The protocol that the model's processes run.
     type Protocol: Protocol + 'static;
@@ -131,6 +132,7 @@ pub struct Finding<M: Model> {
 ///
 /// If the check fails, this function calls `whole` to build a model that keeps all messages, and
 /// searches that model for a counterexample.
+#[doc(hidden)]
 pub fn check<M>(
     model: &M,
     exploration: &Exploration<M>,
@@ -221,7 +223,7 @@ pub(crate) fn witness<M: Model>(mut exploration: Exploration<M>) -> Result<Run<M
 
 /// The result of checking symmetry reduction.
 #[derive(Debug)]
-pub struct Symmetry {
+pub(crate) struct Symmetry {
     /// The verdict on whether interchangeable processes take the same steps.
     pub claim: PropertyReport,
     /// Each visited state stands for a class of symmetric states. This is the total size of those
@@ -234,22 +236,6 @@ pub struct Symmetry {
 }
 
 /// Checks that symmetry reduction was sound. Returns `None` if the model does not use it.
-pub fn check_symmetry<M: OfSystem>(model: &M, exploration: &Exploration<M>) -> Option<Symmetry> {
-    let system = model.system();
-    let mut found = symmetry(&system.tables, exploration.exhausted(), || {
-        system.check_symmetry()
-    })?;
-    // `found.states` adds up the sizes of the visited classes of symmetric states. Discard that sum
-    // after random walks or an unsound reduction, because both may count a class twice.
-    let is_counted = exploration
-        .verdict(SAME_STEPS)
-        .is_some_and(|verdict| verdict.answer != Answer::Fails)
-        && !matches!(exploration.end, End::Walks(_));
-    found.states = found.states.filter(|_| is_counted);
-    Some(found)
-}
-
-/// The part of [`check_symmetry`] that is independent of the model's type.
 ///
 /// The result's `states` field is correct only if the search visited each class of symmetric states
 /// exactly once. Otherwise, the caller must clear that field.
@@ -282,6 +268,7 @@ pub(crate) fn symmetry(
 
 impl<M: Model> Finding<M> {
     /// Converts the finding to a report. `describe` formats a run of the unreduced model.
+    #[doc(hidden)]
     pub fn report(&self, describe: impl Fn(&M, &Run<M>) -> RunReport) -> PropertyReport {
         let shown = self.shown.as_ref();
         PropertyReport {

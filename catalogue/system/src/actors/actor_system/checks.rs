@@ -17,6 +17,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
     /// # Panics
     ///
     /// As [`ActorSystem::new`].
+    #[doc(hidden)]
     pub fn with_properties(system: Claimed<System<P, A>>) -> Claimed<Self> {
         let fairness = system.fairness.into_iter().map(
             |Fairness {

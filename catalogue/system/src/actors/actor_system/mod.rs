@@ -101,6 +101,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
     /// # Panics
     ///
     /// If the disk is buffered. An `ActorModel` cannot delay a write to a later step.
+    #[doc(hidden)]
     pub fn new(mut system: System<P, A>) -> Self {
         system.promises.misses_steps = true;
         let environment = system.environment().clone();

@@ -154,24 +154,12 @@ where
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// The total number of states in the visited orbits, or `None` without symmetry reduction.
-    pub fn states_in_orbits(&self) -> Option<usize> {
-        let symmetry = self.tables.symmetry.as_ref()?;
-        Some(symmetry.states.load(Relaxed))
-    }
-
-    /// The names of the liveness properties that are not checked. Symmetry reduction supports
-    /// liveness only under partial synchrony.
-    pub fn left_out(&self) -> &[&'static str] {
-        let symmetry = self.tables.symmetry.as_ref();
-        symmetry.map_or(&[], |symmetry| &symmetry.left_out)
-    }
-
     /// Checks that the model's steps treat interchangeable processes alike. Call this only after an
     /// exhaustive search.
     ///
     /// Returns a description of the first asymmetry as lines of text, or an empty list if the steps
     /// are symmetric. Returns `None` if symmetry reduction is off.
+    #[doc(hidden)]
     pub fn check_symmetry(&self) -> Option<Vec<String>> {
         Some((self.permuting.as_ref()?.differences)(self))
     }
