@@ -2,7 +2,6 @@
 
 use quorate_checker::entry::{Entry, UsageError, find};
 
-use crate::declaration::Declared;
 use crate::ledger::entry::LedgerEntry;
 use crate::membership::entry::MembershipEntry;
 use crate::multi_paxos::entry::MultiPaxosEntry;
@@ -10,13 +9,9 @@ use crate::paxos::entry::PaxosEntry;
 use crate::raft::entry::RaftEntry;
 use crate::registers::entry::RegistersEntry;
 use crate::replication::entry::ReplicationEntry;
-use crate::replication::log_based::entry::LogBased;
-use crate::replication::operation_based::entry::OperationBased;
-use crate::replication::primary_backup::entry::PrimaryBackup;
-use crate::replication::quorum::entry::QuorumRegisters;
-use crate::replication::state_based::entry::StateBased;
-use crate::replication::t_connected::entry::TConnected;
-use crate::replication::write_once::entry::WriteOnce;
+use crate::replication::protocols::{
+    LogBased, OperationBased, PrimaryBackup, QuorumRegisters, StateBased, TConnected, WriteOnce,
+};
 use crate::roster::entry::RosterEntry;
 use crate::sketches::entry::SketchesEntry;
 use crate::three_phase_commit::entry::ThreePhaseCommitEntry;
@@ -25,14 +20,14 @@ use crate::two_phase_commit::entry::TwoPhaseCommitEntry;
 /// All models. This is a `static` because a `const` would make each crate that uses the list
 /// compile the models' code again.
 pub static MODELS: &[&dyn Entry] = &[
-    &Declared::<TwoPhaseCommitEntry>::ENTRY,
-    &Declared::<PaxosEntry>::ENTRY,
-    &Declared::<RaftEntry>::ENTRY,
-    &Declared::<MultiPaxosEntry>::ENTRY,
-    &Declared::<ThreePhaseCommitEntry>::ENTRY,
-    &Declared::<MembershipEntry>::ENTRY,
-    &Declared::<RosterEntry>::ENTRY,
-    &Declared::<RegistersEntry>::ENTRY,
+    &TwoPhaseCommitEntry,
+    &PaxosEntry,
+    &RaftEntry,
+    &MultiPaxosEntry,
+    &ThreePhaseCommitEntry,
+    &MembershipEntry,
+    &RosterEntry,
+    &RegistersEntry,
     &ReplicationEntry(PrimaryBackup),
     &ReplicationEntry(TConnected),
     &ReplicationEntry(QuorumRegisters),
@@ -40,8 +35,8 @@ pub static MODELS: &[&dyn Entry] = &[
     &ReplicationEntry(WriteOnce),
     &ReplicationEntry(OperationBased),
     &ReplicationEntry(StateBased),
-    &Declared::<LedgerEntry>::ENTRY,
-    &Declared::<SketchesEntry>::ENTRY,
+    &LedgerEntry,
+    &SketchesEntry,
 ];
 
 /// Looks up a model by name.

@@ -1,15 +1,26 @@
-//! Helpers for the catalogue entries of all models. Re-exports [`quorate_system::entry`].
+//! Helpers for the catalogue entries of all models.
 
 use quorate::protocol::Protocol;
-use quorate_checker::entry::{MutantSummary, UsageError};
-pub use quorate_system::entry::*;
+use quorate_checker::entry::MutantSummary;
+use quorate_system::Environment;
+use quorate_system::mutant::Mutated;
 
-use crate::framework::Framework;
-use crate::mutant::{Mutant, Mutated};
-use crate::system::Environment;
+use crate::mutant::Mutant;
+
+/// Builds a model's `FEATURES` text from two files. `environment.txt` declares the faults that all
+/// models share, and the model's own `features.txt` declares the rest.
+macro_rules! features {
+    () => {
+        concat!(
+            include_str!("../environment.txt"),
+            include_str!("features.txt")
+        )
+    };
+}
+pub(crate) use features;
 
 /// Summarises the mutants for listings.
-pub fn summaries<R: Copy, P: Protocol>(
+pub(crate) fn summaries<R: Copy, P: Protocol>(
     model: &'static str,
     mutants: &[Mutant<R, P>],
 ) -> Vec<MutantSummary> {
@@ -18,19 +29,7 @@ pub fn summaries<R: Copy, P: Protocol>(
 }
 
 /// Looks up a mutant by name. Panics if the name is not in `mutants`.
-///
-/// # Errors
-///
-/// Never returns an error, because each `Framework` supports every mutant.
-pub fn mutant<R: Copy, P: Protocol>(
-    name: &str,
-    mutants: &'static [Mutant<R, P>],
-    _: Framework,
-) -> Result<&'static Mutant<R, P>, UsageError> {
-    Ok(find(name, mutants))
-}
-
-pub(crate) fn find<R: Copy, P: Protocol>(
+pub fn find<R: Copy, P: Protocol>(
     name: &str,
     mutants: &'static [Mutant<R, P>],
 ) -> &'static Mutant<R, P> {
@@ -43,7 +42,7 @@ pub(crate) fn find<R: Copy, P: Protocol>(
 ///
 /// Some mutants inject their bug by overriding the protocol's rules (`R`). `protocol(Some(rules))`
 /// must build the protocol with those rules, and `protocol(None)` must build the correct protocol.
-pub fn right_or_wrong<R, P>(
+pub(crate) fn right_or_wrong<R, P>(
     name: Option<&str>,
     mutants: &'static [Mutant<R, P>],
     protocol: impl Fn(Option<R>) -> P + Send + Sync + 'static,

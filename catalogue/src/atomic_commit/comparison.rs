@@ -2,6 +2,8 @@
 
 use quorate_checker::report::{AddedTable, Cell, json_line};
 use quorate_checker::{Answer, Fairness, Options, Strength};
+use quorate_system::scoped::without_network;
+use quorate_system::{Action, Environment, NetworkKind, System, SystemState, Timers, explore};
 use serde::Serialize;
 
 use super::application::Clients;
@@ -9,8 +11,6 @@ use super::cases::{epochs, participant};
 use super::cost::{PARTICIPANTS, clients};
 use super::{AnyAtomicCommit, agreement};
 use crate::property;
-use crate::system::scoped::without_network;
-use crate::system::{Action, Environment, NetworkKind, System, SystemState, Timers, explore};
 
 /// The result of an exhaustive search of one protocol in one environment.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
@@ -35,7 +35,7 @@ pub struct Compared {
 
 /// The results of each protocol in each environment.
 #[derive(Clone, Debug, Serialize)]
-pub struct Comparison {
+pub(crate) struct Comparison {
     /// The number of participants in each protocol.
     pub participants: u16,
     /// A description of each environment's faults.
@@ -203,7 +203,7 @@ fn label(environment: &str) -> &str {
 
 impl Comparison {
     /// The table that is printed with a protocol's check results.
-    pub fn table(&self) -> AddedTable {
+    pub(crate) fn table(&self) -> AddedTable {
         // Strip any parenthesised suffix from the names, so that the table fits in 80 columns.
         let names = self.protocols.iter().map(|compared| {
             let name = compared.protocol;
@@ -230,7 +230,7 @@ impl Comparison {
     }
 
     /// Whether every search visited every state.
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         let mut protocols = self.protocols.iter();
         protocols.all(|compared| compared.survivals.iter().all(Option::is_some))
     }

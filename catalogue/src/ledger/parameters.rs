@@ -1,15 +1,16 @@
 //! The parameters of a ledger's model, and its named instances.
 
 use clap::{ArgAction, Args, ValueEnum};
-use quorate_checker::instances::Instance;
+use quorate_system::framework::Framework;
+use quorate_system::{Environment, Timers};
 use serde::Serialize;
 
 use crate::instances::Instances;
 use crate::refinable::{Refinement, Settles};
-use crate::system::{Environment, Timers};
+use crate::refusal::refuse;
 
 /// The number of shards. Each holds one of the two accounts.
-pub const SHARDS: usize = 2;
+pub(crate) const SHARDS: usize = 2;
 const TRANSFERS_MAX: u8 = 2;
 
 /// The protocol that commits transfers.
@@ -38,11 +39,6 @@ pub struct Parameters {
     /// The environment's assumptions.
     #[command(flatten)]
     pub environment: Environment,
-}
-
-/// Further parameters. Adding them to the public [`Parameters`] would break compatibility.
-#[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
-pub(crate) struct Added {
     #[serde(flatten)]
     #[command(flatten)]
     pub refinement: Refinement,
@@ -62,6 +58,9 @@ impl Default for Parameters {
             transfers: 1,
             reads: false,
             environment: Environment::default(),
+            refinement: Refinement::default(),
+            settles: Settles::default(),
+            subsets: false,
         }
     }
 }
@@ -72,19 +71,28 @@ impl Parameters {
     /// # Errors
     ///
     /// Returns a message that names the invalid parameter and says how to fix it.
-    pub fn validate(&self) -> Result<(), String> {
+    pub(crate) fn validate(&self) -> Result<(), String> {
         if self.transfers == 0 || self.transfers > TRANSFERS_MAX {
             return Err(format!(
                 "--transfers {} is out of range: use 1 to {TRANSFERS_MAX}",
                 self.transfers
             ));
         }
-        self.environment.validate(1 + SHARDS)
+        self.environment.validate(1 + SHARDS)?;
+        if self.subsets && self.transfers < 2 {
+            refuse!("--subsets needs --transfers 2");
+        }
+        if self.refinement.refinement && self.commitment != Commitment::TwoPhaseCommit {
+            let reason = "three-phase commit has no abstract protocol";
+            refuse!("--refinement needs --commitment two-phase-commit: {reason}");
+        }
+        self.settles
+            .validate(Framework::System, &self.environment, &self.refinement, &[])
     }
 
     /// Whether transfers are expected to be atomic. Three-phase commit is atomic only if a running
     /// process is never suspected of having crashed.
-    pub fn is_atomic(&self) -> bool {
+    pub(crate) fn is_atomic(&self) -> bool {
         let Environment {
             timers, partitions, ..
         } = self.environment;
@@ -97,7 +105,7 @@ impl Parameters {
     }
 
     /// Whether a failure, a timeout or a conflict can abort a transfer.
-    pub fn may_abort(&self) -> bool {
+    pub(crate) fn may_abort(&self) -> bool {
         let Environment {
             timers, crashes, ..
         } = self.environment;
@@ -105,11 +113,5 @@ impl Parameters {
     }
 }
 
-pub(super) static INSTANCES: Instances<Parameters, Added> =
-    Instances::of(include_str!("instances.txt"));
-
-/// The named instances that `Parameters` can fully describe. An instance is omitted if it needs
-/// other command-line flags, or selects a reduced search such as subsumption.
-pub fn instances() -> Vec<Instance<Parameters>> {
-    INSTANCES.released()
-}
+/// The named instances.
+pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

@@ -7,6 +7,8 @@
 
 use quorate::paxos::State;
 use quorate_checker::{Claimed, Fairness, Property, Strength};
+use quorate_system::scoped::without_network;
+use quorate_system::{Disk, NetworkKind, System, SystemState, Timers};
 
 use super::Model;
 use super::application::Clients;
@@ -15,8 +17,6 @@ use super::parameters::Parameters;
 use super::properties::AnyPaxos;
 use crate::presentation::properties;
 use crate::property;
-use crate::system::scoped::without_network;
-use crate::system::{Disk, NetworkKind, System, SystemState, Timers};
 
 properties! {
     /// With a single proposer, a value is eventually chosen and learned, even under asynchrony.
@@ -55,7 +55,7 @@ pub fn claims<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
 }
 
 /// The properties that apply under these parameters, with their expected verdicts.
-pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
+pub(crate) fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let is_asynchronous = environment.timers == Timers::Asynchronous
         && !environment.stabilises

@@ -6,18 +6,9 @@ use quorate::raft::{Proposal, Register, Request, Ticket};
 
 use super::Model;
 use super::application::{Clients, View};
-use super::parameters::Parameters;
 use super::properties::AnyRaft;
-use crate::framework::{Framework, RequestOrder};
 
 type Requests = Vec<(ProcessId, Request<Register>)>;
-
-pub(super) fn validate(parameters: &Parameters) -> Result<(), String> {
-    if parameters.framework != Framework::System || parameters.requests != RequestOrder::Orderly {
-        return Err("--batches needs --framework system and --requests orderly".into());
-    }
-    Ok(())
-}
 
 /// Lets the clients of `model` also submit batches.
 pub(super) fn allow<P: AnyRaft>(model: &mut Model<P>) {

@@ -4,6 +4,11 @@
 //! ([`super::terms`]). Once a leader is elected, the model disables campaigns and drops the
 //! leader's messages. Neither restriction affects the properties of that first election.
 
+use quorate_checker::quotient::Quotient;
+use quorate_checker::{Condition, Fairness, Property};
+use quorate_system::scoped::{self, on_classes, without_network};
+use quorate_system::{Timers, renumbering};
+
 use super::Model;
 use super::application::somebody_has_led;
 use super::parameters::Parameters;
@@ -11,16 +16,12 @@ use super::properties::{AnyRaft, LEADS, ModelState, RECOVERY_READS_BACK};
 use super::terms::TermNumbering;
 use crate::presentation::properties;
 use crate::property;
-use crate::system::scoped::{self, on_classes, without_network};
-use crate::system::{Timers, renumbering};
-use quorate_checker::quotient::Quotient;
-use quorate_checker::{Condition, Fairness, Property};
 
 /// A model with unbounded terms. States that differ only by a renumbering of terms are equivalent.
 pub type Unbounded<P> = Quotient<Model<P>>;
 
 /// The model of elections with any number of terms.
-pub fn unbounded<P: AnyRaft>(model: Model<P>) -> Unbounded<P> {
+pub(crate) fn unbounded<P: AnyRaft>(model: Model<P>) -> Unbounded<P> {
     renumbering::quotient(model, &TermNumbering)
 }
 
@@ -38,7 +39,7 @@ properties! {
 }
 
 /// The properties that apply under these parameters.
-pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded<P>>> {
+pub(crate) fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded<P>>> {
     let environment = &parameters.environment;
     let is_elected = Condition::leads_to(
         1,
@@ -74,7 +75,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded
 }
 
 /// The fairness assumptions that this module's liveness properties need.
-pub fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Unbounded<P>>> {
+pub(crate) fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Unbounded<P>>> {
     Model::<P>::fairness_of_classes(&parameters.environment, parameters.needs_recovery())
 }
 

@@ -5,38 +5,35 @@ use std::num::NonZeroU16;
 use quorate::protocol::ProcessId;
 use quorate::raft::{ENTRY_BYTES, Extensions, Limits, Raft, Register, Rules};
 use quorate_checker::Claimed;
+use quorate_system::System;
+use quorate_system::renumbering::same_steps;
 
 use crate::property;
-use crate::system::System;
-use crate::system::renumbering::same_steps;
 
 mod abstraction;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "use `quorate_actors::raft`")]
-pub mod actor_model;
 pub mod application;
 pub(crate) mod batches;
 pub mod bounded_liveness;
-pub mod cut;
+pub(crate) mod cut;
 mod election_timer;
 pub mod entry;
 pub mod events;
 pub mod liveness;
 pub(crate) mod local_rules;
 pub mod mutants;
-pub mod other_terms;
+pub(crate) mod other_terms;
 pub mod parameters;
 pub(crate) mod predicates;
 pub(crate) mod promises;
 pub mod properties;
 mod settling;
-pub mod shown;
+pub(crate) mod shown;
 pub(crate) mod sole_candidate;
-pub mod spent;
-pub mod steadiness;
+pub(crate) mod spent;
+pub(crate) mod steadiness;
 pub mod terms;
 mod ties;
-pub mod transfers;
+pub(crate) mod transfers;
 
 pub(crate) use abstraction::value_of;
 use application::Clients;

@@ -2,13 +2,12 @@
 
 use clap::{ArgAction, Args};
 use quorate::registers::Registers;
-use quorate_checker::instances::Instance;
+use quorate_system::{Environment, PROCESSES_MAX};
 use serde::Serialize;
 
 use crate::instances::Instances;
 use crate::register::Value;
 use crate::replication::Key;
-use crate::system::{Environment, PROCESSES_MAX};
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
@@ -66,7 +65,7 @@ impl Parameters {
     /// # Errors
     ///
     /// Returns a message that names the invalid parameter and says how to fix it.
-    pub fn validate(&self) -> Result<(), String> {
+    pub(crate) fn validate(&self) -> Result<(), String> {
         if self.nodes == 0 {
             return Err("--nodes must be at least 1".into());
         }
@@ -96,9 +95,5 @@ impl Parameters {
     }
 }
 
-pub(super) static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
-
 /// The named instances.
-pub fn instances() -> Vec<Instance<Parameters>> {
-    INSTANCES.released()
-}
+pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

@@ -2,10 +2,10 @@
 //! protocols. Where the pseudocode is ambiguous, a parameter selects the interpretation.
 
 use clap::{ArgAction, Args};
+use quorate_system::{Environment, PROCESSES_MAX};
 use serde::Serialize;
 
 use crate::refusal::refuse;
-use crate::system::{Environment, PROCESSES_MAX};
 
 /// How participants vote in two-phase commit. The textbook pseudocode allows two interpretations.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
@@ -109,7 +109,7 @@ impl Parameters {
     /// # Errors
     ///
     /// Returns a message that names the invalid parameter and says how to fix it.
-    pub fn validate(&self) -> Result<(), String> {
+    pub(crate) fn validate(&self) -> Result<(), String> {
         if self.members == 0 {
             refuse!("--members must be at least 1");
         }

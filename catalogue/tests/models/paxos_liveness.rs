@@ -13,9 +13,9 @@ use quorate_models::paxos::application::{Clients, Value};
 use quorate_models::paxos::ballots::canonical_with_gaps;
 use quorate_models::paxos::liveness::{LIVELOCK, PROGRESS, PROGRESS_OF_LEADER, Unbounded};
 use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
-use quorate_models::paxos::parameters::{Parameters, instances};
+use quorate_models::paxos::parameters::{INSTANCES, Parameters};
 use quorate_models::paxos::unbounded_model;
-use quorate_models::system::{Event, SystemState, explore};
+use quorate_system::{Event, SystemState, explore};
 use stateright::Model;
 
 use crate::quotients::{assert_commutes, assert_commutes_everywhere, turns, walks};
@@ -25,7 +25,7 @@ type Protocol = MutatedPaxos;
 type ModelState = SystemState<Protocol, Clients>;
 
 fn parameters(instance: &str) -> Parameters {
-    let mut instances = instances().into_iter();
+    let mut instances = INSTANCES.all().into_iter();
     let instance = instances.find(|known| known.name == instance);
     instance.expect("a named instance").parameters
 }

@@ -5,20 +5,20 @@ use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::COORDINATOR;
 use quorate_checker::{Answer, Claimed, Exploration, Fairness, Options, Property, Run};
 use quorate_models::atomic_commit::ALL_COMMIT;
-use quorate_models::system::{Action, explore};
 use quorate_models::two_phase_commit::liveness::{
     self, COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
 };
 use quorate_models::two_phase_commit::mutants::{MUTANTS, MutatedTwoPhaseCommit, unmutated};
-use quorate_models::two_phase_commit::parameters::{Parameters, instances};
+use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
 use quorate_models::two_phase_commit::{Model, model};
+use quorate_system::{Action, explore};
 
 use crate::setters::{EnvironmentSetters, TwoPhaseCommitSetters};
 
 type TheModel = Model<MutatedTwoPhaseCommit>;
 
 fn parameters(instance: &str) -> Parameters {
-    let mut instances = instances().into_iter();
+    let mut instances = INSTANCES.all().into_iter();
     let found = instances.find(|listed| listed.name == instance);
     found.expect("a named instance").parameters
 }

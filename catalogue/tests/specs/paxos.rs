@@ -11,7 +11,6 @@ use quorate::paxos::{
 };
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_checker::{Condition, Fairness, Property, Strength};
-use quorate_models::framework::{Framework, RequestOrder};
 use quorate_models::paxos::application::{self, Clients};
 use quorate_models::paxos::bounded_liveness::{self, ALL_LEARN, BALLOT_DECIDES};
 use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
@@ -21,7 +20,8 @@ use quorate_models::paxos::properties::{
     ONE_VALUE_A_BALLOT, RECOVERY_READS_BACK, VALIDITY, chosen, properties,
 };
 use quorate_models::paxos::{self, model};
-use quorate_models::system::{Envelope, System, SystemState};
+use quorate_system::framework::{Framework, RequestOrder};
+use quorate_system::{Envelope, System, SystemState};
 
 use super::environment::environment;
 use super::fairness::{Per, fair, timers};
@@ -195,6 +195,7 @@ fn parameters(instance: &Instance) -> Parameters {
         requests: RequestOrder::Orderly,
         symmetry: false,
         environment: environment(instance),
+        ..Parameters::default()
     };
     instance.assert_valid(parameters.validate());
     parameters

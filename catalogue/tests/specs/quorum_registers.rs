@@ -7,7 +7,6 @@ use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf};
 use quorate::replication::Response;
 use quorate::replication::quorum::{Message, Phase, Published, State, Version};
 use quorate_checker::{Fairness, Property};
-use quorate_models::mutant::Mutated;
 use quorate_models::replication::claims::{self, READS_BACK, model};
 use quorate_models::replication::clients::{Clients, View};
 use quorate_models::replication::entry::ModelParameters;
@@ -17,7 +16,8 @@ use quorate_models::replication::quorum::AnyQuorumRegisters;
 use quorate_models::replication::quorum::parameters::{Parameters, ReadRepair, TagsFrom};
 use quorate_models::replication::scenario::Scenario;
 use quorate_models::replication::{self, Key};
-use quorate_models::system::{Envelope, Process, System, SystemState};
+use quorate_system::mutant::Mutated;
+use quorate_system::{Envelope, Process, System, SystemState};
 
 use super::environment::environment;
 use super::fairness::fair;

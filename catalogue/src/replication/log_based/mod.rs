@@ -7,35 +7,28 @@ use quorate::raft::{self, Durable, Role, Term};
 use quorate::replication::log_based::{LogBased, Message, Replica, Rules, State, Timer, Write};
 use quorate::replication::{Operation, Ticket};
 use quorate_checker::shown::Fact;
+use quorate_system::mutant::Mutated;
+use quorate_system::other_words::hold_back_in_other_words;
+use quorate_system::{Application, Envelope, Knowledge, Process, System, SystemState};
 
 use super::{BY_COPIES, BY_REQUEST, Key, Replicated, Value, object};
-use crate::mutant::Mutated;
-use crate::other_words::hold_back_in_other_words;
 use crate::raft::cut::canonical_on_each_side;
 use crate::raft::other_terms::{
     HaveTerms, Rename, renamed_durable, renamed_message, renamed_record, renamed_state,
 };
 use crate::raft::shown;
 use crate::raft::spent::is_late;
-use crate::system::{Application, Envelope, Knowledge, Process, System, SystemState};
 
 pub mod mutants;
-pub mod parameters;
+pub(crate) mod parameters;
 
 /// A message with its sender and its receiver.
 type Posted = Envelope<Message<Key, Value>>;
 
-/// The type that selects this protocol on the command line.
-pub mod entry {
-    /// The model of read/write registers that are stored in a replicated log.
-    #[derive(Clone, Copy, Debug)]
-    pub struct LogBased;
-}
-
 /// The protocol under test. Its `Rules` are a trait object, so that a mutant can replace them.
-pub type Registers = LogBased<Key, Value, &'static dyn Rules>;
+pub(crate) type Registers = LogBased<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
-pub type AnyLogBased = Mutated<Registers>;
+pub(crate) type AnyLogBased = Mutated<Registers>;
 
 impl Replicated<object::Registers> for AnyLogBased {
     fn facts(

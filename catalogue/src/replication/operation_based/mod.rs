@@ -8,27 +8,20 @@ use quorate::replication::operation_based::{
     DataType, Durable, Message, OperationBased, Rules, State,
 };
 use quorate_checker::shown::Fact;
+use quorate_system::mutant::Mutated;
+use quorate_system::{Envelope, Knowledge};
 
 use super::object::Object;
 use super::{BY_COPIES, Key, Replicated};
-use crate::mutant::Mutated;
-use crate::system::{Envelope, Knowledge};
 
 pub mod mutants;
-pub mod parameters;
+pub(crate) mod parameters;
 mod shown;
 
-/// Holds the marker type that represents this protocol in the command line's list of models.
-pub mod entry {
-    /// Operation-based CRDTs: each operation reaches all replicas, in causal order.
-    #[derive(Clone, Copy, Debug)]
-    pub struct OperationBased;
-}
-
 /// Operation-based CRDTs, whose `Rules` a mutant can override.
-pub type Objects<T> = OperationBased<Key, T, &'static dyn Rules>;
+pub(crate) type Objects<T> = OperationBased<Key, T, &'static dyn Rules>;
 /// Either the correct protocol or one of its mutants.
-pub type AnyOperationBased<T> = Mutated<Objects<T>>;
+pub(crate) type AnyOperationBased<T> = Mutated<Objects<T>>;
 
 impl<O, T> Replicated<O> for AnyOperationBased<T>
 where

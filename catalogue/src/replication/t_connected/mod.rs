@@ -7,29 +7,22 @@ use quorate::protocol::ProcessId;
 use quorate::replication::t_connected::{Message, Rules, State, TConnected};
 use quorate::replication::{Ticket, VectorClock};
 use quorate_checker::shown::Fact;
+use quorate_system::mutant::Mutated;
+use quorate_system::{Envelope, Knowledge};
 
 use super::{BY_COPIES, Key, Replicated, Value, object};
-use crate::mutant::Mutated;
-use crate::system::{Envelope, Knowledge};
 
 pub mod mutants;
-pub mod parameters;
+pub(crate) mod parameters;
 mod shown;
 
 /// A message with its sender and its receiver.
 type Posted = Envelope<Message<Key, Value>>;
 
-/// The type that selects this protocol on the command line.
-pub mod entry {
-    /// Registers whose writes are ordered centrally. After a timeout, a process answers locally.
-    #[derive(Clone, Copy, Debug)]
-    pub struct TConnected;
-}
-
 /// The register protocol, whose `Rules` a mutant can override.
-pub type Registers = TConnected<Key, Value, &'static dyn Rules>;
+pub(crate) type Registers = TConnected<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
-pub type AnyTConnected = Mutated<Registers>;
+pub(crate) type AnyTConnected = Mutated<Registers>;
 
 impl Replicated<object::Registers> for AnyTConnected {
     fn copy(
