@@ -1,7 +1,7 @@
 //! The options of Quorate's nodes, which `cargo actors --deployed` checks.
 
 use crate::multi_paxos::{self, MultiPaxos};
-use crate::raft::{self, Extensions, Raft};
+use crate::raft::{self, Raft};
 use crate::replicated_log::StateMachine;
 use crate::timing::LogTimeouts;
 
@@ -9,13 +9,12 @@ impl<M: StateMachine, R: raft::Rules> Raft<M, R> {
     /// Enables the options of Quorate's nodes, whose timers follow [`LogTimeouts::deployed`].
     #[must_use]
     pub fn deployed(self, timeouts: &LogTimeouts) -> Self {
-        let extensions = Extensions {
+        self.with_extensions(raft::Extensions {
             check_quorum: Some(timeouts.check_quorum()),
-            ..Extensions::all(timeouts.heartbeats())
-        };
-        self.with_extensions(extensions)
-            .with_minimum_timeout()
-            .with_tie_breaking()
+            minimum_timeout: true,
+            breaks_ties: true,
+            ..raft::Extensions::standard(timeouts.heartbeats())
+        })
     }
 }
 
@@ -23,10 +22,12 @@ impl<M: StateMachine, R: multi_paxos::Rules> MultiPaxos<M, R> {
     /// Enables the options of Quorate's nodes.
     #[must_use]
     pub fn deployed(self, timeouts: &LogTimeouts) -> Self {
-        self.with_pre_vote()
-            .with_back_off()
-            .with_check_quorum(timeouts.check_quorum())
-            .with_transfer(timeouts.heartbeats())
-            .with_snapshot_spans()
+        self.with_extensions(multi_paxos::Extensions {
+            pre_vote: true,
+            check_quorum: Some(timeouts.check_quorum()),
+            transfer: Some(timeouts.heartbeats()),
+            back_off: true,
+            snapshot_spans: true,
+        })
     }
 }

@@ -63,7 +63,7 @@ fn exactly(duration: Duration) -> Durations {
 /// The timeouts of Raft and Multi-Paxos. With [back-off], the Multi-Paxos timeouts double after
 /// each ballot that elects no leader, up to a factor of 16.
 ///
-/// [back-off]: crate::multi_paxos::MultiPaxos::with_back_off
+/// [back-off]: crate::multi_paxos::Extensions::back_off
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct LogTimeouts {
@@ -123,14 +123,11 @@ impl LogTimeouts {
         self.heartbeats().saturating_add(self.heartbeats().get())
     }
 
-    /// The possible durations of a server's timer. `leads` is true for the leader.
-    ///
-    /// Only the leader sends heartbeats. On any other server, the heartbeat timer runs for the
-    /// minimum election timeout instead (Raft thesis §4.2.3).
-    pub fn of_server(&self, leads: bool, timer: &replicated_log::Timer) -> Durations {
+    /// The possible durations of a server's timer, without back-off.
+    pub fn of_server(&self, timer: &replicated_log::Timer) -> Durations {
         match timer {
-            replicated_log::Timer::Heartbeat if leads => exactly(self.heartbeat),
-            replicated_log::Timer::Heartbeat => exactly(self.election),
+            replicated_log::Timer::Heartbeat => exactly(self.heartbeat),
+            replicated_log::Timer::Silence => exactly(self.election),
             replicated_log::Timer::Election => {
                 let least = self.probation.saturating_add(self.election);
                 least..=least.saturating_add(self.election / 2)

@@ -15,11 +15,11 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             return;
         }
         self.postpone_campaign();
-        if self.protocol.has_pre_vote
+        if self.protocol.extensions.pre_vote
             && let Role::Follower(None) | Role::Voter | Role::PreCandidate(_) = self.state.role
         {
             self.state.role = Role::Voter;
-            self.set_timer(Timer::Heartbeat);
+            self.set_timer(Timer::Silence);
         }
         let log = &self.state.log;
         if after < log.before() {
@@ -93,8 +93,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.become_follower(Some(leader));
         self.state.on_leader_known();
         self.set_timer(Timer::Election);
-        if self.protocol.has_pre_vote {
-            self.set_timer(Timer::Heartbeat);
+        if self.protocol.extensions.pre_vote {
+            self.set_timer(Timer::Silence);
         }
         true
     }
@@ -115,7 +115,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     pub(super) fn persist_promise(&mut self, ballot: Ballot) {
         let commit = self.state.commit;
         self.state.promised = ballot;
-        if self.protocol.has_back_off {
+        if self.protocol.extensions.back_off {
             self.state.leaderless = (self.state.leaderless + 1).min(State::<M>::LEADERLESS_MAX);
         }
         self.state.installing = None;

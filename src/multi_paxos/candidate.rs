@@ -15,7 +15,7 @@ const LONG_DOWNLOAD: usize = 16;
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// Handles an election timeout. Starts a pre-vote, or starts phase 1 if PreVote is disabled.
     pub(super) fn campaign(&mut self) {
-        if !self.protocol.has_pre_vote {
+        if !self.protocol.extensions.pre_vote {
             return self.prepare();
         }
         let (ballot, held) = (self.state.promised, self.held());

@@ -197,23 +197,19 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// Records that a server has responded in this ballot, so that it counts towards CheckQuorum.
     #[inline(always)]
     pub(super) fn on_heard(&mut self, from: ProcessId) {
-        if let (Some(_), Role::Leader(leader)) = (self.protocol.check_quorum, &mut self.state.role)
+        if let (Some(_), Role::Leader(leader)) =
+            (self.protocol.extensions.check_quorum, &mut self.state.role)
         {
             leader.heard.insert(from);
         }
     }
 
-    /// Handles the heartbeat timer.
-    ///
-    /// * A leader sends heartbeats, or steps down if it has lost contact with a quorum (Raft thesis
-    ///   §6.2).
-    /// * Any other server forgets its current leader or candidate, which has now been silent for
-    ///   the minimum election timeout.
+    /// Sends heartbeats, or steps down if the leader has lost contact with a quorum (Raft thesis §6.2).
     pub(super) fn on_heartbeat(&mut self) {
         let Role::Leader(leader) = &mut self.state.role else {
-            return self.become_follower(None);
+            return;
         };
-        if let Some(max) = self.protocol.check_quorum {
+        if let Some(max) = self.protocol.extensions.check_quorum {
             let mut heard = leader.heard;
             heard.insert(self.me);
             let is_heard = self.protocol.is_quorum(Phase::Two, heard);

@@ -47,7 +47,6 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::marker::PhantomData;
-use core::num::NonZeroU16;
 
 use derive_where::derive_where;
 
@@ -63,7 +62,8 @@ use crate::timing::{Durations, LogTimeouts, Timeouts};
 pub mod acceptor;
 pub mod candidate;
 mod display;
-pub mod leader;
+pub mod extensions;
+mod leader;
 pub mod learner;
 mod log;
 mod messages;
@@ -77,6 +77,7 @@ mod timeouts;
 mod transfer;
 
 pub use crate::paxos::Phase;
+pub use extensions::Extensions;
 pub use log::Log;
 pub use messages::{Message, Output};
 pub use records::{Durable, Record};
@@ -94,11 +95,7 @@ pub type Slot = u64;
 pub struct MultiPaxos<M, R: Rules = Published> {
     servers: ProcessSet,
     limits: Limits,
-    has_pre_vote: bool,
-    has_back_off: bool,
-    has_snapshot_spans: bool,
-    check_quorum: Option<NonZeroU16>,
-    transfer: Option<NonZeroU16>,
+    extensions: Extensions,
     rules: R,
     machine: PhantomData<fn() -> M>,
 }
@@ -114,11 +111,7 @@ impl<M: StateMachine> MultiPaxos<M> {
         Ok(Self {
             servers: server_ids(servers, &limits)?,
             limits,
-            has_pre_vote: false,
-            has_back_off: false,
-            has_snapshot_spans: false,
-            check_quorum: None,
-            transfer: None,
+            extensions: Extensions::default(),
             rules: Published,
             machine: PhantomData,
         })
@@ -126,50 +119,10 @@ impl<M: StateMachine> MultiPaxos<M> {
 }
 
 impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
-    /// Enables Pre-Vote (thesis §9.6), which keeps a rejoining server from deposing a working
-    /// leader. A server begins phase 1 only after a quorum has granted it pre-votes. A server that
-    /// is far behind becomes leader only if more up-to-date candidates fail.
-    ///
-    /// A server that has heard from a leader or a candidate refuses pre-votes until its
-    /// [`Timer::Heartbeat`] fires. The driver must run that timer for the minimum election timeout.
+    /// Sets the extensions. By default, all are disabled.
     #[must_use]
-    pub fn with_pre_vote(mut self) -> Self {
-        self.has_pre_vote = true;
-        self
-    }
-
-    /// Makes a leader step down if no quorum responds to this many heartbeats in a row
-    /// (thesis §6.2). `heartbeats` times the heartbeat interval should be at least the election
-    /// timeout.
-    #[must_use]
-    pub fn with_check_quorum(mut self, heartbeats: NonZeroU16) -> Self {
-        self.check_quorum = Some(heartbeats);
-        self
-    }
-
-    /// Enables exponential back-off. The [timeouts](crate::timing::LogTimeouts) double after each
-    /// [ballot that elects no leader](State::leaderless). This lets phase 1 finish even if its two
-    /// disk syncs and its round trip take longer than the initial election timeout.
-    #[must_use]
-    pub fn with_back_off(mut self) -> Self {
-        self.has_back_off = true;
-        self
-    }
-
-    /// Lets a leader transfer leadership (thesis §3.10). It aborts a transfer that has not
-    /// succeeded after this many heartbeats.
-    #[must_use]
-    pub fn with_transfer(mut self, heartbeats: NonZeroU16) -> Self {
-        self.transfer = Some(heartbeats);
-        self
-    }
-
-    /// Lets a [`Span`] cover [compacted slots](Rules::vouches_for). A server that has the values of
-    /// a peer's snapshot, but does not know that they are chosen, then does not download them.
-    #[must_use]
-    pub fn with_snapshot_spans(mut self) -> Self {
-        self.has_snapshot_spans = true;
-        self
+    pub fn with_extensions(self, extensions: Extensions) -> Self {
+        Self { extensions, ..self }
     }
 
     /// Replaces the rules, and keeps all other settings.
@@ -177,11 +130,7 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
         MultiPaxos {
             servers: self.servers,
             limits: self.limits,
-            has_pre_vote: self.has_pre_vote,
-            has_back_off: self.has_back_off,
-            has_snapshot_spans: self.has_snapshot_spans,
-            check_quorum: self.check_quorum,
-            transfer: self.transfer,
+            extensions: self.extensions,
             rules,
             machine: PhantomData,
         }
@@ -307,7 +256,7 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
         input: Input<Self>,
         effects: &mut dyn Effects<Self>,
     ) {
-        let timers = |state: &State<M>| state.timers(self.has_pre_vote);
+        let timers = |state: &State<M>| state.timers(self.extensions.pre_vote);
         with_timers(state, timers, input, effects, |state, input, effects| {
             let mut server = Step::new(self, me, state, effects);
             match input {
@@ -316,21 +265,22 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
                 Input::Submit(request) => server.on_request(request),
                 Input::Timeout(Timer::Election) => server.campaign(),
                 Input::Timeout(Timer::Heartbeat) => server.on_heartbeat(),
+                Input::Timeout(Timer::Silence) => server.become_follower(None),
                 Input::Durable(slot) => server.on_durable(slot),
             }
         });
     }
 
     fn timers(&self, state: &State<M>) -> Vec<Timer> {
-        state.timers(self.has_pre_vote).to_vec()
+        state.timers(self.extensions.pre_vote).to_vec()
     }
 
     fn timer_kind(&self, state: &State<M>, timer: &Timer) -> TimerKind {
         let epoch = state.promised;
         match (timer, &state.role) {
             (Timer::Election, _) => TimerKind::Campaigns { epoch },
-            (Timer::Heartbeat, Role::Follower(Some(leader))) => TimerKind::Suspects(*leader),
-            (Timer::Heartbeat, Role::Voter) => TimerKind::Plain,
+            (Timer::Silence, Role::Follower(Some(leader))) => TimerKind::Suspects(*leader),
+            (Timer::Silence, _) => TimerKind::Plain,
             (Timer::Heartbeat, _) => TimerKind::Heartbeat { epoch },
         }
     }
@@ -345,7 +295,7 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
     }
 
     fn claims_leadership(&self, message: &Message<M>) -> bool {
-        self.has_pre_vote && message.is_request()
+        self.extensions.pre_vote && message.is_request()
     }
 
     fn has_snapshot_chunk(message: &Message<M>) -> bool {

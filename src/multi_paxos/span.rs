@@ -78,7 +78,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// Whether this server's snapshot stands in for the votes of `ballot`.
     fn vouches_for(&self, ballot: Ballot) -> bool {
         let (rules, snapshot) = (&self.protocol.rules, self.state.snapshot.as_ref());
-        self.protocol.has_snapshot_spans
+        self.protocol.extensions.snapshot_spans
             && snapshot.is_some_and(|it| rules.vouches_for(it.last.term, ballot))
     }
 

@@ -127,8 +127,8 @@ impl<M: StateMachine> State<M> {
 
     pub(super) fn timers(&self, has_pre_vote: bool) -> &'static [Timer] {
         match self.role {
-            Role::Follower(Some(_)) if has_pre_vote => &[Timer::Election, Timer::Heartbeat],
-            Role::Voter => &[Timer::Election, Timer::Heartbeat],
+            Role::Follower(Some(_)) if has_pre_vote => &[Timer::Election, Timer::Silence],
+            Role::Voter => &[Timer::Election, Timer::Silence],
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => &[Timer::Election],
             Role::Leader(_) => &[Timer::Heartbeat],
         }

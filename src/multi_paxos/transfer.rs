@@ -18,7 +18,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         let (request, transfer) = (Request::Transfer(to), Transfer::new(to));
         let has_target = self.peers().any(|peer| transfer.allows(peer));
         match &mut self.state.role {
-            _ if self.protocol.transfer.is_none() => self.refuse(request, Refusal::NotTransferred),
+            _ if self.protocol.extensions.transfer.is_none() => {
+                self.refuse(request, Refusal::NotTransferred)
+            }
             Role::Leader(it) if it.transfer.is_some() => {
                 self.refuse(request, Refusal::Transferring)
             }
@@ -48,7 +50,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// Counts a heartbeat, and aborts a transfer that has lasted too long.
     pub(super) fn check_transfer(&mut self) {
         let rules = &self.protocol.rules;
-        if let (Some(max), Role::Leader(leader)) = (self.protocol.transfer, &mut self.state.role)
+        if let (Some(max), Role::Leader(leader)) =
+            (self.protocol.extensions.transfer, &mut self.state.role)
             && let Some(transfer) = (leader.transfer)
                 .take_if(|it| rules.gives_up_transfer(it.count_heartbeat(max), max.get()))
         {

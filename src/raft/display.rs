@@ -179,8 +179,12 @@ impl<M: StateMachine> Debug for Role<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Role::Follower(follower) => follower.fmt(f),
-            Role::PreCandidate { votes } => {
-                write!(f, "pre-candidate, votes {:?}", Servers(*votes))
+            Role::PreCandidate { votes, defers } => {
+                write!(f, "pre-candidate, votes {:?}", Servers(*votes))?;
+                if *defers {
+                    f.write_str(", defers")?;
+                }
+                Ok(())
             }
             Role::Candidate { votes } => write!(f, "candidate, votes {:?}", Servers(*votes)),
             Role::Leader(leader) => leader.fmt(f),

@@ -86,10 +86,11 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if !self.may_campaign() {
             return self.become_follower(None);
         }
-        if let Role::PreCandidate { mut votes } = self.state.role
-            && !votes.contains(self.me)
+        if let Role::PreCandidate {
+            votes,
+            defers: true,
+        } = self.state.role
         {
-            votes.insert(self.me);
             let has_quorum = self.is_quorum(Purpose::Election, votes);
             if self.protocol.rules.campaigns_after_deferring(has_quorum) {
                 return self.become_candidate(votes, request_vote);
@@ -108,7 +109,10 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// Requests pre-votes for the next term (thesis §9.6).
     fn become_pre_candidate(&mut self) {
         let votes = ProcessSet::from_iter([self.me]);
-        self.state.role = Role::PreCandidate { votes };
+        self.state.role = Role::PreCandidate {
+            votes,
+            defers: false,
+        };
         let request = Message::RequestPreVote {
             term: self.state.term,
             last: self.state.log.last(),
@@ -125,20 +129,20 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             && (self.protocol.rules).is_up_to_date(last, self.state.log.last());
         let term = self.state.term;
         self.send(from, Message::PreVote { term, granted });
-        if granted && self.protocol.breaks_ties {
+        if granted && self.protocol.extensions.breaks_ties {
             self.defer_to(from, last);
         }
     }
 
-    /// Gives a better rival one election timeout to win. The pre-candidate withholds its own
-    /// pre-vote meanwhile, so it defers at most once in each attempt.
+    /// Gives a better rival one election timeout to win. The pre-candidate defers at most once in
+    /// each attempt.
     fn defer_to(&mut self, rival: ProcessId, last: Position) {
         let own = (self.state.log.last(), self.me);
-        if let Role::PreCandidate { votes } = &mut self.state.role
-            && votes.contains(self.me)
+        if let Role::PreCandidate { defers, .. } = &mut self.state.role
+            && !*defers
             && self.protocol.rules.defers_to((last, rival), own)
         {
-            votes.remove(self.me);
+            *defers = true;
             self.set_timer(Timer::Election);
         }
     }
@@ -147,12 +151,12 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// also counts. That is safe: at worst, the server campaigns as it would without pre-vote.
     pub(super) fn on_pre_vote(&mut self, voter: ProcessId, term: Term, granted: bool) {
         let rules = &self.protocol.rules;
-        if let Role::PreCandidate { votes } = &mut self.state.role
+        if let Role::PreCandidate { votes, defers } = &mut self.state.role
             && rules.counts_vote(self.state.term, term, granted)
         {
             votes.insert(voter);
             let votes = *votes;
-            if votes.contains(self.me) && self.is_quorum(Purpose::Election, votes) {
+            if !*defers && self.is_quorum(Purpose::Election, votes) {
                 // Restart the timer, so that the real election gets a full timeout of its own.
                 self.set_timer(Timer::Election);
                 self.become_candidate(votes, request_vote);
@@ -276,15 +280,11 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Handles the heartbeat timer, whose meaning depends on the role:
-    ///
-    /// * A leader sends heartbeats. With check quorum, it steps down instead if no quorum has
-    ///   responded for an election timeout (thesis §6.2).
-    /// * A follower forgets its leader, which has been silent for the minimum election timeout
-    ///   (thesis §4.2.3).
+    /// Sends heartbeats. With check quorum, the leader steps down instead if no quorum has responded
+    /// for too long (thesis §6.2).
     pub(super) fn on_heartbeat(&mut self) {
         let Some(mut leader) = self.as_leader() else {
-            return self.become_follower(None);
+            return;
         };
         match leader.leads_on() {
             true => {

@@ -1,4 +1,4 @@
-//! Optional extensions from Ongaro's thesis: pre-vote, check quorum and leadership transfer.
+//! Optional extensions from Ongaro's thesis, such as pre-vote and leadership transfer.
 
 use core::num::NonZeroU16;
 
@@ -21,16 +21,29 @@ pub struct Extensions {
     /// Leadership transfer (thesis §3.10): a leader aborts a transfer that has not succeeded after
     /// this many heartbeats. `None` disables transfers.
     pub transfer: Option<NonZeroU16>,
+    /// Shortens failover: a follower stops ignoring candidates when [`Timer::Silence`] fires, after
+    /// the *minimum* election timeout (thesis §4.2.3). Otherwise each follower waits for its own
+    /// randomised timeout, so no candidate can win until a majority has timed out.
+    ///
+    /// [`Timer::Silence`]: super::Timer::Silence
+    pub minimum_timeout: bool,
+    /// Avoids split votes on long links, where several servers request pre-votes at once. A
+    /// pre-candidate [defers to a better rival](super::Rules::defers_to) for one election timeout.
+    ///
+    /// This needs `pre_vote`. Ids break ties, so the servers are not interchangeable.
+    pub breaks_ties: bool,
 }
 
 impl Extensions {
-    /// Enables all extensions. `heartbeats` is the election timeout, in heartbeat intervals.
-    pub fn all(heartbeats: NonZeroU16) -> Self {
+    /// Enables the extensions for availability, but not the two that only shorten elections.
+    /// `heartbeats` is the election timeout, in heartbeat intervals.
+    pub fn standard(heartbeats: NonZeroU16) -> Self {
         Self {
             pre_vote: true,
             ignores_candidates: true,
             check_quorum: Some(heartbeats),
             transfer: Some(heartbeats),
+            ..Self::default()
         }
     }
 }

@@ -115,8 +115,6 @@ pub struct Raft<M, R: Rules = Published> {
     ids: ProcessSet,
     first_voters: ProcessSet,
     lag_max: u64,
-    has_minimum_timeout: bool,
-    breaks_ties: bool,
     limits: Limits,
     extensions: Extensions,
     rules: R,
@@ -152,8 +150,6 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
             ids,
             first_voters: ids,
             lag_max: 0,
-            has_minimum_timeout: false,
-            breaks_ties: false,
             limits,
             extensions: Extensions::default(),
             rules,
@@ -192,32 +188,6 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
         Self { lag_max, ..self }
     }
 
-    /// Shortens failover: a follower stops ignoring candidates once its leader has been silent for
-    /// the *minimum* election timeout (thesis §4.2.3). By default, each follower waits for its own
-    /// randomised timeout, so no candidate can win until a majority has timed out.
-    ///
-    /// The follower measures the silence with [`Timer::Heartbeat`]. On a follower, the driver must
-    /// therefore run that timer for the minimum election timeout.
-    #[must_use]
-    pub fn with_minimum_timeout(self) -> Self {
-        Self {
-            has_minimum_timeout: true,
-            ..self
-        }
-    }
-
-    /// Avoids split votes on long links, where several servers request pre-votes at once. A
-    /// pre-candidate [defers to a better rival](Rules::defers_to) for one election timeout.
-    ///
-    /// This needs [`Extensions::pre_vote`]. Ids break ties, so the servers are not interchangeable.
-    #[must_use]
-    pub fn with_tie_breaking(self) -> Self {
-        Self {
-            breaks_ties: true,
-            ..self
-        }
-    }
-
     /// Replaces the rules, and keeps all other settings.
     pub fn by_rules<Other: Rules>(self, rules: Other) -> Raft<M, Other> {
         Raft {
@@ -225,8 +195,6 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
             ids: self.ids,
             first_voters: self.first_voters,
             lag_max: self.lag_max,
-            has_minimum_timeout: self.has_minimum_timeout,
-            breaks_ties: self.breaks_ties,
             limits: self.limits,
             extensions: self.extensions,
             rules,
@@ -400,7 +368,7 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
         input: Input<Self>,
         effects: &mut dyn Effects<Self>,
     ) {
-        let timers = |state: &State<M>| state.timers(self.has_minimum_timeout);
+        let timers = |state: &State<M>| state.timers(self.extensions.minimum_timeout);
         with_timers(state, timers, input, effects, |state, input, effects| {
             debug_assert!(state.is_consistent(), "before {input:?}: {state:?}");
             let mut server = Step::new(self, me, &mut *state, effects);
@@ -410,6 +378,7 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
                 Input::Timeout(Timer::Election) => server.campaign(),
                 Input::Submit(request) => server.on_request(request),
                 Input::Timeout(Timer::Heartbeat) => server.on_heartbeat(),
+                Input::Timeout(Timer::Silence) => server.become_follower(None),
                 Input::Durable(index) => {
                     if let Some(mut leader) = server.as_leader() {
                         leader.on_durable(index);
@@ -424,7 +393,7 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
     }
 
     fn timers(&self, state: &State<M>) -> Vec<Timer> {
-        state.timers(self.has_minimum_timeout).to_vec()
+        state.timers(self.extensions.minimum_timeout).to_vec()
     }
 
     /// Uses the term as the epoch, because a leader's heartbeats restart the election timers of
@@ -433,9 +402,10 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
         let epoch = state.term;
         match (timer, &state.role) {
             (Timer::Election, _) => TimerKind::Campaigns { epoch },
-            (Timer::Heartbeat, Role::Follower(Follower { leader: Some(id) })) => {
+            (Timer::Silence, Role::Follower(Follower { leader: Some(id) })) => {
                 TimerKind::Suspects(*id)
             }
+            (Timer::Silence, _) => TimerKind::Plain,
             (Timer::Heartbeat, _) => TimerKind::Heartbeat { epoch },
         }
     }

@@ -246,8 +246,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             self.become_follower(Some(from));
         }
         self.set_timer(Timer::Election);
-        if self.protocol.has_minimum_timeout {
-            self.set_timer(Timer::Heartbeat);
+        if self.protocol.extensions.minimum_timeout {
+            self.set_timer(Timer::Silence);
         }
         self.as_follower()
     }

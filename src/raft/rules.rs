@@ -49,7 +49,7 @@ pub trait Rules: Send + Sync {
         !hears_leader
     }
 
-    /// With [tie-breaking](super::Raft::with_tie_breaking), a pre-candidate defers to a rival that
+    /// With [tie-breaking](super::Extensions::breaks_ties), a pre-candidate defers to a rival that
     /// has a more up-to-date log, or an equal log and a lower id. This extends thesis §9.6.
     fn defers_to(&self, rival: (Position, ProcessId), own: (Position, ProcessId)) -> bool {
         rival.0 > own.0 || rival.0 == own.0 && rival.1 < own.1

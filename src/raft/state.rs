@@ -59,7 +59,7 @@ impl<M: StateMachine> State<M> {
     pub(super) fn timers(&self, has_minimum_timeout: bool) -> &'static [Timer] {
         match self.role {
             Role::Follower(Follower { leader: Some(_) }) if has_minimum_timeout => {
-                &[Timer::Election, Timer::Heartbeat]
+                &[Timer::Election, Timer::Silence]
             }
             Role::Follower(_) | Role::PreCandidate { .. } | Role::Candidate { .. } => {
                 &[Timer::Election]
@@ -101,9 +101,10 @@ pub enum Role<M: StateMachine> {
     Follower(Follower),
     /// The server requests pre-votes before it campaigns (thesis §9.6).
     PreCandidate {
-        /// The servers that have granted their pre-votes. This server is included, unless it is
-        /// [deferring to a rival](super::Raft::with_tie_breaking).
+        /// The servers that have granted their pre-votes, including this server.
         votes: ProcessSet,
+        /// Whether the server is [deferring to a rival](super::Extensions::breaks_ties).
+        defers: bool,
     },
     /// The server is requesting votes to become leader.
     Candidate {

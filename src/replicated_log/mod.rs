@@ -68,7 +68,9 @@ pub type Ticket = u64;
 pub enum Timer {
     /// The randomised election timeout, after which a follower or candidate starts an election.
     Election,
-    /// At a leader, the heartbeat interval. A follower sends no heartbeats, so it may reuse this
-    /// timer to measure the minimum election timeout.
+    /// A leader's heartbeat interval.
     Heartbeat,
+    /// The minimum election timeout. After so long a silence of its leader, a server stops ignoring
+    /// other candidates (thesis §4.2.3). Only some extensions set this timer.
+    Silence,
 }

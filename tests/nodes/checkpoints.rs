@@ -18,13 +18,14 @@ const HELD_UNTIL: u64 = 100;
 struct Progress {
     /// The sum that was acknowledged last.
     acknowledged: u64,
-    /// The highest record that was read back.
-    folded: u64,
+    /// How often a checkpoint of at least `HELD_UNTIL` was applied. The first time only checks it. The
+    /// second time reads it from the store.
+    applied: u32,
 }
 
 static PROGRESS: Mutex<Progress> = Mutex::new(Progress {
     acknowledged: 0,
-    folded: 0,
+    applied: 0,
 });
 static PROGRESSED: Condvar = Condvar::new();
 
@@ -40,7 +41,9 @@ impl DiskState for Sum {
         let waited = PROGRESSED.wait_timeout_while(PROGRESS.lock().unwrap(), LONG, is_held);
         let (mut progress, waited) = waited.unwrap();
         assert!(!waited.timed_out(), "the node waits for its checkpoint");
-        progress.folded = progress.folded.max(*record);
+        if *record >= HELD_UNTIL {
+            progress.applied += 1;
+        }
         self.0 += record;
     }
 
@@ -122,7 +125,7 @@ impl Service<Counter> for Adds {
         let mut progress = PROGRESS.lock().unwrap();
         progress.acknowledged = sum;
         PROGRESSED.notify_all();
-        match progress.folded < HELD_UNTIL {
+        match progress.applied < 2 {
             true => self.requests.push(()),
             false => self.stop.cancel(),
         }

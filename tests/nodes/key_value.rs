@@ -138,12 +138,18 @@ fn a_client_is_not_forgotten_while_its_reply_is_held_back() {
 #[test]
 fn multi_paxos_doubles_its_timeouts_with_each_failed_ballot_until_there_is_a_leader() {
     type Paxos = quorate_node::key_value::MultiPaxosProtocol;
-    let mut cluster = Cluster::new(Paxos::new(3, Limits::default()).unwrap().with_back_off(), 0);
+    let paxos = Paxos::new(3, Limits::default()).unwrap().with_extensions(
+        quorate::multi_paxos::Extensions {
+            back_off: true,
+            ..Default::default()
+        },
+    );
+    let mut cluster = Cluster::new(paxos, 0);
     let settings = KeyValueSettings::default();
     let mut service = KeyValue::new(LEADER, settings.clone());
     let mut factor = |cluster: &Cluster<Paxos>| {
         let state = cluster.state(LEADER).unwrap();
-        let minimum = Service::<Paxos>::duration(&mut service, state, &Timer::Heartbeat);
+        let minimum = Service::<Paxos>::duration(&mut service, state, &Timer::Silence);
         minimum.as_millis() / settings.election.as_millis()
     };
     let mut factors = vec![factor(&cluster)];

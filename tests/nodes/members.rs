@@ -51,13 +51,13 @@ fn the_heartbeat_timer_of_a_follower_lasts_the_minimum_election_timeout() {
     let mut cluster = Cluster::without_disks(service.protocol(Limits::default()).unwrap(), 0);
     cluster.expire(me, Timer::Election);
     cluster.settle();
-    let mut heartbeat = |node| -> Duration {
+    let mut duration = |node, timer| -> Duration {
         let state = cluster.state(ProcessId(node)).unwrap();
-        Service::<Protocol>::duration(&mut service, state, &Timer::Heartbeat)
+        Service::<Protocol>::duration(&mut service, state, &timer)
     };
-    assert_eq!(heartbeat(0), settings.heartbeat);
-    assert_eq!(heartbeat(1), settings.election);
-    cluster.expire(ProcessId(1), Timer::Heartbeat);
+    assert_eq!(duration(0, Timer::Heartbeat), settings.heartbeat);
+    assert_eq!(duration(1, Timer::Silence), settings.election);
+    cluster.expire(ProcessId(1), Timer::Silence);
     assert_eq!(
         cluster.state(ProcessId(1)).unwrap().leader(ProcessId(1)),
         None

@@ -1,7 +1,7 @@
 //! Multi-Paxos in situations that need more ballots or slots than its model has.
 
 use quorate::cluster::{Cluster, Envelope};
-use quorate::multi_paxos::{Message, MultiPaxos, Output, Role};
+use quorate::multi_paxos::{Extensions, Message, MultiPaxos, Output, Role};
 use quorate::protocol::{DiskState, ProcessId};
 use quorate::replicated_log::Output::{Malformed, Refused};
 use quorate::replicated_log::{
@@ -176,7 +176,12 @@ fn a_deposed_leader_refuses_its_pending_reads() {
 #[test]
 fn while_phase_1_makes_progress_every_server_is_reminded_of_it_and_grants_no_pre_vote() {
     let limits = Limits::default().with_message_bytes_max(ENTRY_BYTES);
-    let mut cluster = Cluster::new(MultiPaxos::new(3, limits).unwrap().with_pre_vote(), 0);
+    let mut cluster = Cluster::new(
+        MultiPaxos::new(3, limits)
+            .unwrap()
+            .with_extensions(pre_vote()),
+        0,
+    );
     elect(&mut cluster, [A, B]);
     (1..=3).for_each(|command| propose(&mut cluster, A, None, command));
     cluster.in_flight.clear();
@@ -209,6 +214,13 @@ fn while_phase_1_makes_progress_every_server_is_reminded_of_it_and_grants_no_pre
         let message = Message::RequestPreVoteHolding { ballot, held };
         cluster.deliver(addressed(B, to, message));
         assert!(cluster.in_flight.is_empty(), "{to:?}");
+    }
+}
+
+fn pre_vote() -> Extensions {
+    Extensions {
+        pre_vote: true,
+        ..Extensions::default()
     }
 }
 
@@ -253,7 +265,7 @@ fn a_server_that_lacks_a_snapshot_leads_only_after_a_better_one_has_failed() {
     let mut cluster = Cluster::new(
         MultiPaxos::new(3, Limits::default())
             .unwrap()
-            .with_pre_vote(),
+            .with_extensions(pre_vote()),
         0,
     );
     elect(&mut cluster, [A, C]);
@@ -264,7 +276,7 @@ fn a_server_that_lacks_a_snapshot_leads_only_after_a_better_one_has_failed() {
     settle_between(&mut cluster, [A, B]);
     cluster.submit(B, Request::Compact);
     cluster.crash(A);
-    cluster.expire(B, Timer::Heartbeat);
+    cluster.expire(B, Timer::Silence);
     // The requests of B are lost, so its second timeout ends a failed campaign.
     for _ in 0..2 {
         cluster.expire(C, Timer::Election);
@@ -284,8 +296,11 @@ fn a_server_that_lacks_a_snapshot_leads_only_after_a_better_one_has_failed() {
 fn a_leader_refuses_proposals_until_the_target_of_a_transfer_has_caught_up_and_leads() {
     let paxos = MultiPaxos::new(3, Limits::default())
         .unwrap()
-        .with_pre_vote();
-    let mut cluster = Cluster::new(paxos.with_transfer(2.try_into().unwrap()), 0);
+        .with_extensions(Extensions {
+            transfer: 2.try_into().ok(),
+            ..pre_vote()
+        });
+    let mut cluster = Cluster::new(paxos, 0);
     elect(&mut cluster, [A, B]);
     propose(&mut cluster, A, None, 1);
     settle_between(&mut cluster, [A, B]);

@@ -34,7 +34,7 @@ const HEARTBEATS: NonZeroU16 = NonZeroU16::new(3).unwrap();
 impl Log for Raft<Register> {
     fn cluster() -> Cluster<Self> {
         let raft = Self::new(3, limits()).unwrap();
-        Cluster::new(raft.with_extensions(Extensions::all(HEARTBEATS)), 0)
+        Cluster::new(raft.with_extensions(Extensions::standard(HEARTBEATS)), 0)
     }
     fn is_chunk(message: &Self::Message) -> bool {
         matches!(message, raft::Message::InstallSnapshot { .. })
@@ -53,7 +53,11 @@ impl Log for Raft<Register> {
 impl Log for MultiPaxos<Register> {
     fn cluster() -> Cluster<Self> {
         let paxos = Self::new(3, limits()).unwrap();
-        Cluster::new(paxos.with_check_quorum(HEARTBEATS), 0)
+        let extensions = multi_paxos::Extensions {
+            check_quorum: Some(HEARTBEATS),
+            ..Default::default()
+        };
+        Cluster::new(paxos.with_extensions(extensions), 0)
     }
     fn is_chunk(message: &Self::Message) -> bool {
         matches!(message, multi_paxos::Message::Install { .. })

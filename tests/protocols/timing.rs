@@ -25,7 +25,7 @@ where
     };
     let mut timeouts = LogTimeouts::default();
     assert_eq!(of(timeouts, 0, Timer::Heartbeat), (50, 50));
-    assert_eq!(of(timeouts, 1, Timer::Heartbeat), (300, 300));
+    assert_eq!(of(timeouts, 1, Timer::Silence), (300, 300));
     assert_eq!(of(timeouts, 1, Timer::Election), (300, 450));
     timeouts.probation = Duration::from_secs(1);
     assert_eq!(of(timeouts, 1, Timer::Election), (1300, 1450));

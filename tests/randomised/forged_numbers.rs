@@ -214,7 +214,7 @@ fn raft_elects_and_writes() {
     let raft = || Raft::new(3, Limits::default()).unwrap();
     one_forged_number_stops_nobody(raft, open, opened);
     let heartbeats = NonZeroU16::new(12).unwrap();
-    let extended = || raft().with_extensions(Extensions::all(heartbeats));
+    let extended = || raft().with_extensions(Extensions::standard(heartbeats));
     one_forged_number_stops_nobody(extended, open, opened);
 }
 
@@ -225,7 +225,7 @@ fn raft_elects_and_writes_whichever_of_its_messages_is_forged() {
         tail_bytes_max: 0,
         ..Limits::default()
     };
-    let extensions = Extensions::all(NonZeroU16::new(12).unwrap());
+    let extensions = Extensions::standard(NonZeroU16::new(12).unwrap());
     let raft = || {
         Raft::new(3, limits.clone())
             .unwrap()
@@ -273,9 +273,11 @@ fn raft_elects_and_writes_whichever_of_its_messages_is_forged() {
 fn multi_paxos_elects_and_writes() {
     let plain = || MultiPaxos::<Register>::new(3, Limits::default()).unwrap();
     let extended = || {
-        plain()
-            .with_pre_vote()
-            .with_check_quorum(NonZeroU16::new(12).unwrap())
+        plain().with_extensions(quorate::multi_paxos::Extensions {
+            pre_vote: true,
+            check_quorum: NonZeroU16::new(12),
+            ..Default::default()
+        })
     };
     let request = |process, ticket| match ticket / REQUEST_EVERY as u64 % 3 {
         2 if ticket < AFTERWARDS => Some(raft::Request::Compact),

@@ -380,7 +380,12 @@ fn raft_goes_on_whatever_arrives() {
 fn multi_paxos_goes_on_whatever_arrives() {
     let protocol = MultiPaxos::<Sum>::new(3, Limits::default()).unwrap();
     all_go_on(&protocol, of_log);
-    all_go_on(&protocol.with_pre_vote().with_check_quorum(FOUR), of_log);
+    let extensions = quorate::multi_paxos::Extensions {
+        pre_vote: true,
+        check_quorum: Some(FOUR),
+        ..Default::default()
+    };
+    all_go_on(&protocol.with_extensions(extensions), of_log);
 }
 
 fn of_log(random: &mut Rng) -> (ProcessId, raft::Request<Sum>) {

@@ -417,7 +417,8 @@ impl Application<MutatedRaft> for Operator {
             Timer::Election if self.may_campaign(id, server) => server.term < self.last_term(),
             // This server may not campaign, so the timeout only makes it forget its leader.
             Timer::Election => server.leader(id).is_some(),
-            Timer::Heartbeat => self.heartbeats || !matches!(server.role, Role::Leader(_)),
+            Timer::Heartbeat => self.heartbeats,
+            Timer::Silence => true,
         }
     }
 

@@ -51,15 +51,13 @@ fn protocol(
         ignores_candidates: parameters.ignores_candidates,
         check_quorum: NonZeroU16::new(parameters.check_quorum.into()),
         transfer: NonZeroU16::new(parameters.check_quorum.max(1).into()).filter(|_| has_transfer),
+        minimum_timeout: parameters.minimum_timeout,
+        breaks_ties: false,
     };
     let raft = Raft::with_rules(parameters.servers(), limits, rules);
     let raft = raft.and_then(|raft| raft.with_voters(parameters.voters.0));
     let raft = raft.expect("valid parameters").with_extensions(extensions);
-    let raft = raft.with_lag_max(parameters.lag_max);
-    match parameters.minimum_timeout {
-        true => raft.with_minimum_timeout(),
-        false => raft,
-    }
+    raft.with_lag_max(parameters.lag_max)
 }
 
 /// Builds the model, optionally with a `bug` in the servers. `parameters` must be valid.

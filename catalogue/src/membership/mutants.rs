@@ -68,7 +68,7 @@ fn wipes_removed_server(me: ProcessId, durable: &mut Durable<Machine>) {
 
 fn keeps_minimum_timeout_running(before: &Server, now: &Server, mut effects: Effects) -> Effects {
     if before.role == now.role {
-        effects.retain(|effect| !matches!(effect, Effect::SetTimer(Timer::Heartbeat)));
+        effects.retain(|effect| !matches!(effect, Effect::SetTimer(Timer::Silence)));
     }
     effects
 }

@@ -395,8 +395,7 @@ fn promoted_learners_have_responded(server: &Server) -> bool {
     })
 }
 
-/// Checks that a message from the leader restarts a follower's minimum election timeout. A follower
-/// uses `Timer::Heartbeat` for that timeout.
+/// Checks that a message from the leader restarts a follower's minimum election timeout.
 ///
 /// The model has no clock, so restarting a running timer does not change the model's state. The
 /// other properties therefore cannot see the restart, and must assume it.
@@ -412,7 +411,7 @@ fn restarts_minimum_timeout(
         _ => false,
     };
     !is_from_leader
-        || (effects.iter()).any(|effect| matches!(effect, Effect::SetTimer(Timer::Heartbeat)))
+        || (effects.iter()).any(|effect| matches!(effect, Effect::SetTimer(Timer::Silence)))
 }
 
 fn forgets_its_leader(
@@ -425,7 +424,7 @@ fn forgets_its_leader(
         return false;
     };
     let states = both(&before.processes[id.index()], &now.processes[id.index()]);
-    **timer == Timer::Heartbeat
+    **timer == Timer::Silence
         && states.is_some_and(|(before, now)| {
             matches!(before.role, Role::Follower(_)) && now.leader(*id).is_none()
         })

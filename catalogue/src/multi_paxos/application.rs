@@ -166,7 +166,7 @@ impl Application<Paxos> for Clients {
         } = self.parameters;
         match timer {
             Timer::Election => Published.ballot(state.promised, server, servers.into()) <= ballots,
-            Timer::Heartbeat => self.parameters.heartbeats,
+            Timer::Heartbeat | Timer::Silence => self.parameters.heartbeats,
         }
     }
 

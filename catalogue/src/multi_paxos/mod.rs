@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU16;
 
-use quorate::multi_paxos::{MultiPaxos, Rules};
+use quorate::multi_paxos::{Extensions, MultiPaxos, Rules};
 use quorate::replicated_log::Register;
 use quorate_system::System;
 use quorate_system::mutant::Mutated;
@@ -24,19 +24,17 @@ type Model = System<Paxos, application::Clients>;
 
 fn protocol<R: Rules>(parameters: &parameters::Parameters, rules: R) -> MultiPaxos<Register, R> {
     let limits = crate::raft::limits(&parameters.of_raft());
-    let mut paxos = MultiPaxos::new(parameters.servers.into(), limits).expect("valid parameters");
-    if parameters.pre_vote {
-        paxos = paxos.with_pre_vote();
-    }
-    if let Some(heartbeats) = NonZeroU16::new(parameters.check_quorum.into()) {
-        paxos = paxos.with_check_quorum(heartbeats);
-    }
-    if parameters.transfers > 0 {
-        let heartbeats = NonZeroU16::new(parameters.check_quorum.into());
-        paxos = paxos.with_transfer(heartbeats.unwrap_or(NonZeroU16::MIN));
-    }
-    if parameters.snapshot_spans {
-        paxos = paxos.with_snapshot_spans();
-    }
-    paxos.by_rules(rules)
+    let check_quorum = NonZeroU16::new(parameters.check_quorum.into());
+    let extensions = Extensions {
+        pre_vote: parameters.pre_vote,
+        check_quorum,
+        transfer: match parameters.transfers {
+            0 => None,
+            _ => check_quorum.or(Some(NonZeroU16::MIN)),
+        },
+        back_off: false,
+        snapshot_spans: parameters.snapshot_spans,
+    };
+    let paxos = MultiPaxos::new(parameters.servers.into(), limits).expect("valid parameters");
+    paxos.with_extensions(extensions).by_rules(rules)
 }

@@ -623,7 +623,7 @@ where
         match timer {
             Timer::Election if self.is_absent(process) => false,
             Timer::Election => self.terms == 0 || knows.term < self.terms + self.terms_left,
-            Timer::Heartbeat => self.heartbeats,
+            Timer::Heartbeat | Timer::Silence => self.heartbeats,
         }
     }
 

@@ -233,9 +233,6 @@ fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
         if keep_alives && raft.effects.is_none() {
             raft.effects = Some(|_, _, effects| announce(effects, keep_alive));
         }
-        if breaks_ties {
-            raft.protocol = raft.protocol.with_tie_breaking();
-        }
         raft
     };
     let bounded_model = move |parameters: &Parameters| {

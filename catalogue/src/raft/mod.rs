@@ -79,6 +79,8 @@ pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Raft<Register, R
             0 => None,
             _ => NonZeroU16::new(parameters.check_quorum.max(1).into()),
         },
+        minimum_timeout: false,
+        breaks_ties: parameters.breaks_ties,
     };
     let raft = Raft::with_rules(parameters.servers.into(), limits(parameters), rules);
     raft.expect("valid parameters").with_extensions(extensions)

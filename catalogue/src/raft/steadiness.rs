@@ -101,7 +101,7 @@ fn settled_leader<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> Option
     let mut others = state.live().filter(|(server, _)| *server != leader);
     let are_behind = others.all(|(server, knows)| {
         let votes = match knows.role {
-            Role::PreCandidate { votes } | Role::Candidate { votes } => votes,
+            Role::PreCandidate { votes, .. } | Role::Candidate { votes } => votes,
             Role::Follower(_) | Role::Leader(_) => ProcessSet::default(),
         };
         knows.term <= leads.term && votes.iter().all(|voter| voter == server)

@@ -5,7 +5,7 @@
 
 use std::cmp::Reverse;
 
-use quorate::protocol::{Effect, Input, ProcessSet};
+use quorate::protocol::{Effect, Input};
 use quorate::raft::{Message, Register, Role, State, Timer};
 use quorate_checker::Claimed;
 use quorate_system::promises::{ProtocolStep, promise};
@@ -26,9 +26,10 @@ pub(super) fn add<P: AnyRaft>(checked: &mut Claimed<Model<P>>, servers: u16, bre
     }
 }
 
-fn pre_votes(state: &State<Register>) -> Option<ProcessSet> {
+/// Whether a pre-candidate defers, or `None` in any other role.
+fn defers(state: &State<Register>) -> Option<bool> {
     match state.role {
-        Role::PreCandidate { votes } => Some(votes),
+        Role::PreCandidate { defers, .. } => Some(defers),
         _ => None,
     }
 }
@@ -37,24 +38,28 @@ fn defers_once<P: AnyRaft>(step: &ProtocolStep<'_, P>, breaks_ties: bool) -> boo
     let Some((rival, Message::RequestPreVote { term, last })) = step.received() else {
         return true;
     };
-    let Some(votes) = pre_votes(step.before) else {
+    let Some(has_deferred) = defers(step.before) else {
         return true;
     };
     let (me, own) = (step.process, step.before.log.last());
     let is_better = *term == step.before.term && (*last, Reverse(rival)) > (own, Reverse(me));
-    let must_defer = breaks_ties && is_better && votes.contains(me);
-    let withdraws = votes.contains(me) && pre_votes(step.after).is_some_and(|it| !it.contains(me));
+    let must_defer = breaks_ties && is_better && !has_deferred;
+    let begins = !has_deferred && defers(step.after) == Some(true);
     let restarts = (step.effects.iter()).any(|it| matches!(it, Effect::SetTimer(Timer::Election)));
-    withdraws == must_defer && restarts == must_defer
+    begins == must_defer && restarts == must_defer
 }
 
 fn resumes<P: AnyRaft>(step: &ProtocolStep<'_, P>, servers: u16) -> bool {
-    let deferring = pre_votes(step.before).filter(|votes| !votes.contains(step.process));
-    deferring.is_none_or(|votes| {
-        let campaigns = step
-            .sent()
-            .any(|(_, it)| matches!(it, Message::RequestVote { .. }));
-        let expires = matches!(step.input, Input::Timeout(Timer::Election));
-        campaigns == (expires && 2 * (votes.len() + 1) > servers.into())
-    })
+    let Role::PreCandidate {
+        votes,
+        defers: true,
+    } = step.before.role
+    else {
+        return true;
+    };
+    let campaigns = step
+        .sent()
+        .any(|(_, it)| matches!(it, Message::RequestVote { .. }));
+    let expires = matches!(step.input, Input::Timeout(Timer::Election));
+    campaigns == (expires && 2 * votes.len() > servers.into())
 }

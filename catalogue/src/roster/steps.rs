@@ -265,13 +265,13 @@ impl Cluster {
     /// Starts an election at `candidate`.
     ///
     /// A follower refuses to vote until the minimum election timeout has passed since it heard from
-    /// its leader. Followers measure that timeout with `Timer::Heartbeat`. This function therefore
-    /// first fires that timer at every follower that has lost its leader.
+    /// its leader. This function therefore first fires that timer at
+    /// every follower that has lost its leader.
     fn campaign(&self, world: &mut World, candidate: ProcessId) {
         for node in ids() {
             let has_leader = |it: &Process| !it.leads() && it.raft.leader(node).is_some();
             if world.process(node).is_some_and(has_leader) && !self.is_led(world, node) {
-                self.step(world, node, Input::Timeout(Timer::Heartbeat));
+                self.step(world, node, Input::Timeout(Timer::Silence));
             }
         }
         self.step(world, candidate, Input::Timeout(Timer::Election));

@@ -160,11 +160,14 @@ impl Cluster {
         let server = Raft::with_rules(IDS, limits, raft_rules);
         let server = server.and_then(|server| server.with_voters(nodes().collect()));
         let server = server.expect("the parameters are valid");
-        let server = server.with_extensions(Extensions::all(NonZeroU16::MIN));
+        let server = server.with_extensions(Extensions {
+            minimum_timeout: true,
+            ..Extensions::standard(NonZeroU16::MIN)
+        });
         Self {
             parameters: parameters.clone(),
             scenario: parameters.scenario().expect("the parameters are valid"),
-            server: server.with_lag_max(LAG_MAX).with_minimum_timeout(),
+            server: server.with_lag_max(LAG_MAX),
             rules,
             first: Arc::new(Roster::new(&addresses, &disks)),
             hosts: Interner::default(),

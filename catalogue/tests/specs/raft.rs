@@ -309,7 +309,7 @@ impl Rendering {
                 let leader = candidate(*leader);
                 Value::record([("state", "follower".into()), ("leader", leader)])
             }
-            Role::PreCandidate { votes } => Value::record([
+            Role::PreCandidate { votes, .. } => Value::record([
                 ("state", "preCandidate".into()),
                 ("votesGranted", servers(*votes)),
             ]),

@@ -152,7 +152,9 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
     }
     if !size.early_timers {
         // Heartbeats before stabilisation would multiply the number of states.
-        check = check.postpone("heartbeats", |timer| *timer == Timer::Heartbeat);
+        check = check.postpone("heartbeats", |timer| {
+            matches!(timer, Timer::Heartbeat | Timer::Silence)
+        });
     }
     if let Some(most) = size.slots {
         check = check.bound(move |server| server.log.last() <= most.into());

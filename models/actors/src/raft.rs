@@ -170,7 +170,9 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     }
     if !size.early_timers {
         // Heartbeats before stabilisation would multiply the number of states.
-        check = check.postpone("heartbeats", |timer| *timer == Timer::Heartbeat);
+        check = check.postpone("heartbeats", |timer| {
+            matches!(timer, Timer::Heartbeat | Timer::Silence)
+        });
     }
     if let Some(most) = size.entries {
         check = check.bound(move |server| server.log.last().index <= most.into());

@@ -80,18 +80,16 @@ impl LogSettings {
     /// Enables the selected options of Multi-Paxos.
     pub fn apply_to_multi_paxos<M: StateMachine, R: multi_paxos::Rules>(
         self,
-        mut paxos: MultiPaxos<M, R>,
+        paxos: MultiPaxos<M, R>,
     ) -> MultiPaxos<M, R> {
         if self.deployed {
             return paxos.deployed(&self.timeouts());
         }
-        if self.pre_vote {
-            paxos = paxos.with_pre_vote();
-        }
-        if self.check_quorum {
-            paxos = paxos.with_check_quorum(self.timeouts().check_quorum());
-        }
-        paxos
+        paxos.with_extensions(multi_paxos::Extensions {
+            pre_vote: self.pre_vote,
+            check_quorum: self.check_quorum.then(|| self.timeouts().check_quorum()),
+            ..Default::default()
+        })
     }
 
     /// How long a leader stays in office without responses, or zero if it never steps down.
@@ -113,7 +111,7 @@ impl LogSettings {
 
     /// The longest election timeout without back-off.
     pub fn election_max(self) -> Duration {
-        let of_nodes = *self.timeouts().of_server(false, &Timer::Election).end();
+        let of_nodes = *self.timeouts().of_server(&Timer::Election).end();
         self.election_max_milliseconds
             .map_or(of_nodes, milliseconds)
     }

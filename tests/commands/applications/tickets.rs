@@ -112,7 +112,7 @@ pub(crate) fn describe<P: Log>(addresses: &str) -> Deployment<P> {
         .timeout(Duration::from_millis(500))
         .timers(|timer| match timer {
             Timer::Election => Duration::from_millis(fastrand::u64(300..600)),
-            Timer::Heartbeat => Duration::from_millis(30),
+            _ => Duration::from_millis(30),
         })
 }
 

@@ -32,7 +32,7 @@ fn raft(first: ProcessSet, extensions: Extensions) -> Raft<Machine> {
 }
 
 fn all_extensions() -> Extensions {
-    Extensions::all(NonZeroU16::new(3).unwrap())
+    Extensions::standard(NonZeroU16::new(3).unwrap())
 }
 
 struct Servers {
@@ -309,8 +309,9 @@ fn random_changes_under_faults_elect_one_leader_a_term_and_commit_one_entry_an_i
     let mut finished = 0;
     for seed in 0..40 {
         let (first, mut random) = (set(&[0, 1, 2]), fastrand::Rng::with_seed(seed));
-        let extensions = [Extensions::default(), all_extensions()][seed as usize % 2];
-        let mut cluster = Cluster::new(raft(first, extensions).with_minimum_timeout(), seed);
+        let mut extensions = [Extensions::default(), all_extensions()][seed as usize % 2];
+        extensions.minimum_timeout = true;
+        let mut cluster = Cluster::new(raft(first, extensions), seed);
         cluster.disks_are_slow = true;
         let weights = Weights {
             expire: 4,

@@ -16,7 +16,7 @@ const HEARTBEATS: u16 = 3;
 /// Servers of which the first leads in term 1, with all extensions.
 fn led(servers: usize) -> Cluster {
     let raft = Raft::new(servers, Limits::default()).expect("a sensible number");
-    let extensions = Extensions::all(NonZeroU16::new(HEARTBEATS).expect("some"));
+    let extensions = Extensions::standard(NonZeroU16::new(HEARTBEATS).expect("some"));
     let raft = raft.with_extensions(extensions);
     let mut cluster = Cluster::of(raft, vec![Durable::default(); servers]);
     cluster.campaign_and_settle(ONE);

@@ -29,7 +29,7 @@ where
     Code<P, R>: Default,
 {
     Code::retiming(|_, _, timers, _| {
-        let first = LogTimeouts::default().of_server(false, &Timer::Election);
+        let first = LogTimeouts::default().of_server(&Timer::Election);
         let elections = timers.iter_mut().filter(|it| it.0 == Timer::Election);
         (elections.flat_map(|it| &mut it.1)).for_each(|it| *it = first.clone());
     })

@@ -13,7 +13,7 @@ const STICKS: &str = "stickiness: a follower takes a pre-vote request for a sign
 
 /// Restarts the timers that a message from the leader restarts.
 fn renew<P: Protocol<Timer = Timer>>(timers: &mut Timers<P>, range: &Ranges<'_, P>) {
-    timers.extend([Timer::Election, Timer::Heartbeat].map(|it| (it, Some(range(&it)))));
+    timers.extend([Timer::Election, Timer::Silence].map(|it| (it, Some(range(&it)))));
 }
 
 pub fn raft<M: StateMachine>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {

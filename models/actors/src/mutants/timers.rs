@@ -28,19 +28,13 @@ pub fn stretch<P: Protocol>(
 }
 
 /// Makes a leader's heartbeat interval seven times longer (350 ms with default settings).
-///
-/// A follower reuses `Timer::Heartbeat` to measure the minimum election timeout. To leave followers
-/// unchanged, this function stretches the timer only if it is shorter than that timeout.
 fn slow_heartbeat<P: Protocol<Timer = Timer>>(
     _: &P::State,
     _: &Input<P>,
     timers: &mut Timers<P>,
-    range: &Ranges<'_, P>,
+    _: &Ranges<'_, P>,
 ) {
-    let election = *range(&Timer::Election).start();
-    stretch::<P>(timers, 7, |timer, least| {
-        *timer == Timer::Heartbeat && least < election
-    });
+    stretch::<P>(timers, 7, |timer, _| *timer == Timer::Heartbeat);
 }
 
 /// Bug: a message stays in the leader's in-flight window even after the follower acknowledges it.

@@ -219,7 +219,8 @@ impl<L: Log> Server<L> {
                 }
             }
             Timeout(id, Timer::Election) => Timeout(id, replicated_log::Timer::Election),
-            Timeout(id, _) => Timeout(id, replicated_log::Timer::Heartbeat),
+            Timeout(id, Timer::Heartbeat) => Timeout(id, replicated_log::Timer::Heartbeat),
+            Timeout(id, _) => Timeout(id, replicated_log::Timer::Silence),
             SelectRandom { actor, key, random } => SelectRandom { actor, key, random },
             _ => return None,
         })
@@ -334,7 +335,10 @@ impl<L: Log> Server<L> {
                 Command::CancelTimer(replicated_log::Timer::Election) => {
                     out.cancel_timer(Timer::Election);
                 }
-                Command::CancelTimer(replicated_log::Timer::Heartbeat) => cancel_heartbeat(out),
+                Command::CancelTimer(replicated_log::Timer::Heartbeat) => {
+                    out.cancel_timer(Timer::Heartbeat);
+                }
+                Command::CancelTimer(replicated_log::Timer::Silence) => cancel_silence(out),
                 Command::Save(disk) => out.save(Storage::Server(disk)),
                 Command::ChooseRandom(key, options) => out.choose_random(key, options),
                 Command::Send(..) => unreachable!("a node sends no requests"),
@@ -356,8 +360,8 @@ impl<L: Log> Server<L> {
         }
     }
 
-    /// The protocols use one timer for a leader's heartbeats and a follower's minimum timeout. It
-    /// has several names here, because a scenario postpones it unless an election may need it.
+    /// A follower's minimum timeout has two names here, because a scenario postpones it unless an
+    /// election may need it.
     fn set_timer(
         &self,
         state: &L::State,
@@ -365,23 +369,23 @@ impl<L: Log> Server<L> {
         range: Range<Duration>,
         out: &mut Out<Self>,
     ) {
-        if timer == replicated_log::Timer::Election {
-            return out.set_timer(Timer::Election, range);
-        }
-        cancel_heartbeat(out);
-        let server = L::view(self.id, state);
-        if server.leader.is_some() {
-            out.set_timer(Timer::Heartbeat, range);
-        } else if server.term < self.last_term || self.scenario.walk.is_some() {
-            out.set_timer(Timer::Silence, range);
-        } else {
-            out.set_timer(Timer::LateSilence, range);
+        match timer {
+            replicated_log::Timer::Election => out.set_timer(Timer::Election, range),
+            replicated_log::Timer::Heartbeat => out.set_timer(Timer::Heartbeat, range),
+            replicated_log::Timer::Silence => {
+                cancel_silence(out);
+                let term = L::view(self.id, state).term;
+                if term < self.last_term || self.scenario.walk.is_some() {
+                    out.set_timer(Timer::Silence, range);
+                } else {
+                    out.set_timer(Timer::LateSilence, range);
+                }
+            }
         }
     }
 }
 
-fn cancel_heartbeat<L: Log>(out: &mut Out<Server<L>>) {
-    for timer in [Timer::Heartbeat, Timer::Silence, Timer::LateSilence] {
-        out.cancel_timer(timer);
-    }
+fn cancel_silence<L: Log>(out: &mut Out<Server<L>>) {
+    out.cancel_timer(Timer::Silence);
+    out.cancel_timer(Timer::LateSilence);
 }
