@@ -149,7 +149,7 @@ impl<M: Machine> LogService<M> {
         waiting: WaitingClient,
     ) {
         if M::stores_a_value(&command)
-            && let Some(refusal) = self.space.refusal(state)
+            && let Some(refusal) = self.space.refusal(state, self.transfers.has_requests())
         {
             return waiting.refuse(refusal);
         }

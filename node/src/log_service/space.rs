@@ -103,15 +103,20 @@ impl Space {
     }
 
     /// If this node is the leader and must refuse new values for lack of space, returns the
-    /// refusal.
-    pub(super) fn refusal(&self, state: &View<'_, impl Machine>) -> Option<Refusal> {
+    /// refusal. `has_queued_transfer` says whether a leadership transfer waits to be submitted.
+    pub(super) fn refusal(
+        &self,
+        state: &View<'_, impl Machine>,
+        has_queued_transfer: bool,
+    ) -> Option<Refusal> {
         let leader = state.leadership.as_ref()?;
         if !self.disk.is_low() {
             return self.announced.needs_all.then_some(Refusal::DiskNearlyFull);
         }
         // If a new leader will soon be able to store the value, respond with `Full`, which makes
         // the client retry.
-        let hands_over = leader.transfer.is_some() || self.successor(state).is_some();
+        let hands_over =
+            has_queued_transfer || leader.transfer.is_some() || self.successor(state).is_some();
         Some(
             match hands_over && self.has_quorum(self.neighbours.reports()) {
                 true => Refusal::Full,

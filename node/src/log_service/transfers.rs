@@ -50,6 +50,10 @@ impl Transfers {
         self.waiting.is_empty()
     }
 
+    pub(super) fn has_requests(&self) -> bool {
+        !self.requested.is_empty()
+    }
+
     pub(super) fn take_requests<M: Machine>(&mut self) -> impl Iterator<Item = Request<M>> {
         self.requested.drain(..).map(Request::Transfer)
     }
