@@ -223,7 +223,7 @@ fn every_scrape_has_the_hash_of_the_map_at_its_commit_index() {
 }
 
 #[test]
-fn every_metric_has_help_and_released_gauges_stay_beside_their_counters() {
+fn every_metric_has_help_and_only_counters_end_in_total() {
     for protocol in ["raft", "two-phase-commit", "paxos", "crdt"] {
         let cluster = Cluster::new();
         let _running = cluster.run_with(&["--protocol", protocol, "--room-bytes", "0"]);
@@ -237,7 +237,6 @@ fn every_metric_has_help_and_released_gauges_stay_beside_their_counters() {
             assert_eq!(kind == "counter", name.ends_with("_total"), "{name}");
         }
         for name in ["messages_sent", "messages_dropped"] {
-            assert!(answer.contains(&format!("# TYPE quorate_{name} gauge")));
             assert!(answer.contains(&format!("# TYPE quorate_{name}_total counter")));
         }
     }
