@@ -1,6 +1,8 @@
 //! Detects the memory limits that Linux places on this process. If the process exceeds such a
 //! limit, an allocation fails or the process is killed.
 
+#![cfg_attr(not(target_os = "linux"), allow(dead_code))]
+
 use std::fmt;
 use std::path::Path;
 use std::sync::LazyLock;
@@ -13,6 +15,12 @@ pub struct Ceiling {
 }
 
 impl Ceiling {
+    /// Returns `None` if the limit is beyond the address space.
+    fn new(bytes: impl TryInto<usize>, origin: &'static str) -> Option<Self> {
+        let bytes = bytes.try_into().ok()?;
+        Some(Self { bytes, origin })
+    }
+
     /// The bytes that a search may use: two thirds of the limit. The rest is reserved for finishing
     /// the current breadth-first level and building the report.
     pub fn usable(self) -> usize {
@@ -27,7 +35,7 @@ impl fmt::Display for Ceiling {
 }
 
 /// The memory limits of a process. They are detected only on Linux.
-#[derive(Debug, Default, PartialEq)]
+#[derive(Debug, Default)]
 pub struct Ceilings {
     resident: Option<Ceiling>,
     address_space: Option<Ceiling>,
@@ -35,33 +43,33 @@ pub struct Ceilings {
 
 impl Ceilings {
     pub fn of_process() -> &'static Self {
-        static READ: LazyLock<Ceilings> =
-            LazyLock::new(|| Ceilings::read(&|path| std::fs::read_to_string(path).ok()));
-        &READ
+        static DETECTED: LazyLock<Ceilings> = LazyLock::new(Ceilings::detect);
+        &DETECTED
     }
 
-    fn read(file: &dyn Fn(&Path) -> Option<String>) -> Self {
-        let field = |path: &str, name: &str| -> Option<usize> {
-            let text = file(Path::new(path))?;
-            let rest = text.lines().find_map(|line| line.strip_prefix(name))?;
-            rest.split_whitespace().next()?.parse().ok()
+    #[cfg(not(target_os = "linux"))]
+    fn detect() -> Self {
+        Self::default()
+    }
+
+    #[cfg(target_os = "linux")]
+    fn detect() -> Self {
+        use nix::sys::resource::{RLIM_INFINITY, Resource, getrlimit};
+        use nix::sys::sysinfo::sysinfo;
+
+        let soft_limit = |resource, origin| match getrlimit(resource) {
+            Ok((RLIM_INFINITY, _)) | Err(_) => None,
+            Ok((bytes, _)) => Ceiling::new(bytes, origin),
         };
-        let ceiling = |bytes: Option<usize>, origin| {
-            Some(Ceiling {
-                bytes: bytes?,
-                origin,
-            })
-        };
-        let kibibytes = |name| field("/proc/meminfo", name);
-        let machine = kibibytes("MemTotal:")
-            .map(|ram| (ram + kibibytes("SwapTotal:").unwrap_or(0)).saturating_mul(1 << 10));
+        let machine = sysinfo().ok().map(|it| it.ram_total() + it.swap_total());
+        let container = of_control_groups(&|path| std::fs::read_to_string(path).ok());
         let resident = [
-            ceiling(machine, "the machine's memory"),
-            ceiling(of_control_groups(file), "the container's limit"),
+            machine.and_then(|bytes| Ceiling::new(bytes, "the machine's memory")),
+            container.and_then(|bytes| Ceiling::new(bytes, "the container's limit")),
         ];
         let address_space = [
-            ceiling(field("/proc/self/limits", "Max address space"), "ulimit -v"),
-            ceiling(field("/proc/self/limits", "Max data size"), "ulimit -d"),
+            soft_limit(Resource::RLIMIT_AS, "ulimit -v"),
+            soft_limit(Resource::RLIMIT_DATA, "ulimit -d"),
         ];
         Self {
             resident: resident.into_iter().flatten().min(),
@@ -114,17 +122,11 @@ fn of_control_groups(file: &dyn Fn(&Path) -> Option<String>) -> Option<usize> {
 mod tests {
     use super::*;
 
-    fn lowest(files: &[(&str, &str)]) -> Option<String> {
-        let machine = [(
-            "/proc/meminfo",
-            "MemTotal: 3145728 kB\nSwapTotal: 1048576 kB\n",
-        )];
-        let read = |path: &Path| {
-            let mut files = files.iter().chain(&machine);
-            let found = files.find(|(name, _)| Path::new(name) == path);
+    fn lowest(files: &[(&str, &str)]) -> Option<usize> {
+        of_control_groups(&|path| {
+            let found = files.iter().find(|(name, _)| Path::new(name) == path);
             found.map(|(_, text)| (*text).to_owned())
-        };
-        Ceilings::read(&read).lowest().map(|it| it.to_string())
+        })
     }
 
     #[test]
@@ -135,22 +137,18 @@ mod tests {
             ("/sys/fs/cgroup/pod/memory.max", "536870912\n"),
             ("/sys/fs/cgroup/memory.max", "1073741824\n"),
         ]);
-        assert_eq!(nested.unwrap(), "512 MiB (the container's limit)");
+        assert_eq!(nested, Some(512 << 20));
         let first_version = lowest(&[
             ("/proc/self/cgroup", "5:cpu:/\n4:memory:/docker/1f\n"),
             ("/sys/fs/cgroup/memory/memory.limit_in_bytes", "268435456\n"),
         ]);
-        assert_eq!(first_version.unwrap(), "256 MiB (the container's limit)");
+        assert_eq!(first_version, Some(256 << 20));
     }
 
     #[test]
-    fn the_soft_resource_limit_applies_and_otherwise_memory_with_swap() {
-        let limits =
-            |soft| format!("Max data size unlimited unlimited\nMax address space {soft} 9");
-        let of = |soft| lowest(&[("/proc/self/limits", &limits(soft))]).unwrap();
-        assert_eq!(of("512000000"), "488 MiB (ulimit -v)");
-        assert_eq!(of("unlimited"), "4096 MiB (the machine's memory)");
-        assert_eq!(Ceilings::read(&|_| None), Ceilings::default());
+    #[cfg(target_os = "linux")]
+    fn resident_memory_has_a_limit_on_linux() {
+        assert!(Ceilings::of_process().resident.is_some());
     }
 
     #[test]

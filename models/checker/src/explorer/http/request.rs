@@ -1,7 +1,9 @@
-//! Reads and validates a request. Section numbers refer to RFC 9112.
+//! Reads and validates a request, whose syntax `httparse` checks. Section numbers refer to RFC 9112.
 
 use std::io::{self, BufRead, Read, Write};
 use std::net::Ipv6Addr;
+
+use httparse::{EMPTY_HEADER, Status};
 
 use super::Response;
 
@@ -64,20 +66,7 @@ impl Request {
     /// `self.method` is set as soon as the request line is read. The caller needs the method even
     /// if the request is then refused, because a response to `HEAD` must have no body.
     pub(super) fn read(&mut self, input: &mut dyn BufRead, output: &mut dyn Write) -> Parsed<()> {
-        let line = self.read_request_line(input)?;
-        let [method, target, version] = line.split(' ').collect::<Vec<_>>()[..] else {
-            return bad("expected a request line such as GET / HTTP/1.1");
-        };
-        if !is_token(method) {
-            return bad("the method is invalid");
-        }
-        let is_legacy = match version.strip_prefix("HTTP/").map(str::as_bytes) {
-            Some([b'1', b'.', minor @ b'0'..=b'9']) => *minor == b'0',
-            Some([b'0'..=b'9', b'.', b'0'..=b'9']) => {
-                return Err(Response::error(505, "use HTTP/1.1 or HTTP/1.0"));
-            }
-            _ => return bad("expected a version such as HTTP/1.1"),
-        };
+        let (target, is_legacy) = self.read_request_line(input)?;
         self.headers = read_fields(input)?;
         // HTTP/1.1 requires exactly one valid `Host` header (RFC 9112, section 3.2).
         match self.values("Host").collect::<Vec<_>>()[..] {
@@ -86,29 +75,39 @@ impl Request {
             [_] => return bad("Host must be a host with an optional port"),
             _ => return bad("expected exactly one Host field"),
         }
-        self.set_target(target)?;
+        self.set_target(&target)?;
         self.discard_body(is_legacy, input, output)
     }
 
-    fn read_request_line(&mut self, input: &mut dyn BufRead) -> Parsed<String> {
+    /// Sets the method. Returns the target, and whether the version is HTTP/1.0.
+    fn read_request_line(&mut self, input: &mut dyn BufRead) -> Parsed<(String, bool)> {
         let (mut input, mut line) = (input.take(PART_MAX), Vec::new());
+        let mut is_whole = true;
         // Empty lines may precede the request line (RFC 9112, section 2.2).
-        loop {
-            let is_whole = read_line(&mut input, &mut line)?;
-            let line = String::from_utf8_lossy(&line);
-            self.method = line.split(' ').next().unwrap_or_default().to_owned();
-            if !is_whole {
-                return Err(too_large(414, "the request line"));
-            } else if !line.is_empty() {
-                return Ok(line.into_owned());
-            }
+        while is_whole && line.is_empty() {
+            is_whole = read_line(&mut input, &mut line)?;
+        }
+        // `httparse` refuses other versions than 1.0 and 1.1, but later ones are compatible.
+        if let [.., b'/', b'1', b'.', minor @ b'2'..=b'9'] = &mut line[..] {
+            *minor = b'1';
+        }
+        let is_other_major = matches!(line[..], [.., b'/', b'0' | b'2'..=b'9', b'.', b'0'..=b'9']);
+        line.extend(b"\r\n\r\n");
+        let mut parsed = httparse::Request::new(&mut []);
+        let result = parsed.parse(&line);
+        self.method = parsed.method.unwrap_or_default().to_owned();
+        match (result, parsed.path) {
+            _ if !is_whole => Err(too_large(414, "the request line")),
+            (Ok(Status::Complete(_)), Some(path)) => Ok((path.into(), parsed.version == Some(0))),
+            _ if is_other_major => Err(Response::error(505, "use HTTP/1.1 or HTTP/1.0")),
+            _ => bad("expected a request line such as GET / HTTP/1.1"),
         }
     }
 
     /// Parses the request target, in any of the four forms that RFC 9112 defines in section 3.2.
     fn set_target(&mut self, mut target: &str) -> Parsed<()> {
-        if target.contains(|c: char| c.is_control() || "#\u{fffd}".contains(c)) {
-            return bad("the target has an invalid character");
+        if target.contains('#') {
+            return bad("the target must have no fragment");
         }
         let is_pathless = match self.method.as_str() {
             "OPTIONS" => target == "*",
@@ -176,7 +175,12 @@ impl Request {
         lengths.dedup();
         match &lengths[..] {
             [] if !has_length => Ok(Some(0)),
-            [length] => size(length.as_bytes(), 10, "Content-Length").map(Some),
+            [length] if length.bytes().all(|digit| digit.is_ascii_digit()) => {
+                match length.parse() {
+                    Ok(length @ ..=PART_MAX) => Ok(Some(length)),
+                    _ => Err(too_large(413, "the body")),
+                }
+            }
             _ => bad("Content-Length must be one number"),
         }
     }
@@ -184,21 +188,6 @@ impl Request {
 
 fn too_large(status: u16, part: &str) -> Response {
     Response::error(status, &format!("{part} may have at most {PART_MAX} bytes"))
-}
-
-/// Parses the size of a body or a chunk, and refuses a size above `PART_MAX`.
-fn size(digits: &[u8], radix: u32, name: &str) -> Parsed<u64> {
-    let digits = String::from_utf8_lossy(digits);
-    if digits.is_empty() || !digits.chars().all(|digit| digit.is_digit(radix)) {
-        return bad(&format!("{name} must be a number"));
-    }
-    let size = u64::from_str_radix(&digits, radix).ok();
-    (size.filter(|size| *size <= PART_MAX)).ok_or_else(|| too_large(413, "the body"))
-}
-
-fn is_token(text: &str) -> bool {
-    let is_valid = |c: char| c.is_ascii_alphanumeric() || "!#$%&'*+-.^_`|~".contains(c);
-    !text.is_empty() && text.chars().all(is_valid)
 }
 
 /// Whether the text is `host` or `host:port` (RFC 3986, section 3.2), with a non-empty host.
@@ -231,27 +220,31 @@ fn read_line(input: &mut io::Take<&mut dyn BufRead>, line: &mut Vec<u8>) -> io::
 
 /// Reads header or trailer fields, and the empty line after them (RFC 9112, section 5).
 fn read_fields(input: &mut dyn BufRead) -> Parsed<Vec<(String, String)>> {
-    let (mut input, mut line, mut fields) = (input.take(PART_MAX), Vec::new(), Vec::new());
+    let (mut input, mut line, mut text) = (input.take(PART_MAX), Vec::new(), Vec::new());
     while read_line(&mut input, &mut line)? {
+        text.extend(line.iter().chain(b"\r\n"));
         if line.is_empty() {
-            return Ok(fields);
+            return parse_fields(&text);
         }
-        if fields.len() == FIELDS_MAX {
-            let why = format!("a request may have at most {FIELDS_MAX} fields");
-            return Err(Response::error(431, &why));
-        }
-        // A token has no whitespace. So `is_token` also rejects a space before the colon, and an
-        // indented line that continues the previous field (obsolete line folding).
-        let line = String::from_utf8_lossy(&line);
-        let Some((name, value)) = line.split_once(':').filter(|(name, _)| is_token(name)) else {
-            return bad("expected a field such as Name: value");
-        };
-        if value.contains(|c: char| c.is_ascii_control() && c != '\t') {
-            return bad(&format!("the field {name} has a control character"));
-        }
-        fields.push((name.to_owned(), value.trim_ascii().to_owned()));
     }
     Err(too_large(431, "the fields"))
+}
+
+fn parse_fields(text: &[u8]) -> Parsed<Vec<(String, String)>> {
+    let owned = |field: &httparse::Header| {
+        (
+            field.name.into(),
+            String::from_utf8_lossy(field.value).into(),
+        )
+    };
+    match httparse::parse_headers(text, &mut [EMPTY_HEADER; FIELDS_MAX]) {
+        Ok(Status::Complete((_, fields))) => Ok(fields.iter().map(owned).collect()),
+        Err(httparse::Error::TooManyHeaders) => {
+            let why = format!("a request may have at most {FIELDS_MAX} fields");
+            Err(Response::error(431, &why))
+        }
+        _ => bad("expected a field such as Name: value"),
+    }
 }
 
 fn discard(input: &mut dyn BufRead, bytes: u64) -> Parsed<()> {
@@ -266,8 +259,11 @@ fn discard(input: &mut dyn BufRead, bytes: u64) -> Parsed<()> {
 fn discard_chunks(input: &mut dyn BufRead) -> Parsed<()> {
     let (mut body, mut line) = (Read::take(input, PART_MAX), Vec::new());
     while read_line(&mut body, &mut line)? {
-        let digits = line.split(|byte| *byte == b';').next().unwrap_or_default();
-        match size(digits.trim_ascii_end(), 16, "a chunk's size")? {
+        line.extend(b"\r\n");
+        let Ok(Status::Complete((_, size))) = httparse::parse_chunk_size(&line) else {
+            return bad("a chunk's size must be a number");
+        };
+        match size {
             0 => return read_fields(body.into_inner()).map(drop),
             size if size > body.limit() => break,
             size => discard(&mut body, size)?,
