@@ -16,19 +16,19 @@ use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
 use quorate::protocol::{
-    DiskState, Driver, Effect, HoldBack, Input, Outside, Permutation, Permute, ProcessId, Protocol,
-    RecordOf, ValueChecks,
+    DiskState, Driver, Effect, HoldBack, Input, Outside, ProcessId, Protocol, RecordOf, ValueChecks,
 };
 use quorate::timing::Timeouts;
-use quorate_checker::{IdPermutation, Renaming};
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Actor, Envelope, Id, Out};
 
 pub(crate) mod code;
 pub(crate) mod disk;
+mod symmetry;
 
 pub use code::Code;
 use code::{Bug, Stepped};
+pub use symmetry::renamed;
 
 /// A message in the actor model: a protocol message, a client request or an output.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -95,34 +95,6 @@ pub fn envelopes<P: Protocol>(
         msg: Message::Request(request),
     });
     envelopes.collect()
-}
-
-/// Extends `renaming` to permute the process ids in all protocol values, for symmetry reduction.
-pub fn renamed<P, H>(renaming: Renaming<Node<P>, H>) -> Renaming<Node<P>, H>
-where
-    P: Protocol<
-            State: Permute,
-            Message: Permute,
-            Request: Permute,
-            Output: Permute,
-            Timer: Permute,
-            Durable: Permute,
-        > + Clone
-        + 'static,
-{
-    fn permuted<T: Permute>(value: &T, to: &IdPermutation) -> T {
-        let processes = to.ids().map(|id| ProcessId(usize::from(id) as u16));
-        value.permuted(&Permutation::new(processes.collect()))
-    }
-    renaming
-        .state(permuted)
-        .timer(permuted)
-        .storage(permuted)
-        .message(|message, to| match message {
-            Message::Peer(it) => Message::Peer(permuted(it, to)),
-            Message::Request(it) => Message::Request(permuted(it, to)),
-            Message::Output(it) => Message::Output(permuted(it, to)),
-        })
 }
 
 impl<P: Protocol + Clone> Node<P> {
@@ -256,15 +228,6 @@ impl<P: Protocol + Clone> Node<P> {
         if next != **state {
             *state = Cow::Owned(next);
         }
-    }
-}
-
-impl<P: Protocol + Clone, R: ?Sized> Code<P, R> {
-    /// Injects the mutant's bug into `nodes`. If the bug is in [`Self::rules`], the caller must
-    /// also build the protocol with those rules.
-    pub fn planted(&self, mut nodes: Vec<Node<P>>) -> Vec<Node<P>> {
-        nodes.iter_mut().for_each(|it| it.bug = self.bug.clone());
-        nodes
     }
 }
 

@@ -2,8 +2,8 @@
 //! liveness.
 //!
 //! Begin with [`two_phase_commit`], [`paxos`], [`raft`] or [`multi_paxos`]. Each explains its
-//! algorithm, and states its properties. [`adapter`] wraps Quorate's production protocol code in a
-//! Stateright `Actor`.
+//! algorithm, and states what it claims in its functions `safety`, `liveness` and `bounds`.
+//! [`adapter`] wraps Quorate's production protocol code in a Stateright `Actor`.
 //!
 //! `cargo actors` checks all four. This example checks Paxos with Stateright, then with Quorate:
 //!
@@ -75,9 +75,6 @@ pub mod state_machine;
 pub mod two_phase_commit;
 
 pub use protocol_model::{Outputs, ProtocolModel};
-// Released programs use this name.
-#[doc(hidden)]
-pub use selection as catalogue;
 
 /// A model of the protocol `P` with its properties and bounds. `H` is Stateright's history type.
 pub type Check<P, H> = ModelCheck<PartialSynchrony<adapter::Node<P>, (), H>>;

@@ -36,7 +36,7 @@ use quorate::multi_paxos::{self as paxos, Ballot, Output, Published, Role, Rules
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, StateMachine, Timer};
 use quorate_actors::Check;
-use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
+use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
 use quorate_actors::office::Office;
 use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, Running};
@@ -47,7 +47,7 @@ mod flags;
 mod hints;
 
 pub use explanations::disagreements;
-use explanations::{conflicts, describe_goals};
+use explanations::with_explanations;
 pub use flags::Size;
 pub use hints::is_spent;
 use hints::with_hints;
@@ -56,6 +56,8 @@ use hints::with_hints;
 pub type MultiPaxos = paxos::MultiPaxos<Register, &'static dyn Rules>;
 
 type Server = paxos::State<Register>;
+type Unphased = ModelCheck<ActorModel<Node<MultiPaxos>, (), History>>;
+type Phased = Check<MultiPaxos, History>;
 
 const SETTLES: &str = "all running servers commit one leader's log";
 const APPLIES: &str = "all running servers apply a new command";
@@ -93,58 +95,69 @@ pub fn model(
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos, History> {
     let model = model(size, code).record_msg_in(record_request);
-    let (names, servers) = (names(&model.actors), model.actors.len());
-    let new_command = size.commands.wrapping_add(1);
-    let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
+    let servers = (0..size.servers.into()).map(ProcessId);
+    let new_requests = servers.map(|server| (server, propose(new_command(size))));
     let new_requests = envelopes(&model.actors, new_requests);
 
+    let check = safety(with_explanations(model, size), size);
+    let check = check
+        .partial_synchrony()
+        .resolution(size.settings.resolution());
+    let check = liveness(check, size, new_requests);
+    with_hints(bounds(check, size), size)
+}
+
+/// What no run may violate, and the witnesses that the bounds allow the interesting runs.
+fn safety(mut check: Unphased, size: Size) -> Unphased {
     let fitting = size.commands.min(size.slots.unwrap_or(u8::MAX));
     let all_apply = match fitting < size.commands {
         true => "all servers apply a full log",
         false => "all servers apply all commands",
     };
-
-    let mut check = ModelCheck::erased(model)
-        .stop_early(true)
-        .actor_names(names)
-        .describe_history(conflicts)
+    check = check
         .invariant("one value in each slot", |it| it.history(agreement))
         .invariant("only proposed values", |it| it.history(validity))
-        // These reachability properties show that the bounds allow the interesting runs.
         .witness(all_apply, |it| {
             it.all_actors(move |own| own.applied.machine.0.len() == usize::from(fitting))
         });
-    if size.ballots > 1 && servers > 1 && size.commands > 0 {
+    if size.ballots > 1 && size.servers > 1 && size.commands > 0 {
         check = check.witness("a new leader adopts a value", |it| {
             it.some_actor(has_adopted, |has, _| *has)
         });
     }
+    check
+}
 
-    let [settles, applies] = match size.faults.broken_links {
-        None => [SETTLES, APPLIES],
-        Some(_) => [KEEPS_OFFICE, REACHED_APPLY],
-    };
-    check = describe_goals(check, size, [settles, applies], new_command);
-    let mut check = check
-        .partial_synchrony()
-        .resolution(size.settings.resolution())
-        .bound(move |server| size.any_ballots || target_ballot(server, size) <= size.ballots.into())
+/// What must happen after stabilisation, and by when. A client repeats `new_requests` from then on.
+fn liveness(
+    check: Phased,
+    size: Size,
+    new_requests: Vec<Envelope<MessageOf<MultiPaxos>>>,
+) -> Phased {
+    let [settles, applies] = goals(size);
+    let servers = usize::from(size.servers);
+    check
         .liveness(
             Liveness::eventually_always(settles, move |running| is_settled(size, running))
                 .within_without_delays(deadline(size))
                 .tolerating(minority(size), 0..servers),
         )
         .liveness(
-            Liveness::eventually_always(applies, move |running| {
-                has_applied(size, running, new_command)
-            })
-            .with_client(CLIENT_RETRY, new_requests)
-            .within_without_delays(
-                deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
-            )
-            .tolerating(minority(size), 0..servers),
-        );
-    if servers >= 5 {
+            Liveness::eventually_always(applies, move |running| has_applied(size, running))
+                .with_client(CLIENT_RETRY, new_requests)
+                .within_without_delays(
+                    deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
+                )
+                .tolerating(minority(size), 0..servers),
+        )
+}
+
+/// Which runs the check covers.
+fn bounds(mut check: Phased, size: Size) -> Phased {
+    check = check.bound(move |server| {
+        size.any_ballots || target_ballot(server, size) <= size.ballots.into()
+    });
+    if size.servers >= 5 {
         // Assume FIFO links after stabilisation. Otherwise there are too many delivery orders.
         check = check.ordered_links();
     } else if !size.early_safety && size.slots.is_none() {
@@ -156,14 +169,12 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
     }
     if let Some(most) = size.slots {
         check = check.bound(move |server| server.log.last() <= most.into());
-        // A full log disables deliveries, which liveness depends on.
-        check = check.skip(
-            [settles, applies]
-                .into_iter()
-                .filter(|_| !size.rounds && !size.any_ballots),
-        );
+        if !size.rounds && !size.any_ballots {
+            // A full log disables deliveries, which liveness depends on.
+            check = check.skip(goals(size));
+        }
     }
-    with_hints(size.faults.add_to(check), size)
+    size.faults.add_to(check)
 }
 
 // The client and the history
@@ -273,6 +284,19 @@ fn has_adopted(server: &Server) -> bool {
 
 // Liveness
 
+/// The names of the two liveness properties.
+fn goals(size: Size) -> [&'static str; 2] {
+    match size.faults.broken_links {
+        None => [SETTLES, APPLIES],
+        Some(_) => [KEEPS_OFFICE, REACHED_APPLY],
+    }
+}
+
+/// The command that the client proposes after stabilisation.
+fn new_command(size: Size) -> u8 {
+    size.commands.wrapping_add(1)
+}
+
 /// The time within which the servers must agree on a log after the network stabilises. It allows
 /// for one rejected ballot, one successful ballot, and a heartbeat that spreads the commit index.
 ///
@@ -306,8 +330,8 @@ fn is_level(leader: &Server, server: &Server) -> bool {
     (server.promised, server.commit) == (leader.promised, leader.log.last())
 }
 
-fn has_applied(size: Size, running: &Running<'_, Node<MultiPaxos>>, command: u8) -> bool {
-    let has_it = |server: &Server| server.applied.machine.0.contains(&command);
+fn has_applied(size: Size, running: &Running<'_, Node<MultiPaxos>>) -> bool {
+    let has_it = |server: &Server| server.applied.machine.0.contains(&new_command(size));
     if size.faults.broken_links.is_none() {
         return running.iter().all(|(_, it)| has_it(it));
     }

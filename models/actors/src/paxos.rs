@@ -27,27 +27,33 @@
 //! [`learner.rs`]: quorate::paxos::learner
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::time::Duration;
 
 use itertools::{Itertools, iproduct};
 use quorate::paxos::{Learner, Output, Progress, Proposer, Request, Rules, State, Timer};
 use quorate::timing::PaxosTimeouts;
 use quorate_actors::Check;
-use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
+use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
 use quorate_actors::faults::LostWrites;
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
+mod explanations;
 mod flags;
 mod hints;
 mod quorums;
 
+use explanations::with_explanations;
 pub use flags::Size;
 use hints::with_hints;
 pub use quorums::QuorumSizes;
 
 /// The protocol that the nodes run, with letters as values.
 pub type Paxos = quorate::paxos::Paxos<char, &'static dyn Rules>;
+
+type Unphased = ModelCheck<ActorModel<Node<Paxos>, (), Chosen>>;
+type Phased = Check<Paxos, Chosen>;
 
 const LEARNERS: usize = 1;
 
@@ -74,32 +80,19 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
         .record_msg_out(record)
 }
 
-fn crashes_max(size: Size) -> usize {
-    (spare_acceptors(size) + usize::from(size.proposers) - 1).max(1)
-}
-
-/// Whether the model has the property [`LEARNED`], for which all proposers stay down.
-pub(crate) fn can_lose_all_proposers(size: Size) -> bool {
-    crashes_max(size) >= usize::from(size.proposers)
-}
-
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
-    let model = model(size, code);
-    let names = names(&model.actors);
-    let proposers = 0..usize::from(size.proposers);
-    let acceptors = proposers.end..proposers.end + usize::from(size.acceptors);
+    let check = with_explanations(model(size, code));
+    let check = safety(check, size).partial_synchrony().with_durations();
+    let check = liveness(check, size);
+    with_hints(bounds(check, size), size)
+}
 
-    let mut check = ModelCheck::erased(model)
-        .stop_early(true)
-        .actor_names(names)
-        .describe_history(conflicts)
-        .describe_violation("validity", |_| {
-            vec!["No proposer has received the chosen value from the client.".to_owned()]
-        })
+/// What no run may violate, and the witnesses that the bounds allow the interesting runs.
+fn safety(mut check: Unphased, size: Size) -> Unphased {
+    check = check
         .invariant("agreement", |it| it.history(agreement))
         .invariant("validity", |it| it.jointly(proposal, validity))
-        // These reachability checks show that the bounds do not exclude the interesting runs.
         .witness("A is chosen", |it| {
             it.history(|chosen| chosen.contains(&'A'))
         });
@@ -112,37 +105,28 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
                 it.some_actor(has_adopted, |has, _| *has)
             });
     }
+    check
+}
 
-    // "A proposal leads to a decision" would be too strong here, because the only proposer with a
-    // value may crash and stay down. Require a decision only if a running proposer has a value.
-    let mut survives = Liveness::eventually_always(SURVIVES, is_decided_if_proposed);
-    let spares = acceptors.clone().combinations(spare_acceptors(size));
-    for (survivor, spare) in iproduct!(proposers.clone(), spares) {
-        let others = proposers.clone().filter(|it| *it != survivor);
-        let down = others.chain(spare).collect_vec();
-        if !down.is_empty() {
-            survives = survives.tolerating_together(down);
-        }
-    }
-
+/// What must happen after stabilisation, and by when.
+fn liveness(mut check: Phased, size: Size) -> Phased {
     let decides = if size.lost_writes == Some(LostWrites::All) {
         // A crash may erase a proposal that is not synced yet, and that needs no decision.
         Liveness::eventually_always(DECIDES, is_decided_if_proposed)
     } else {
         Liveness::leads_to(DECIDES, is_proposed, is_decided)
     };
-
-    let mut check = check
-        .partial_synchrony()
-        .with_durations()
-        .bound(move |state| {
-            let ballot = proposer(state).and_then(Proposer::ballot);
-            ballot.is_none_or(|ballot| ballot.round <= size.ballots.into())
-        })
+    // "A proposal leads to a decision" would be too strong here, because the only proposer with a
+    // value may crash and stay down. Require a decision only if a running proposer has a value.
+    let mut survives = Liveness::eventually_always(SURVIVES, is_decided_if_proposed);
+    for down in leaving_one_proposer(size) {
+        survives = survives.tolerating_together(down);
+    }
+    check = check
         .liveness(
             decides
                 .within_without_delays(deadline(size))
-                .tolerating(spare_acceptors(size), acceptors.clone()),
+                .tolerating(spare_acceptors(size), acceptors(size)),
         )
         .liveness(survives.within_without_delays(deadline(size)));
     if can_lose_all_proposers(size) {
@@ -150,7 +134,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
             Liveness::eventually_always(LEARNED, move |running| {
                 is_learned_if_chosen(size, running)
             })
-            .tolerating_together(proposers)
+            .tolerating_together(proposers(size))
             .within_without_delays(deadline(size)),
         );
     }
@@ -158,6 +142,15 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
         // Two chosen values violate these goals too, but agreement shows that more clearly.
         check = check.skip([DECIDES, SURVIVES]);
     }
+    check
+}
+
+/// Which runs the check covers.
+fn bounds(mut check: Phased, size: Size) -> Phased {
+    check = check.bound(move |state| {
+        let ballot = proposer(state).and_then(Proposer::ballot);
+        ballot.is_none_or(|ballot| ballot.round <= size.ballots.into())
+    });
     if !size.early_safety {
         check = check.safety_after_stabilisation();
     }
@@ -169,7 +162,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     if let Some(lost) = size.lost_writes {
         check = lost.add_to(check);
     }
-    with_hints(check, acceptors)
+    check
 }
 
 // The client, and the record of chosen values
@@ -184,15 +177,6 @@ fn record(_: &(), chosen: &Chosen, envelope: Envelope<&MessageOf<Paxos>>) -> Opt
     }
 }
 
-/// The sentence that ends a counterexample to agreement.
-fn conflicts(chosen: &Chosen) -> Vec<String> {
-    if agreement(chosen) {
-        return Vec::new();
-    }
-    let values = chosen.iter().map(|it| format!("{it:?}")).join(" and ");
-    vec![format!("The values {values} were chosen.")]
-}
-
 fn quorums(size: Size) -> QuorumSizes {
     let majority = size.acceptors / 2 + 1;
     size.quorums.unwrap_or(QuorumSizes::new(majority, majority))
@@ -201,6 +185,34 @@ fn quorums(size: Size) -> QuorumSizes {
 /// How many acceptors may stay down, so that both phases still have a quorum.
 fn spare_acceptors(size: Size) -> usize {
     usize::from(size.acceptors - quorums(size).largest())
+}
+
+fn crashes_max(size: Size) -> usize {
+    (spare_acceptors(size) + usize::from(size.proposers) - 1).max(1)
+}
+
+/// Whether the model has the property [`LEARNED`], for which all proposers stay down.
+pub(crate) fn can_lose_all_proposers(size: Size) -> bool {
+    crashes_max(size) >= usize::from(size.proposers)
+}
+
+fn proposers(size: Size) -> Range<usize> {
+    0..size.proposers.into()
+}
+
+fn acceptors(size: Size) -> Range<usize> {
+    let first = proposers(size).end;
+    first..first + usize::from(size.acceptors)
+}
+
+/// Each set of actors that may stay down together: all proposers but one, and the spare acceptors.
+fn leaving_one_proposer(size: Size) -> Vec<Vec<usize>> {
+    let spares = acceptors(size).combinations(spare_acceptors(size));
+    let sets = iproduct!(proposers(size), spares).map(|(survivor, spare)| {
+        let others = proposers(size).filter(|it| *it != survivor);
+        others.chain(spare).collect_vec()
+    });
+    sets.filter(|down| !down.is_empty()).collect()
 }
 
 fn proposer(state: &State<char>) -> Option<&Proposer<char>> {

@@ -37,7 +37,7 @@ use quorate::raft::{
     StateMachine, Term, Timer,
 };
 use quorate_actors::Check;
-use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
+use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
 use quorate_actors::office::Office;
 use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, PerRound, Running};
@@ -47,7 +47,7 @@ mod explanations;
 mod flags;
 mod hints;
 
-use explanations::describe_goals;
+use explanations::with_explanations;
 pub use explanations::{INCOMPLETE_LEADER, MISMATCHED_LOGS};
 pub use flags::Size;
 pub use hints::is_spent;
@@ -57,6 +57,8 @@ use hints::with_hints;
 pub type Raft = raft::Raft<Register, &'static dyn Rules>;
 
 type Server<M = Register> = raft::State<M>;
+type Unphased = ModelCheck<ActorModel<Node<Raft>, (), History>>;
+type Phased = Check<Raft, History>;
 
 const SETTLES: &str = "all running servers commit one leader's log";
 const APPLIES: &str = "all running servers apply a new command";
@@ -96,26 +98,27 @@ pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, 
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     let model = model(size, code);
-    let (names, servers) = (names(&model.actors), model.actors.len());
-    let new_command = size.commands.wrapping_add(1);
-    let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
+    let servers = (0..size.servers.into()).map(ProcessId);
+    let new_requests = servers.map(|server| (server, propose(new_command(size))));
     let new_requests = envelopes(&model.actors, new_requests);
 
+    let check = safety(with_explanations(model, size), size);
+    let check = check
+        .partial_synchrony()
+        .resolution(size.settings.resolution());
+    let check = liveness(check, size, new_requests);
+    with_hints(bounds(check, size), size)
+}
+
+/// What no run may violate, and the witnesses that the bounds allow the interesting runs.
+fn safety(mut check: Unphased, size: Size) -> Unphased {
     // A log holds its leader's no-op before any command.
     let fitting = size.commands.min(size.entries.map_or(u8::MAX, |it| it - 1));
     let all_apply = match fitting < size.commands {
         true => "all servers apply a full log",
         false => "all servers apply all commands",
     };
-
-    let mut check = ModelCheck::erased(model)
-        .stop_early(true)
-        .actor_names(names)
-        .describe_history(History::conflicts)
-        .describe_violation("Log Matching", |_| vec![MISMATCHED_LOGS.to_owned()])
-        .describe_violation("Leader Completeness", |_| {
-            vec![INCOMPLETE_LEADER.to_owned()]
-        })
+    check = check
         .invariant("Election Safety", |it| {
             it.each_round(History::leaders, election_safety)
         })
@@ -127,41 +130,41 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         .invariant("State Machine Safety", |it| {
             it.history(commits_agree).each_pair(applied, machines_agree)
         })
-        // These reachability checks show that the bounds allow the interesting runs.
         .witness(all_apply, |it| {
             it.all_actors(move |own| own.commit > 0 && applied(own).0.len() == usize::from(fitting))
         });
-    if size.terms > 1 && servers > 2 {
+    if size.terms > 1 && size.servers > 2 {
         check = check.witness("a log conflicts with a committed entry", |it| {
             it.some_actor(log, has_conflict)
         });
     }
+    check
+}
 
-    let [settles, applies] = match size.faults.broken_links {
-        None => [SETTLES, APPLIES],
-        Some(_) => [KEEPS_OFFICE, REACHED_APPLY],
-    };
-    check = describe_goals(check, size, [settles, applies], new_command);
-    let mut check = check
-        .partial_synchrony()
-        .resolution(size.settings.resolution())
-        .bound(move |server| size.any_terms || target_term(server) <= size.terms.into())
+/// What must happen after stabilisation, and by when. A client repeats `new_requests` from then on.
+fn liveness(check: Phased, size: Size, new_requests: Vec<Envelope<MessageOf<Raft>>>) -> Phased {
+    let [settles, applies] = goals(size);
+    let servers = usize::from(size.servers);
+    check
         .liveness(
             Liveness::eventually_always(settles, move |running| is_settled(size, running))
                 .within_without_delays(deadline(size))
                 .tolerating(minority(size), 0..servers),
         )
         .liveness(
-            Liveness::eventually_always(applies, move |running| {
-                has_applied(size, running, new_command)
-            })
-            .with_client(CLIENT_RETRY, new_requests)
-            .within_without_delays(
-                deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
-            )
-            .tolerating(minority(size), 0..servers),
-        );
-    if servers >= 5 {
+            Liveness::eventually_always(applies, move |running| has_applied(size, running))
+                .with_client(CLIENT_RETRY, new_requests)
+                .within_without_delays(
+                    deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat,
+                )
+                .tolerating(minority(size), 0..servers),
+        )
+}
+
+/// Which runs the check covers.
+fn bounds(mut check: Phased, size: Size) -> Phased {
+    check = check.bound(move |server| size.any_terms || target_term(server) <= size.terms.into());
+    if size.servers >= 5 {
         // With this many servers, the search cannot try every order of message delivery, so assume
         // FIFO links after stabilisation.
         check = check.ordered_links();
@@ -174,14 +177,12 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     }
     if let Some(most) = size.entries {
         check = check.bound(move |server| server.log.last().index <= most.into());
-        // A full log disables deliveries, which liveness depends on.
-        check = check.skip(
-            [settles, applies]
-                .into_iter()
-                .filter(|_| !size.rounds && !size.any_terms),
-        );
+        if !size.rounds && !size.any_terms {
+            // A full log disables deliveries, which liveness depends on.
+            check = check.skip(goals(size));
+        }
     }
-    with_hints(size.faults.add_to(check), size)
+    size.faults.add_to(check)
 }
 
 // The client and the history
@@ -356,6 +357,19 @@ fn applied(server: &Server) -> Register {
 
 // Liveness
 
+/// The names of the two liveness properties.
+fn goals(size: Size) -> [&'static str; 2] {
+    match size.faults.broken_links {
+        None => [SETTLES, APPLIES],
+        Some(_) => [KEEPS_OFFICE, REACHED_APPLY],
+    }
+}
+
+/// The command that the client proposes after stabilisation.
+fn new_command(size: Size) -> u8 {
+    size.commands.wrapping_add(1)
+}
+
 /// How long the servers may take to elect a leader and commit its log after stabilisation.
 ///
 /// The server with the most up-to-date log may need three election timeouts to win. Its first
@@ -389,8 +403,8 @@ fn is_level(leader: &Server, server: &Server) -> bool {
         && server.log == leader.log
 }
 
-fn has_applied(size: Size, running: &Running<'_, Node<Raft>>, command: u8) -> bool {
-    let has_it = |server: &Server| server.applied.machine.0.contains(&command);
+fn has_applied(size: Size, running: &Running<'_, Node<Raft>>) -> bool {
+    let has_it = |server: &Server| server.applied.machine.0.contains(&new_command(size));
     if size.faults.broken_links.is_none() {
         return running.iter().all(|(_, it)| has_it(it));
     }

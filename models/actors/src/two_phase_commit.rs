@@ -29,13 +29,14 @@
 //! [`participant.rs`]: quorate::two_phase_commit::participant
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use itertools::Itertools;
 use quorate::two_phase_commit::{
     COORDINATOR, Decision, Output, Request, Rules, State, Status, TransactionId,
 };
 use quorate_actors::Check;
-use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
+use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
 use quorate_actors::faults::LostWrites;
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
@@ -44,12 +45,15 @@ mod explanations;
 mod flags;
 mod hints;
 
-use explanations::conflicts;
+use explanations::with_explanations;
 pub use flags::Size;
 use hints::with_hints;
 
 /// The protocol that the nodes run.
 pub type TwoPhaseCommit = quorate::two_phase_commit::TwoPhaseCommit<&'static dyn Rules>;
+
+type Unphased = ModelCheck<ActorModel<Node<TwoPhaseCommit>, (), History>>;
+type Phased = Check<TwoPhaseCommit, History>;
 
 /// The coordinator's epoch until its first restart.
 const FIRST_EPOCH: u64 = 1;
@@ -97,13 +101,14 @@ pub fn model(
 
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhaseCommit, History> {
-    let model = model(size, code);
-    let (names, timeouts) = (names(&model.actors), size.settings.timeouts());
-    // The time limit for the liveness properties below. The coordinator may wait one
-    // `timeouts.deadline` for the commit request and another for the votes. If its decision is
-    // lost, resending takes another `timeouts.resend`.
-    let deadline = 2 * timeouts.deadline + timeouts.resend;
-    let mut check = ModelCheck::erased(model);
+    let check = with_explanations(model(size, code), size);
+    let check = safety(check, size).partial_synchrony().with_durations();
+    let check = liveness(check, size);
+    with_hints(bounds(check, size), size)
+}
+
+/// What no run may violate, and the witnesses that the bounds allow the interesting runs.
+fn safety(mut check: Unphased, size: Size) -> Unphased {
     // If forced writes can be lost too, a crash may erase a vote that has not been sent yet.
     if size.transactions > 1 && size.lost_writes != Some(LostWrites::All) {
         check = check.every_change("a participant in doubt remembers", remembers_its_votes);
@@ -113,43 +118,30 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
             it.some_actor(has_forgotten, |has, _| *has)
         });
     }
-    let mut check = check
-        .stop_early(true)
-        .actor_names(names)
-        .describe_history(move |history| conflicts(size, history))
+    check
         .invariant("agreement", |it| it.history(agreement))
         .invariant("stability", |it| it.history(stability))
         .invariant("validity", |it| {
             it.history(move |history| validity(size, history))
         })
-        // These reachability checks show that the bounds allow the interesting runs.
         .witness("all commit", |it| {
-            it.history(move |history| {
-                let processes = 1 + usize::from(size.participants);
-                let commits = history.decided.iter().filter(|it| it.2 == Decision::Commit);
-                commits.count() == processes * usize::from(size.transactions)
-            })
+            it.history(move |history| all_commit(size, history))
         })
         .witness("it aborts although all voted Yes", |it| {
-            it.history(move |history| {
-                let mut aborted = history.transactions_with(Decision::Abort);
-                aborted.any(|transaction| all_voted_yes(size, history, transaction))
-            })
+            it.history(move |history| aborts_despite_votes(size, history))
         })
-        .partial_synchrony()
-        .with_durations()
-        // Limit the coordinator's restarts by bounding its epoch, which each restart increments.
-        .bound(move |state| match state {
-            State::Coordinator(it) => it.epoch <= FIRST_EPOCH + u64::from(size.restarts),
-            State::Participant(_) => true,
-        })
+}
+
+/// What must happen after stabilisation, and by when.
+fn liveness(mut check: Phased, size: Size) -> Phased {
+    check = check
         .liveness(
             Liveness::eventually_always("nobody stays in doubt", nobody_is_in_doubt)
-                .within_without_delays(deadline),
+                .within_without_delays(deadline(size)),
         )
         .liveness(
             Liveness::eventually_always("the coordinator forgets", coordinator_is_idle)
-                .within_without_delays(deadline),
+                .within_without_delays(deadline(size)),
         )
         // This is the protocol's known limit: a participant in doubt can only wait.
         .liveness(
@@ -164,16 +156,26 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
         check = check.liveness(
             Liveness::eventually_always(BLOCKS_WITH_ALL, blocks_only_with_all)
                 .tolerating(1, [COORDINATOR.index()])
-                .within_without_delays(deadline),
+                .within_without_delays(deadline(size)),
         );
     }
+    check
+}
+
+/// Which runs the check covers.
+fn bounds(mut check: Phased, size: Size) -> Phased {
+    // Limit the coordinator's restarts by bounding its epoch, which each restart increments.
+    check = check.bound(move |state| match state {
+        State::Coordinator(it) => it.epoch <= FIRST_EPOCH + u64::from(size.restarts),
+        State::Participant(_) => true,
+    });
     if !size.early_safety {
         check = check.safety_after_stabilisation();
     }
     if let Some(lost) = size.lost_writes {
         check = lost.add_to(check);
     }
-    with_hints(check, size)
+    check
 }
 
 // The client and the history
@@ -277,12 +279,30 @@ fn has_forgotten(state: &State) -> bool {
     it.watermark != TransactionId::default() && !older.any(|(_, status)| status.is_finished())
 }
 
+fn all_commit(size: Size, history: &History) -> bool {
+    let processes = 1 + usize::from(size.participants);
+    let commits = history.transactions_with(Decision::Commit);
+    commits.count() == processes * usize::from(size.transactions)
+}
+
+fn aborts_despite_votes(size: Size, history: &History) -> bool {
+    let mut aborted = history.transactions_with(Decision::Abort);
+    aborted.any(|transaction| all_voted_yes(size, history, transaction))
+}
+
 fn all_voted_yes(size: Size, history: &History, transaction: TransactionId) -> bool {
     let votes = history.voted_yes.iter().filter(|it| it.0 == transaction);
     votes.count() == usize::from(size.participants)
 }
 
 // Liveness
+
+/// The coordinator may wait one `timeouts.deadline` for the commit request and another for the
+/// votes. If its decision is lost, resending takes another `timeouts.resend`.
+fn deadline(size: Size) -> Duration {
+    let timeouts = size.settings.timeouts();
+    2 * timeouts.deadline + timeouts.resend
+}
 
 /// Part of AC5 (termination): no participant that voted Yes is still waiting for the decision.
 fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {

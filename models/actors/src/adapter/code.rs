@@ -5,6 +5,8 @@ use std::fmt::{self, Debug};
 use quorate::protocol::{Input, Protocol, RecordOf};
 use quorate::timing::{Durations, Timeouts};
 
+use super::Node;
+
 /// The changes that a step makes to timers, in order. `Some(durations)` sets a timer, and `None`
 /// cancels it.
 pub type Timers<P> = Vec<(<P as Protocol>::Timer, Option<Durations>)>;
@@ -77,6 +79,15 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
             rules,
             bug: Bug::none(),
         }
+    }
+}
+
+impl<P: Protocol + Clone, R: ?Sized> Code<P, R> {
+    /// Injects the mutant's bug into `nodes`. If the bug is in [`Self::rules`], the caller must
+    /// also build the protocol with those rules.
+    pub fn planted(&self, mut nodes: Vec<Node<P>>) -> Vec<Node<P>> {
+        nodes.iter_mut().for_each(|it| it.bug = self.bug.clone());
+        nodes
     }
 }
 

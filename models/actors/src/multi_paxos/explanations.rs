@@ -3,11 +3,14 @@
 use std::fmt::Debug;
 
 use itertools::Itertools;
-use quorate_actors::adapter::Node;
+use quorate_actors::adapter::{Node, names};
 use quorate_checker::ModelCheck;
 use stateright::actor::ActorModel;
 
-use super::{Chosen, History, MultiPaxos, SUBMITTED, Size, chosen, is_level, office};
+use super::{
+    Chosen, History, MultiPaxos, SUBMITTED, Size, Unphased, chosen, goals, is_level, new_command,
+    office,
+};
 
 /// A sentence for each slot in which two values were chosen.
 pub fn disagreements<C: Debug>(history: &Chosen<C>) -> Vec<String> {
@@ -22,7 +25,7 @@ pub fn disagreements<C: Debug>(history: &Chosen<C>) -> Vec<String> {
     lines
 }
 
-pub(super) fn conflicts(history: &History) -> Vec<String> {
+fn conflicts(history: &History) -> Vec<String> {
     let mut lines = disagreements(history);
     for (slot, value) in chosen(history) {
         if !history.contains(&(SUBMITTED, value.clone())) {
@@ -34,16 +37,16 @@ pub(super) fn conflicts(history: &History) -> Vec<String> {
     lines
 }
 
-type Unphased = ModelCheck<ActorModel<Node<MultiPaxos>, (), History>>;
-
-/// `settles` and `applies` are the names of the goals, and `command` is the client's new command.
-pub(super) fn describe_goals(
-    check: Unphased,
+/// Begins a check of `model` whose reports name the actors and explain each violation.
+pub(super) fn with_explanations(
+    model: ActorModel<Node<MultiPaxos>, (), History>,
     size: Size,
-    [settles, applies]: [&'static str; 2],
-    command: u8,
 ) -> Unphased {
-    check
+    let [settles, applies] = goals(size);
+    let names = names(&model.actors);
+    ModelCheck::erased(model)
+        .actor_names(names)
+        .describe_history(conflicts)
         .describe_violation(settles, move |running| {
             office(size).describe(running, "ballot", |leader, server| {
                 let lack = "has not committed the leader's whole log in the leader's ballot";
@@ -52,7 +55,7 @@ pub(super) fn describe_goals(
         })
         .describe_violation(applies, move |running| {
             office(size).describe(running, "ballot", |_, server| {
-                let has_applied = server.applied.machine.0.contains(&command);
+                let has_applied = server.applied.machine.0.contains(&new_command(size));
                 (!has_applied).then_some("has not applied the new command")
             })
         })

@@ -7,18 +7,15 @@
 use quorate::multi_paxos::{self as paxos, Role};
 use quorate::protocol::RAISE_MAX;
 use quorate::replicated_log::StateMachine;
-use quorate_actors::Check;
 use quorate_actors::adapter::Message;
 use quorate_actors::renumber::renumbered;
 use quorate_checker::AnyRounds;
 
-use super::{History, MultiPaxos, Size};
+use super::{Phased, Size};
 
-pub(super) fn with_hints(
-    check: Check<MultiPaxos, History>,
-    size: Size,
-) -> Check<MultiPaxos, History> {
+pub(super) fn with_hints(check: Phased, size: Size) -> Phased {
     let check = check
+        .stop_early(true)
         .spent(|server, message| matches!(message, Message::Peer(it) if is_spent(server, it)))
         // Only a server's log and commit index affect later ballots.
         .rounds(

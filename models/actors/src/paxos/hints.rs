@@ -2,22 +2,17 @@
 //!
 //! The checker verifies both the symmetry and the spent messages.
 
-use std::ops::Range;
-
 use quorate::paxos::Progress;
-use quorate_actors::Check;
 use quorate_actors::adapter::{Message, renamed};
 
-use super::{Chosen, Paxos, proposer};
+use super::{Phased, Size, acceptors, proposer};
 
-pub(super) fn with_hints(
-    check: Check<Paxos, Chosen>,
-    acceptors: Range<usize>,
-) -> Check<Paxos, Chosen> {
+pub(super) fn with_hints(check: Phased, size: Size) -> Phased {
     check
+        .stop_early(true)
         // Only the acceptors are symmetric. Proposers are not, because their ids break ties between
         // ballots.
-        .interchangeable_by(acceptors, renamed)
+        .interchangeable_by(acceptors(size), renamed)
         // Once a proposer has stopped waiting for a `Promise` or `Rejected` message, it ignores
         // that message forever. The search can therefore discard the message.
         .spent(|state, message| {

@@ -3,11 +3,11 @@
 use std::fmt::{self, Debug};
 
 use itertools::Itertools;
-use quorate_actors::adapter::Node;
+use quorate_actors::adapter::{Node, names};
 use quorate_checker::ModelCheck;
 use stateright::actor::ActorModel;
 
-use super::{History, Raft, Size, is_level, office};
+use super::{History, Raft, Size, Unphased, goals, is_level, new_command, office};
 
 /// What a violation of Leader Completeness means.
 pub const INCOMPLETE_LEADER: &str =
@@ -63,16 +63,20 @@ impl Debug for History {
     }
 }
 
-type Unphased = ModelCheck<ActorModel<Node<Raft>, (), History>>;
-
-/// `settles` and `applies` are the names of the goals, and `command` is the client's new command.
-pub(super) fn describe_goals(
-    check: Unphased,
+/// Begins a check of `model` whose reports name the actors and explain each violation.
+pub(super) fn with_explanations(
+    model: ActorModel<Node<Raft>, (), History>,
     size: Size,
-    [settles, applies]: [&'static str; 2],
-    command: u8,
 ) -> Unphased {
-    check
+    let [settles, applies] = goals(size);
+    let names = names(&model.actors);
+    ModelCheck::erased(model)
+        .actor_names(names)
+        .describe_history(History::conflicts)
+        .describe_violation("Log Matching", |_| vec![MISMATCHED_LOGS.to_owned()])
+        .describe_violation("Leader Completeness", |_| {
+            vec![INCOMPLETE_LEADER.to_owned()]
+        })
         .describe_violation(settles, move |running| {
             office(size).describe(running, "term", |leader, server| {
                 let lack = "has not committed the leader's whole log in the leader's term";
@@ -81,7 +85,7 @@ pub(super) fn describe_goals(
         })
         .describe_violation(applies, move |running| {
             office(size).describe(running, "term", |_, server| {
-                let has_applied = server.applied.machine.0.contains(&command);
+                let has_applied = server.applied.machine.0.contains(&new_command(size));
                 (!has_applied).then_some("has not applied the new command")
             })
         })

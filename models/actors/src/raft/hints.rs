@@ -6,12 +6,11 @@
 
 use quorate::protocol::RAISE_MAX;
 use quorate::raft::{self, Role, StateMachine};
-use quorate_actors::Check;
 use quorate_actors::adapter::{Message, renamed};
 use quorate_actors::renumber::renumbered;
 use quorate_checker::{AnyRounds, RoundMap};
 
-use super::{History, Raft, Server, Size, log};
+use super::{History, Phased, Server, Size, log};
 
 impl History {
     /// Replaces each term.
@@ -25,7 +24,7 @@ impl History {
     }
 }
 
-pub(super) fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, History> {
+pub(super) fn with_hints(mut check: Phased, size: Size) -> Phased {
     // With `--deployed`, server ids break ties in the pre-vote phase, so the servers are not
     // symmetric.
     if !size.settings.deployed {
@@ -37,6 +36,7 @@ pub(super) fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<R
         });
     }
     let check = check
+        .stop_early(true)
         .spent(|server, message| matches!(message, Message::Peer(it) if is_spent(server, it)))
         // `--rounds` searches one term at a time. It needs each server's term, and the data that
         // later terms depend on: the logs, the commit indexes and the committed entries.

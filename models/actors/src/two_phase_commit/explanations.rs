@@ -1,9 +1,22 @@
 //! Says in sentences how a history violates the safety properties.
 
 use quorate::two_phase_commit::Decision;
-use stateright::actor::Id;
+use quorate_actors::adapter::{Node, names};
+use quorate_checker::ModelCheck;
+use stateright::actor::{ActorModel, Id};
 
-use super::{History, Size, all_voted_yes};
+use super::{History, Size, TwoPhaseCommit, Unphased, all_voted_yes};
+
+/// Begins a check of `model` whose reports name the actors and explain each violation.
+pub(super) fn with_explanations(
+    model: ActorModel<Node<TwoPhaseCommit>, (), History>,
+    size: Size,
+) -> Unphased {
+    let names = names(&model.actors);
+    ModelCheck::erased(model)
+        .actor_names(names)
+        .describe_history(move |history| conflicts(size, history))
+}
 
 /// The coordinator has the id 0, and the participants follow.
 fn name(id: Id) -> String {
@@ -13,7 +26,7 @@ fn name(id: Id) -> String {
     }
 }
 
-pub(super) fn conflicts(size: Size, history: &History) -> Vec<String> {
+fn conflicts(size: Size, history: &History) -> Vec<String> {
     let mut lines = Vec::new();
     let commits = history.decided.iter().filter(|it| it.2 == Decision::Commit);
     for &(transaction, committer, _) in commits {

@@ -2,15 +2,12 @@
 //!
 //! The checker verifies the symmetry.
 
-use quorate_actors::Check;
 use quorate_actors::adapter::renamed;
 
-use super::{History, Size, TwoPhaseCommit};
+use super::{History, Phased, Size};
 
-pub(super) fn with_hints(
-    check: Check<TwoPhaseCommit, History>,
-    size: Size,
-) -> Check<TwoPhaseCommit, History> {
+pub(super) fn with_hints(check: Phased, size: Size) -> Phased {
+    let check = check.stop_early(true);
     check.interchangeable_by(1..=usize::from(size.participants), |it| {
         renamed(it).history(|history, to| {
             let mut renamed = History::default();
