@@ -9,7 +9,7 @@ use quorate_checker::{Renaming, RoundMap};
 use crate::adapter::{Message, Node};
 
 /// Gives a term its new number.
-pub type Map<'a> = &'a mut dyn FnMut(Term) -> Term;
+pub(crate) type Map<'a> = &'a mut dyn FnMut(Term) -> Term;
 
 /// A value that may mention terms or ballots. Its own or its sender's is visited first.
 pub trait Renumber: Clone {

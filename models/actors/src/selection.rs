@@ -402,14 +402,6 @@ impl Model {
         faults.is_some_and(|it| it.broken_links.is_some())
     }
 
-    /// Whether the liveness verdicts assume FIFO links.
-    pub fn orders_links(&self) -> bool {
-        match self.scenario() {
-            Some((_, scenario)) => scenario.orders_links(),
-            None => self.log().is_some_and(|it| it.0 >= 5),
-        }
-    }
-
     fn code<P: Protocol, R: ?Sized>(
         &self,
         mutants: Vec<Mutant<P, R>>,

@@ -29,7 +29,7 @@ pub(super) struct Link {
 
 impl BrokenLinks {
     /// Whether messages arrive in both directions between two servers.
-    pub fn connects(&self, one: Id, other: Id) -> bool {
+    pub(crate) fn connects(&self, one: Id, other: Id) -> bool {
         let (one, other) = (usize::from(one), usize::from(other));
         !self.is_broken[one][other] && !self.is_broken[other][one]
     }

@@ -24,12 +24,12 @@ impl QuorumSizes {
     }
 
     /// The number of acceptors that must be running for a decision.
-    pub fn largest(self) -> u8 {
+    pub(crate) fn largest(self) -> u8 {
         self.phase_1.max(self.phase_2)
     }
 
     /// Whether every quorum of phase 1 shares an acceptor with every quorum of phase 2.
-    pub fn intersect(self, acceptors: u8) -> bool {
+    pub(crate) fn intersect(self, acceptors: u8) -> bool {
         self.phase_1.saturating_add(self.phase_2) > acceptors
     }
 

@@ -15,7 +15,7 @@ use crate::mutants::{Mutant, delays};
 pub struct SampledLine {
     /// The flags that select the size of the sampled model.
     pub size: &'static str,
-    /// The deadline: [`Self::PERCENT`] percent of the runs must reach the liveness goal, such as
+    /// The deadline: `PERCENT` percent of the runs must reach the liveness goal, such as
     /// electing a leader, within this time.
     pub within: Duration,
     /// A mutant that misses the deadline. Its `breaks` field also names the liveness property whose
@@ -34,7 +34,7 @@ pub struct SampledLine {
 
 impl SampledLine {
     /// The percentage of runs that must reach the goal in time.
-    pub const PERCENT: f64 = 95.0;
+    pub(crate) const PERCENT: f64 = 95.0;
 
     /// The number of random runs for each beginning, without and with slow disks.
     const RUNS: [u32; 2] = [200, 100];
@@ -106,17 +106,6 @@ impl Model {
             }
         }
         lines
-    }
-
-    /// The [lines](Self::lines) of the default run, without that of the default size.
-    pub fn larger(&self) -> Vec<(Self, &'static str, bool)> {
-        let all = self.lines(false).into_iter();
-        all.filter(|it| !it.1.is_empty()).collect()
-    }
-
-    /// The first of the [sampled lines](Self::sampled_lines).
-    pub fn sampled_line(&self) -> SampledLine {
-        self.sampled_lines().remove(0)
     }
 
     /// The latency checks that `cargo actors` performs on random runs of this model.

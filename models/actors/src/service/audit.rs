@@ -24,7 +24,7 @@ pub struct Audit {
 }
 
 impl Audit {
-    pub fn push(&mut self, ticket: Ticket) {
+    pub(crate) fn push(&mut self, ticket: Ticket) {
         self.has_repeated |= self.contains(ticket);
         if self.recent.len() == RECENT_MAX {
             let oldest = self.recent.remove(0);
@@ -36,18 +36,18 @@ impl Audit {
         self.recent.push(ticket);
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.recent.is_empty()
     }
 
     /// A client's commands are applied in order, so a forgotten ticket covers its predecessors.
-    pub fn contains(&self, ticket: Ticket) -> bool {
+    pub(crate) fn contains(&self, ticket: Ticket) -> bool {
         let covers = |last: &Ticket| owner(*last) == owner(ticket) && ticket <= *last;
         self.recent.contains(&ticket) || self.last_forgotten.iter().any(covers)
     }
 
     /// Compares the commands that both records still have.
-    pub fn is_prefix_of(&self, other: &Self) -> bool {
+    pub(crate) fn is_prefix_of(&self, other: &Self) -> bool {
         let Some(offset) = other.forgotten.checked_sub(self.forgotten) else {
             return false;
         };

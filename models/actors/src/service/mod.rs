@@ -13,7 +13,7 @@
 //! Servers and clients are Stateright actors. The servers run the nodes' code with the nodes'
 //! options. Stateright's `LinearizabilityTester` judges the clients' operations. A [`Scenario`]
 //! bounds the runs, and lets an operator request snapshots, a transfer or a membership change.
-//! [`for_walks`] combines all features without those bounds, for random walks.
+//! `for_walks` combines all features without those bounds, for random walks.
 //!
 //! ```
 //! use quorate::replicated_log::Register;
@@ -27,7 +27,7 @@
 //! # Ok::<(), service::ScenarioError>(())
 //! ```
 //!
-//! Read [`check`] first, and then `client.rs`, `server.rs`, `history.rs`, `safety.rs` and
+//! Read `check` first, and then `client.rs`, `server.rs`, `history.rs`, `safety.rs` and
 //! `liveness.rs`. This directory uses only public items, so you can copy it into your own package.
 
 use quorate::replicated_log::Index;
@@ -59,17 +59,17 @@ mod walks;
 
 pub use client::Workload;
 pub use history::History;
-pub use log_invariants::LogInvariants;
-pub use logs::{Log, MultiPaxos, Raft};
-pub use machine::{Machine, Replicated};
+pub use logs::{MultiPaxos, Raft};
+pub use machine::Machine;
 pub use participant::Participant;
 pub use scenario::{Name, Scenario, ScenarioError};
-pub use state::{Message, State, Timer};
-pub use versioned::{Version, Versioned};
-pub use walks::recent::Recent;
-pub use walks::{OPERATIONS, for_walks};
 
-pub(crate) use machine::Tagged;
+pub(crate) use log_invariants::LogInvariants;
+pub(crate) use logs::Log;
+pub(crate) use machine::{Replicated, Tagged};
+pub(crate) use state::{Message, State, Timer};
+pub(crate) use versioned::Versioned;
+pub(crate) use walks::{OPERATIONS, for_walks};
 
 use batcher::Batcher;
 use client::Client;
@@ -88,7 +88,7 @@ pub type Check<L, H = History<L>> = ModelCheck<PartialSynchrony<Participant<L>, 
 /// # Errors
 ///
 /// If the scenario is invalid, or the workload lacks a kind of operation that a script needs.
-pub fn check<L: LogInvariants>(
+pub(crate) fn check<L: LogInvariants>(
     scenario: &Scenario,
     workload: &Workload<L::Machine>,
     code: &Code<L, L::Rules>,
@@ -136,11 +136,11 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
     Ok((L::add_invariants(check), prefix.last))
 }
 
-/// Calls [`check`] with the nodes' Raft.
+/// Calls `check` with the nodes' Raft.
 ///
 /// # Errors
 ///
-/// See [`check`].
+/// See `check`.
 pub fn on_raft<M: Machine>(
     scenario: &Scenario,
     workload: &Workload<M>,
@@ -148,11 +148,11 @@ pub fn on_raft<M: Machine>(
     check(scenario, workload, &Code::default())
 }
 
-/// Calls [`check`] with the nodes' Multi-Paxos.
+/// Calls `check` with the nodes' Multi-Paxos.
 ///
 /// # Errors
 ///
-/// See [`check`].
+/// See `check`.
 pub fn on_multi_paxos<M: Machine>(
     scenario: &Scenario,
     workload: &Workload<M>,

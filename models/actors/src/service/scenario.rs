@@ -197,7 +197,7 @@ impl Scenario {
 
     /// Whether the check of liveness assumes FIFO links, because more than three servers have too
     /// many orders of delivery. The invariants are then checked only before stabilisation.
-    pub fn orders_links(&self) -> bool {
+    pub(crate) fn orders_links(&self) -> bool {
         self.all_servers() > 3 && self.walk.is_none()
     }
 

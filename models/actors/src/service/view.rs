@@ -45,21 +45,21 @@ pub struct Leader<'a, M: Machine> {
 }
 
 impl<M: Machine> View<'_, M> {
-    pub fn audited(&self) -> &Audited<M> {
+    pub(crate) fn audited(&self) -> &Audited<M> {
         &self.applied.machine.machine
     }
 
     /// The index at which the snapshot ends.
-    pub fn compacted(&self) -> Index {
+    pub(crate) fn compacted(&self) -> Index {
         self.snapshot.map_or(0, |snapshot| snapshot.last.index)
     }
 
-    pub fn chunks(&self) -> &[Chunk<Replicated<M>>] {
+    pub(crate) fn chunks(&self) -> &[Chunk<Replicated<M>>] {
         self.snapshot.map_or(&[], |snapshot| &snapshot.chunks)
     }
 
     /// The machine in the snapshot.
-    pub fn compacted_machine(&self) -> Replicated<M> {
+    pub(crate) fn compacted_machine(&self) -> Replicated<M> {
         let mut own = Vec::new();
         for chunk in self.chunks() {
             if let Chunk::Machine(chunk) = chunk {
@@ -70,23 +70,23 @@ impl<M: Machine> View<'_, M> {
     }
 
     /// The committed entries after the snapshot.
-    pub fn committed(&self) -> impl Iterator<Item = (Position, &Entry<M>)> {
+    pub(crate) fn committed(&self) -> impl Iterator<Item = (Position, &Entry<M>)> {
         let entries = self.entries.iter().copied();
         entries.take_while(|(position, _)| position.index <= self.commit)
     }
 
-    pub fn pending_reads(&self) -> usize {
+    pub(crate) fn pending_reads(&self) -> usize {
         let rounds = self.leader.iter().flat_map(|it| it.pending_reads);
         rounds.map(|it| it.reads.len()).sum()
     }
 
-    pub fn has_committed_in_term(&self) -> bool {
+    pub(crate) fn has_committed_in_term(&self) -> bool {
         self.committed()
             .any(|(position, _)| position.term == self.term)
     }
 
     /// How often a request is in the log. A snapshot that has applied it counts once.
-    pub fn copies(&self, ticket: Ticket) -> usize {
+    pub(crate) fn copies(&self, ticket: Ticket) -> usize {
         let tickets = self.entries.iter().map(|(_, entry)| ticket_of::<M>(entry));
         let logged = tickets.filter(|it| *it == Some(ticket)).count();
         let is_compacted = self.compacted_machine().machine.tickets.contains(ticket);
@@ -95,7 +95,7 @@ impl<M: Machine> View<'_, M> {
 
     /// The last membership in the snapshot or in the entries up to `index`. `None` stands for the
     /// first voters.
-    pub fn membership_at(&self, index: Index) -> Option<Membership> {
+    pub(crate) fn membership_at(&self, index: Index) -> Option<Membership> {
         let entries = self
             .entries
             .iter()

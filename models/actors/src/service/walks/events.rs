@@ -27,7 +27,7 @@ pub enum Event {
 }
 
 impl Event {
-    pub const NAMES: [(Self, &'static str); 15] = [
+    pub(crate) const NAMES: [(Self, &'static str); 15] = [
         (Self::Election, "a new leader is elected"),
         (Self::SteppedDown, "a leader without a quorum steps down"),
         (Self::Overwritten, "a server replaces a conflicting entry"),

@@ -27,7 +27,6 @@ use recent::Recent;
 
 /// The counter of the operations that return during faults. Each other counter is 1 in a walk that
 /// has its event, and otherwise 0.
-#[doc(hidden)]
 pub const OPERATIONS: &str = "operations";
 
 /// Builds the service that `seed` selects, which only random walks can check. By default, the seed
