@@ -7,7 +7,7 @@ use serde::Serialize;
 use stateright::Model;
 
 use crate::properties::validate::{OUTLOOK_MAX, Outlook, Treated, outlook, steps};
-use crate::properties::{Claimed, Condition, Formula, OnStep, Property, Run, Strength};
+use crate::properties::{Claimed, Condition, OnStep, Property, Run, Strength};
 use crate::search::erased::ErasedModel;
 
 /// The status of a property at one state of a run.
@@ -73,17 +73,17 @@ pub fn along(claimed: &Claimed<ErasedModel>, run: &Run<ErasedModel>) -> Vec<Vec<
 
 /// The reason why an infinite run violates a property. `None` if finite runs decide the property.
 fn never<M: Model>(condition: &Condition<M>) -> Option<&'static str> {
-    match condition.formula() {
-        Formula::EventuallyAlways(_) => Some("false infinitely often in this run"),
-        Formula::InfinitelyOften(_) => Some("never true again in this infinite run"),
-        Formula::Eventually(_) | Formula::LeadsTo { .. } => {
+    match condition {
+        Condition::EventuallyAlways(_) => Some("false infinitely often in this run"),
+        Condition::InfinitelyOften(_) => Some("never true again in this infinite run"),
+        Condition::Eventually(_) | Condition::LeadsTo { .. } => {
             Some("this infinite run never reaches the goal")
         }
-        Formula::Always(_)
-        | Formula::Sometimes(_)
-        | Formula::EveryStep(_)
-        | Formula::SomeStep(_)
-        | Formula::StaysReachable(_) => None,
+        Condition::Always(_)
+        | Condition::Sometimes(_)
+        | Condition::EveryStep(_)
+        | Condition::SomeStep(_)
+        | Condition::StaysReachable(_) => None,
     }
 }
 
@@ -105,35 +105,35 @@ fn of_claim<M: Model<State: PartialEq>>(model: &M, claim: &Property<M>, run: &Ru
     let look_ahead = |state: &M::State| {
         catch_unwind(AssertUnwindSafe(|| outlook(model, claim, state))).unwrap_or(Outlook::Unknown)
     };
-    match claim.condition.formula() {
-        Formula::Always(holds) => of_states(&|_, state| match holds(model, state) {
+    match &claim.condition {
+        Condition::Always(holds) => of_states(&|_, state| match holds(model, state) {
             true => Here::new(Standing::Holds, "true in this state"),
             false => Here::new(Standing::Violated, "false in this state"),
         }),
-        Formula::Sometimes(holds) => of_states(&|_, state| match holds(model, state) {
+        Condition::Sometimes(holds) => of_states(&|_, state| match holds(model, state) {
             true => Here::new(Standing::Example, "this state is an example"),
             false => Here::new(Standing::Elsewhere, "this state is not an example"),
         }),
-        Formula::EveryStep(holds) => of_steps(
+        Condition::EveryStep(holds) => of_steps(
             holds,
             Here::new(Standing::Holds, "no step has been taken yet"),
             Here::new(Standing::Holds, "true for the last step"),
             Here::new(Standing::Violated, "false for the last step"),
         ),
-        Formula::SomeStep(holds) => of_steps(
+        Condition::SomeStep(holds) => of_steps(
             holds,
             Here::new(Standing::Elsewhere, "no step has been taken yet"),
             Here::new(Standing::Example, "the last step is an example"),
             Here::new(Standing::Elsewhere, "the last step is not an example"),
         ),
-        Formula::Eventually(goal) => {
+        Condition::Eventually(goal) => {
             let met = states.iter().position(|state| goal(model, state));
             of_states(&|at, _| match met.filter(|met| *met <= at) {
                 Some(met) => Here::new(Standing::Met, format!("became true {}", after(met))),
                 None => Here::new(Standing::Pending, "not true yet"),
             })
         }
-        Formula::StaysReachable(_) => of_states(&|_, state| match look_ahead(state) {
+        Condition::StaysReachable(_) => of_states(&|_, state| match look_ahead(state) {
             Outlook::Goal(0) => Here::new(Standing::Met, "the goal holds here"),
             Outlook::Goal(1) => Here::new(Standing::Holds, "the goal is 1 step away"),
             Outlook::Goal(far) => {
@@ -145,7 +145,7 @@ fn of_claim<M: Model<State: PartialEq>>(model: &M, claim: &Property<M>, run: &Ru
                 Here::new(Standing::Pending, words)
             }
         }),
-        Formula::LeadsTo {
+        Condition::LeadsTo {
             cases,
             trigger,
             goal,
@@ -165,7 +165,7 @@ fn of_claim<M: Model<State: PartialEq>>(model: &M, claim: &Property<M>, run: &Ru
                     let asks = so_far[next..].iter().position(|s| trigger(model, s, case));
                     asks.map(|asks| (next + asks, case))
                 };
-                if let Some((since, case)) = (0..cases).filter_map(waits).min() {
+                if let Some((since, case)) = (0..*cases).filter_map(waits).min() {
                     let words = format!(
                         "triggered {}{}; the goal is not reached yet",
                         after(since),
@@ -174,14 +174,14 @@ fn of_claim<M: Model<State: PartialEq>>(model: &M, claim: &Property<M>, run: &Ru
                     return Here::new(Standing::Pending, words);
                 }
                 let was_asked =
-                    (0..cases).any(|case| so_far.iter().any(|s| trigger(model, s, case)));
+                    (0..*cases).any(|case| so_far.iter().any(|s| trigger(model, s, case)));
                 match was_asked {
                     true => Here::new(Standing::Met, "the goal followed every trigger so far"),
                     false => Here::new(Standing::Idle, "the trigger has not occurred yet"),
                 }
             })
         }
-        Formula::InfinitelyOften(goal) => of_states(&|at, state| {
+        Condition::InfinitelyOften(goal) => of_states(&|at, state| {
             if goal(model, state) {
                 return Here::new(Standing::Met, "true here; it must be true infinitely often");
             }
@@ -192,7 +192,7 @@ fn of_claim<M: Model<State: PartialEq>>(model: &M, claim: &Property<M>, run: &Ru
             };
             Here::new(Standing::Pending, words)
         }),
-        Formula::EventuallyAlways(goal) => of_states(&|at, state| {
+        Condition::EventuallyAlways(goal) => of_states(&|at, state| {
             if !goal(model, state) {
                 return Here::new(
                     Standing::Pending,

@@ -7,7 +7,7 @@ use stateright::Model;
 
 use super::run::RunReport;
 pub use super::run::listed;
-use crate::properties::{Formula, Property, Run};
+use crate::properties::{Condition, Property, Run};
 
 /// The prefix of the line that lists the messages in flight, in a printed state.
 const NETWORK: &str = "network ";
@@ -36,19 +36,19 @@ pub(super) fn of<M: Model>(
     let (condition, states) = (&property.condition, run.states().collect_vec());
     let is_goal = |at: usize, case| condition.is_goal(model, states[at], case);
     let begins = run.cycle.unwrap_or_default();
-    let sentence = match condition.formula() {
-        Formula::Always(_) | Formula::Sometimes(_) | Formula::SomeStep(_) => {
+    let sentence = match condition {
+        Condition::Always(_) | Condition::Sometimes(_) | Condition::SomeStep(_) => {
             return Vec::new();
         }
-        Formula::EveryStep(_) => return of_last_step(report),
-        Formula::Eventually(_) => "The goal is never reached".to_owned(),
-        Formula::EventuallyAlways(_) => "The goal never holds permanently".to_owned(),
-        Formula::InfinitelyOften(_) => "The goal is never reached again".to_owned(),
-        Formula::StaysReachable(_) => {
+        Condition::EveryStep(_) => return of_last_step(report),
+        Condition::Eventually(_) => "The goal is never reached".to_owned(),
+        Condition::EventuallyAlways(_) => "The goal never holds permanently".to_owned(),
+        Condition::InfinitelyOften(_) => "The goal is never reached again".to_owned(),
+        Condition::StaysReachable(_) => {
             return vec!["No run from the last state reaches the goal.".to_owned()];
         }
-        Formula::LeadsTo { cases, .. } => {
-            let pending = (0..cases).filter_map(|case| {
+        Condition::LeadsTo { cases, .. } => {
+            let pending = (0..*cases).filter_map(|case| {
                 let open = (0..states.len()).rev().take_while(|at| !is_goal(*at, case));
                 let open = open.collect_vec();
                 let is_forever = open.last().is_some_and(|first| *first <= begins);

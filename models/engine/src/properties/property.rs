@@ -19,10 +19,6 @@ pub const SYMMETRIC: &str =
 /// result. The checker cannot replay the runs of a model that violates this property.
 pub const DETERMINISTIC: &str = "each step has one result";
 
-/// The number of cases that marks a `LeadsTo` as [`Condition::stays_reachable`]. No search could
-/// check so many real cases. Only [`Condition::formula`] reads the mark.
-const STAYS_REACHABLE: usize = usize::MAX;
-
 /// A predicate over states.
 pub type OnState<M> = Arc<dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync>;
 /// A predicate over steps: state, action, next state.
@@ -38,9 +34,8 @@ pub type ClassOf<M> = Arc<dyn Fn(&M, &<M as Model>::Action) -> Option<u64> + Sen
 
 /// The temporal formula of a property.
 ///
-/// The last four variants are liveness conditions. They apply to *fair runs*: infinite runs that
-/// satisfy every [`Fairness`] assumption. A run may stutter forever in a state if fairness allows
-/// it.
+/// A *fair run* is an infinite run that satisfies every [`Fairness`] assumption. A run may stutter
+/// forever in a state if fairness allows it.
 ///
 /// Each variant has a constructor of the same name, which takes closures.
 #[derive_where(Clone)]
@@ -69,26 +64,12 @@ pub enum Condition<M: Model> {
     InfinitelyOften(OnState<M>),
     /// On every fair run, eventually true forever (TLA+: `<>[]P`).
     EventuallyAlways(OnState<M>),
-}
-
-/// A [`Condition`] as the checker sees it. That enum is released and exhaustive, so it lacks a
-/// variant for `stays_reachable`. Code that tells liveness conditions apart matches on this one.
-#[allow(missing_debug_implementations)]
-pub enum Formula<'a, M: Model> {
-    Always(&'a OnState<M>),
-    Sometimes(&'a OnState<M>),
-    EveryStep(&'a OnStep<M>),
-    SomeStep(&'a OnStep<M>),
-    Eventually(&'a OnState<M>),
-    LeadsTo {
-        cases: usize,
-        trigger: &'a OnCase<M>,
-        goal: &'a OnCase<M>,
-    },
-    InfinitelyOften(&'a OnState<M>),
-    EventuallyAlways(&'a OnState<M>),
-    /// The goal has only the case 0.
-    StaysReachable(&'a OnCase<M>),
+    /// From every reachable state, some run reaches the goal (CTL: `AG EF P`). Fairness has no
+    /// effect. A counterexample is a shortest run to a state from which no run reaches the goal.
+    ///
+    /// This condition counts as liveness, because it needs the whole graph. The searches of a
+    /// `System` and of a partially synchronous model refuse it.
+    StaysReachable(OnState<M>),
 }
 
 impl<M: Model> Debug for Condition<M> {
@@ -150,70 +131,27 @@ impl<M: Model> Condition<M> {
         Self::EventuallyAlways(Arc::new(goal))
     }
 
-    /// From every reachable state, some run reaches `goal` (CTL: `AG EF P`). Fairness has no effect.
-    /// A counterexample is a shortest run to a state from which no run reaches the goal.
-    ///
-    /// This condition counts as liveness, because it needs the whole graph. The searches of a
-    /// `System` and of a partially synchronous model refuse it.
-    ///
-    /// It has no variant of its own: the result is a `LeadsTo` with `usize::MAX` cases.
+    /// [`Condition::StaysReachable`].
     pub fn stays_reachable(goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        let goal = move |model: &M, state: &M::State, _| goal(model, state);
-        Self::encode_stays_reachable(Arc::new(goal))
+        Self::StaysReachable(Arc::new(goal))
     }
 
-    fn encode_stays_reachable(goal: OnCase<M>) -> Self {
-        Self::LeadsTo {
-            cases: STAYS_REACHABLE,
-            trigger: Arc::new(|_, _, _| true),
-            goal,
-        }
-    }
-
-    #[doc(hidden)]
-    pub fn formula(&self) -> Formula<'_, M> {
-        match self {
-            Self::Always(holds) => Formula::Always(holds),
-            Self::Sometimes(holds) => Formula::Sometimes(holds),
-            Self::EveryStep(holds) => Formula::EveryStep(holds),
-            Self::SomeStep(holds) => Formula::SomeStep(holds),
-            Self::Eventually(goal) => Formula::Eventually(goal),
-            Self::LeadsTo {
-                cases: STAYS_REACHABLE,
-                goal,
-                ..
-            } => Formula::StaysReachable(goal),
-            Self::LeadsTo {
-                cases,
-                trigger,
-                goal,
-            } => Formula::LeadsTo {
-                cases: *cases,
-                trigger,
-                goal,
-            },
-            Self::InfinitelyOften(goal) => Formula::InfinitelyOften(goal),
-            Self::EventuallyAlways(goal) => Formula::EventuallyAlways(goal),
-        }
-    }
-
-    /// Whether [`stays_reachable`](Self::stays_reachable) has made this condition.
-    pub fn is_stays_reachable(&self) -> bool {
-        matches!(self.formula(), Formula::StaysReachable(_))
+    pub(crate) fn is_stays_reachable(&self) -> bool {
+        matches!(self, Condition::StaysReachable(_))
     }
 
     /// The name of this kind of condition in reports, such as "leads to".
     pub fn kind(&self) -> &'static str {
-        match self.formula() {
-            Formula::Always(_) => "always",
-            Formula::Sometimes(_) => "sometimes",
-            Formula::EveryStep(_) => "every step",
-            Formula::SomeStep(_) => "some step",
-            Formula::Eventually(_) => "eventually",
-            Formula::StaysReachable(_) => "stays reachable",
-            Formula::LeadsTo { .. } => "leads to",
-            Formula::InfinitelyOften(_) => "infinitely often",
-            Formula::EventuallyAlways(_) => "eventually always",
+        match self {
+            Condition::Always(_) => "always",
+            Condition::Sometimes(_) => "sometimes",
+            Condition::EveryStep(_) => "every step",
+            Condition::SomeStep(_) => "some step",
+            Condition::Eventually(_) => "eventually",
+            Condition::StaysReachable(_) => "stays reachable",
+            Condition::LeadsTo { .. } => "leads to",
+            Condition::InfinitelyOften(_) => "infinitely often",
+            Condition::EventuallyAlways(_) => "eventually always",
         }
     }
 
@@ -227,7 +165,8 @@ impl<M: Model> Condition<M> {
             Condition::Eventually(_)
             | Condition::LeadsTo { .. }
             | Condition::InfinitelyOften(_)
-            | Condition::EventuallyAlways(_) => true,
+            | Condition::EventuallyAlways(_)
+            | Condition::StaysReachable(_) => true,
         }
     }
 
@@ -269,8 +208,8 @@ impl<M: Model> Condition<M> {
 
     /// The number of trigger/goal pairs of a leads-to condition, or 1 for any other condition.
     pub(crate) fn cases(&self) -> usize {
-        match self.formula() {
-            Formula::LeadsTo { cases, .. } => cases,
+        match self {
+            Condition::LeadsTo { cases, .. } => *cases,
             _ => 1,
         }
     }
@@ -281,7 +220,8 @@ impl<M: Model> Condition<M> {
         match self {
             Condition::Eventually(goal)
             | Condition::InfinitelyOften(goal)
-            | Condition::EventuallyAlways(goal) => goal(model, state),
+            | Condition::EventuallyAlways(goal)
+            | Condition::StaysReachable(goal) => goal(model, state),
             Condition::LeadsTo { goal, .. } => goal(model, state, case),
             Condition::Always(_)
             | Condition::Sometimes(_)
@@ -373,24 +313,24 @@ impl<M: Model> Property<M> {
         on_step: &dyn Fn(&OnStep<M>) -> OnStep<N>,
         on_case: &dyn Fn(&OnCase<M>) -> OnCase<N>,
     ) -> Property<N> {
-        let condition = match self.condition.formula() {
-            Formula::Always(holds) => Condition::Always(on_state(holds)),
-            Formula::Sometimes(holds) => Condition::Sometimes(on_state(holds)),
-            Formula::EveryStep(holds) => Condition::EveryStep(on_step(holds)),
-            Formula::SomeStep(holds) => Condition::SomeStep(on_step(holds)),
-            Formula::Eventually(goal) => Condition::Eventually(on_state(goal)),
-            Formula::LeadsTo {
+        let condition = match &self.condition {
+            Condition::Always(holds) => Condition::Always(on_state(holds)),
+            Condition::Sometimes(holds) => Condition::Sometimes(on_state(holds)),
+            Condition::EveryStep(holds) => Condition::EveryStep(on_step(holds)),
+            Condition::SomeStep(holds) => Condition::SomeStep(on_step(holds)),
+            Condition::Eventually(goal) => Condition::Eventually(on_state(goal)),
+            Condition::LeadsTo {
                 cases,
                 trigger,
                 goal,
             } => Condition::LeadsTo {
-                cases,
+                cases: *cases,
                 trigger: on_case(trigger),
                 goal: on_case(goal),
             },
-            Formula::InfinitelyOften(goal) => Condition::InfinitelyOften(on_state(goal)),
-            Formula::EventuallyAlways(goal) => Condition::EventuallyAlways(on_state(goal)),
-            Formula::StaysReachable(goal) => Condition::encode_stays_reachable(on_case(goal)),
+            Condition::InfinitelyOften(goal) => Condition::InfinitelyOften(on_state(goal)),
+            Condition::EventuallyAlways(goal) => Condition::EventuallyAlways(on_state(goal)),
+            Condition::StaysReachable(goal) => Condition::StaysReachable(on_state(goal)),
         };
         Property {
             name: self.name,

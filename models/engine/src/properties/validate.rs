@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use stateright::Model;
 
-use super::{Fairness, Formula, Property, Run, Strength, class_of};
+use super::{Condition, Fairness, Property, Run, Strength, class_of};
 
 type ClassName = (usize, u64);
 
@@ -58,20 +58,20 @@ pub(crate) fn validate_up_to<M: Model<State: PartialEq, Action: Clone>>(
         }
     }
     let last = run.last();
-    let shows = match property.condition.formula() {
-        Formula::Always(condition) => !condition(model, last),
-        Formula::Sometimes(condition) => condition(model, last),
-        Formula::EveryStep(condition) => steps(run)
+    let shows = match &property.condition {
+        Condition::Always(condition) => !condition(model, last),
+        Condition::Sometimes(condition) => condition(model, last),
+        Condition::EveryStep(condition) => steps(run)
             .last()
             .is_some_and(|(from, action, to)| !condition(model, from, action, to)),
-        Formula::SomeStep(condition) => steps(run)
+        Condition::SomeStep(condition) => steps(run)
             .last()
             .is_some_and(|(from, action, to)| condition(model, from, action, to)),
-        Formula::StaysReachable(_) => !matches!(outlook(model, property, last), Outlook::Goal(_)),
-        Formula::Eventually(_)
-        | Formula::LeadsTo { .. }
-        | Formula::InfinitelyOften(_)
-        | Formula::EventuallyAlways(_) => {
+        Condition::StaysReachable(_) => !matches!(outlook(model, property, last), Outlook::Goal(_)),
+        Condition::Eventually(_)
+        | Condition::LeadsTo { .. }
+        | Condition::InfinitelyOften(_)
+        | Condition::EventuallyAlways(_) => {
             return validate_lasso(model, property, fairness, run, is_same);
         }
     };
@@ -209,20 +209,20 @@ where
     let refutes = (0..condition.cases()).any(|case| {
         let is_goal = |state: &&M::State| condition.is_goal(model, state, case);
         let is_trigger = |state: &&M::State| condition.is_trigger(model, state, case);
-        match condition.formula() {
-            Formula::Eventually(_) => !states.iter().any(&is_goal),
-            Formula::LeadsTo { .. } => {
+        match condition {
+            Condition::Eventually(_) => !states.iter().any(&is_goal),
+            Condition::LeadsTo { .. } => {
                 // In a violation, the trigger holds in some state, and the goal never follows.
                 let after = states.iter().rposition(&is_goal).map_or(0, |at| at + 1);
                 after <= begins && states[after..].iter().any(is_trigger)
             }
-            Formula::InfinitelyOften(_) => !cycle.iter().any(&is_goal),
-            Formula::EventuallyAlways(_) => !cycle.iter().all(is_goal),
-            Formula::Always(_)
-            | Formula::Sometimes(_)
-            | Formula::EveryStep(_)
-            | Formula::SomeStep(_)
-            | Formula::StaysReachable(_) => false,
+            Condition::InfinitelyOften(_) => !cycle.iter().any(&is_goal),
+            Condition::EventuallyAlways(_) => !cycle.iter().all(is_goal),
+            Condition::Always(_)
+            | Condition::Sometimes(_)
+            | Condition::EveryStep(_)
+            | Condition::SomeStep(_)
+            | Condition::StaysReachable(_) => false,
         }
     });
     match refutes {

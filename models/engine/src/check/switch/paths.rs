@@ -8,7 +8,7 @@ use stateright::{Model, Path};
 
 use crate::check::is_witness;
 use crate::properties::validate::validate_up_to;
-use crate::properties::{Checkable, Fairness, Formula, Property, Run};
+use crate::properties::{Checkable, Condition, Fairness, Property, Run};
 use crate::search::FingerprintBits::Bits64;
 use crate::search::distinct::Distinct;
 use crate::search::erased::{ErasedModel, erased_fairness, erased_property, erased_run};
@@ -69,8 +69,8 @@ impl<M: Checkable> Judge<'_, M> {
         };
         let mut run = Run::<M>::of(initial);
         run.steps = Vec::from_iter(actions.iter().cloned().zip(path.into_states().split_off(1)));
-        match self.property.condition.formula() {
-            Formula::StaysReachable(_) => self.is_valid(&run) && self.is_trapped(run.last()),
+        match self.property.condition {
+            Condition::StaysReachable(_) => self.is_valid(&run) && self.is_trapped(run.last()),
             _ => (0..=actions.len()).any(|begins| {
                 run.cycle = Some(begins);
                 self.is_valid(&run)

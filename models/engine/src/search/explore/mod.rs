@@ -21,7 +21,7 @@ use super::stepper::{Fingerprint, Plane, Stepper, Successors};
 use super::visited::{Level, NUMBERS_MAX, Number, Visited};
 use super::{Listener, Options, Settings};
 use crate::properties::{
-    End, Exploration, Fairness, Formula, Progress, Property, SYMMETRIC, Strength,
+    Condition, End, Exploration, Fairness, Progress, Property, SYMMETRIC, Strength,
 };
 
 mod decisions;
@@ -118,7 +118,7 @@ struct PropertyMetadata {
     refutes: Option<bool>,
 }
 
-/// The liveness variants of [`Formula`].
+/// The liveness variants of [`Condition`].
 #[derive(Clone, Copy, Eq, PartialEq)]
 enum LivenessKind {
     Eventually,
@@ -133,16 +133,16 @@ impl PropertyMetadata {
         let is_unexpected = property.expected != property.condition.witness_is_example();
         Self {
             name: property.name,
-            liveness: match property.condition.formula() {
-                Formula::Always(_)
-                | Formula::Sometimes(_)
-                | Formula::EveryStep(_)
-                | Formula::SomeStep(_) => None,
-                Formula::Eventually(_) => Some(LivenessKind::Eventually),
-                Formula::StaysReachable(_) => Some(LivenessKind::StaysReachable),
-                Formula::LeadsTo { .. } => Some(LivenessKind::LeadsTo),
-                Formula::InfinitelyOften(_) => Some(LivenessKind::InfinitelyOften),
-                Formula::EventuallyAlways(_) => Some(LivenessKind::EventuallyAlways),
+            liveness: match &property.condition {
+                Condition::Always(_)
+                | Condition::Sometimes(_)
+                | Condition::EveryStep(_)
+                | Condition::SomeStep(_) => None,
+                Condition::Eventually(_) => Some(LivenessKind::Eventually),
+                Condition::StaysReachable(_) => Some(LivenessKind::StaysReachable),
+                Condition::LeadsTo { .. } => Some(LivenessKind::LeadsTo),
+                Condition::InfinitelyOften(_) => Some(LivenessKind::InfinitelyOften),
+                Condition::EventuallyAlways(_) => Some(LivenessKind::EventuallyAlways),
             },
             cases: property.condition.cases(),
             has_bound: property.bound.is_some(),

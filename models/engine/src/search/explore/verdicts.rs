@@ -9,8 +9,8 @@ use stateright::Model;
 use super::{CaughtPanic, Explored, PanicSite, Search, Searched, Witness};
 use crate::properties::validate::{stuttering_witness, validate_up_to};
 use crate::properties::{
-    Answer, Condition, DETERMINISTIC, End, Exploration, Fairness, Formula, Panic, Property, Run,
-    Verdict, class_of,
+    Answer, Condition, DETERMINISTIC, End, Exploration, Fairness, Panic, Property, Run, Verdict,
+    class_of,
 };
 use crate::search::fingerprint::Fingerprint;
 use crate::search::graph::KnownClasses;
@@ -74,8 +74,8 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             let property = self.properties[index].clone();
             if let Some(decision) = &decisions[index] {
                 let lasso = decision.lasso.as_ref();
-                let witness = lasso.map(|it| match property.condition.formula() {
-                    Formula::StaysReachable(_) => self.follow_way(&it.stem),
+                let witness = lasso.map(|it| match &property.condition {
+                    Condition::StaysReachable(_) => self.follow_way(&it.stem),
                     _ => self.replay_lasso(it),
                 });
                 let witness = witness.transpose()?;

@@ -12,7 +12,7 @@ use derive_where::derive_where;
 use stateright::actor::{ActorModel, ActorModelAction};
 
 use super::{Liveness, PartialSynchrony, PhasedAction, State, is_quiescent, running};
-use crate::properties::{Claimed, Condition, Fairness, Formula, OnState, Property};
+use crate::properties::{Claimed, Condition, Fairness, OnState, Property};
 use crate::search::FingerprintBits::Bits64;
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 use crate::search::distinct::{Distinct, lock};
@@ -177,22 +177,22 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         self.extends_history |= property.condition.is_liveness();
         self.stabilises |= property.condition.is_liveness();
         let name = property.name;
-        let condition = match property.condition.formula() {
-            Formula::Always(holds) => {
+        let condition = match &property.condition {
+            Condition::Always(holds) => {
                 let holds = Arc::clone(holds);
                 Condition::always(move |model: &Self, state| {
                     state.is_stable && !model.throughout.contains(&name)
                         || holds(&model.model, &state.actors)
                 })
             }
-            Formula::Sometimes(holds) => {
+            Condition::Sometimes(holds) => {
                 let holds = Arc::clone(holds);
                 Condition::sometimes(move |model: &Self, state| {
                     (!state.is_stable || model.throughout.contains(&name))
                         && holds(&model.model, &state.actors)
                 })
             }
-            Formula::EveryStep(holds) => {
+            Condition::EveryStep(holds) => {
                 let holds = Arc::clone(holds);
                 Condition::every_step(move |model: &Self, from, action, to| {
                     let action = match action {
@@ -206,30 +206,30 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
                     action.is_none_or(|it| holds(&model.model, &from.actors, it, &to.actors))
                 })
             }
-            Formula::SomeStep(holds) => {
+            Condition::SomeStep(holds) => {
                 let holds = Arc::clone(holds);
                 Condition::some_step(move |model: &Self, from, action, to| {
                     let action = unstable_action(from, action);
                     action.is_some_and(|it| holds(&model.model, &from.actors, it, &to.actors))
                 })
             }
-            Formula::InfinitelyOften(goal) => {
+            Condition::InfinitelyOften(goal) => {
                 Condition::InfinitelyOften(if_it_applies(Arc::clone(goal)))
             }
-            Formula::EventuallyAlways(goal) => {
+            Condition::EventuallyAlways(goal) => {
                 Condition::EventuallyAlways(if_it_applies(Arc::clone(goal)))
             }
-            Formula::Eventually(goal) => {
+            Condition::Eventually(goal) => {
                 let (trigger, goal) = (None, on_state(Arc::clone(goal)));
                 self.obliged(vec![Obligation { trigger, goal }], applies)
             }
-            Formula::StaysReachable(goal) => {
+            Condition::StaysReachable(goal) => {
                 let goal = Arc::clone(goal);
                 Condition::stays_reachable(move |model: &Self, state| {
-                    goal(&model.model, &state.actors, 0)
+                    goal(&model.model, &state.actors)
                 })
             }
-            Formula::LeadsTo {
+            Condition::LeadsTo {
                 cases,
                 trigger,
                 goal,
@@ -241,7 +241,7 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
                     let trigger = Some(trigger);
                     Obligation { trigger, goal }
                 };
-                self.obliged((0..cases).map(of_case).collect(), applies)
+                self.obliged((0..*cases).map(of_case).collect(), applies)
             }
         };
         Property {
