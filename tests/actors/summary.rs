@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use quorate_actors::selection::{INSTANCE, Method, Model, Row};
 use quorate_checker::Settings;
-use quorate_checker::report::Engine;
 use quorate_test_support::Text;
 use serde_json::Value;
 
@@ -33,10 +32,7 @@ pub fn detects(model: &Model) -> bool {
         INSTANCE.to_owned(),
         model.parameters(),
     );
-    let report = model
-        .check()
-        .unwrap()
-        .report(named, Engine::Quorate, &settings);
+    let report = model.check().unwrap().check_instance(named, &settings);
     (report.properties.iter()).any(|it| it.name == name[0] && it.counterexample.is_some())
 }
 

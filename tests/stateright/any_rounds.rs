@@ -7,7 +7,7 @@ use itertools::iproduct;
 use quorate::raft::{Position, Rules};
 use quorate_actors::renumber::renumbered;
 use quorate_actors::{multi_paxos, mutants::Code, raft};
-use quorate_checker::report::CheckReport;
+use quorate_checker::report::Report;
 use quorate_checker::{AnyRounds, ModelCheck, PartialSynchrony, PerRound};
 use quorate_test_support::Text;
 use stateright::Expectation::Always;
@@ -222,7 +222,7 @@ fn both_logs_lose_no_start_of_the_bounded_search() {
 }
 
 #[track_caller]
-fn assert_blames(report: &CheckReport, blame: &str) {
+fn assert_blames(report: &Report, blame: &str) {
     let own = || report.properties.iter().filter(|it| it.kind == "always");
     assert!(own().all(|it| it.holds != Some(true)), "{blame}");
     own()
@@ -413,6 +413,7 @@ fn no_other_search_replaces_the_one_for_all_rounds() {
         report
             .stopped
             .unwrap()
+            .to_string()
             .assert_contains("cannot decide all rounds");
         panic_of(|| check.assert_properties()).assert_contains("undecided for all rounds");
     }

@@ -30,7 +30,7 @@ fn beacon(receiver: usize) -> Check {
 fn holds(untimed: Check) -> bool {
     let mut verdicts = Vec::new();
     for check in [untimed.clone(), untimed.with_durations()] {
-        for report in [report_of(&check, Search::Full).check, check.check()] {
+        for report in [report_of(&check, Search::Full), check.check()] {
             verdicts.push(property(&report, GOAL).holds.unwrap());
         }
     }

@@ -134,7 +134,11 @@ fn properties_hold_within_a_boundary_that_runs_leave_only_after_the_goal() {
     with_captured_output(|| {
         let check = walk(&[(0, 1), (1, 10)], 1);
         let report = check.clone().assert_properties();
-        report.stopped.unwrap().assert_contains("boundary");
+        report
+            .stopped
+            .unwrap()
+            .to_string()
+            .assert_contains("boundary");
         for engine in ["quorate", "stateright-bfs"] {
             let arguments = ["walk", "check", "--engine", engine];
             assert_eq!(check.clone().main_with_args(arguments), ExitCode::SUCCESS);

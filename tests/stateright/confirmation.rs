@@ -6,8 +6,8 @@ use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Mutex};
 
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::{CheckReport, Engine, Outcome, SAME_STATES};
-use quorate_checker::{ModelCheck, Settings, actors};
+use quorate_checker::report::{Outcome, Report, SAME_STATES};
+use quorate_checker::{Engine, ModelCheck, Settings, actors};
 use quorate_test_support::Text;
 use stateright::Expectation;
 use stateright::actor::{Actor, ActorModel, Id, Network, Out, model_timeout};
@@ -16,11 +16,14 @@ use crate::scripted::{ANY, Do, On, Scripts, addressed, lossy, random, script};
 use crate::subsumption::{key, prefix};
 use crate::{panic_of, property, steps_to_violate};
 
-fn confirm(check: &dyn AnyModel, threads: usize) -> CheckReport {
-    let mut settings = Settings::default();
-    (settings.confirms, settings.options.threads) = (true, threads);
+fn confirm(check: &dyn AnyModel, threads: usize) -> Report {
+    let settings = Settings {
+        engine: Engine::Stateright,
+        threads,
+        ..Settings::default()
+    };
     let named = ("model", String::new(), ().into());
-    check.check_with(named, Engine::StaterightBfs, &settings)
+    check.check_instance(named, &settings)
 }
 
 /// Whether this is a thread of Stateright's search.
@@ -152,6 +155,7 @@ fn assert_refused(check: &dyn AnyModel, cause: &str) {
     report
         .stopped
         .unwrap()
+        .to_string()
         .assert_contains("cannot check the model");
 }
 

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::{Engine, Outcome, SAME_WORST_CASES};
-use quorate_checker::request::Report;
-use quorate_checker::{Liveness, ModelCheck, PartialSynchrony, Running, Search, Settings, actors};
+use quorate_checker::report::{Outcome, Report, SAME_WORST_CASES};
+use quorate_checker::{
+    Engine, Liveness, ModelCheck, PartialSynchrony, Running, Search, Settings, actors,
+};
 use quorate_test_support::Text;
 use stateright::actor::LossyNetwork;
 
@@ -21,11 +22,14 @@ use crate::{panic_of, property};
 type Check = ModelCheck<PartialSynchrony<Scripted, (), BTreeSet<u8>>>;
 
 fn confirm(check: &Check) -> Report {
-    let mut settings = Settings::default();
-    (settings.confirms, settings.confirms_liveness) = (true, true);
-    settings.options.threads = 1;
+    let settings = Settings {
+        engine: Engine::Stateright,
+        confirms_liveness: true,
+        threads: 1,
+        ..Settings::default()
+    };
     let named = ("model", String::new(), serde_json::json!({}));
-    check.report(named, Engine::StaterightBfs, &settings)
+    check.check_instance(named, &settings)
 }
 
 fn comparison(report: &Report) -> String {
@@ -187,7 +191,7 @@ fn confirmed_answer(seed: u64, tuples_max: usize) -> Option<Answer> {
         check = check.due(|running, id, _| usize::from(id) != 0 || *running[1].1 != 1);
     }
     let alone = report_of(&check, Search::Automatic);
-    alone.tuples().filter(|it| *it <= tuples_max)?;
+    alone.tuples.filter(|it| *it <= tuples_max)?;
     let answer = answer_of(&alone, GOAL).ok()?;
     let report = confirm(&check);
     assert_eq!(answer_of(&report, GOAL), Ok(answer), "seed {seed}");

@@ -48,7 +48,7 @@ fn a_run_shows_a_message_to_a_deaf_actor_as_lost() {
     let untimed = untimed.liveness(some_actor_finishes());
     let timed = untimed.clone().with_durations();
     for check in [untimed, timed] {
-        for report in [report_of(&check, Search::Full).check, check.check()] {
+        for report in [report_of(&check, Search::Full), check.check()] {
             let run = property(&report, GOAL).counterexample.as_ref().unwrap();
             let text = run.actions().join("\n");
             text.assert_contains("the network loses 7 from actor 0 to actor 1");

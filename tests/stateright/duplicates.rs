@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::{CheckReport, Engine, Outcome};
+use quorate_checker::report::{Outcome, Report};
 use quorate_checker::{
     Beginning, Liveness, ModelCheck, PartialSynchrony, Quorate, Running, Search, Settings, Walks,
     actors,
@@ -23,14 +23,16 @@ fn lossless(actors: impl IntoIterator<Item = Scripted>) -> Scripts {
     lossy(actors).lossy_network(LossyNetwork::No)
 }
 
-fn simulate(check: &impl AnyModel) -> CheckReport {
-    let mut settings = Settings::default();
-    settings.options.walks = Some(Walks {
-        count: 1000,
-        steps: 200,
-    });
+fn simulate(check: &impl AnyModel) -> Report {
+    let settings = Settings {
+        walks: Some(Walks {
+            count: 1000,
+            steps: 200,
+        }),
+        ..Settings::default()
+    };
     let named = ("model", String::new(), ().into());
-    check.check_with(named, Engine::Quorate, &settings)
+    check.check_instance(named, &settings)
 }
 
 /// A value is sent once. Its receiver forgets it in a restart, unless it saves it.

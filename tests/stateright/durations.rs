@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::{Engine, Outcome};
-use quorate_checker::request::Report;
-use quorate_checker::{Liveness, ModelCheck, Options, PartialSynchrony, Search, Settings, actors};
+use quorate_checker::report::{Outcome, Report};
+use quorate_checker::{Liveness, ModelCheck, PartialSynchrony, Search, Settings, actors};
 use quorate_test_support::Text;
 use stateright::Expectation::Eventually;
 use stateright::actor::{LossyNetwork, Network};
@@ -26,10 +25,12 @@ pub fn milliseconds(count: u32) -> Duration {
 }
 
 pub fn report_of(check: &impl AnyModel, search: Search) -> Report {
-    let mut settings = Settings::default();
-    settings.search = search;
+    let settings = Settings {
+        search,
+        ..Settings::default()
+    };
     let named = ("model", String::new(), serde_json::json!({}));
-    check.report(named, Engine::Quorate, &settings)
+    check.check_instance(named, &settings)
 }
 
 /// The verdict with its worst case, or the reason why it is undecided.
@@ -151,7 +152,7 @@ fn a_property_that_holds_has_its_worst_run_in_the_report_and_in_the_explorer() {
     );
     let exhibit = check.exhibit(None);
     let verdict = exhibit
-        .search(None, &Options::default())
+        .search(None, &Settings::default())
         .verdicts
         .remove(0)
         .unwrap();

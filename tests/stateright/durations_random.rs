@@ -97,7 +97,7 @@ fn compared(seed: u64, tuples_max: usize) -> Option<(Answer, [bool; 4])> {
         )
     };
     let report = reported(None, Search::Automatic);
-    report.tuples().filter(|it| *it <= tuples_max)?;
+    report.tuples.filter(|it| *it <= tuples_max)?;
     let ours = match answer_of(&report, GOAL) {
         Ok(answer) => answer,
         Err(why) if why.contains("makes the trigger false") => return None,

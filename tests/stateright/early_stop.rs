@@ -19,7 +19,7 @@ fn counter() -> Scripts {
 fn a_model_with_only_witnesses_passes() {
     let check = actors(counter()).sometimes("reaches 3", |all, _| *all[0] == 3);
     let report = check.assert_properties();
-    assert!(report.tuples().is_some() && !report.exhausted);
+    assert!(report.tuples.is_some() && !report.exhausted);
     assert_eq!(report.outcome(), Outcome::AsExpected);
 }
 
@@ -28,6 +28,6 @@ fn a_model_with_only_expected_violations_passes() {
     let moves = Liveness::<Scripted>::eventually_always("moves", |all| *all[0].1 == 1);
     let check = actors(lossy([script(&[])])).partial_synchrony();
     let report = check.liveness(moves.expected_to_fail()).assert_properties();
-    assert!(report.tuples().is_some() && !report.exhausted);
+    assert!(report.tuples.is_some() && !report.exhausted);
     assert_eq!(report.properties[0].holds, Some(false));
 }

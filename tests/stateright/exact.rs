@@ -5,8 +5,8 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 use quorate_checker::quotient::Quotient;
-use quorate_checker::report::{CheckReport, Outcome};
-use quorate_checker::{CheckableActor, ModelCheck, Options, actors, explore};
+use quorate_checker::report::{Outcome, Report};
+use quorate_checker::{CheckableActor, ModelCheck, Settings, actors, explore};
 use quorate_test_support::{Text, with_captured_output};
 use stateright::Expectation::{Always, Eventually, Sometimes};
 use stateright::actor::{Actor, ActorModel, ActorModelState, Id, LossyNetwork, Out, model_timeout};
@@ -17,12 +17,12 @@ use crate::actors::*;
 use crate::{panic_of, property};
 
 /// The report of the typed search, which must agree with the general one.
-pub fn both_ways<A, H>(model: &ActorModel<A, (), H>) -> CheckReport
+pub fn both_ways<A, H>(model: &ActorModel<A, (), H>) -> Report
 where
     A: CheckableActor + Clone,
     H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
-    let results = |report: &CheckReport| {
+    let results = |report: &Report| {
         let verdicts = report.properties.iter().map(|it| {
             let finite = it.counterexample.as_ref().filter(|run| run.cycle.is_none());
             (it.holds, finite.map(|run| run.steps.len()))
@@ -83,7 +83,7 @@ fn states_that_differ_only_in_the_owner_of_a_timer_are_distinct() {
     let hashed = ModelCheck::new(model.clone()).trust_hash().check();
     assert_eq!(property(&hashed, "can pass").holds, Some(false));
     assert_eq!(
-        explore(&model, &[], &[], &Options::default())
+        explore(&model, &[], &[], &Settings::default())
             .progress
             .unique,
         4

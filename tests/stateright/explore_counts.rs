@@ -7,8 +7,8 @@ use std::thread::{self, ThreadId};
 
 use proptest::prelude::*;
 use quorate_checker::{
-    Answer, Condition, End, Exploration, Options, Property, Run, StaterightSearch,
-    check_with_stateright, explore,
+    Answer, Condition, End, Engine, Exploration, Property, Run, Settings, check_with_stateright,
+    explore,
 };
 use stateright::Model;
 
@@ -200,14 +200,14 @@ fn assert_equals_reference(graph: &Graph, exploration: &Exploration<Graph>) {
     }
 }
 
-fn search(graph: &Graph, options: &Options<'_>) -> Exploration<Graph> {
+fn search(graph: &Graph, options: &Settings<'_>) -> Exploration<Graph> {
     explore(graph, &properties(), &[], options)
 }
 
-fn with_threads(threads: usize) -> Options<'static> {
-    Options {
+fn with_threads(threads: usize) -> Settings<'static> {
+    Settings {
         threads,
-        ..Options::default()
+        ..Settings::default()
     }
 }
 
@@ -279,7 +279,7 @@ proptest! {
     fn stopping_at_a_property_gives_the_run_that_going_on_gives(graph in small_graphs()) {
         let to_the_end = search(&graph, &with_threads(1));
         for (index, property) in properties().iter().enumerate() {
-            let options = Options { stop_at: Some(property.name), ..with_threads(1) };
+            let options = Settings { stop_at: Some(property.name), ..with_threads(1) };
             let stopped = search(&graph, &options);
             prop_assert_eq!(&runs(&stopped)[index], &runs(&to_the_end)[index]);
             let is_found = to_the_end.verdicts[index].witness.is_some();
@@ -311,8 +311,9 @@ proptest! {
     #[test]
     fn the_searches_of_stateright_visit_as_many_states(graph in small_graphs()) {
         let expected = Reference::of(&graph).distances.len();
-        for order in [StaterightSearch::BreadthFirst, StaterightSearch::DepthFirst] {
-            let theirs = check_with_stateright(graph.clone(), &[], order, &with_threads(1));
+        for engine in [Engine::StaterightBfs, Engine::StaterightDfs] {
+            let settings = Settings { engine, ..with_threads(1) };
+            let theirs = check_with_stateright(graph.clone(), &[], &settings);
             prop_assert_eq!(theirs.progress.unique, expected);
         }
     }
@@ -320,7 +321,7 @@ proptest! {
 
 #[test]
 fn a_search_out_of_memory_is_not_exhausted() {
-    let options = Options {
+    let options = Settings {
         memory_max: 1,
         ..with_threads(2)
     };
@@ -363,7 +364,7 @@ fn a_panic_of_the_model_ends_the_search() {
     }
     let progress = |_: &quorate_checker::Progress| {};
     for threads in [1, 2, 3] {
-        let options = Options {
+        let options = Settings {
             progress: Some(&progress),
             ..with_threads(threads)
         };

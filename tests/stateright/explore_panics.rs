@@ -1,9 +1,9 @@
 //! Models whose own code panics, and models without anything in them: what is reported, and what is still known.
 
-use quorate_checker::check::check_and;
-use quorate_checker::report::{CheckReport, Engine, Outcome, RunReport};
+use quorate_checker::check::any_model;
+use quorate_checker::report::{Outcome, Report};
 use quorate_checker::{
-    Answer, Claimed, Condition, End, Exploration, Fairness, Options, Property, StaterightSearch,
+    Answer, Claimed, Condition, End, Engine, Exploration, Fairness, Property, Settings,
     check_with_stateright, explore,
 };
 use stateright::Model;
@@ -128,9 +128,9 @@ fn fairness() -> [Fairness<Counters>; 1] {
 }
 
 fn explored(model: &Counters, threads: usize) -> Exploration<Counters> {
-    let options = Options {
+    let options = Settings {
         threads,
-        ..Options::default()
+        ..Settings::default()
     };
     explore(model, &properties(), &fairness(), &options)
 }
@@ -230,7 +230,7 @@ fn a_state_whose_expansion_panics_refutes_no_claim_about_fair_runs() {
         |_: &Counters, which: &usize| (*which == 1).then_some(0),
     )];
     let model = Counters::new(Trap::Step);
-    let found = explore(&model, &[stuck], &second, &Options::default());
+    let found = explore(&model, &[stuck], &second, &Settings::default());
     assert_eq!(found.end, End::Panicked);
     assert_eq!(found.verdicts[0].answer, Answer::Undecided);
 }
@@ -277,18 +277,19 @@ fn a_claim_about_steps_is_vacuous_where_none_is_taken() {
 }
 
 /// What the command line prints and exits with.
-fn checked(model: fn() -> Counters, engine: Engine) -> CheckReport {
+fn checked(model: fn() -> Counters, engine: Engine) -> Report {
     let named = ("counters", "default".to_owned(), serde_json::Value::Null);
-    let build = || Claimed {
+    let build = move || Claimed {
         model: model(),
         properties: properties(),
         fairness: fairness().into(),
     };
-    let options = Options {
+    let options = Settings {
+        engine,
         threads: 2,
-        ..Options::default()
+        ..Settings::default()
     };
-    check_and(named, build, engine, &options, RunReport::of, |_, _| ()).0
+    any_model(build).check_instance(named, &options)
 }
 
 #[test]
@@ -329,14 +330,15 @@ fn a_model_without_initial_states_is_not_as_expected_whichever_engine_visits_it(
 
 #[test]
 fn staterights_searches_say_that_a_model_panics_and_decide_nothing() {
-    for search in [StaterightSearch::BreadthFirst, StaterightSearch::DepthFirst] {
+    for engine in [Engine::StaterightBfs, Engine::StaterightDfs] {
         for threads in [1, 2] {
             let model = Counters::new(Trap::Step);
-            let options = Options {
+            let options = Settings {
+                engine,
                 threads,
-                ..Options::default()
+                ..Settings::default()
             };
-            let found = check_with_stateright(model, &properties(), search, &options);
+            let found = check_with_stateright(model, &properties(), &options);
             assert_eq!(found.end, End::Panicked);
             let panic = found.panic.as_ref().expect("it panicked");
             assert_eq!(panic.message, "Step panics");

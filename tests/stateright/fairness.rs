@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use quorate_checker::report::{CheckReport, Outcome};
+use quorate_checker::report::{Outcome, Report};
 use quorate_checker::{ModelCheck, Strength};
 use quorate_test_support::Text;
 use stateright::Expectation::Eventually;
@@ -15,12 +15,12 @@ use crate::property;
 
 const GOAL: &str = "goal";
 
-fn holds(report: &CheckReport) -> Option<bool> {
+fn holds(report: &Report) -> Option<bool> {
     property(report, GOAL).holds
 }
 
 /// The steps of the counterexample that repeat forever.
-fn cycle(report: &CheckReport) -> Vec<&str> {
+fn cycle(report: &Report) -> Vec<&str> {
     let run = property(report, GOAL).counterexample.as_ref().unwrap();
     let steps = run.steps[run.cycle.unwrap()..].iter();
     steps.map(|step| &*step.action).collect()

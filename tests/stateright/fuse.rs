@@ -3,8 +3,8 @@
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::{CheckReport, Engine};
-use quorate_checker::{Search, Settings};
+use quorate_checker::report::{Report, Stop};
+use quorate_checker::{End, Search, Settings};
 
 /// A search finishes the state that it is expanding, and a full search a batch of eight.
 pub const LATER_CALLS_MAX: usize = 16;
@@ -36,11 +36,11 @@ impl Fuse {
         (steps + 1, hash.wrapping_mul(3).wrapping_add(choice.into()))
     }
 
-    pub fn check(self, model: &dyn AnyModel, mut settings: Settings<'static>) -> CheckReport {
-        settings.options.threads = 1;
-        settings.options.interrupt = Some(self.flag);
+    pub fn check(self, model: &dyn AnyModel, mut settings: Settings<'static>) -> Report {
+        settings.threads = 1;
+        settings.interrupt = Some(self.flag);
         let named = ("fuse", "default".into(), serde_json::Value::Null);
-        model.check_with(named, Engine::Quorate, &settings)
+        model.check_instance(named, &settings)
     }
 
     #[track_caller]
@@ -54,16 +54,18 @@ impl Fuse {
     }
 
     #[track_caller]
-    pub fn assert_stops(self, model: &dyn AnyModel, settings: Settings<'static>) -> CheckReport {
+    pub fn assert_stops(self, model: &dyn AnyModel, settings: Settings<'static>) -> Report {
         let report = self.check(model, settings);
         self.assert_later_calls(LATER_CALLS_MAX);
-        assert_eq!(report.stopped.as_deref(), Some("when it was interrupted"));
+        assert_eq!(report.stopped, Some(Stop::Search(End::Interrupted)));
         report
     }
 }
 
 pub fn searching(search: Search) -> Settings<'static> {
-    let mut settings = Settings::default();
-    settings.search = search;
+    let settings = Settings {
+        search,
+        ..Settings::default()
+    };
     settings
 }

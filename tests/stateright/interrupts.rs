@@ -55,8 +55,10 @@ impl Actor for Fuse {
 }
 
 fn walking(steps: usize) -> Settings<'static> {
-    let mut settings = Settings::default();
-    settings.options.walks = Some(Walks { count: 1000, steps });
+    let settings = Settings {
+        walks: Some(Walks { count: 1000, steps }),
+        ..Settings::default()
+    };
     settings
 }
 
@@ -71,7 +73,7 @@ fn a_search_by_subsumption_stops_within_a_chunk() {
     for length in [12_000, 12_020] {
         let fuse = Fuse::of_length(length);
         let report = fuse.assert_stops(&fuse.actors(), Settings::default());
-        assert!(report.tuples().is_some());
+        assert!(report.tuples.is_some());
     }
 }
 

@@ -6,8 +6,7 @@ use std::collections::BTreeSet;
 use std::process::ExitCode;
 
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::Engine;
-use quorate_checker::request::Report;
+use quorate_checker::report::Report;
 use quorate_checker::{Liveness, ModelCheck, PartialSynchrony, Settings, Walks};
 use quorate_test_support::{Text, output_of_test, with_captured_output};
 use stateright::Expectation;
@@ -322,13 +321,15 @@ fn each_such_pass_says_what_it_has_not_tested() {
 }
 
 fn one_walk(check: &Check) -> Report {
-    let mut settings = Settings::default();
-    settings.options.walks = Some(Walks {
-        count: 1,
-        steps: 5000,
-    });
+    let settings = Settings {
+        walks: Some(Walks {
+            count: 1,
+            steps: 5000,
+        }),
+        ..Settings::default()
+    };
     let named = ("model", String::new(), serde_json::json!({}));
-    check.report(named, Engine::Quorate, &settings)
+    check.check_instance(named, &settings)
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use quorate_checker::report::{CheckReport, PropertyReport};
+use quorate_checker::report::{PropertyReport, Report};
 
 mod actors;
 mod advice;
@@ -53,7 +53,7 @@ mod verdicts;
 mod view;
 mod walks;
 
-fn property<'a>(report: &'a CheckReport, name: &str) -> &'a PropertyReport {
+fn property<'a>(report: &'a Report, name: &str) -> &'a PropertyReport {
     let found = report.properties.iter().find(|p| p.name == name);
     found.unwrap_or_else(|| panic!("no verdict on {name}: {report:?}"))
 }

@@ -5,7 +5,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use itertools::iproduct;
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::Engine;
 use quorate_checker::{Liveness, ModelCheck, Search, Settings};
 
 use crate::durations::report_of;
@@ -51,7 +50,7 @@ fn compare_random(seeds: std::ops::Range<u64>) {
         for name in NAMES {
             let holds = property(&merged, name).holds;
             assert_eq!(holds, property(&exact, name).holds, "seed {seed}: {name}");
-            if merged.is_merged() {
+            if merged.is_merged {
                 cases.insert((name, holds));
             }
         }
@@ -91,7 +90,7 @@ fn a_state_that_only_merging_reaches_is_neither_a_violation_nor_an_example() {
     for (check, holds) in [(safe, true), (unreachable, false)] {
         let report = report_of(&check.partial_synchrony().merging(), Search::Automatic);
         assert_eq!(property(&report, "it").holds, Some(holds));
-        assert!(!report.is_merged());
+        assert!(!report.is_merged);
     }
 }
 
@@ -103,7 +102,7 @@ fn merging_leaves_liveness_to_the_exact_search() {
         .merging();
     let report = report_of(&check, Search::Automatic);
     assert_eq!(property(&report, "it").holds, Some(false));
-    assert!(!report.is_merged());
+    assert!(!report.is_merged);
 }
 
 #[test]
@@ -128,11 +127,13 @@ fn a_confirmed_violation_survives_a_restart_whose_search_meets_a_limit() {
         })
         .partial_synchrony()
         .merging();
-    let mut settings = Settings::default();
-    settings.options.interrupt = Some(&INTERRUPT);
+    let settings = Settings {
+        interrupt: Some(&INTERRUPT),
+        ..Settings::default()
+    };
     let named = ("model", String::new(), serde_json::json!({}));
-    let report = check.report(named, Engine::Quorate, &settings);
-    assert!(!report.is_merged() && !report.exhausted);
+    let report = check.check_instance(named, &settings);
+    assert!(!report.is_merged && !report.exhausted);
     assert_eq!(property(&report, "suspect").holds, None);
     assert!(property(&report, "real").counterexample.is_some());
 }

@@ -1,6 +1,6 @@
 //! A search tells the engine's own panics from the model's.
 
-use quorate_checker::{Condition, Liveness, Options, Property, Walks, explore, simulate};
+use quorate_checker::{Condition, Liveness, Property, Settings, Walks, explore, simulate};
 use quorate_test_support::{Text, output_of_test, with_captured_output};
 
 use crate::durations::GOAL;
@@ -24,7 +24,7 @@ fn a_panic_of_the_engine_is_no_result_of_a_search_a_walk_or_a_sample() {
         "p",
         Condition::always(|_, _| fail_in_engine("a search")),
     )];
-    let options = Options::default();
+    let options = Settings::default();
     panic_of(|| explore(&model, &properties, &[], &options)).assert_contains(BLAME);
     let walks = Walks { count: 1, steps: 1 };
     panic_of(|| simulate(&model, &properties, walks, &options)).assert_contains(BLAME);
@@ -40,7 +40,7 @@ fn a_model_is_blamed_for_its_panic_even_if_the_engine_once_had_the_same_message(
             &model,
             &[Property::holds("p", it)],
             &[],
-            &Options::default(),
+            &Settings::default(),
         )
     };
     search(Condition::always(|_, _| true));

@@ -245,5 +245,5 @@ fn endless_new_messages_in_one_tuple_get_the_full_search() {
     let report = actors(model)
         .always("anything", |_, _| true)
         .assert_properties();
-    assert_eq!(report.tuples(), None);
+    assert_eq!(report.tuples, None);
 }

@@ -1,7 +1,7 @@
 //! A quotient makes a model with growing numbers finite, and checks that it has the same steps.
 
 use quorate_checker::quotient::Quotient;
-use quorate_checker::{Condition, Fairness, Options, Property, explore};
+use quorate_checker::{Condition, Fairness, Property, Settings, explore};
 use stateright::Model;
 
 /// Two proposers outbid each other forever, unless the higher ballot has reached `limit`.
@@ -54,7 +54,7 @@ fn the_cycle_of_a_quotient_unrolls_to_a_run_of_the_model_with_growing_numbers() 
     let properties = [("tie", tie), ("grows", grows)]
         .map(|(name, condition)| Quotient::claim(Property::holds(name, condition)));
     let quotient = renumbered(None);
-    let found = explore(&quotient, &properties, &fairness(), &Options::default());
+    let found = explore(&quotient, &properties, &fairness(), &Settings::default());
     assert!(found.exhausted() && found.verdicts[1].holds());
     let run = quotient.unroll(found.verdicts[0].counterexample().unwrap(), 2);
     let states = Vec::from_iter(run.states().copied());

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use quorate_checker::report::Outcome;
-use quorate_checker::request::Report;
+use quorate_checker::report::{Outcome, Report};
 use quorate_checker::{Liveness, ModelCheck, PartialSynchrony, Search, actors};
 use quorate_test_support::Text;
 use stateright::Expectation::Always;
@@ -113,7 +112,7 @@ fn safety_after_stabilisation_sees_the_history_the_client_and_an_actor_that_is_d
         .with_durations()
         .safety_after_stabilisation();
     let report = checked(&check.liveness(served.tolerating(1, [1])));
-    assert!(report.tuples().is_some());
+    assert!(report.tuples.is_some());
     for name in ["quiet", "no lone work"] {
         assert_eq!(property(&report, name).holds, Some(false), "{name}");
     }

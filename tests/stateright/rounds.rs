@@ -8,8 +8,7 @@ use itertools::{Itertools, iproduct};
 use quorate_actors::mutants::Code;
 use quorate_actors::{multi_paxos, raft};
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::Engine;
-use quorate_checker::request::Report;
+use quorate_checker::report::Report;
 use quorate_checker::{CheckableActor, ModelCheck, PartialSynchrony, Search, Settings};
 use quorate_test_support::Text;
 use stateright::actor::ActorModel;
@@ -366,10 +365,12 @@ fn an_interrupt_stops_the_check_of_the_histories_and_nothing_passes() {
         INTERRUPT.fetch_or(*it.msg == 0 && all.len() > 40, SeqCst);
         Some(all | &[all.len() as u8].into())
     });
-    let mut settings = Settings::default();
-    settings.options.interrupt = Some(&INTERRUPT);
+    let settings = Settings {
+        interrupt: Some(&INTERRUPT),
+        ..Settings::default()
+    };
     let about = ("", String::new(), ().into());
-    let report = in_two_rounds(model).check_with(about, Engine::Quorate, &settings);
+    let report = in_two_rounds(model).check_instance(about, &settings);
     assert_eq!(property(&report, "noted").holds, None);
 }
 
@@ -378,13 +379,12 @@ fn the_results_of_rounds_do_not_depend_on_the_number_of_threads() {
     let mut size = raft::Size::default();
     size.rounds = true;
     let results = [1, 3].map(|threads| {
-        let mut settings = Settings::default();
-        settings.options.threads = threads;
-        let report = raft::check(size, Code::default()).check_with(
-            ("", String::new(), ().into()),
-            Engine::Quorate,
-            &settings,
-        );
+        let settings = Settings {
+            threads,
+            ..Settings::default()
+        };
+        let report = raft::check(size, Code::default())
+            .check_instance(("", String::new(), ().into()), &settings);
         assert_eq!(report.unchecked[2..], ["safety after stabilisation"]);
         format!("{:?}", (report.states, report.properties))
     });

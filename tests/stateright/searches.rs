@@ -111,7 +111,10 @@ fn safety_holds_within_a_depth_bound_that_is_one_step_too_small() {
         let check = counters(200, below(3)).depth(2);
         let report = check.clone().assert_properties();
         assert_eq!((report.states.unique, report.exhausted), (15, false));
-        assert_eq!(report.stopped.unwrap(), "at the depth bound of 2 steps");
+        assert_eq!(
+            report.stopped.unwrap().to_string(),
+            "at the depth bound of 2 steps"
+        );
         assert_eq!(status(&check, ""), ExitCode::SUCCESS);
         assert_eq!(status(&check, "--depth 3"), 1.into());
     });

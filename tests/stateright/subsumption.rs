@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
 
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::{CheckReport, Engine};
+use quorate_checker::report::Report;
 use quorate_checker::{Liveness, Search, Settings, actors};
 use stateright::Model;
 use stateright::actor::{
@@ -190,7 +190,7 @@ fn naive_liveness(seed: u64, prefix: &[State]) -> Option<[bool; 3]> {
     ])
 }
 
-fn check(seed: u64, search: Search) -> (CheckReport, Seen) {
+fn check(seed: u64, search: Search) -> (Report, Seen) {
     let seen = Arc::new(Mutex::new(Seen::new()));
     let (noted, crashes) = (Arc::clone(&seen), (seed % 2) as usize);
     let check = actors(random(seed))
@@ -215,13 +215,12 @@ fn check(seed: u64, search: Search) -> (CheckReport, Seen) {
             Liveness::leads_to("leaves", |it| *it[0].1 == 1, |it| *it[0].1 != 1)
                 .tolerating(crashes, [1]),
         );
-    let mut settings = Settings::default();
-    (settings.search, settings.options.threads) = (search, 1);
-    let report = check.check_with(
-        ("random", seed.to_string(), ().into()),
-        Engine::Quorate,
-        &settings,
-    );
+    let settings = Settings {
+        search,
+        threads: 1,
+        ..Settings::default()
+    };
+    let report = check.check_instance(("random", seed.to_string(), ().into()), &settings);
     let seen = seen.lock().unwrap().clone();
     (report, seen)
 }
@@ -242,7 +241,7 @@ fn compare_with_naive_search(seeds: std::ops::Range<u64>) {
     for seed in seeds {
         let Some(states) = prefix(seed) else { continue };
         let (report, seen) = check(seed, Search::Subsumption);
-        assert!(report.tuples().is_some() && report.exhausted, "seed {seed}");
+        assert!(report.tuples.is_some() && report.exhausted, "seed {seed}");
         let tuples = states.iter().map(|it| {
             (
                 it.actor_states.iter().map(|it| **it).collect(),

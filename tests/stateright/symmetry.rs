@@ -7,8 +7,7 @@ use itertools::{Itertools, iproduct};
 use quorate_actors::mutants::Code;
 use quorate_actors::{paxos, raft, two_phase_commit};
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::Engine;
-use quorate_checker::request::Report;
+use quorate_checker::report::Report;
 use quorate_checker::{
     Liveness, ModelCheck, PartialSynchrony, Renaming, Running, Search, Settings, actors,
 };
@@ -142,7 +141,7 @@ fn assert_refuted(make: impl Fn() -> Check, why: &str) {
         .as_ref()
         .unwrap()
         .assert_contains_all(&["not used", why]);
-    assert_eq!(with.tuples(), without.tuples());
+    assert_eq!(with.tuples, without.tuples);
 }
 
 #[test]
@@ -155,8 +154,8 @@ fn rewrite_and_closures_give_the_same_results_from_fewer_tuples() {
     let (rewritten, without) = compared(&plain().interchangeable(0..3), &plain(), "Rewrite");
     let (renamed, _) = compared(&closures, &plain(), "closures");
     assert_eq!(rewritten.worst_cases[0].time, Some(milliseconds(5)));
-    assert_eq!(rewritten.tuples(), renamed.tuples());
-    assert!(rewritten.tuples().unwrap() * 4 < without.tuples().unwrap());
+    assert_eq!(rewritten.tuples, renamed.tuples);
+    assert!(rewritten.tuples.unwrap() * 4 < without.tuples.unwrap());
     renamed.symmetry.unwrap().assert_contains("6 permutations");
 }
 
@@ -433,7 +432,7 @@ fn small_sizes_of_three_models_have_the_same_results_with_and_without_symmetry()
     (raft.terms, raft.commands) = (1, 0);
     fn assert_fewer<M: AnyModel>(make: impl Fn() -> M, plain: fn(M) -> M, name: &str) {
         let (with, without) = compared(&make(), &plain(make()), name);
-        assert!(with.tuples().unwrap() < without.tuples().unwrap(), "{name}");
+        assert!(with.tuples.unwrap() < without.tuples.unwrap(), "{name}");
     }
     let commit = || two_phase_commit::check(commit, Code::default());
     assert_fewer(commit, ModelCheck::without_symmetry, "two-phase commit");
@@ -447,12 +446,14 @@ fn small_sizes_of_three_models_have_the_same_results_with_and_without_symmetry()
 fn reports_do_not_depend_on_the_number_of_threads() {
     for seed in 0..8 {
         let [one, four] = [1, 4].map(|threads| {
-            let mut settings = Settings::default();
-            settings.options.threads = threads;
+            let settings = Settings {
+                threads,
+                ..Settings::default()
+            };
             let named = ("model", String::new(), serde_json::json!({}));
-            let report = random_check(seed).report(named, Engine::Quorate, &settings);
+            let report = random_check(seed).check_instance(named, &settings);
             let runs = report.properties.iter().map(|it| &it.address).collect_vec();
-            let counts = (report.states.unique, report.tuples());
+            let counts = (report.states.unique, report.tuples);
             format!("{} {counts:?} {runs:?}", results(&report))
         });
         assert_eq!(one, four, "seed {seed}");

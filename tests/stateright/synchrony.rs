@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::{CheckReport, Engine, Outcome};
+use quorate_checker::report::{Outcome, Report};
 use quorate_checker::{Liveness, ModelCheck, PartialSynchrony, Search, Settings, actors};
 use quorate_test_support::Text;
 use stateright::Expectation::{Always, Eventually, Sometimes};
@@ -26,18 +26,16 @@ fn reaches(model: Scripts, goal: u32) -> Check {
     actors(model).partial_synchrony().liveness(liveness)
 }
 
-fn in_full(check: &impl AnyModel) -> CheckReport {
-    let mut settings = Settings::default();
-    settings.search = Search::Full;
-    check.check_with(
-        ("model", String::new(), ().into()),
-        Engine::Quorate,
-        &settings,
-    )
+fn in_full(check: &impl AnyModel) -> Report {
+    let settings = Settings {
+        search: Search::Full,
+        ..Settings::default()
+    };
+    check.check_instance(("model", String::new(), ().into()), &settings)
 }
 
 #[track_caller]
-fn assert_verdict(report: &CheckReport, holds: Option<bool>, reasons: &[&str]) {
+fn assert_verdict(report: &Report, holds: Option<bool>, reasons: &[&str]) {
     let verdict = property(report, GOAL);
     assert_eq!(verdict.holds, holds, "{verdict:?}");
     verdict.reason.join("\n").assert_contains_all(reasons);
@@ -352,26 +350,23 @@ fn a_wrong_declaration_of_spent_messages_is_not_used() {
     for wrong in [|state: &u32, _: &u8| *state == 0, |_: &u32, _: &u8| true] {
         let report = check(wrong);
         assert_eq!(
-            (property(&report, GOAL).holds, report.tuples()),
+            (property(&report, GOAL).holds, report.tuples),
             (Some(false), Some(4))
         );
     }
-    assert!(check(|state, _| *state == 3).tuples().is_some());
+    assert!(check(|state, _| *state == 3).tuples.is_some());
 }
 
 #[test]
 fn opaque_properties_get_subsumption_only_if_they_are_declared_and_the_report_says_so() {
     let model = || retries().property(Always, GOAL, |_, state| *state.actor_states[1] == 0);
     assert_eq!(
-        actors(model())
-            .always("typed", |_, _| true)
-            .check()
-            .tuples(),
+        actors(model()).always("typed", |_, _| true).check().tuples,
         None
     );
     let declared = actors(model()).ignore_network().assert_properties();
     assert!(
-        declared.tuples().is_some()
+        declared.tuples.is_some()
             && declared
                 .properties
                 .iter()
@@ -390,7 +385,7 @@ fn a_wrong_declaration_about_the_network_or_the_crashes_gets_the_full_search() {
             .within_boundary(|_, state| state.network.len() < 2),
     ] {
         let report = actors(model).ignore_network().check();
-        assert_eq!(report.tuples(), None, "{report:?}");
+        assert_eq!(report.tuples, None, "{report:?}");
     }
 }
 
@@ -398,9 +393,9 @@ fn a_wrong_declaration_about_the_network_or_the_crashes_gets_the_full_search() {
 fn a_boundary_that_excludes_a_state_needs_the_declaration() {
     let model = || job().within_boundary(|_, state| *state.actor_states[0] < 2);
     let check = |model| actors(model).always(GOAL, |states, _| *states[0] < 2);
-    assert_eq!(check(model()).assert_properties().tuples(), None);
+    assert_eq!(check(model()).assert_properties().tuples, None);
     assert_eq!(
-        check(model()).ignore_network().assert_properties().tuples(),
+        check(model()).ignore_network().assert_properties().tuples,
         Some(2)
     );
 }
@@ -485,7 +480,7 @@ fn a_boundary_on_the_network_that_keeps_a_model_finite_gets_the_full_search() {
         .lossy_network(LossyNetwork::No)
         .within_boundary(|_, state| state.network.len() <= 1);
     let report = actors(model).always(GOAL, |_, _| true).assert_properties();
-    assert_eq!((report.tuples(), report.states.unique), (None, 2));
+    assert_eq!((report.tuples, report.states.unique), (None, 2));
 }
 
 #[test]
@@ -515,5 +510,5 @@ fn a_step_that_only_sends_still_extends_the_history() {
     let model = lossy([sends, script(&[(0, Message(0), &[Become(1)])])])
         .record_msg_out(|_, _, it| Some([*it.msg].into()));
     let check = actors(model).always(GOAL, |states, sent| *states[1] == 0 || !sent.is_empty());
-    assert_eq!(check.assert_properties().tuples(), Some(3));
+    assert_eq!(check.assert_properties().tuples, Some(3));
 }

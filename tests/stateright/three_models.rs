@@ -63,7 +63,7 @@ where
         .join();
     let theirs = check.for_stateright().checker().spawn_dfs().join();
     let ours = check.without_symmetry().stop_early(false).check();
-    assert_eq!(ours.tuples(), Some(noting.model().1.lock().unwrap().len()));
+    assert_eq!(ours.tuples, Some(noting.model().1.lock().unwrap().len()));
     let mut violated = Vec::new();
     // The last one only keeps Stateright's search going.
     for it in theirs.model().properties().iter().rev().skip(1) {

@@ -2,10 +2,10 @@
 
 use itertools::{Itertools, iproduct};
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::{Engine, Outcome};
+use quorate_checker::report::Outcome;
 use quorate_checker::{
-    Answer, Condition, End, Liveness, Options, Property, Search, Settings, StaterightSearch,
-    actors, check_with_stateright,
+    Answer, Condition, End, Engine, Liveness, Property, Search, Settings, actors,
+    check_with_stateright,
 };
 use quorate_test_support::Text;
 use stateright::Expectation::Always;
@@ -107,23 +107,20 @@ fn staterights_searches_report_that_a_boundary_has_excluded_states() {
         Condition::always(|_: &Scripts, it| *it.actor_states[0] == 0),
     );
     let check = actors(model()).property(idle.clone());
-    let found = check_with_stateright(
-        model(),
-        &[idle],
-        StaterightSearch::BreadthFirst,
-        &Options::default(),
-    );
+    let found = check_with_stateright(model(), &[idle], &Settings::default());
     assert_eq!(
         (found.end, found.verdicts[0].answer),
         (End::Boundary(2), Answer::Undecided)
     );
     let [own, theirs] = [Engine::Quorate, Engine::StaterightDfs].map(|engine| {
-        let report = check.report(
+        let report = check.check_instance(
             ("model", String::new(), ().into()),
-            engine,
-            &Settings::default(),
+            &Settings {
+                engine,
+                ..Settings::default()
+            },
         );
-        (report.outcome(), report.stopped.clone())
+        (report.outcome(), report.stopped.map(|it| it.to_string()))
     });
     assert!(
         own == theirs && own.1.as_ref().unwrap().contains("boundary"),

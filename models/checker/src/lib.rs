@@ -10,7 +10,7 @@
 //! Without that assumption, it may stay red forever.
 //!
 //! ```
-//! use quorate_checker::{Answer, Condition, Fairness, Options, Property, explore};
+//! use quorate_checker::{Answer, Condition, Fairness, Settings, Property, explore};
 //! use stateright::Model;
 //!
 //! #[derive(Clone, Debug, PartialEq)]
@@ -38,10 +38,10 @@
 //!
 //! let green = Property::holds("the light is green infinitely often", Condition::infinitely_often(|_: &Light, light| light.0));
 //! let change = Fairness::weak("change", |_: &Light, action| (*action == Action::Change).then_some(0));
-//! let fair = explore(&Light, &[green.clone()], &[change], &Options::default());
+//! let fair = explore(&Light, &[green.clone()], &[change], &Settings::default());
 //! assert!(fair.exhausted());
 //! assert_eq!(fair.verdicts[0].answer, Answer::Holds);
-//! let unfair = explore(&Light, &[green], &[], &Options::default());
+//! let unfair = explore(&Light, &[green], &[], &Settings::default());
 //! let dead_end = unfair.verdicts[0].counterexample().expect("it may stay red forever");
 //! assert_eq!((dead_end.steps.len(), dead_end.cycle), (0, Some(0)));
 //! ```
@@ -64,7 +64,7 @@
 //! A search is *exhaustive* if it visited every reachable state: no limit stopped it, and the model's
 //! boundary excluded nothing. The search stores a fingerprint of each state, so a collision could
 //! hide states. [`Exploration::collision_chance`] bounds that risk, and
-//! [`Options::fingerprint_bits`] lowers it.
+//! [`Settings::fingerprint_bits`] lowers it.
 //!
 //! | kind | conditions | holds if |
 //! | --- | --- | --- |
@@ -139,11 +139,11 @@ pub use search::actors::{
 pub use search::as_stateright::{AsStateright, PROPERTIES_MAX};
 #[doc(inline)]
 pub use search::model_stepper::explore;
-pub use search::simulate::{simulate, simulate_with};
+pub use search::simulate::simulate;
 #[doc(inline)]
-pub use search::stateright_engine::{StaterightSearch, check_with_stateright};
+pub use search::stateright_engine::check_with_stateright;
 #[doc(inline)]
-pub use search::{FingerprintBits, Options, Search, Settings, Walks, quotient};
+pub use search::{Engine, FingerprintBits, Options, Search, Settings, Walks, quotient};
 pub use search::{explore::explore_with, panics::panic_message};
 #[doc(hidden)]
 pub use {cli::program, families::features, families::request, reports::sequence, search::stepper};

@@ -64,5 +64,5 @@ pub use {
         OnState, OnStep, Panic, Progress, Property, Run, Strength, Verdict,
     },
     search::model_stepper::explore,
-    search::{FingerprintBits, Options, Search, Settings, Walks},
+    search::{Engine, FingerprintBits, Options, Search, Settings, Walks},
 };

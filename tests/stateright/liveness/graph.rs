@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use quorate_checker::{Condition, Exploration, Fairness, Options, Property, Strength, explore};
+use quorate_checker::{Condition, Exploration, Fairness, Property, Settings, Strength, explore};
 use stateright::Model;
 
 /// A step from a state.
@@ -96,7 +96,7 @@ impl Graph {
         })
     }
 
-    pub fn explore(&self, options: &Options<'_>) -> Exploration<Self> {
+    pub fn explore(&self, options: &Settings<'_>) -> Exploration<Self> {
         explore(self, &[self.property()], &self.fairness(), options)
     }
 }

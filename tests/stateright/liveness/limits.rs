@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use quorate_checker::{Answer, Condition, End, Exploration, Fairness, Options, Property, explore};
+use quorate_checker::{Answer, Condition, End, Exploration, Fairness, Property, Settings, explore};
 use stateright::Model;
 
 /// Counts for ever, by fair steps. From 7 there may be a way to a cycle of 10,000 and 10,001.
@@ -39,7 +39,7 @@ impl Model for Counter {
     }
 }
 
-fn search(counter: &Counter, options: &Options<'_>) -> Exploration<Counter> {
+fn search(counter: &Counter, options: &Settings<'_>) -> Exploration<Counter> {
     let reaches = Property::holds("50 is reached", Condition::eventually(|_, &s| s == 50));
     let steps = Fairness::weak("every step", |_, &to| Some(to));
     explore(counter, &[reaches], &[steps], options)
@@ -47,9 +47,9 @@ fn search(counter: &Counter, options: &Options<'_>) -> Exploration<Counter> {
 
 #[test]
 fn without_time_nothing_is_decided() {
-    let options = Options {
+    let options = Settings {
         time_max: Some(Duration::ZERO),
-        ..Options::default()
+        ..Settings::default()
     };
     let exploration = search(&Counter::default(), &options);
     assert_eq!(exploration.end, End::Time);
@@ -59,9 +59,9 @@ fn without_time_nothing_is_decided() {
 
 #[test]
 fn without_memory_nothing_is_decided() {
-    let options = Options {
+    let options = Settings {
         memory_max: 1,
-        ..Options::default()
+        ..Settings::default()
     };
     let exploration = search(&Counter::default(), &options);
     assert_eq!(exploration.end, End::Memory);
@@ -71,9 +71,9 @@ fn without_memory_nothing_is_decided() {
 #[test]
 fn an_interrupted_search_says_how_far_it_came_and_passes_nothing() {
     let counter = Counter::default();
-    let options = Options {
+    let options = Settings {
         interrupt: Some(&counter.interrupt),
-        ..Options::default()
+        ..Settings::default()
     };
     let exploration = search(&counter, &options);
     assert_eq!(exploration.end, End::Interrupted);
@@ -87,9 +87,9 @@ fn a_lasso_counts_though_the_search_was_interrupted() {
         has_cycle: true,
         ..Counter::default()
     };
-    let options = Options {
+    let options = Settings {
         interrupt: Some(&counter.interrupt),
-        ..Options::default()
+        ..Settings::default()
     };
     let exploration = search(&counter, &options);
     assert_eq!(exploration.end, End::Interrupted);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use fastrand::Rng;
 use proptest::prelude::*;
-use quorate_checker::{Answer, FingerprintBits, Options, Strength};
+use quorate_checker::{Answer, FingerprintBits, Settings, Strength};
 
 use super::brute_force::answer;
 use super::graph::{Edge, Graph, Kind};
@@ -102,9 +102,9 @@ fn verdicts_are_those_of_an_enumeration_of_all_sets_of_states() {
         if !tally.takes(&graph, expected, answer(&weakened) != expected) {
             continue;
         }
-        let one = Options {
+        let one = Settings {
             threads: 1,
-            ..Options::default()
+            ..Settings::default()
         };
         let exploration = graph.explore(&one);
         let verdict = &exploration.verdicts[0];
@@ -115,10 +115,10 @@ fn verdicts_are_those_of_an_enumeration_of_all_sets_of_states() {
                 false => tally.end_in_a_cycle += 1,
             }
         }
-        let more = Options {
+        let more = Settings {
             threads: 2,
             fingerprint_bits: FingerprintBits::Bits128,
-            ..Options::default()
+            ..Settings::default()
         };
         let again = graph.explore(&more);
         assert_eq!(again.verdicts[0].answer, expected, "{graph:#?}");
@@ -196,7 +196,7 @@ proptest! {
             Fairness::strong("odd", |_, to| (to % 5 == 1).then_some(u64::from(to % 3))),
         ];
         let runs = |threads| {
-            let options = Options { threads, ..Options::default() };
+            let options = Settings { threads, ..Settings::default() };
             let exploration = explore(&model, &properties, &fairness, &options);
             let runs = exploration.verdicts.into_iter().map(|verdict| {
                 verdict.witness.map(|run| (run.initial, run.steps, run.cycle))

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use quorate_checker::{Answer, Options, Strength};
+use quorate_checker::{Answer, Settings, Strength};
 
 use super::brute_force;
 use super::graph::{Graph, Kind};
@@ -18,7 +18,7 @@ enum Verdict {
 }
 
 fn verdict(graph: &Graph) -> Verdict {
-    let exploration = graph.explore(&Options::default());
+    let exploration = graph.explore(&Settings::default());
     let verdict = &exploration.verdicts[0];
     assert_eq!(verdict.answer, brute_force::answer(graph));
     match verdict.answer {

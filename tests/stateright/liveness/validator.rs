@@ -1,6 +1,6 @@
 //! The validator says no to whatever is not a counterexample.
 
-use quorate_checker::{Answer, Condition, Options, Property, Run, validate};
+use quorate_checker::{Answer, Condition, Property, Run, Settings, validate};
 use quorate_test_support::Text;
 
 use super::graph::{Edge, Graph, Kind};
@@ -135,6 +135,6 @@ fn a_model_that_changes_its_mind_is_found_out() {
     }
     let model = Fickle(AtomicUsize::new(0));
     let small = Property::holds("small", Condition::always(|_, state: &usize| *state == 0));
-    let exploration = quorate_checker::explore(&model, &[small], &[], &Options::default());
+    let exploration = quorate_checker::explore(&model, &[small], &[], &Settings::default());
     assert_eq!(exploration.verdicts[0].answer, Answer::Fails);
 }

@@ -9,12 +9,12 @@ use clap::Args;
 use console::style;
 use itertools::Itertools;
 use quorate_actors::selection::{INSTANCE, Method, Model, Row};
-use quorate_checker::cli::engine::{CONFIRM_LIVENESS, EngineFlag};
-use quorate_checker::cli::{Format, Watch, interrupt, json, named_by, paragraph};
-use quorate_checker::report::{CheckReport, Outcome, WorstCase};
-use quorate_checker::request::Report;
-use quorate_checker::{Options, Progress, Settings};
-use serde::Serialize;
+use quorate_checker::cli::{
+    CONFIRM_LIVENESS_HELP, Format, Watch, interrupt, json, named_by, paragraph,
+    refusal_of_confirm_liveness,
+};
+use quorate_checker::report::{Outcome, Report};
+use quorate_checker::{Engine, Progress, Settings};
 
 use super::report::{kind, print_report, print_worst_run};
 
@@ -25,41 +25,14 @@ const ASSUMPTIONS: &str = "Until the system stabilises, messages are lost, dupli
     processes restart, and timers fire at any moment, apart from those named above. Then faults and \
     bounds end, and timers have the nodes' durations. Messages then take no time, so votes do not split.";
 
-#[derive(Serialize)]
-struct Line<'a> {
-    #[serde(flatten)]
-    check: &'a CheckReport,
-    worst_cases: &'a [WorstCase],
-    restrictions: &'a [String],
-    symmetry: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    rounds: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    disks: Option<&'a str>,
-    #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    reductions: &'a [&'a str],
-}
-
-pub fn print_json(report: &Report) {
-    json(&Line {
-        check: &report.check,
-        worst_cases: &report.worst_cases,
-        restrictions: &report.restrictions,
-        symmetry: report.symmetry.as_deref(),
-        rounds: report.rounds.as_deref(),
-        disks: report.disks,
-        reductions: &report.reductions,
-    });
-}
-
 /// The flags of the search.
 #[derive(Args, Clone)]
 #[command(next_help_heading = "Search")]
 pub struct Search {
     /// The checker that searches the model
     #[arg(long, global = true, value_enum, default_value = "quorate")]
-    engine: EngineFlag,
-    #[arg(long, global = true, help = CONFIRM_LIVENESS)]
+    engine: Engine,
+    #[arg(long, global = true, help = CONFIRM_LIVENESS_HELP)]
     confirm_liveness: bool,
     /// `full` skips no state, and suits only small models
     #[arg(long, global = true, default_value = "subsumption", value_parser = ["subsumption", "full"])]
@@ -107,12 +80,12 @@ type Selected<'a> = (&'a Model, Option<Vec<&'static str>>);
 
 impl Search {
     /// The limits of a search.
-    pub fn options<'a>(&self) -> Options<'a> {
+    pub fn limits<'a>(&self) -> Settings<'a> {
         let (defaults, bytes) = (
-            Options::default(),
+            Settings::default(),
             self.memory.get().saturating_mul(1 << 20),
         );
-        Options {
+        Settings {
             threads: self.threads.map_or(defaults.threads, |it| it.get().into()),
             memory_max: usize::try_from(bytes).unwrap_or(usize::MAX),
             time_max: self.time.map(|it| Duration::from_secs(it.get())),
@@ -127,7 +100,7 @@ impl Search {
 
     /// The same flags, with the threads of one of `lanes` searches that run at a time.
     pub fn sharing_threads(&self, lanes: usize) -> Self {
-        let threads = u16::try_from(self.options().threads.div_ceil(lanes));
+        let threads = u16::try_from(self.limits().threads.div_ceil(lanes));
         Self {
             threads: NonZeroU16::new(threads.unwrap_or(u16::MAX)),
             ..self.clone()
@@ -150,7 +123,7 @@ impl Search {
     /// Chooses the disks of a model for which the user has not. Stateright's engines are too slow
     /// for disks that lose writes, or refuse them.
     pub fn with_default_disks(&self, model: Model) -> Model {
-        if self.engine == EngineFlag::Quorate {
+        if self.engine == Engine::Quorate {
             model.with_default_disks()
         } else {
             model
@@ -195,7 +168,7 @@ impl Search {
         self.selects()
             || self.worst_run
             || self.confirm_liveness
-            || self.engine != EngineFlag::Quorate
+            || self.engine != Engine::Quorate
             || self.search == "full"
     }
 
@@ -212,7 +185,7 @@ impl Search {
 
     /// Whether this search checks the properties with this temporal operator.
     fn can_check(&self, operator: &str) -> bool {
-        let is_own = self.engine == EngineFlag::Quorate;
+        let is_own = self.engine == Engine::Quorate;
         if kind(operator) == "liveness" {
             !self.safety && (is_own || self.confirm_liveness)
         } else {
@@ -245,11 +218,11 @@ impl Search {
 }
 
 pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
-    if search.worst_run && (search.format == Format::Json || search.engine != EngineFlag::Quorate) {
+    if search.worst_run && (search.format == Format::Json || search.engine != Engine::Quorate) {
         return Err("--worst-run needs the default --format and --engine".to_owned());
     }
     if search.confirm_liveness
-        && let Some(why) = search.engine.refusal_of_liveness(search.safety)
+        && let Some(why) = refusal_of_confirm_liveness(search.engine, search.safety)
     {
         return Err(why.to_owned());
     }
@@ -281,7 +254,7 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
         has_stopped |= is_cut_short(&report);
         outcome = outcome.max(report.outcome());
         match search.format {
-            Format::Json => print_json(&report),
+            Format::Json => json(&report),
             Format::Table => {
                 print_report(model, &report, models.len() == 1);
                 report
@@ -365,13 +338,11 @@ fn check(
     let mutant = model.mutant().map_err(|error| error.0)?;
     let mutant = mutant.filter(|_| properties.is_none());
     let check = model.check().map_err(|error| error.0)?;
-    if let Some(mutant) = mutant
-        .as_ref()
-        .filter(|_| search.engine != EngineFlag::Quorate)
+    if let Some(mutant) = mutant.as_ref().filter(|_| search.engine != Engine::Quorate)
         && let Some(broken) = (check.exhibit(None).claims().iter())
             .find(|it| it.name == mutant.breaks && !search.can_check(it.kind))
     {
-        let remedy = if search.engine.confirms() && kind(broken.kind) == "liveness" {
+        let remedy = if search.engine == Engine::Stateright && kind(broken.kind) == "liveness" {
             "add --confirm-liveness, or omit --engine"
         } else {
             "omit --engine"
@@ -400,13 +371,15 @@ fn check(
     let watch = Watch::start(model.names().command.to_owned());
     let progress = |progress: &Progress| watch.report(progress);
     let note_phase = |phase: &str| watch.note_phase(phase);
-    let mut settings = Settings::from(search.options());
-    settings.report_phases(&note_phase);
-    settings.options.progress = Some(&progress);
-    settings.options.interrupt = Some(search.interrupt());
-    settings.fails_fast = true;
-    settings.confirms = search.engine.confirms();
-    settings.confirms_liveness = search.confirm_liveness;
+    let mut settings = Settings {
+        engine: search.engine,
+        confirms_liveness: search.confirm_liveness,
+        fails_fast: true,
+        interrupt: Some(search.interrupt()),
+        progress: Some(&progress),
+        phases: Some(&note_phase),
+        ..search.limits()
+    };
     // By default, check only the property that the mutant should violate. Otherwise the search
     // could stop at another violation first.
     let target = mutant.map(|it| [it.breaks]);
@@ -419,7 +392,7 @@ fn check(
         INSTANCE.to_owned(),
         model.parameters(),
     );
-    let mut report = check.report(named, search.engine.engine(), &settings);
+    let mut report = check.check_instance(named, &settings);
     report.restrictions.extend(model.assumptions());
     watch.finish();
     Ok(report)

@@ -7,7 +7,7 @@ use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use quorate_actors::selection::{INSTANCE, Instance, Model, Simulation};
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_checker::cli::sample::SampleFlags;
 use quorate_checker::cli::{Format, paragraph};
 use quorate_checker::explorer::{About, DEFAULT_ADDRESS, Opened, Site};
@@ -136,7 +136,7 @@ fn explore(
     walk: Option<Result<Instance, String>>,
     address: &str,
     is_quorate: bool,
-    limits: &Options<'_>,
+    limits: Settings<'static>,
 ) -> Result<Outcome, String> {
     let mutant = model.mutant().map_err(|error| error.0)?;
     let (exhibit, bounds) = match walk.transpose()? {
@@ -168,7 +168,7 @@ fn explore(
     if is_quorate {
         site.serve(Opened { about, exhibit }, &[]);
     }
-    site.serve_stateright_within(Opened { about, exhibit }, limits)
+    site.serve_stateright(Opened { about, exhibit }, limits)
 }
 
 /// The mutant of a sampled line brings that line's demand and environment, unless a flag in
@@ -329,7 +329,7 @@ fn main() -> ExitCode {
             walk.map(|seed| instance_of_walk(&model, seed, &matches)),
             &address,
             quorate,
-            &arguments.search.options(),
+            arguments.search.limits(),
         ),
         Some(Command::Simulate { subject, flags }) => {
             simulate::Job::new(subject, &flags, simulate::given_flags(&matches))

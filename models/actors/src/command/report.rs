@@ -7,9 +7,8 @@ use quorate_checker::cli::printed_runs::PrintedRuns;
 use quorate_checker::cli::{paragraph, print, search_line, wrap};
 use quorate_checker::panics::with_place;
 use quorate_checker::report::{
-    Outcome, PropertyReport, RunReport, SAME_STATES, SAME_WORST_CASES, WorstCase,
+    Outcome, PropertyReport, Report, RunReport, SAME_STATES, SAME_WORST_CASES, WorstCase,
 };
-use quorate_checker::request::Report;
 
 use super::notation;
 
@@ -61,8 +60,7 @@ pub fn print_findings(model: &Model, report: &Report, is_alone: bool) {
     let has_failed = report.outcome() == Outcome::NotAsExpected;
     // If a property failed, show only the failures. The search stopped at the violation, and the
     // other verdicts would only distract the user.
-    let is_shown =
-        |it: &&PropertyReport| !has_failed || report.outcome_of(it) == Outcome::NotAsExpected;
+    let is_shown = |it: &&PropertyReport| !has_failed || it.outcome() == Outcome::NotAsExpected;
     let is_plain = |it: &PropertyReport| {
         let has_time = it.holds.is_some() && kind(it.kind) == "liveness";
         it.holds != Some(false) && !it.vacuous && it.expected && !has_time
@@ -86,7 +84,7 @@ pub fn print_findings(model: &Model, report: &Report, is_alone: bool) {
                     .map(|it| it.name)
                     .join(if wanted == "safety" { ", " } else { "; " });
             let property = alike[0];
-            let is_expected = report.outcome_of(property) == Outcome::AsExpected;
+            let is_expected = property.outcome() == Outcome::AsExpected;
             print_verdict(property, &names, is_expected);
             match &property.counterexample {
                 None => property.reason.iter().for_each(|line| detail(line)),

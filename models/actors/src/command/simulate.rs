@@ -9,8 +9,7 @@ use itertools::Itertools;
 use quorate_actors::selection::{Flags, Model, Simulation, Tally};
 use quorate_actors::{paxos, two_phase_commit};
 use quorate_checker::cli::{Format, Watch, count, interrupt, json, paragraph, print};
-use quorate_checker::report::Outcome;
-use quorate_checker::request::Report;
+use quorate_checker::report::{Outcome, Report};
 use quorate_checker::{Progress, Walks};
 use serde_json::Value;
 
@@ -25,9 +24,9 @@ pub enum Subject {
     TwoPhaseCommit(Flags<two_phase_commit::Size>),
     /// Single-decree Paxos
     Paxos(Flags<paxos::Size>),
-    /// Raft with the nodes' options, clients and every feature
+    /// Raft with the nodes' settings, clients and every feature
     Raft(Service),
-    /// Multi-Paxos with the nodes' options, clients and every feature
+    /// Multi-Paxos with the nodes' settings, clients and every feature
     MultiPaxos(Service),
 }
 
@@ -159,12 +158,12 @@ impl Job {
     pub fn walk(&self, search: &Search) -> Result<Tally, String> {
         let watch = Watch::start(self.simulation.model.names().command.to_owned());
         let progress = |progress: &Progress| watch.report(progress);
-        let mut options = search.options();
-        options.progress = Some(&progress);
-        options.interrupt = Some(search.interrupt());
+        let mut settings = search.limits();
+        settings.progress = Some(&progress);
+        settings.interrupt = Some(search.interrupt());
         // Ctrl-C may end the program while it shrinks the run, so the seed is printed first.
         let announce = |seed| eprintln!("Seed {seed} has found a violation.");
-        let tally = self.simulation.run(&options, &announce);
+        let tally = self.simulation.run(&settings, &announce);
         watch.finish();
         tally.map_err(|error| error.0)
     }
@@ -174,7 +173,7 @@ impl Job {
         let mutant = model.mutant().map_err(|error| error.0)?;
         let size = if model.is_log() {
             let servers = servers.map_or("3 or 5".to_owned(), |it| it.to_string());
-            format!("{servers} servers with the nodes' options, 3 clients")
+            format!("{servers} servers with the nodes' settings, 3 clients")
         } else {
             model.bounds()
         };
@@ -192,7 +191,7 @@ impl Job {
         let mut line = serde_json::json!(tally);
         line["model"] = self.simulation.model.names().report.into();
         line["last_seed"] = tally.last_seed().into();
-        line["violation"] = serde_json::json!(tally.violation.as_ref().map(|it| &it.check));
+        line["violation"] = serde_json::json!(tally.violation);
         json(&line);
     }
 

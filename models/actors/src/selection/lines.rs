@@ -114,11 +114,6 @@ impl Model {
         all.filter(|it| !it.1.is_empty()).collect()
     }
 
-    /// The first of the [sampled lines](Self::sampled_lines).
-    pub fn sampled_line(&self) -> SampledLine {
-        self.sampled_lines().remove(0)
-    }
-
     /// The latency checks that `cargo actors` performs on random runs of this model.
     pub fn sampled_lines(&self) -> Vec<SampledLine> {
         const LOG: &str = "commit one log";

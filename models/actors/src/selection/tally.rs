@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use quorate_checker::Progress;
-use quorate_checker::report::Outcome;
-use quorate_checker::request::Report;
+use quorate_checker::report::{Outcome, Report};
 use serde::Serialize;
 
 use crate::service::OPERATIONS;

@@ -8,9 +8,8 @@ use std::time::Instant;
 
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{MutantSummary, UsageError};
-use quorate_checker::report::{Engine, Outcome};
-use quorate_checker::request::Report;
-use quorate_checker::{Options, Progress, Settings, Walks};
+use quorate_checker::report::{Outcome, Report, Seeds};
+use quorate_checker::{Progress, Settings, Walks};
 use serde_json::{Value, json};
 
 use super::tally::Tally;
@@ -136,7 +135,7 @@ impl Simulation {
         })
     }
 
-    /// Walks until a violation, the last seed or a limit of `options`. Apart from those limits, the
+    /// Walks until a violation, the last seed or a limit of `settings`. Apart from those limits, the
     /// result does not depend on the threads. `on_violation` gets the seed of a log's walk before
     /// that walk is shrunk.
     ///
@@ -145,24 +144,23 @@ impl Simulation {
     /// See [`Self::instance`].
     pub fn run(
         &self,
-        options: &Options<'_>,
+        settings: &Settings<'_>,
         on_violation: &(dyn Fn(u64) + Sync),
     ) -> Result<Tally, UsageError> {
         let begun = Instant::now();
         let first = self.instance(self.first_seed)?;
         let mut tally = Tally::new(self.first_seed);
         if self.model.is_log() {
-            tally = self.walk_services(options, on_violation);
+            tally = self.walk_services(settings, on_violation);
         } else {
-            let taken = AtomicU64::new(0);
-            let mut settings = Settings::from(Options {
+            let settings = Settings {
                 walks: Some(self.walks),
-                ..*options
-            });
-            settings.first_seed = self.first_seed;
-            settings.walks_taken = Some(&taken);
+                first_seed: self.first_seed,
+                ..*settings
+            };
             let report = self.report(first, &settings);
-            tally.add(report, taken.load(Ordering::Relaxed));
+            let taken = report.seeds.map_or(0, Seeds::count);
+            tally.add(report, taken);
         }
         tally.seconds = begun.elapsed().as_secs_f64();
         Ok(tally)
@@ -174,10 +172,10 @@ impl Simulation {
             INSTANCE.to_owned(),
             instance.parameters,
         );
-        instance.check.report(named, Engine::Quorate, settings)
+        instance.check.check_instance(named, settings)
     }
 
-    fn walk_services(&self, options: &Options<'_>, on_violation: &(dyn Fn(u64) + Sync)) -> Tally {
+    fn walk_services(&self, settings: &Settings<'_>, on_violation: &(dyn Fn(u64) + Sync)) -> Tally {
         let begun = Instant::now();
         let next = AtomicU64::new(0);
         let end = AtomicU64::new(self.walks.count);
@@ -187,14 +185,12 @@ impl Simulation {
         });
         let work = || loop {
             let number = next.fetch_add(1, Ordering::Relaxed);
-            let time_max = options
+            let time_max = settings
                 .time_max
                 .map(|it| it.saturating_sub(begun.elapsed()));
-            let is_interrupted = options
-                .interrupt
-                .is_some_and(|it| it.load(Ordering::Relaxed));
+
             if number >= end.load(Ordering::Relaxed)
-                || is_interrupted
+                || settings.is_interrupted()
                 || time_max.is_some_and(|it| it.is_zero())
             {
                 return;
@@ -207,9 +203,9 @@ impl Simulation {
             };
             let report = self.walk_service(
                 seed,
-                Options {
+                Settings {
                     time_max,
-                    ..*options
+                    ..*settings
                 },
                 &end_here,
             );
@@ -218,7 +214,7 @@ impl Simulation {
             }
             let mut ordered = ordered.lock().expect("no thread has panicked");
             ordered.add(number, report);
-            if let Some(report_progress) = options.progress {
+            if let Some(report_progress) = settings.progress {
                 report_progress(&Progress {
                     elapsed: begun.elapsed(),
                     ..ordered.tally.progress
@@ -226,7 +222,7 @@ impl Simulation {
             }
         };
         std::thread::scope(|scope| {
-            for _ in 1..self.walks.count.min(options.threads as u64) {
+            for _ in 1..self.walks.count.min(settings.threads as u64) {
                 scope.spawn(work);
             }
             work();
@@ -237,7 +233,7 @@ impl Simulation {
     fn walk_service(
         &self,
         seed: u64,
-        options: Options<'_>,
+        settings: Settings<'_>,
         on_violation: &(dyn Fn() + Sync),
     ) -> Report {
         let note_phase = |phase: &str| {
@@ -245,17 +241,17 @@ impl Simulation {
                 on_violation();
             }
         };
-        let mut settings = Settings::from(Options {
+        let settings = Settings {
             walks: Some(Walks {
                 count: 1,
                 ..self.walks
             }),
             threads: 1,
             progress: None,
-            ..options
-        });
-        settings.first_seed = seed;
-        settings.report_phases(&note_phase);
+            first_seed: seed,
+            phases: Some(&note_phase),
+            ..settings
+        };
         self.report(
             self.instance(seed)
                 .expect("the first seed's instance is valid"),

@@ -120,7 +120,7 @@ impl Choices {
             ),
             (
                 "--fingerprint",
-                settings.options.fingerprint_bits == FingerprintBits::Bits128 && !is_full,
+                settings.fingerprint_bits == FingerprintBits::Bits128 && !is_full,
             ),
             (
                 "`trust_hash`",
@@ -128,8 +128,7 @@ impl Choices {
             ),
             (
                 "--trust-hash false",
-                self.flags.trust_hash == Some(false)
-                    && matches!(method, Some(Method::Stateright(_))),
+                self.flags.trust_hash == Some(false) && matches!(method, Some(Method::Stateright)),
             ),
             (
                 "added fairness",
@@ -168,13 +167,12 @@ impl Choices {
     /// on time, memory or states from the command line, that limit is kept.
     pub fn applied_to<'a>(&self, settings: &Settings<'a>) -> Settings<'a> {
         let (mut settings, defaults) = (settings.clone(), Settings::default());
-        let options = &mut settings.options;
-        options.time_max = options.time_max.or(self.time_max);
-        options.threads = options
-            .threads
-            .min(self.threads_max.unwrap_or(usize::MAX).max(1));
-        if !settings.has_memory_flag && options.memory_max == defaults.options.memory_max {
-            options.memory_max = self.memory_max.unwrap_or(options.memory_max);
+        settings.time_max = settings.time_max.or(self.time_max);
+        if let Some(threads_max) = self.threads_max {
+            settings.threads = settings.threads.min(threads_max.max(1));
+        }
+        if !settings.has_memory_flag && settings.memory_max == defaults.memory_max {
+            settings.memory_max = self.memory_max.unwrap_or(settings.memory_max);
         }
         if settings.states_max == defaults.states_max {
             settings.states_max = self.states_max.unwrap_or(settings.states_max);
@@ -199,7 +197,7 @@ fn can_trust_hash(check: &Check, method: Option<Method>) -> bool {
         }
         // A walk of actors keeps no visited states.
         Some(Method::Walks(_)) => check.actors.is_none(),
-        Some(Method::Full | Method::Timed | Method::Stateright(_)) => true,
+        Some(Method::Full | Method::Timed | Method::Stateright) => true,
         Some(Method::Rounds | Method::Subsumption) | None => false,
     }
 }

@@ -203,8 +203,7 @@ impl Collector<'_> {
         let seeds = Vec::from_iter(
             (0..self.settings.runs).map(|it| self.settings.seed.wrapping_add(it.into())),
         );
-        let (mut threads, mut waits) =
-            (vec![(); self.monitor.settings.options.threads], Vec::new());
+        let (mut threads, mut waits) = (vec![(); self.monitor.settings.threads], Vec::new());
         for batch in seeds.chunks(BATCH) {
             trial.is_open = self
                 .report

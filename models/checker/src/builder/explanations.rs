@@ -5,13 +5,11 @@ use quorate_engine::check::{Check, Checked, Coverage, Kind, LATE_SAFETY, Method}
 
 use super::choices::Choices;
 use super::{opinions, settling};
-use crate::families::request::Report;
 use crate::properties::{DETERMINISTIC, End, SYMMETRIC, Strength};
 use crate::reports::actors::{self, ActorView};
-use crate::reports::ending::Stop;
-use crate::reports::report::{CheckReport, PropertyReport, WorstCase, is_liveness};
-use crate::search::Settings;
+use crate::reports::report::{PropertyReport, Report, Stop, WorstCase, is_liveness};
 use crate::search::erased::ErasedModel;
+use crate::search::{Engine, Settings};
 
 const LEAVES_BOUNDARY: &str = "No fair run within the boundary violates it, but a run can leave \
                                the boundary before it reaches the goal.";
@@ -51,11 +49,11 @@ impl Explanation<'_> {
         report.refused = refused.chain(reasons).collect();
         self.explain_end(report);
         let why_undecided = self.why_undecided(report);
-        self.explain(&mut report.check, why_undecided);
+        self.explain(report, why_undecided);
         self.explain_liveness(report);
         self.explain_reductions(report);
         opinions::add_to(report, &self.checked.facts);
-        for it in &mut report.check.properties {
+        for it in &mut report.properties {
             if let Some((_, why)) = self.checked.reasons.iter().find(|own| own.0 == it.name) {
                 it.reason = vec![(*why).to_owned()];
             }
@@ -63,13 +61,13 @@ impl Explanation<'_> {
         self.explain_phases(report);
         let actors = self.check.actors.as_ref();
         report.disks = actors.and_then(|it| it.model.assumed_disks());
-        self.blame(&mut report.check);
+        self.blame(report);
         self.list_unchecked(report);
-        self.suggest_durations(&mut report.check);
+        self.suggest_durations(report);
     }
 
     /// Names the false conditions of each violated invariant, and describes each run's history.
-    fn blame(&self, report: &mut CheckReport) {
+    fn blame(&self, report: &mut Report) {
         for it in &mut report.properties {
             let run = self
                 .checked
@@ -91,7 +89,7 @@ impl Explanation<'_> {
     }
 
     fn list_unchecked(&self, report: &mut Report) {
-        let (names, unchecked) = (self.check.names(self.settings), &mut report.check.unchecked);
+        let (names, unchecked) = (self.check.names(self.settings), &mut report.unchecked);
         let is_selected = |it: &&&str| {
             **it == LATE_SAFETY || self.settings.properties.is_none_or(|all| all.contains(it))
         };
@@ -116,7 +114,7 @@ impl Explanation<'_> {
         }
         if let method @ Method::Walks(_) = self.checked.method {
             // Walks leave every property undecided, so that verdict would not reveal the omission.
-            for it in &report.check.properties {
+            for it in &report.properties {
                 let is_skipped = method.coverage(self.check, it.name) == Coverage::NoRun;
                 let is_refused = self
                     .checked
@@ -147,15 +145,15 @@ impl Explanation<'_> {
 
     fn explain_end(&self, report: &mut Report) {
         report.note_states_max(self.settings);
-        self.checked.stop.inspect(|it| report.note_stop(*it));
-        report.check.exhausted = self.checked.is_exhausted();
+        report.stopped = self.checked.stop.or(report.stopped);
+        report.exhausted = self.checked.is_exhausted();
         let action = self
             .checked
             .found
             .panic
             .as_ref()
             .and_then(|it| it.action.as_ref());
-        if let Some((action, panic)) = action.zip(report.check.panic.as_mut())
+        if let Some((action, panic)) = action.zip(report.panic.as_mut())
             && let Some(view) = (self.view)()
         {
             panic.action = Some(view.describe_action(action));
@@ -166,7 +164,7 @@ impl Explanation<'_> {
         let keeps_states = self.check.has_fair_actors
             && !self.choices.interns
             && self.choices.flags.trust_hash != Some(true);
-        match (report.stop, self.checked.method) {
+        match (report.stopped, self.checked.method) {
             (Some(Stop::Depth(_)), _) => &[NEEDS_DEPTH],
             (_, Method::Rounds | Method::Subsumption | Method::Timed) => &[],
             (Some(Stop::Search(End::Boundary(_))), _) => match self.check.kind {
@@ -180,7 +178,7 @@ impl Explanation<'_> {
 
     /// Writes the note for a liveness counterexample. The note lists the fairness assumptions, and
     /// tells the user how to add stronger ones.
-    fn fairness_note(&self, report: &CheckReport) -> Vec<String> {
+    fn fairness_note(&self, report: &Report) -> Vec<String> {
         let assumed = report.fairness.iter().map(|it| match it.strength {
             Strength::Weak => format!("{} (weak)", it.name),
             Strength::Strong => format!("{} (strong)", it.name),
@@ -219,7 +217,7 @@ impl Explanation<'_> {
     }
 
     /// Fills in each property's `reason`, and appends `why_undecided` if the property is undecided.
-    fn explain(&self, report: &mut CheckReport, why_undecided: &[&str]) {
+    fn explain(&self, report: &mut Report, why_undecided: &[&str]) {
         let fairness = self.fairness_note(report);
         for property in &mut report.properties {
             property.kind = match property.name {
@@ -263,7 +261,7 @@ impl Explanation<'_> {
             || self.checked.method.stabilises() && !phases.throughout.is_empty();
         report.timing = stabilises.then_some(INSTANT);
         report.restrictions.clone_from(&self.checked.restrictions);
-        if let Some(parameters) = report.check.parameters.as_object_mut() {
+        if let Some(parameters) = report.parameters.as_object_mut() {
             let timers = phases.postponed.iter().map(|it| it.0).join(" and ");
             if !timers.is_empty() {
                 parameters.insert("postponed_timers".to_owned(), timers.into());
@@ -279,7 +277,7 @@ impl Explanation<'_> {
                 why.to_owned()
             });
         }
-        for property in &mut report.check.properties {
+        for property in &mut report.properties {
             let is_absent = match property.kind {
                 "always" | "every step" => property.holds == Some(true),
                 "sometimes" | "some step" => property.holds == Some(false),
@@ -309,7 +307,7 @@ impl Explanation<'_> {
 
     /// Suggests `ModelCheck::with_durations` if the actors give their timers durations but the
     /// check ignores those durations.
-    fn suggest_durations(&self, report: &mut CheckReport) {
+    fn suggest_durations(&self, report: &mut Report) {
         let is_decided = |it: &PropertyReport| is_liveness(it.kind) && it.holds.is_some();
         let first = report.properties.iter_mut().find(|it| is_decided(it));
         if let Some(first) = first.filter(|_| self.check.ignores_durations()) {
@@ -320,14 +318,14 @@ impl Explanation<'_> {
     fn explain_liveness(&self, report: &mut Report) {
         let (Checked { facts, found, .. }, is_timed) =
             (self.checked, self.check.is_timed_from_start());
-        for property in &mut report.check.properties {
+        for property in &mut report.properties {
             if let Some(refusal) = facts.refused.iter().find(|it| it.name == property.name) {
                 // The first line of `reason` is a default explanation, which blames a bound.
                 // Replace it with the actual reason why this property is undecided.
                 let run = std::mem::take(&mut property.reason).into_iter().skip(1);
                 property.reason = std::iter::once(refusal.why.clone()).chain(run).collect();
                 if refusal.is_of_tuples {
-                    let advice = if self.settings.confirms {
+                    let advice = if self.settings.engine == Engine::Stateright {
                         "Quorate's engine with --search full does not have this condition."
                     } else {
                         "--search full does not have this condition."
@@ -387,13 +385,13 @@ impl Explanation<'_> {
                 .phases()
                 .is_some_and(|it| !it.throughout.is_empty());
         if self.check.scopes.has_ignore_network && (facts.tuples.is_some() || checks_later) {
-            report.check.note_reduction(DECLARED, Vec::new());
+            report.note_reduction(DECLARED, Vec::new());
         }
         // These built-in properties say that the reductions were sound. After `Stop::Decided`, no
         // verdict relies on that: each of the user's properties has a run that was replayed on the
         // model.
-        if report.stop == Some(Stop::Decided) {
-            (report.check.properties[first..].iter_mut()).for_each(|it| it.holds = Some(true));
+        if report.stopped == Some(Stop::Decided) {
+            (report.properties[first..].iter_mut()).for_each(|it| it.holds = Some(true));
         }
     }
 }

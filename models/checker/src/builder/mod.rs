@@ -13,12 +13,12 @@ use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState};
 use stateright::{Model, Representative};
 
 use crate::cli::program::Confirmed;
-use crate::families::check::Runner;
-use crate::families::request::{Report, Request};
+use crate::families::check::AnyModel;
+use crate::families::request::Request;
 use crate::properties::{Checkable, Condition, Fairness, Property, Strength};
 use crate::reports::exhibit::Exhibit;
 use crate::reports::listed::MutantSummary;
-use crate::reports::report::CheckReport;
+use crate::reports::report::Report;
 use crate::search::actors::CheckableActor;
 
 mod actors;
@@ -80,7 +80,7 @@ pub fn main<M: Checkable>(model: M) -> ExitCode {
 ///
 /// If a property is violated or undecided. The message has the counterexample.
 #[track_caller]
-pub fn assert_properties<M: Checkable>(model: M) -> CheckReport {
+pub fn assert_properties<M: Checkable>(model: M) -> Report {
     ModelCheck::new(model).assert_properties()
 }
 
@@ -379,7 +379,7 @@ impl<M: Checkable> ModelCheck<M> {
     }
 
     /// Checks every property without printing anything.
-    pub fn check(self) -> CheckReport {
+    pub fn check(self) -> Report {
         self.erase().report()
     }
 
@@ -392,7 +392,7 @@ impl<M: Checkable> ModelCheck<M> {
     /// If a property is violated or undecided. The message has the counterexample. Also if the
     /// search cannot check a property, unless you [skip](Self::skip) it.
     #[track_caller]
-    pub fn assert_properties(mut self) -> CheckReport {
+    pub fn assert_properties(mut self) -> Report {
         self.choices.fails_fast = *self.choices.flags.stop_early.get_or_insert(true);
         self.erase().assert_properties()
     }
@@ -411,7 +411,7 @@ impl<M: Checkable> ModelCheck<M> {
     /// If a property is violated, if the two searches differ, or if the model does not meet those
     /// conditions. The message has the counterexample or the reason.
     #[track_caller]
-    pub fn assert_with_stateright(mut self) -> CheckReport {
+    pub fn assert_with_stateright(mut self) -> Report {
         self.choices.fails_fast = *self.choices.flags.stop_early.get_or_insert(true);
         self.erase().assert_with_stateright(Confirmed::Safety)
     }
@@ -426,7 +426,7 @@ impl<M: Checkable> ModelCheck<M> {
     ///
     /// Also if the checkers find different worst cases, or if a wait has no upper limit.
     #[track_caller]
-    pub fn assert_liveness_with_stateright(mut self) -> CheckReport {
+    pub fn assert_liveness_with_stateright(mut self) -> Report {
         self.choices.fails_fast = *self.choices.flags.stop_early.get_or_insert(true);
         self.erase().assert_with_stateright(Confirmed::Liveness)
     }
@@ -440,15 +440,14 @@ impl<M: Checkable> ModelCheck<M> {
     }
 }
 
-/// Every `Runner` implements [`AnyModel`](crate::check::AnyModel), so this lets a `Family` return a
-/// `ModelCheck` as its model.
-impl<M: Checkable> Runner for ModelCheck<M> {
+/// Lets a `Family` return a `ModelCheck` as its model.
+impl<M: Checkable> AnyModel for ModelCheck<M> {
     fn run(&self, request: &Request<'_>) -> Report {
         self.erase().run(request)
     }
 
-    fn open(&self, mutant: Option<&MutantSummary>) -> Exhibit {
-        self.erase().open(mutant)
+    fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit {
+        self.erase().exhibit(mutant)
     }
 }
 

@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use crate::cli::layout::counted;
-use crate::families::request::Report;
-use crate::reports::report::{SAME_STATES, SAME_WORST_CASES};
+use crate::reports::report::{Report, SAME_STATES, SAME_WORST_CASES};
 use crate::reports::times::milliseconds;
 use crate::search::actors::{Agreement, Comparison, Facts, Opinion};
 
@@ -25,7 +24,7 @@ pub fn add_to(report: &mut Report, facts: &Facts) {
     }
     // A property that holds is undecided without a confirmation, and its verdict says why.
     for opinion in &facts.opinions {
-        let mut verdicts = report.check.properties.iter_mut();
+        let mut verdicts = report.properties.iter_mut();
         if let Agreement::NotConfirmed(why) = &opinion.agreement
             && let Some(verdict) = verdicts.find(|it| it.name == opinion.property)
             && verdict.holds == Some(false)
@@ -40,8 +39,8 @@ fn add_verdict(report: &mut Report, name: &'static str, mut reason: Vec<String>,
     if !agrees {
         reason.push(DISAGREEMENT.to_owned());
     }
-    report.check.note_reduction(name, reason);
-    if let Some(verdict) = report.check.properties.last_mut() {
+    report.note_reduction(name, reason);
+    if let Some(verdict) = report.properties.last_mut() {
         verdict.holds = Some(agrees);
     }
 }

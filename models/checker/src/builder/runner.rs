@@ -12,14 +12,14 @@ use super::sampler::sample;
 use crate::cli::AddedCommand;
 use crate::cli::program::{Confirmed, Program};
 use crate::cli::sample::SampleCommand;
-use crate::families::check::Runner;
-use crate::families::request::{Report, Request, foreign, run};
+use crate::families::check::AnyModel;
+use crate::families::request::{Request, run};
 use crate::properties::Run;
 use crate::reports::actors::ActorView;
 use crate::reports::exhibit::{Exhibit, Found, Watched};
 use crate::reports::listed::MutantSummary;
 use crate::reports::presentation::Presentation;
-use crate::reports::report::{CheckReport, RunReport};
+use crate::reports::report::{Report, RunReport, Stop};
 use crate::reports::samples::Sampling;
 use crate::reports::shown::AsTree;
 use crate::search::erased::ErasedModel;
@@ -44,17 +44,17 @@ impl Erased {
             .main_with_commands(arguments, commands.leak())
     }
 
-    pub fn report(self) -> CheckReport {
+    pub fn report(self) -> Report {
         self.program().check()
     }
 
     #[track_caller]
-    pub fn assert_properties(self) -> CheckReport {
+    pub fn assert_properties(self) -> Report {
         self.program().assert_properties()
     }
 
     #[track_caller]
-    pub fn assert_with_stateright(self, confirmed: Confirmed) -> CheckReport {
+    pub fn assert_with_stateright(self, confirmed: Confirmed) -> Report {
         self.program().assert_with_stateright(confirmed)
     }
 
@@ -104,11 +104,10 @@ impl Erased {
     }
 }
 
-impl Runner for Erased {
+impl AnyModel for Erased {
     fn run(&self, request: &Request<'_>) -> Report {
         let (check, settings) = (&self.check(), &self.choices.applied_to(&request.settings));
-        let foreign = foreign(request.engine);
-        let checked = &check.run(foreign, settings, None);
+        let checked = &check.run(settings, None);
         let unused = self.choices.unused(check, Some(checked.method), settings);
         if !unused.is_empty() {
             eprintln!("note: this search does not use {}", unused.join(" or "));
@@ -133,7 +132,7 @@ impl Runner for Erased {
         report
     }
 
-    fn open(&self, _: Option<&MutantSummary>) -> Exhibit {
+    fn exhibit(&self, _: Option<&MutantSummary>) -> Exhibit {
         let (mut check, mut choices) = (self.check(), self.choices.clone());
         // Only the Explorer decides when its search stops.
         choices.flags.stop_early = None;
@@ -149,12 +148,15 @@ impl Runner for Erased {
             }
             let early = |it| _ = watched.early.map(|early| early(Found::of(model, &it)));
             let early: Early<'_> = watched.early.and(Some(&early));
-            let checked = check.run(None, &choices.applied_to(watched.settings), early);
+            let checked = check.run(&choices.applied_to(watched.settings), early);
             for it in checked.facts.settled.iter().map(|it| &it.measured) {
                 it.time.inspect(|time| (watched.worst_case)(it.name, *time));
             }
             let mut found = Found::of(model, &checked.found);
-            found.stopped = checked.stop.map(|it| it.to_string()).or(found.stopped);
+            if let Some(stop) = checked.stop {
+                found.stopped = Some(stop.to_string());
+                found.is_bounded = matches!(stop, Stop::Depth(_));
+            }
             // The check may have appended a built-in property: after stabilisation, the
             // actors must not exchange messages forever without a timer firing.
             //
@@ -163,7 +165,7 @@ impl Runner for Erased {
             // verdict and report the search as incomplete instead.
             if let Some(added) = checked.found.verdicts.get(properties.len()) {
                 found.verdicts.truncate(properties.len());
-                found.exhausted = false;
+                (found.exhausted, found.is_bounded) = (false, false);
                 found.stopped = Some(format!(
                     "because it cannot confirm that {}",
                     added.property.name

@@ -87,11 +87,12 @@ fn sample_selected(
 }
 
 fn limits<'a>(choices: &Choices, settings: &'a Sampling) -> Settings<'a> {
-    let mut limits = Settings::default();
-    limits.options.interrupt = Some(settings.interrupt.as_deref().unwrap_or(&interrupt::FLAG));
-    limits.options.time_max = settings.time.map(|it| Duration::from_secs(it.get()));
-    limits.options.threads =
-        (settings.threads).map_or(limits.options.threads, |it| it.get().into());
+    let mut limits = Settings {
+        interrupt: Some(settings.interrupt.as_deref().unwrap_or(&interrupt::FLAG)),
+        time_max: settings.time.map(|it| Duration::from_secs(it.get())),
+        ..Settings::default()
+    };
+    limits.threads = (settings.threads).map_or(limits.threads, |it| it.get().into());
     choices.applied_to(&limits)
 }
 

@@ -1,10 +1,9 @@
 //! Reports how an inconclusive search was growing, and suggests commands to try.
 
-use clap::{ArgMatches, Command, ValueEnum};
+use clap::{Command, ValueEnum};
 use itertools::Itertools;
 use serde_json::Value;
 
-use super::arguments;
 use super::layout::{count, paragraph, print};
 use super::line::CommandLine;
 use super::plan::Planned;
@@ -12,12 +11,10 @@ use crate::families::assumptions::FlagList;
 use crate::families::entry::{Subject, no_flags};
 use crate::families::features::Declaration;
 use crate::families::instances::DEFAULT;
-use crate::families::request::Report;
 use crate::properties::{End, Progress};
-use crate::reports::ending::Stop;
-use crate::reports::report::{Engine, PropertyReport, is_liveness};
-use crate::search::Settings;
+use crate::reports::report::{PropertyReport, Report, Stop, is_liveness};
 use crate::search::memory_limit::MemoryLimit;
+use crate::search::{Engine, Settings};
 
 /// The advice suggests at most this many ways to make the model smaller.
 const BOUNDS_MAX: usize = 2;
@@ -28,7 +25,7 @@ const MORE: usize = 4;
 /// A search that left some property undecided.
 pub struct Undecided<'a> {
     pub line: &'a CommandLine,
-    pub matches: &'a ArgMatches,
+    pub settings: &'a Settings<'a>,
     pub planned: &'a Planned<'a>,
     pub report: &'a Report,
     /// Whether the command checks only this instance.
@@ -63,8 +60,8 @@ impl Undecided<'_> {
         }
         let growth = growth(report.states.unique, report.seconds, self.samples);
         paragraph(&format!("\nThe search{name} {growth}"));
-        let limit = MemoryLimit::of_system(arguments::memory_max(self.matches));
-        if let Some(limit) = limit.filter(|_| report.stop == Some(Stop::Search(End::Memory))) {
+        let limit = MemoryLimit::of_system(self.settings.memory_max);
+        if let Some(limit) = limit.filter(|_| report.stopped == Some(Stop::Search(End::Memory))) {
             paragraph(&format!("This process may use only {limit}."));
         }
         let for_safety = |commands: Vec<String>| match self.is_safety_open() {
@@ -127,31 +124,30 @@ impl Undecided<'_> {
     }
 
     fn with_higher_limit(&self) -> Option<String> {
-        let flag = match self.report.stop? {
+        let flag = match self.report.stopped? {
             Stop::Search(End::Time) => {
                 format!("--time {}", self.report.seconds.ceil() as usize * MORE)
             }
             Stop::Search(End::Memory) => {
-                let bytes = arguments::memory_max(self.matches).saturating_mul(2);
+                let bytes = self.settings.memory_max.saturating_mul(2);
                 let fits = MemoryLimit::of_system(bytes).is_none();
                 fits.then(|| format!("--memory {}", bytes >> 20))?
             }
             Stop::States => {
-                let given = Some(arguments::states_max(self.matches)).filter(|it| *it < usize::MAX);
+                let given = Some(self.settings.states_max).filter(|it| *it < usize::MAX);
                 let states = self.report.states.unique.max(given.unwrap_or(0));
                 format!("--stop-at-states {}", states * MORE)
             }
             _ => return None,
         };
-        let search = arguments::search(self.matches).to_possible_value()?;
-        let (_, check) = self.matches.subcommand()?;
-        let engine = arguments::engine(check).to_possible_value()?;
+        let search = self.settings.search.to_possible_value()?;
+        let engine = self.settings.engine.to_possible_value()?;
         let mut kept = match (search.get_name(), engine.get_name()) {
             ("auto", "quorate") => String::new(),
             (search, "quorate") => format!(" --search {search}"),
             (_, engine) => format!(" --engine {engine}"),
         };
-        if arguments::confirms_liveness(check) {
+        if self.settings.confirms_liveness {
             kept.push_str(" --confirm-liveness");
         }
         Some(self.command("check", &self.given(), &(flag + &kept)))
@@ -168,8 +164,8 @@ impl Undecided<'_> {
             .iter()
             .map(|(flag, value)| format!("{flag} {value}"));
         let symmetric = (!symmetry.iter().all(is_on)).then(|| self.changed(&{ flags }.join(" ")));
-        let search = match report.tuples() {
-            Some(_) => (!report.is_merged() && self.allows_merging()).then_some("--search merging"),
+        let search = match report.tuples {
+            Some(_) => (!report.is_merged && self.allows_merging()).then_some("--search merging"),
             None => {
                 (self.allows_subsumption(&Settings::default())).then_some("--search subsumption")
             }
@@ -184,8 +180,10 @@ impl Undecided<'_> {
     /// (`fixed_instance`). The flag has no effect on that instance.
     fn allows_merging(&self) -> bool {
         let fixed = self.planned.entry.fixed_instance();
-        let mut settings = Settings::default();
-        settings.properties = Some(&[]);
+        let settings = Settings {
+            properties: Some(&[]),
+            ..Settings::default()
+        };
         fixed.is_none_or(|it| it.listed.instance != self.planned.instance)
             && self.allows_subsumption(&settings)
     }
@@ -237,7 +235,7 @@ impl Undecided<'_> {
             let applies = depth > 0
                 && self.is_safety_open()
                 && self.report.engine == Engine::Quorate
-                && self.report.tuples().is_none();
+                && self.report.tuples.is_none();
             lowered = Vec::from_iter(applies.then(|| format!("--depth {depth}")));
         }
         let valid = lowered.iter().filter_map(|flag| self.changed(flag));

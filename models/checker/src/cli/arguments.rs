@@ -8,7 +8,7 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 use itertools::Itertools;
 
-use super::engine::EngineFlag;
+use super::interrupt;
 use super::line::{CommandLine, Format};
 use super::shard::Shard;
 use super::syntax::{
@@ -19,8 +19,7 @@ use crate::families::assumptions::{FlagList, for_liveness};
 use crate::families::entry::{Entry, Subject, find};
 use crate::families::instances::DEFAULT;
 use crate::reports::listed::UsageError;
-use crate::search::limits::Limits;
-use crate::search::{FingerprintBits, Search, Walks};
+use crate::search::{Engine, FingerprintBits, Search, Settings, Walks};
 
 pub fn wants_swarm(flags: &ArgMatches) -> bool {
     given(flags, SWARM) == Some(&true)
@@ -92,16 +91,12 @@ pub fn given<'a, T: Clone + Send + Sync + 'static>(
     flags.try_get_one(id).ok()?
 }
 
-pub fn fails_fast(matches: &ArgMatches) -> bool {
-    given(matches, FAIL_FAST) == Some(&true)
-}
-
 pub fn search(matches: &ArgMatches) -> Search {
     given(matches, SEARCH).copied().unwrap_or(Search::Automatic)
 }
 
 /// The value of `--engine`, before or after the model's name.
-pub fn engine(command: &ArgMatches) -> EngineFlag {
+pub fn engine(command: &ArgMatches) -> Engine {
     last_given(command, "engine").copied().unwrap_or_default()
 }
 
@@ -138,13 +133,13 @@ pub fn searches_alone(matches: &ArgMatches) -> bool {
 pub fn refuse_misplaced(matches: &ArgMatches) -> Result<(), UsageError> {
     if let Some(("check", check)) = matches.subcommand()
         && confirms_liveness(check)
-        && let Some(why) = engine(check).refusal_of_liveness(wants_only_safety(check))
+        && let Some(why) = refusal_of_confirm_liveness(engine(check), wants_only_safety(check))
     {
         return Err(UsageError(why.to_owned()));
     }
     let has_own_search = match matches.subcommand() {
         Some(("simulate", _)) => true,
-        Some(("check", check)) => engine(check) != EngineFlag::Quorate,
+        Some(("check", check)) => engine(check) != Engine::Quorate,
         _ => false,
     };
     if has_own_search && matches!(search(matches), Search::Subsumption | Search::Merging) {
@@ -158,7 +153,7 @@ pub fn refuse_misplaced(matches: &ArgMatches) -> Result<(), UsageError> {
     };
     let why = match matches.subcommand() {
         None => return Ok(()),
-        Some(("check", check)) if engine(check) != EngineFlag::Quorate => {
+        Some(("check", check)) if engine(check) != Engine::Quorate => {
             "needs the default engine: omit --engine".to_owned()
         }
         Some(("check", check)) if is_deep(matches) && !properties(check).is_empty() => {
@@ -171,6 +166,17 @@ pub fn refuse_misplaced(matches: &ArgMatches) -> Result<(), UsageError> {
         Some((command, _)) => format!("applies only to check, not to '{command}'"),
     };
     Err(UsageError(format!("--{flag} {why}")))
+}
+
+/// Why `--confirm-liveness` does not go with this engine or with `--safety`, if it does not.
+pub fn refusal_of_confirm_liveness(engine: Engine, is_only_safety: bool) -> Option<&'static str> {
+    if engine != Engine::Stateright {
+        Some("--confirm-liveness needs --engine stateright")
+    } else if is_only_safety {
+        Some("--confirm-liveness checks liveness: omit --safety")
+    } else {
+        None
+    }
 }
 
 /// The maximum number of states in a search, or `usize::MAX` if no limit is given.
@@ -233,38 +239,38 @@ pub fn properties(check: &ArgMatches) -> Vec<&str> {
     values.flatten().map(String::as_str).collect()
 }
 
-pub fn limits(matches: &ArgMatches) -> Limits {
-    Limits {
-        threads: threads(matches),
-        memory_max: memory_max(matches),
-        has_memory_flag: matches.value_source("memory") == Some(ValueSource::CommandLine),
-        time_max: time_max(matches),
-    }
-}
-
-pub fn threads(matches: &ArgMatches) -> usize {
-    match matches.get_one::<NonZeroU16>("threads") {
-        Some(threads) => usize::from(threads.get()),
-        None => std::thread::available_parallelism().map_or(1, usize::from),
-    }
-}
-
-/// The memory limit in bytes.
-pub fn memory_max(matches: &ArgMatches) -> usize {
-    let mebibytes: NonZeroU64 = *matches.get_one("memory").expect("has a default");
-    usize::try_from(mebibytes.get())
-        .map_or(usize::MAX, |mebibytes| mebibytes.saturating_mul(1 << 20))
-}
-
-pub fn time_max(matches: &ArgMatches) -> Option<Duration> {
+/// The values of `--threads`, `--memory` and `--time`.
+pub fn limits(matches: &ArgMatches) -> Settings<'static> {
+    let defaults = Settings::default();
+    let threads: Option<&NonZeroU16> = matches.get_one("threads");
+    let mebibytes: &NonZeroU64 = matches.get_one("memory").expect("has a default");
     let seconds: Option<&NonZeroU64> = matches.get_one("time");
-    seconds.map(|seconds| Duration::from_secs(seconds.get()))
+    Settings {
+        threads: threads.map_or(defaults.threads, |it| it.get().into()),
+        memory_max: usize::try_from(mebibytes.get().saturating_mul(1 << 20)).unwrap_or(usize::MAX),
+        has_memory_flag: matches.value_source("memory") == Some(ValueSource::CommandLine),
+        time_max: seconds.map(|it| Duration::from_secs(it.get())),
+        ..defaults
+    }
 }
 
-pub fn fingerprint_bits(matches: &ArgMatches) -> FingerprintBits {
-    match matches.get_one::<String>("fingerprint").map(String::as_str) {
-        Some("128") => FingerprintBits::Bits128,
-        _ => FingerprintBits::Bits64,
+/// The values of all flags that control a search.
+pub fn settings(matches: &ArgMatches) -> Settings<'static> {
+    let check = matches.subcommand_matches("check");
+    Settings {
+        engine: check.map(engine).unwrap_or_default(),
+        confirms_liveness: check.is_some_and(confirms_liveness),
+        search: search(matches),
+        explains_search: search(matches) != Search::Automatic,
+        fails_fast: given(matches, FAIL_FAST) == Some(&true),
+        states_max: states_max(matches),
+        caches_properties: !matches.get_flag("no-property-cache"),
+        fingerprint_bits: match matches.get_one::<String>("fingerprint").map(String::as_str) {
+            Some("128") => FingerprintBits::Bits128,
+            _ => FingerprintBits::Bits64,
+        },
+        interrupt: Some(&interrupt::FLAG),
+        ..limits(matches)
     }
 }
 

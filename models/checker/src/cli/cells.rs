@@ -12,10 +12,8 @@ use super::output::Printer;
 use super::plan::Planned;
 use super::progress::{self, Watch};
 use super::{interrupt, json, lanes, syntax};
-use crate::families::request::Report;
-use crate::reports::ending::Stop;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{Engine, Outcome, is_liveness};
+use crate::reports::report::{Outcome, Report, Stop, is_liveness};
 use crate::search::Settings;
 
 /// The default state limit for each combination of features. The limit is low enough for a `--deep`
@@ -64,9 +62,7 @@ impl Cells {
             // `Report` to print. The child does not return one, so repeat the check here.
             let checked = match passes_in_another_process(cell, &settings) {
                 Some(passed) => Ok(passed),
-                None => {
-                    (cell.check(Engine::Quorate, settings.clone())).map(|r| Checked::Here(r.into()))
-                }
+                None => (cell.check(settings.clone())).map(|r| Checked::Here(r.into())),
             };
             watch.finish();
             (what, cell, checked)
@@ -77,7 +73,7 @@ impl Cells {
         });
         lanes::in_order(
             cells.len(),
-            settings.options.threads,
+            settings.threads,
             check,
             |(what, cell, checked)| {
                 if interrupt::is_set() {
@@ -110,11 +106,11 @@ impl Cells {
         let (states, is_at_limit, outcome) = match &checked {
             Checked::Passed(child) => (
                 child.states.unique,
-                child.stop == Some(Stop::States),
+                child.has_stopped(Stop::States),
                 Outcome::AsExpected,
             ),
             Checked::Here(report) => {
-                let is_at_limit = report.stop == Some(Stop::States)
+                let is_at_limit = report.stopped == Some(Stop::States)
                     && !(report.properties.iter())
                         .any(|it| is_refused(it.kind, it.holds, &it.reason));
                 (report.states.unique, is_at_limit, report.outcome())
@@ -134,9 +130,7 @@ impl Cells {
         progress::log(&format!("{what}: {}{limit}", counted(states, "state")));
         match (checked, format) {
             (Checked::Passed(child), Format::Json) => print(child.json.trim_end()),
-            (Checked::Here(report), Format::Json) => {
-                json::check(&cell.entry.presentation(), &report, None)
-            }
+            (Checked::Here(report), Format::Json) => json(&report),
             (Checked::Here(report), Format::Table)
                 if outcome != Outcome::AsExpected && self.not_passed() < PRINTED_MAX =>
             {
@@ -203,7 +197,7 @@ fn passes_in_another_process(cell: &Planned<'_>, settings: &Settings<'_>) -> Opt
     ];
     let child = child::run(&arguments, settings)?;
     let is_cut_short = child.has(Outcome::NotExhausted)
-        && child.stop == Some(Stop::States)
+        && child.has_stopped(Stop::States)
         && !(child.properties.iter()).any(|it| is_refused(&it.kind, it.holds, &it.reason));
     (child.has(Outcome::AsExpected) || is_cut_short).then_some(Checked::Passed(child))
 }

@@ -7,15 +7,14 @@ use std::process::{Command, Stdio};
 
 use serde::Deserialize;
 
-use crate::reports::ending::Stop;
-use crate::reports::report::Outcome;
+use crate::reports::report::{Outcome, Stop};
 use crate::search::memory_limit::MemoryLimit;
 use crate::search::{FingerprintBits, Settings};
 
 pub struct Finished {
     pub json: String,
     pub states: States,
-    pub stop: Option<Stop>,
+    stopped: Option<String>,
     pub properties: Vec<Verdict>,
     status: i32,
 }
@@ -43,6 +42,11 @@ pub struct Verdict {
 }
 
 impl Finished {
+    /// The child is this same program, so it words each reason for stopping alike.
+    pub fn has_stopped(&self, stop: Stop) -> bool {
+        self.stopped == Some(stop.to_string())
+    }
+
     pub fn has(&self, outcome: Outcome) -> bool {
         self.status == i32::from(outcome.exit_code())
     }
@@ -51,23 +55,24 @@ impl Finished {
 /// Runs this executable as a single-threaded child process. Returns `None` unless the child prints
 /// exactly one report.
 pub fn run(arguments: &[&str], settings: &Settings<'_>) -> Option<Finished> {
-    let options = &settings.options;
-    if options.is_interrupted() {
+    if settings.is_interrupted() {
         return None;
     }
     // Limit each child to its share of memory, because concurrent children count against the same
     // container limit.
-    let memory_max = (options.memory_max).min(MemoryLimit::share(usize::MAX, options.threads));
+    let memory_max = (settings.memory_max).min(MemoryLimit::share(usize::MAX, settings.threads));
     let mut command = Command::new(std::env::current_exe().ok()?);
     command
         .args(["--format=json", "--threads=1"])
         .arg(format!("--memory={}", (memory_max >> 20).max(1)))
         .args(
-            options
+            settings
                 .time_max
                 .map(|time| format!("--time={}", time.as_secs())),
         )
-        .args((options.fingerprint_bits == FingerprintBits::Bits128).then_some("--fingerprint=128"))
+        .args(
+            (settings.fingerprint_bits == FingerprintBits::Bits128).then_some("--fingerprint=128"),
+        )
         .args((!settings.caches_properties).then_some("--no-property-cache"))
         .args(arguments);
     let output = command
@@ -81,14 +86,10 @@ pub fn run(arguments: &[&str], settings: &Settings<'_>) -> Option<Finished> {
         stopped,
         properties,
     } = serde_json::from_str(&json).ok()?;
-    let stop = match stopped {
-        Some(text) => Some(Stop::of_released(&text)?),
-        None => None,
-    };
     Some(Finished {
         json,
         states,
-        stop,
+        stopped,
         properties,
         status: output.status.code()?,
     })

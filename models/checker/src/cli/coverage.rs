@@ -8,7 +8,7 @@ use clap::ArgMatches;
 use itertools::Itertools;
 use serde::Serialize;
 
-use super::json::json;
+use super::json;
 use super::layout::{Table, count, counted, paragraph, print};
 use super::line::{CommandLine, Format};
 use crate::families::entry::{Entry, find};

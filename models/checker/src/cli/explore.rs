@@ -11,14 +11,14 @@ use crate::families::entry::{Entry, Subject, no_flags};
 use crate::families::selection::Selection;
 use crate::reports::listed::UsageError;
 use crate::reports::opened::Opened;
-use crate::reports::report::{Engine, Outcome};
-use crate::search::limits::Limits;
+use crate::reports::report::Outcome;
+use crate::search::{Engine, Settings};
 
 /// Serves the Explorer until the program is ended.
 pub fn run(
     line: &CommandLine,
     matches: &ArgMatches,
-    limits: Limits,
+    limits: Settings<'static>,
 ) -> Result<Outcome, UsageError> {
     let alone;
     let (entry, asked, flags) = match (matches.subcommand(), line.models) {
@@ -44,7 +44,7 @@ pub fn run(
     // error. The default instance opens instead.
     let as_actors = actor_instance(entry, asked, matches, flags).and_then(|it| open(it).ok());
     let (subject, opened, parameters) = as_actors.map_or_else(|| open(asked), Ok)?;
-    note_flags_of_check(entry, &opened, matches)?;
+    note_flags_of_check(&opened, matches)?;
     let address: &String = matches.get_one("address").expect("it has a default");
     let cannot_serve = |error: ServeError| UsageError(error.to_string());
     let site = Site::claim(address).map_err(cannot_serve)?;
@@ -82,21 +82,15 @@ fn actor_instance(
 
 /// Warns about flags that have no effect. `explore` accepts the flags of `check`, but ignores some
 /// of them.
-fn note_flags_of_check(
-    entry: &dyn Entry,
-    opened: &Opened,
-    matches: &ArgMatches,
-) -> Result<(), UsageError> {
-    let (wanted, presentation) = (arguments::properties(matches), entry.presentation());
+fn note_flags_of_check(opened: &Opened, matches: &ArgMatches) -> Result<(), UsageError> {
+    let wanted = arguments::properties(matches);
     let known = opened.exhibit.claims().into_iter();
-    let known: Vec<_> = known
-        .map(|it| (it.name, presentation.title(it.name)))
-        .collect();
+    let known: Vec<_> = known.map(|it| (it.name, it.title)).collect();
     (wanted.iter()).try_for_each(|text| matching(text, &known).map(drop))?;
     if !wanted.is_empty() {
         eprintln!("note: the Explorer lists every property, and can search for each one");
     }
-    if arguments::engine(matches).engine() != Engine::Quorate {
+    if arguments::engine(matches) != Engine::Quorate {
         eprintln!("note: the Explorer searches with the default engine");
     }
     for flag in ["stop_early", "worst_run"] {

@@ -15,9 +15,8 @@ use crate::properties::Progress;
 use crate::reports::address::RunNumbers;
 use crate::reports::listed::UsageError;
 use crate::reports::opened::Opened;
-use crate::reports::presentation::Presentation;
 use crate::reports::report::Outcome;
-use crate::search::Options;
+use crate::search::Settings;
 
 pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> {
     let command = all.subcommand_matches(EXPORT).expect("it is the command");
@@ -37,13 +36,13 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
         }
         (Some(numbers), None) => numbers.clone(),
         (None, _) => {
-            let wanted = wanted(&opened, &entry.presentation(), property)?;
+            let wanted = wanted(&opened, property)?;
             let watch = Watch::start(format!("{}, {subject}", entry.name()));
-            let options = Options {
+            let settings = Settings {
                 progress: Some(&|progress: &Progress| watch.report(progress)),
-                ..arguments::limits(all).options()
+                ..arguments::limits(all)
             };
-            let found = counterexample(&opened, &wanted, &options);
+            let found = counterexample(&opened, &wanted, &settings);
             watch.finish();
             match found? {
                 Ok(numbers) => numbers,
@@ -70,15 +69,9 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
     Ok(Outcome::AsExpected)
 }
 
-fn wanted(
-    opened: &Opened,
-    presentation: &Presentation,
-    property: Option<&String>,
-) -> Result<Vec<usize>, UsageError> {
+fn wanted(opened: &Opened, property: Option<&String>) -> Result<Vec<usize>, UsageError> {
     let claims = opened.exhibit.claims();
-    let known = claims
-        .iter()
-        .map(|it| (it.name, presentation.title(it.name)));
+    let known = claims.iter().map(|it| (it.name, it.title));
     let names = match (property, &opened.about.mutant) {
         (Some(text), _) => matching(text, &known.collect::<Vec<_>>())?,
         (None, Some(mutant)) => vec![mutant.breaks],
@@ -96,10 +89,10 @@ fn wanted(
 fn counterexample(
     opened: &Opened,
     wanted: &[usize],
-    options: &Options<'_>,
+    settings: &Settings<'_>,
 ) -> Result<Result<RunNumbers, String>, UsageError> {
     let only = wanted.first().filter(|_| wanted.len() == 1);
-    let found = opened.exhibit.search(only.copied(), options);
+    let found = opened.exhibit.search(only.copied(), settings);
     let verdicts = wanted.iter().map(|position| &found.verdicts[*position]);
     let mut violated = verdicts.clone().flatten().filter(|verdict| !verdict.holds);
     let run = violated.find_map(|verdict| verdict.run.as_ref()?.parse().ok());

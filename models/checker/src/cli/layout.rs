@@ -7,8 +7,10 @@ use std::path::Path;
 use console::{Alignment, Term, measure_text_width, pad_str};
 use indicatif::HumanCount;
 use itertools::Itertools;
+use serde::Serialize;
 
 use crate::reports::listed::UsageError;
+use crate::reports::report::json_line;
 
 /// The spaces between two columns.
 const GAP: usize = 2;
@@ -28,6 +30,11 @@ pub fn print(text: &str) {
         return println!("{text}");
     }
     let _ = writeln!(std::io::stdout(), "{text}");
+}
+
+/// Prints `object` as one line of JSON.
+pub fn json(object: &impl Serialize) {
+    print(&json_line(object));
 }
 
 /// Prints text, wrapped to the terminal's width. The continuation of an indented line is indented

@@ -2,8 +2,7 @@
 
 use console::measure_text_width;
 
-use super::json::{json, listed_mutant};
-use super::layout::{self, paragraph, print, shortened};
+use super::layout::{self, json, paragraph, print, shortened};
 use super::line::CommandLine;
 use crate::families::entry::Entry;
 use crate::families::sections::Sections;
@@ -107,6 +106,6 @@ pub fn as_json(model: &dyn Entry) {
     let presentation = model.presentation();
     model.instances().iter().for_each(json);
     for mutant in model.mutants() {
-        listed_mutant(&presentation, &mutant);
+        json(&mutant.with_title(presentation.title(mutant.breaks)));
     }
 }

@@ -3,8 +3,8 @@
 use super::layout::{count, counted};
 use super::plan::{Plan, Planned};
 use crate::families::assumptions::for_liveness;
-use crate::families::request::Report;
-use crate::reports::report::Engine;
+use crate::reports::report::{Report, decides_liveness};
+use crate::search::Engine;
 
 /// Returns a sentence such as "Liveness was checked in 2 of 3 instances."
 pub fn counted_line(decided: usize, instances: usize) -> String {
@@ -24,7 +24,10 @@ pub fn counted_line(decided: usize, instances: usize) -> String {
 pub fn line<'a>(reports: impl IntoIterator<Item = &'a Report>) -> String {
     let reports = Vec::from_iter(reports);
     let any = |is_true: fn(&Report) -> bool| reports.iter().any(|it| is_true(it));
-    let decided = reports.iter().filter(|it| it.decides_liveness()).count();
+    let decided = reports
+        .iter()
+        .filter(|it| decides_liveness(&it.properties))
+        .count();
     let text = if decided > 0 {
         return counted_line(decided, reports.len());
     } else if any(|it| it.has_liveness()) {

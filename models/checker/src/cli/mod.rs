@@ -12,8 +12,9 @@ use clap::ArgMatches;
 use crate::families::entry::find;
 use crate::reports::address::RunNumbers;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{Engine, Outcome};
+use crate::reports::report::Outcome;
 use crate::reports::shown::Colours;
+use crate::search::Engine;
 
 mod advice;
 mod arguments;
@@ -21,13 +22,10 @@ mod cells;
 mod child;
 mod completions;
 mod coverage;
-#[doc(hidden)]
-pub mod engine;
 mod explore;
 mod export;
 #[doc(hidden)]
 pub mod interrupt;
-mod json;
 mod lanes;
 pub(crate) mod layout;
 mod line;
@@ -57,8 +55,7 @@ mod verdict;
 mod violations;
 mod walked;
 
-pub use json::json;
-pub use layout::{Table, paragraph, print};
+pub use layout::{Table, json, paragraph, print};
 pub use line::{AddedCommand, CommandLine, Format};
 pub(crate) use output::failure;
 pub use output::tables;
@@ -66,11 +63,13 @@ use plan::Plan;
 use session::Session;
 #[doc(hidden)]
 pub use {
+    arguments::refusal_of_confirm_liveness,
     lanes::as_finished,
     layout::{count, wrap},
     output::search_line,
     plan::named_by,
     progress::{Watch, print_between},
+    syntax::CONFIRM_LIVENESS_HELP,
 };
 
 const WRONG_USAGE: u8 = 2;
@@ -109,10 +108,10 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
     match matches.subcommand() {
         None => {
             let plan = Plan::of_models(line.models, None)?;
-            session.check(&plan.in_tier(matches)?, Engine::default())
+            session.check(&plan.in_tier(matches)?)
         }
         Some(("check", check)) => {
-            let engine = arguments::engine(check).engine();
+            let engine = arguments::engine(check);
             if arguments::wants_liveness(check) && engine != Engine::Quorate {
                 let why = "--liveness needs the default engine: omit --engine";
                 return Err(UsageError(why.to_owned()));
@@ -123,9 +122,8 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
             }
             let plan = Plan::of_command(line, check)?.in_tier(matches)?;
             let wanted = arguments::properties(check);
-            let confirms_liveness = arguments::confirms_liveness(check);
-            let plan = plan.with_properties(&wanted, only_safety, engine, confirms_liveness)?;
-            session.check(&plan, engine)
+            let plan = plan.with_properties(&wanted, only_safety, &session.settings)?;
+            session.check(&plan)
         }
         Some(("list", list)) => {
             let model = list.get_one::<String>("model");

@@ -2,20 +2,20 @@
 
 use itertools::Itertools;
 
-use super::json::Seeds;
 use super::layout::{Table, count, counted, paragraph, print};
 use super::line::CommandLine;
 use super::printed_runs::PrintedRuns;
-use super::verdict::{NOTHING_CHECKED, Shown, kind, rank, why_expected};
+use super::verdict::{NOTHING_CHECKED, Shown, kind, rank};
 use super::walked;
 use crate::families::entry::Entry;
-use crate::families::request::Report;
 use crate::families::selection::Selection;
 use crate::families::swarm;
 use crate::properties::Strength;
 use crate::reports::facts;
 use crate::reports::presentation::Presentation;
-use crate::reports::report::{AddedTable, Cell, MutantReport, Outcome, PropertyReport};
+use crate::reports::report::{
+    AddedTable, Cell, MutantReport, Outcome, PropertyReport, Report, Seeds,
+};
 use crate::search::panics::with_place;
 
 /// Formats the number of states searched and, if the search stopped early, the reason.
@@ -29,9 +29,9 @@ pub fn search_line(report: &Report) -> String {
         false => format!(", stopped {why}"),
     });
     let mut size = counted(states.unique, "state");
-    if report.is_merged() {
+    if report.is_merged {
         size += " (merged if only their messages differ)";
-    } else if let Some(tuples) = report.tuples() {
+    } else if let Some(tuples) = report.tuples {
         size += &format!(" ({} if messages are ignored)", count(tuples));
     }
     format!(
@@ -83,7 +83,7 @@ impl<'a> Printer<'a> {
         }
         // The depth is meaningful only for a breadth-first search. If `tuples()` is `Some`, the
         // search pruned subsumed states, and such a search is not breadth-first.
-        let depth = (report.tuples().is_none()).then(|| format!(", depth {}", report.states.depth));
+        let depth = (report.tuples.is_none()).then(|| format!(", depth {}", report.states.depth));
         paragraph(&format!(
             "Search: {}; {} generated{}.\n",
             search_line(report),
@@ -93,7 +93,7 @@ impl<'a> Printer<'a> {
         let mut table = Table::new(["verdict", "kind", "property"]);
         for property in report.properties.iter().sorted_by_key(|p| rank(p)) {
             let verdict = Shown::of(report, property).words().to_string();
-            let title = self.presentation.title(property.name);
+            let title = property.title;
             table.row([&verdict, kind(property), title]);
         }
         for name in &report.unchecked {
@@ -151,9 +151,9 @@ impl<'a> Printer<'a> {
                 (many, Shown::Holds) => counted(many, "instance"),
                 (many, _) => format!("{} and {} more", first.instance, many - 1),
             };
-            let title = self.presentation.title(property.name);
+            let title = property.title;
             let verdict = shown.words().to_string();
-            let why = why_expected(&self.presentation, first, property);
+            let why = property.why_expected.as_ref();
             let why = why.map_or(String::new(), |why| format!("\n{why}"));
             table.row([
                 &verdict,
@@ -180,7 +180,7 @@ impl<'a> Printer<'a> {
                     Strength::Weak => "weak",
                     Strength::Strong => "strong",
                 };
-                let title = self.presentation.title(assumption.name);
+                let title = assumption.title;
                 paragraph(&format!("  {title} ({strength})"));
             }
             print("");
@@ -222,7 +222,7 @@ impl<'a> Printer<'a> {
         }
         let mut printed = PrintedRuns::default();
         for property in &report.properties {
-            let is_unexpected = report.outcome_of(property) == Outcome::NotAsExpected;
+            let is_unexpected = property.outcome() == Outcome::NotAsExpected;
             let is_explained = has_evidence(property) || property.holds == Some(false);
             if is_unexpected || is_explained && is_wanted(property) {
                 self.finding(report, property, &mut printed);
@@ -236,10 +236,10 @@ impl<'a> Printer<'a> {
         property: &'r PropertyReport,
         printed: &mut PrintedRuns<'r>,
     ) {
-        let title = self.presentation.title(property.name);
+        let title = property.title;
         let verdict = Shown::of(report, property).words();
         paragraph(&format!("{title}: {verdict}"));
-        indented(why_expected(&self.presentation, report, property).as_slice());
+        indented(property.why_expected.as_slice());
         let reference = printed.reference(property, title);
         indented(&reference.unwrap_or_else(|| evidence(property)));
         if let Some(address) = &property.address {
@@ -269,7 +269,7 @@ impl<'a> Printer<'a> {
     }
 
     /// Prints the result of random walks.
-    pub fn simulated(&self, report: &Report, seeds: Option<Seeds>) {
+    pub fn simulated(&self, report: &Report) {
         let steps = report.states.generated;
         match report.instance == swarm::NAME && report.parameters == serde_json::json!({}) {
             true => paragraph(&format!(
@@ -289,15 +289,14 @@ impl<'a> Printer<'a> {
             paragraph(&format!("The simulation stopped {why}."));
         }
         self.findings(report, |_| false);
-        let walks = seeds.map_or(0, |it| it.last_seed - it.first_seed + 1);
-        for line in walked::findings(&self.presentation, report, walks) {
+        for line in walked::findings(report) {
             paragraph(&line);
         }
         if let Some(timing) = report.timing {
             paragraph(timing);
         }
         let has_failed = report.outcome() == Outcome::NotAsExpected;
-        print_seeds(seeds, has_failed);
+        print_seeds(report.seeds, has_failed);
         if !has_failed && report.states.unique == 0 {
             paragraph("Nothing was checked, because no initial state is within the boundary.");
         } else if !has_failed {
@@ -311,7 +310,7 @@ impl<'a> Printer<'a> {
                 indented(&property.reason);
             }
         }
-        for line in walked::unchecked_liveness(&self.presentation, report) {
+        for line in walked::unchecked_liveness(report) {
             paragraph(&line);
         }
     }
@@ -320,7 +319,7 @@ impl<'a> Printer<'a> {
     /// overrides, which are repeated in the printed `explore` command.
     pub fn mutant(&self, report: &MutantReport, flags: Option<&str>) {
         paragraph(&format!("{}: {}", report.mutant, report.summary));
-        let (title, instance) = (self.presentation.title(report.breaks), report.instance);
+        let (title, instance) = (report.breaks_title, report.instance);
         let result = match (report.steps, &report.panic) {
             (Some(steps), _) => format!("violated in {instance}, {}", counted(steps, "step")),
             _ if report.found => format!("violated in {instance}"),
@@ -416,7 +415,7 @@ pub fn failure(report: &Report) -> Option<String> {
     }
     let mut printed = PrintedRuns::default();
     for property in &report.properties {
-        if report.outcome_of(property) != Outcome::AsExpected {
+        if property.outcome() != Outcome::AsExpected {
             let verdict = Shown::of(report, property).words().force_styling(false);
             let is_explained = property.holds.is_some() || has_evidence(property);
             let lines = match printed.reference(property, property.name) {

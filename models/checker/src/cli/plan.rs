@@ -11,10 +11,9 @@ use crate::families::assumptions::{Assumed, FlagList, for_liveness};
 use crate::families::entry::{Entry, Subject, find, no_flags};
 use crate::families::features::{Matrix, declared};
 use crate::families::instances::DEFAULT;
-use crate::families::request::Report;
 use crate::reports::listed::UsageError;
-use crate::reports::report::Engine;
-use crate::search::Settings;
+use crate::reports::report::Report;
+use crate::search::{Engine, Settings};
 
 /// An instance to check.
 pub struct Planned<'a> {
@@ -179,8 +178,7 @@ impl<'a> Plan<'a> {
         mut self,
         wanted: &[&str],
         only_safety: bool,
-        engine: Engine,
-        confirms_liveness: bool,
+        settings: &Settings<'_>,
     ) -> Result<Self, UsageError> {
         if wanted.is_empty() && !only_safety {
             return Ok(self);
@@ -188,7 +186,7 @@ impl<'a> Plan<'a> {
         let known = self
             .instances
             .iter()
-            .map(|planned| planned.checkable(only_safety, engine, confirms_liveness));
+            .map(|planned| planned.checkable(only_safety, settings));
         let known: Vec<Vec<NameAndTitle>> = known.try_collect()?;
         let all: Vec<NameAndTitle> = known.iter().flatten().copied().unique().collect();
         if all.is_empty() && only_safety {
@@ -217,12 +215,12 @@ impl<'a> Plan<'a> {
 type NameAndTitle = (&'static str, &'static str);
 
 impl Planned<'_> {
-    pub fn check(&self, engine: Engine, settings: Settings<'_>) -> Result<Report, UsageError> {
+    pub fn check(&self, settings: Settings<'_>) -> Result<Report, UsageError> {
         let is_exceeded = false.into();
         let mut settings = settings;
         settings.exceeds_states_max = Some(&is_exceeded);
         settings.properties = self.properties.as_deref();
-        let mut report = (self.entry).report(&self.instance, &self.flags, engine, &settings)?;
+        let mut report = (self.entry).check(&self.instance, &self.flags, &settings)?;
         report.note_states_max(&settings);
         Ok(report)
     }
@@ -230,21 +228,18 @@ impl Planned<'_> {
     fn checkable(
         &self,
         only_safety: bool,
-        engine: Engine,
-        confirms_liveness: bool,
+        settings: &Settings<'_>,
     ) -> Result<Vec<NameAndTitle>, UsageError> {
         let opened = (self.entry).open(Subject::Instance(&self.instance), &self.flags)?;
-        let presentation = self.entry.presentation();
         let known = opened.exhibit.claims().into_iter();
         let known = known.filter(|shown| {
             if crate::reports::report::is_liveness(shown.kind) {
-                !only_safety && (engine == Engine::Quorate || confirms_liveness)
+                !only_safety && (settings.engine == Engine::Quorate || settings.confirms_liveness)
             } else {
-                engine == Engine::Quorate || ["always", "sometimes"].contains(&shown.kind)
+                settings.engine == Engine::Quorate || ["always", "sometimes"].contains(&shown.kind)
             }
         });
-        let names = known.map(|shown| shown.name);
-        Ok(names.map(|name| (name, presentation.title(name))).collect())
+        Ok(known.map(|shown| (shown.name, shown.title)).collect())
     }
 }
 

@@ -11,7 +11,6 @@ use std::process::ExitCode;
 use clap::{ArgMatches, Args, Command};
 use serde::Serialize;
 
-use super::engine::EngineFlag;
 use super::failure;
 use super::line::{AddedCommand, CommandLine};
 use crate::families::check::AnyModel;
@@ -19,13 +18,11 @@ use crate::families::entry::{Entry, Subject};
 use crate::families::instances::{
     DEFAULT, Instance, instance, json, named, parameter_flags, with_flags,
 };
-use crate::families::request::Report;
 use crate::reports::listed::{InstanceSummary, MutantSummary, Named, UsageError};
 use crate::reports::opened::{About, Opened};
 use crate::reports::presentation::Presentation;
-use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport};
-use crate::reports::tours::Tour;
-use crate::search::{Options, Search, Settings};
+use crate::reports::report::{MutantReport, Report};
+use crate::search::{Engine, Search, Settings};
 
 const SUMMARY: &str = "check every reachable state";
 
@@ -92,8 +89,8 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     ///
     /// If the parameters are invalid.
     #[track_caller]
-    pub fn check(&self) -> CheckReport {
-        self.checked(None).check
+    pub fn check(&self) -> Report {
+        self.checked(None)
     }
 
     #[track_caller]
@@ -103,15 +100,13 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
             Err(why) => panic!("{why}"),
         };
         let named = named(self.name(), &self.instance(), &self.parameters);
-        let mut settings = Settings::default();
-        settings.search = Search::Automatic;
-        let engine = match confirmed {
-            Some(_) => EngineFlag::Stateright,
-            None => EngineFlag::Quorate,
+        let settings = Settings {
+            engine: confirmed.map_or(Engine::Quorate, |_| Engine::Stateright),
+            search: Search::Automatic,
+            confirms_liveness: confirmed == Some(Confirmed::Liveness),
+            ..Settings::default()
         };
-        settings.confirms = engine.confirms();
-        settings.confirms_liveness = confirmed == Some(Confirmed::Liveness);
-        model.report(named, engine.engine(), &settings)
+        model.check_instance(named, &settings)
     }
 
     /// Like [`check`](Self::check), for a test.
@@ -120,16 +115,16 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     ///
     /// If the check does not pass. The message has the counterexamples.
     #[track_caller]
-    pub fn assert_properties(&self) -> CheckReport {
+    pub fn assert_properties(&self) -> Report {
         passed(self.checked(None))
     }
 
     /// Like [`assert_properties`](Self::assert_properties), with `--engine stateright`. The caller
     /// has asked only for what Stateright confirms, so other properties may stay unchecked.
     #[track_caller]
-    pub(crate) fn assert_with_stateright(&self, confirmed: Confirmed) -> CheckReport {
+    pub(crate) fn assert_with_stateright(&self, confirmed: Confirmed) -> Report {
         let mut report = self.checked(Some(confirmed));
-        report.excused.clone_from(&report.check.unchecked);
+        report.excused.clone_from(&report.unchecked);
         passed(report)
     }
 
@@ -157,11 +152,11 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
 }
 
 #[track_caller]
-fn passed(report: Report) -> CheckReport {
+fn passed(report: Report) -> Report {
     if let Some(failure) = failure(&report) {
         panic!("{failure}");
     }
-    report.check
+    report
 }
 
 /// Lets the user omit the model's name. If the subcommand expects that name and it is missing, this
@@ -204,14 +199,6 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Entry for Program<P> {
         vec![self.instance().summary(self.name())]
     }
 
-    fn mutants(&self) -> Vec<MutantSummary> {
-        Vec::new()
-    }
-
-    fn tours(&self) -> Vec<Tour> {
-        Vec::new()
-    }
-
     fn flags(&self, command: Command) -> Command {
         parameter_flags::<P>(command)
     }
@@ -220,42 +207,24 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Entry for Program<P> {
         &self,
         instance: &str,
         flags: &ArgMatches,
-        engine: Engine,
-        options: &Options<'_>,
-    ) -> Result<CheckReport, UsageError> {
-        self.check_with(instance, flags, engine, &options.clone().into())
-    }
-
-    fn check_with(
-        &self,
-        instance: &str,
-        flags: &ArgMatches,
-        engine: Engine,
-        settings: &Settings<'_>,
-    ) -> Result<CheckReport, UsageError> {
-        Ok(self.report(instance, flags, engine, settings)?.check)
-    }
-
-    fn report(
-        &self,
-        instance: &str,
-        flags: &ArgMatches,
-        engine: Engine,
         settings: &Settings<'_>,
     ) -> Result<Report, UsageError> {
         let (named, model) = self.model(instance, flags)?;
-        Ok(model.report(named, engine, settings))
+        let mut report = model.check_instance(named, settings);
+        report.present(&self.presentation);
+        Ok(report)
     }
 
-    fn tables(&self, _: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
-        Vec::new()
+    fn check_mutant_in(
+        &self,
+        mutant: &MutantSummary,
+        _: &str,
+        _: &Settings<'_>,
+    ) -> Result<MutantReport, UsageError> {
+        Err(self.no_mutant(mutant.mutant))
     }
 
-    fn tabulates_refuted(&self) -> bool {
-        false
-    }
-
-    fn check_mutant(&self, name: &str, _: &Options<'_>) -> Result<MutantReport, UsageError> {
+    fn check_mutant(&self, name: &str, _: &Settings<'_>) -> Result<MutantReport, UsageError> {
         Err(self.no_mutant(name))
     }
 
@@ -274,7 +243,7 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Entry for Program<P> {
             summary: SUMMARY,
             mutant: None,
         };
-        let exhibit = built.exhibit(None);
+        let exhibit = built.exhibit(None).presented(self.presentation.clone());
         Ok(Opened { about, exhibit })
     }
 }

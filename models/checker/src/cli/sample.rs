@@ -16,6 +16,7 @@ use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
 use crate::reports::samples::{Distribution, SampleReport, Sampling};
 use crate::reports::times::milliseconds;
+use crate::search::Settings;
 use crate::search::panics::with_place;
 
 /// The flags of `sample`.
@@ -245,10 +246,13 @@ impl SampleFlags {
             instance: report.method(),
             ..About::default()
         };
-        site.serve_stateright(Opened {
-            about,
-            exhibit: report.recording.exhibit(),
-        })
+        site.serve_stateright(
+            Opened {
+                about,
+                exhibit: report.recording.exhibit(),
+            },
+            Settings::default(),
+        )
     }
 }
 

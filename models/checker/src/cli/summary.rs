@@ -11,10 +11,8 @@ use super::line::CommandLine;
 use super::shard::Shard;
 use super::verdict::{NOTHING_CHECKED, Shown, kind};
 use crate::families::entry::Entry;
-use crate::families::request::Report;
-use crate::reports::ending::Stop;
 use crate::reports::presentation::{Headline, Presentation};
-use crate::reports::report::Outcome;
+use crate::reports::report::{Outcome, Report, Stop};
 
 /// The summary is laid out for this many columns, even on a wider terminal.
 const WIDTH_MAX: usize = 80;
@@ -295,7 +293,7 @@ pub fn totals(
         let passed = shard.map_or("Passed".to_owned(), |shard| format!("Shard {shard} passed"));
         let other = if cells.cut_short > 0 { " other" } else { "" };
         let stopped = reports.iter().filter(|report| !report.exhausted);
-        let text = match { stopped }.find_map(|report| report.stop) {
+        let text = match { stopped }.find_map(|report| report.stopped) {
             Some(why @ Stop::Decided) => format!("{passed}: the search stopped {why}"),
             Some(why) => format!(
                 "{passed} within a bound: the search stopped {why}, and checked no longer run"
@@ -318,39 +316,18 @@ pub fn totals(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::reports::report::{CheckReport, Engine, PropertyReport, States};
+    use crate::reports::report::PropertyReport;
 
     fn report(instance: &str, verdicts: &[(&'static str, bool, Option<bool>)]) -> Report {
         let property = |&(name, expected, holds)| PropertyReport {
-            name,
-            kind: "always",
             expected,
-            holds,
-            vacuous: false,
-            counterexample: None,
-            reason: Vec::new(),
-            address: None,
+            ..PropertyReport::new(name, "always", holds)
         };
-        Report::from(CheckReport {
-            model: "model",
-            instance: instance.to_owned(),
-            parameters: serde_json::Value::Null,
-            engine: Engine::Quorate,
-            exhausted: verdicts.iter().all(|(_, _, holds)| holds.is_some()),
-            stopped: None,
-            panic: None,
-            states: States {
-                unique: 1,
-                generated: 1,
-                depth: 1,
-                in_orbits: None,
-            },
-            collision_chance: 0.0,
-            fairness: Vec::new(),
-            seconds: 0.0,
-            properties: verdicts.iter().map(property).collect(),
-            unchecked: Vec::new(),
-        })
+        let mut report = Report::default();
+        report.instance = instance.to_owned();
+        report.exhausted = verdicts.iter().all(|(_, _, holds)| holds.is_some());
+        report.properties = verdicts.iter().map(property).collect();
+        report
     }
 
     #[test]

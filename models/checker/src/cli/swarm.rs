@@ -1,23 +1,21 @@
 //! Runs a short swarm test after the default checks. A *swarm* is a set of random walks. Each walk
 //! enables a random subset of the model's optional features, such as leases or batching.
 
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::time::Instant;
 
 use itertools::Itertools;
 
-use super::json::{self, Seeds};
 use super::layout::{count, paragraph, print};
 use super::line::CommandLine;
 use super::output::Printer;
-use super::{child, lanes, progress};
+use super::{child, json, lanes, progress};
 use crate::families::entry::Entry;
-use crate::families::request::Report;
 use crate::families::swarm;
 use crate::properties::End;
-use crate::reports::ending::Stop;
 use crate::reports::listed::UsageError;
-use crate::reports::report::Outcome;
+use crate::reports::report::{Outcome, Report, Seeds, Stop};
 use crate::search::{Settings, Walks};
 
 const WALKS: Walks = Walks {
@@ -36,7 +34,6 @@ const EVENT_BATCHES: u64 = 10;
 pub struct ShortSwarm<'a> {
     entry: &'a dyn Entry,
     report: Report,
-    seeds: Seeds,
     is_finished: bool,
 }
 
@@ -50,7 +47,7 @@ impl<'a> ShortSwarm<'a> {
         let mut swarm = Self::batch(entry, 0, settings)?;
         swarm.find_missing_events(settings)?;
         let is_sum = swarm.is_finished_sum();
-        for verdict in swarm.report.check.properties.iter_mut().filter(|_| is_sum) {
+        for verdict in swarm.report.properties.iter_mut().filter(|_| is_sum) {
             if swarm::events(entry).contains(&verdict.name) {
                 verdict.holds.get_or_insert(false);
             }
@@ -64,6 +61,11 @@ impl<'a> ShortSwarm<'a> {
     /// Whether all walks have ended without a violation, so that the report has their totals.
     fn is_finished_sum(&self) -> bool {
         self.is_finished && self.report.instance == swarm::NAME
+    }
+
+    /// The number of walks so far. Their seeds count up from 0.
+    fn walks(&self) -> u64 {
+        self.report.seeds.map_or(0, Seeds::count)
     }
 
     fn has_reached(&self, event: &str) -> bool {
@@ -85,9 +87,9 @@ impl<'a> ShortSwarm<'a> {
                 *self = batch;
                 break;
             }
-            for verdict in &mut self.report.check.properties {
+            for verdict in &mut self.report.properties {
                 if missing.contains(&verdict.name) && batch.has_reached(verdict.name) {
-                    let walks = batch.seeds.last_seed + 1;
+                    let walks = batch.walks();
                     verdict.holds = Some(true);
                     verdict.reason = vec![format!("Reached within {walks} walks")];
                 }
@@ -107,16 +109,14 @@ impl<'a> ShortSwarm<'a> {
     ) -> Result<Self, UsageError> {
         let mut settings = settings.clone();
         settings.first_seed = first_seed;
-        let (report, taken) = swarm::run(entry, WALKS, &settings)?;
-        let seeds = Seeds {
-            first_seed: 0,
-            last_seed: first_seed + taken - 1,
-        };
-        let is_finished = report.stopped == End::Walks(WALKS.count).stopped();
+        let mut report = swarm::run(entry, WALKS, &settings)?;
+        if let Some(seeds) = &mut report.seeds {
+            seeds.first_seed = 0;
+        }
+        let is_finished = report.stopped == Some(Stop::Search(End::Walks(WALKS.count)));
         Ok(Self {
             entry,
-            report: report.into(),
-            seeds,
+            report,
             is_finished,
         })
     }
@@ -130,11 +130,11 @@ impl<'a> ShortSwarm<'a> {
     ) -> Result<(), UsageError> {
         let (name, mut result) = (self.entry.name(), Ok(()));
         let work = |index: usize| passes_in_child(name, (index as u64 + 1) * WALKS.count, settings);
-        lanes::in_order(batches, settings.options.threads, work, |passed| {
+        lanes::in_order(batches, settings.threads, work, |passed| {
             result = self.add_batch(passed, settings);
-            let is_late = (settings.options.time_max).is_some_and(|time| start.elapsed() >= time);
+            let is_late = (settings.time_max).is_some_and(|time| start.elapsed() >= time);
             if is_late && self.outcome() == Outcome::AsExpected {
-                self.report.note_stop(Stop::Search(End::Time));
+                self.report.stopped = Some(Stop::Search(End::Time));
                 self.is_finished = false;
             }
             match (&result, self.outcome()) {
@@ -142,7 +142,7 @@ impl<'a> ShortSwarm<'a> {
                 _ => ControlFlow::Break(()),
             }
         });
-        self.report.check.seconds = start.elapsed().as_secs_f64();
+        self.report.seconds = start.elapsed().as_secs_f64();
         result
     }
 
@@ -158,7 +158,7 @@ impl<'a> ShortSwarm<'a> {
         let (unique, generated, depth) = if let Some(states) = passed {
             (states.unique, states.generated, states.depth)
         } else {
-            let batch = Self::batch(self.entry, self.seeds.last_seed + 1, settings)?;
+            let batch = Self::batch(self.entry, self.walks(), settings)?;
             if batch.outcome() != Outcome::AsExpected {
                 *self = batch;
                 return Ok(());
@@ -166,13 +166,13 @@ impl<'a> ShortSwarm<'a> {
             let states = batch.report.states;
             (states.unique, states.generated, states.depth)
         };
-        let sum = &mut self.report.check.states;
+        let sum = &mut self.report.states;
         sum.unique += unique;
         sum.generated += generated;
         sum.depth = sum.depth.max(depth);
-        self.seeds.last_seed += WALKS.count;
-        let walks = self.seeds.last_seed + 1;
-        self.report.note_stop(Stop::Search(End::Walks(walks)));
+        let walks = self.walks() + WALKS.count;
+        self.report.seeds = Seeds::of(0, walks);
+        self.report.stopped = Some(Stop::Search(End::Walks(walks)));
         progress::log(&format!(
             "swarm of {}: {} walks",
             self.entry.name(),
@@ -190,8 +190,10 @@ impl<'a> ShortSwarm<'a> {
         }
     }
 
+    /// Prints the report under the key `swarm`, so that programs do not mistake it for an exhaustive
+    /// search.
     pub fn print_json(&self) {
-        json::swarm(&self.entry.presentation(), &self.report, self.seeds);
+        json(&BTreeMap::from([("swarm", &self.report)]));
     }
 
     /// Explains a failure. Prints either a counterexample and the command that reproduces it, or
@@ -199,7 +201,7 @@ impl<'a> ShortSwarm<'a> {
     pub fn print_violation(&self, line: &CommandLine) {
         if self.outcome() == Outcome::NotAsExpected && !self.report.shows_bug() {
             for missing in (self.report.properties.iter()).filter(|it| it.holds == Some(false)) {
-                let title = self.entry.presentation().title(missing.name);
+                let title = missing.title;
                 paragraph(&format!(
                     "No walk of {} reached: {title}",
                     self.entry.name()
@@ -211,7 +213,7 @@ impl<'a> ShortSwarm<'a> {
                 "To repeat the walk: {} simulate {} --swarm --seed {} --seeds 1 --steps {}\n",
                 line.name,
                 self.entry.name(),
-                self.seeds.last_seed,
+                self.walks() - 1,
                 WALKS.steps
             ));
         }
@@ -230,21 +232,16 @@ fn passes_in_child(model: &str, first_seed: u64, settings: &Settings<'_>) -> Opt
         &format!("--steps={}", WALKS.steps),
     ];
     let child = child::run(&arguments, settings)?;
-    let is_finished = child.stop == Some(Stop::Search(End::Walks(WALKS.count)));
+    let is_finished = child.has_stopped(Stop::Search(End::Walks(WALKS.count)));
     (is_finished && child.has(Outcome::AsExpected)).then_some(child.states)
 }
 
 /// Prints the results of the random walks. Consecutive models with the same result share a line.
 pub fn print_summary(swarms: &[ShortSwarm<'_>]) {
-    let result = |swarm: &ShortSwarm<'_>| {
-        (
-            swarm.outcome(),
-            swarm.report.shows_bug(),
-            swarm.seeds.last_seed,
-        )
-    };
+    let result =
+        |swarm: &ShortSwarm<'_>| (swarm.outcome(), swarm.report.shows_bug(), swarm.walks());
     for alike in swarms.chunk_by(|one, other| result(one) == result(other)) {
-        let (outcome, has_bug, last_seed) = result(&alike[0]);
+        let (outcome, has_bug, walks) = result(&alike[0]);
         let result = match outcome {
             Outcome::AsExpected => "no violation",
             Outcome::NotExhausted => "UNFINISHED",
@@ -258,7 +255,7 @@ pub fn print_summary(swarms: &[ShortSwarm<'_>]) {
                 all.iter().map(|it| it.entry.name()).join(", ")
             ),
         };
-        let walks = count(last_seed as usize + 1);
+        let walks = count(walks as usize);
         paragraph(&format!("Also {walks} random walks {models}: {result}."));
     }
 }
@@ -369,10 +366,12 @@ mod tests {
     #[test]
     fn the_first_failing_seed_is_the_same_for_any_threads_and_fails_alone() {
         let [one, four] = [1, 4].map(|threads| {
-            let mut settings = Settings::default();
-            settings.options.threads = threads;
+            let settings = Settings {
+                threads,
+                ..Settings::default()
+            };
             let swarm = ShortSwarm::run(&Counters::<4>, false, &settings).expect("valid flags");
-            (swarm.seeds.last_seed, swarm.report.check.instance)
+            (swarm.walks() - 1, swarm.report.instance)
         });
         assert_eq!(one, four);
         assert_eq!(one.1, "default extra=3 fast=true");
@@ -413,11 +412,11 @@ mod tests {
         let reached = continued_by(&Counters::<5>);
         assert!(reached.has_reached("full"));
         assert_eq!(reached.outcome(), Outcome::AsExpected);
-        assert_eq!(reached.seeds.last_seed, 99);
+        assert_eq!(reached.walks(), 100);
 
         let violated = continued_by(&Counters::<4>);
         assert!(violated.report.shows_bug());
-        assert!(violated.seeds.last_seed > 99);
+        assert!(violated.walks() > 100);
     }
 
     #[test]
@@ -430,7 +429,7 @@ mod tests {
             count: 300,
             ..WALKS
         };
-        let (whole, _) = swarm::run(&Counters::<5>, walks, &settings).expect("valid flags");
+        let whole = swarm::run(&Counters::<5>, walks, &settings).expect("valid flags");
         assert_eq!(sum.outcome(), Outcome::AsExpected);
         assert_eq!(sum.report.states.generated, whole.states.generated);
         assert_eq!(sum.report.stopped, whole.stopped);
@@ -438,15 +437,15 @@ mod tests {
         sum.entry = &Counters::<4>;
         sum.add_batch(None, &settings).expect("valid flags");
         settings.first_seed = 300;
-        let (_, taken) = swarm::run(sum.entry, walks, &settings).expect("valid flags");
+        let failed = swarm::run(sum.entry, walks, &settings).expect("valid flags");
         assert_eq!(sum.outcome(), Outcome::NotAsExpected);
-        assert_eq!(sum.seeds.last_seed, 299 + taken);
+        assert_eq!(sum.walks(), failed.seeds.expect("a walk").last_seed + 1);
     }
 
     #[test]
     fn an_interrupted_swarm_is_no_success() {
         let (mut settings, interrupt) = (Settings::default(), true.into());
-        settings.options.interrupt = Some(&interrupt);
+        settings.interrupt = Some(&interrupt);
         let swarm = ShortSwarm::run(&Counters::<5>, false, &settings).expect("valid flags");
         assert_eq!(swarm.outcome(), Outcome::NotExhausted);
     }

@@ -7,14 +7,13 @@ use clap::builder::{EnumValueParser, PossibleValue, PossibleValuesParser};
 use clap::{Arg, ArgAction, Command, value_parser};
 use clap_complete::Shell;
 
-use super::engine::{self, EngineFlag};
 use super::line::{CommandLine, Format};
 use super::model_help::with_parameters;
 use super::shard::Shard;
 use crate::explorer::hosts::host_name;
 use crate::families::entry::Entry;
 use crate::reports::address::{DEFAULT_ADDRESS, RunNumbers};
-use crate::search::Search;
+use crate::search::{Engine, Search};
 
 pub const COMPLETIONS: &str = "completions";
 pub const COVERAGE: &str = "coverage";
@@ -33,6 +32,10 @@ pub const CONFIRM_LIVENESS: &str = "stateright-on-liveness";
 pub const SHARD: &str = "shard-of-run";
 pub const ALLOWED_HOSTS: &str = "allowed-hosts";
 pub const STATERIGHT: &str = "stateright-page";
+
+/// The help of `--confirm-liveness`.
+pub const CONFIRM_LIVENESS_HELP: &str =
+    "With --engine stateright, also confirm the worst case of each liveness property";
 
 pub fn command(line: &CommandLine) -> Command {
     let mut flags = Vec::from(search_flags());
@@ -246,7 +249,7 @@ fn check(line: &CommandLine) -> Command {
     ];
     let confirm_liveness = Arg::new(CONFIRM_LIVENESS)
         .long("confirm-liveness")
-        .help(engine::CONFIRM_LIVENESS)
+        .help(CONFIRM_LIVENESS_HELP)
         .action(ArgAction::SetTrue);
     if !is_taken(line, &confirm_liveness) {
         flags.push(confirm_liveness);
@@ -417,7 +420,7 @@ fn property_argument() -> Arg {
 fn engine_argument() -> Arg {
     option("engine", "ENGINE")
         .help("Search engine [default: quorate]")
-        .value_parser(EnumValueParser::<EngineFlag>::new())
+        .value_parser(EnumValueParser::<Engine>::new())
 }
 
 fn completions() -> Command {

@@ -11,11 +11,12 @@ use crate::families::check::{AnyModel, any_model};
 use crate::families::entry::{ActorMutant, Entry};
 use crate::families::family::Family;
 use crate::families::instances::{DEFAULT, Instance};
+use crate::families::request::Request;
 use crate::properties::{Claimed, Condition, Property};
 use crate::reports::exhibit::Exhibit;
-use crate::reports::listed::{MutantSummary, Named};
-use crate::reports::report::{CheckReport, MutantReport};
-use crate::search::{Options, Settings};
+use crate::reports::listed::MutantSummary;
+use crate::reports::report::Report;
+use crate::search::Settings;
 
 thread_local! {
     /// The value of `caches_properties` in each search that this thread has started.
@@ -49,22 +50,9 @@ fn plain() -> Box<dyn AnyModel> {
 }
 
 impl AnyModel for Recorder {
-    fn check(&self, _: Named, _: Engine, _: &Options<'_>) -> CheckReport {
-        panic!("the settings were dropped")
-    }
-
-    fn check_mutant(&self, _: &MutantSummary, _: &Options<'_>) -> MutantReport {
-        panic!("the settings were dropped")
-    }
-
-    fn check_with(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> CheckReport {
-        RECEIVED.with_borrow_mut(|received| received.push(settings.caches_properties));
-        plain().check_with(named, engine, settings)
-    }
-
-    fn check_mutant_with(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
-        RECEIVED.with_borrow_mut(|received| received.push(settings.caches_properties));
-        plain().check_mutant_with(mutant, settings)
+    fn run(&self, request: &Request<'_>) -> Report {
+        RECEIVED.with_borrow_mut(|received| received.push(request.settings.caches_properties));
+        plain().run(request)
     }
 
     fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit {
@@ -306,10 +294,12 @@ fn a_search_that_keeps_growing_ends_if_it_has_found_a_bug_and_otherwise_begins_a
 #[test]
 fn fail_fast_stops_a_search_only_at_an_unexpected_violation() {
     let states = |expected, fails_fast| {
-        let mut settings = Settings::default();
-        settings.fails_fast = fails_fast;
+        let settings = Settings {
+            fails_fast,
+            ..Settings::default()
+        };
         let named = ("counter", String::new(), Value::Null);
-        let report = counter(expected).check_with(named, Engine::Quorate, &settings);
+        let report = counter(expected).check_instance(named, &settings);
         report.states.unique
     };
     assert_eq!(states(true, false), 101);
@@ -369,7 +359,7 @@ fn shards_check_each_instance_once_in_turn() {
             Counter::model(parameters)
         }
 
-        fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<crate::reports::report::AddedTable> {
+        fn tables(_: &[Report], _: &Settings<'_>) -> Vec<crate::reports::report::AddedTable> {
             panic!("a table was computed from a part of the instances")
         }
     }

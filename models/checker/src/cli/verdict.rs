@@ -2,10 +2,8 @@
 
 use console::{Style, StyledObject};
 
-use crate::families::request::Report;
 use crate::properties::SAME_STEPS;
-use crate::reports::presentation::Presentation;
-use crate::reports::report::PropertyReport;
+use crate::reports::report::{PropertyReport, Report};
 
 pub const NOTHING_CHECKED: &str =
     "No property was checked. Add one to the model; a wrapper must forward `Model::properties`.";
@@ -85,16 +83,4 @@ impl Shown {
             Self::HoldsUnexpectedly | Self::Violated | Self::Vacuous => Style::new().red(),
         }
     }
-}
-
-/// Returns the sentence that explains an expected violation of `property`.
-pub fn why_expected(
-    presentation: &Presentation,
-    report: &Report,
-    property: &PropertyReport,
-) -> Option<String> {
-    (Shown::of(report, property) == Shown::ViolatedAsExpected).then(|| {
-        let reason = presentation.reason(report.model, property.name);
-        reason.unwrap_or_else(|| "The model declares that this property fails.".to_owned())
-    })
 }

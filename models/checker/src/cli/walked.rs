@@ -1,25 +1,19 @@
-//! Says what random walks have shown about each property, as text and as JSON.
-
-use std::collections::BTreeMap;
-use std::time::Duration;
-
-use serde::Serialize;
+//! Says what random walks have shown about each property.
 
 use super::layout::{count, counted};
 use super::verdict::kind;
-use crate::families::request::Report;
-use crate::reports::presentation::Presentation;
-use crate::reports::report::{PropertyReport, is_liveness};
-use crate::reports::times::{in_milliseconds, milliseconds};
-use crate::search::actors::{Held, Walked, WalkedGoal};
+use crate::reports::report::{PropertyReport, Report, Seeds, is_liveness};
+use crate::reports::times::milliseconds;
+use crate::search::actors::{Held, WalkedGoal};
 
 const NO_LIVENESS: &str = "Liveness was not checked, because random walks cannot decide it";
 
 /// The lines on the events and goals that the walks did or did not reach.
-pub fn findings(presentation: &Presentation, report: &Report, walks: u64) -> Vec<String> {
+pub fn findings(report: &Report) -> Vec<String> {
+    let walks = report.seeds.map_or(0, Seeds::count);
     let mut lines = Vec::new();
     for property in &report.properties {
-        let title = presentation.title(property.name);
+        let title = property.title;
         if let Some(words) = of_property(report, property, walks) {
             lines.push(format!("{words}: {title}"));
         }
@@ -52,7 +46,7 @@ pub fn given_up(report: &Report) -> Option<String> {
 }
 
 /// The lines on the liveness properties that walks ignore.
-pub fn unchecked_liveness(presentation: &Presentation, report: &Report) -> Vec<String> {
+pub fn unchecked_liveness(report: &Report) -> Vec<String> {
     if report.walked.is_none() {
         return vec![format!("{NO_LIVENESS}.")];
     }
@@ -63,7 +57,7 @@ pub fn unchecked_liveness(presentation: &Presentation, report: &Report) -> Vec<S
     };
     let ignored = report.properties.iter().filter(is_ignored);
     ignored
-        .map(|it| format!("{NO_LIVENESS}: {}", presentation.title(it.name)))
+        .map(|it| format!("{NO_LIVENESS}: {}", it.title))
         .collect()
 }
 
@@ -124,42 +118,4 @@ fn share(part: u64, all: u64, noun: &str) -> String {
         count(part as usize),
         counted(all as usize, noun)
     )
-}
-
-/// The JSON form of [`Walked`].
-#[derive(Serialize)]
-pub struct Counts<'a> {
-    shown: &'a BTreeMap<&'static str, u64>,
-    goals: BTreeMap<&'static str, Goal>,
-    given_up: u64,
-}
-
-#[derive(Serialize)]
-struct Goal {
-    reached: u64,
-    unreached: u64,
-    #[serde(
-        rename = "longest_wait_milliseconds",
-        serialize_with = "in_milliseconds"
-    )]
-    longest_wait: Option<Duration>,
-}
-
-impl<'a> Counts<'a> {
-    pub fn of(walked: &'a Walked) -> Self {
-        let goal = |goal: &WalkedGoal| Goal {
-            reached: goal.reached,
-            unreached: goal.unreached,
-            longest_wait: goal.longest_wait,
-        };
-        Self {
-            shown: &walked.shown,
-            given_up: walked.given_up,
-            goals: walked
-                .goals
-                .iter()
-                .map(|(name, it)| (*name, goal(it)))
-                .collect(),
-        }
-    }
 }

@@ -17,9 +17,9 @@ use crate::families::selection::Selection;
 use crate::properties::Run;
 use crate::reports::address::{NoSuchRun, RunNumbers};
 use crate::reports::opened::Opened;
+use crate::search::Settings;
 use crate::search::distinct::lock;
 use crate::search::erased::ErasedModel;
-use crate::search::limits::Limits;
 
 pub struct Exhibition {
     pub opened: Opened,
@@ -54,7 +54,7 @@ impl Exhibition {
     }
 
     /// Returns Stateright's Explorer for this model. The first call starts its server.
-    pub fn stateright(&self, limits: Limits) -> Result<StaterightPage, ServeError> {
+    pub fn stateright(&self, limits: &Settings<'static>) -> Result<StaterightPage, ServeError> {
         let mut page = lock(&self.stateright);
         match &*page {
             // Reuse Stateright's server only if it is still running. It exits when it runs out of

@@ -3,7 +3,6 @@
 use serde_json::{Value, json};
 
 use super::free_play;
-use super::titled::Titles;
 use crate::families::entry::Entry;
 use crate::families::sections::Sections;
 use crate::families::selection::Selection;
@@ -13,7 +12,7 @@ use crate::reports::listed::InstanceSummary;
 pub fn listed(model: &dyn Entry) -> Value {
     let tours = model.tours().into_iter();
     let tours = tours.map(|tour| json!({ "tour": tour.name, "title": tour.title }));
-    let titles = Titles::of(Some(model));
+    let presentation = model.presentation();
     let (instances, mutants) = (model.instances(), model.mutants().into_iter());
     let sections = Sections::of(model, instances.clone());
     let names = |section: &[InstanceSummary]| Vec::from_iter(section.iter().map(|it| it.instance));
@@ -26,7 +25,7 @@ pub fn listed(model: &dyn Entry) -> Value {
             "other": names(&sections.other),
             "generated": names(&sections.generated),
         },
-        "mutants": mutants.map(|it| titles.mutant(it)).collect::<Vec<_>>(),
+        "mutants": mutants.map(|it| it.with_title(presentation.title(it.breaks))).collect::<Vec<_>>(),
         "tours": tours.collect::<Vec<_>>(),
     })
 }

@@ -26,7 +26,6 @@ mod stateright_page;
 mod stops;
 #[cfg(test)]
 mod tests;
-mod titled;
 mod trail;
 
 pub use crate::reports::address::{DEFAULT_ADDRESS, NoSuchRun, RunNumbers, address_of_run};
@@ -37,4 +36,3 @@ pub use crate::reports::exhibit::{
 pub use crate::reports::opened::{About, Opened};
 pub use error::ServeError;
 pub use site::Site;
-pub use stateright_page::StaterightPage;

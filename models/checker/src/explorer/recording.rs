@@ -3,8 +3,6 @@
 use serde_json::{Value, json};
 
 use super::assets;
-use super::titled::Titles;
-use crate::families::entry::Entry;
 use crate::reports::address::{NoSuchRun, RunNumbers};
 use crate::reports::opened::Opened;
 use crate::reports::report::json_line;
@@ -38,11 +36,11 @@ impl RecordedPage {
     /// model. The page initially shows the first run that was added.
     pub fn add(
         &mut self,
-        (entry, opened): (&dyn Entry, &Opened),
+        opened: &Opened,
         query: &str,
         numbers: &RunNumbers,
     ) -> Result<(), NoSuchRun> {
-        let (titles, exhibit) = (Titles::of(Some(entry)), &opened.exhibit);
+        let exhibit = &opened.exhibit;
         let (mut run, mut scenes) = (exhibit.run(numbers)?, exhibit.scenes(numbers)?);
         // Each state lists its enabled actions, but the user of a static page cannot take them.
         // Keep only the deliveries, which the page needs to draw the cluster.
@@ -58,8 +56,8 @@ impl RecordedPage {
         self.runs.push(json!({
             "query": query,
             "numbers": numbers.to_string(),
-            "subject": titles.subject(opened),
-            "run": titles.run(run),
+            "subject": opened.subject(),
+            "run": run,
             "scenes": scenes,
             "diagram": diagram,
         }));

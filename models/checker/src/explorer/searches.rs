@@ -10,10 +10,9 @@ use serde::Serialize;
 
 use crate::properties::Progress;
 use crate::reports::exhibit::{Exhibit, Found, FoundVerdict, Watched};
+use crate::search::Settings;
 use crate::search::distinct::lock;
-use crate::search::limits::Limits;
 use crate::search::panics::panic_message;
-use crate::search::{Options, Settings};
 
 /// The Explorer's background searches of one model.
 pub struct Searches {
@@ -47,6 +46,8 @@ pub struct SearchView {
     pub stopped: Option<String>,
     pub verdicts: Vec<Option<FoundVerdict>>,
     #[serde(skip)]
+    pub is_bounded: bool,
+    #[serde(skip)]
     pub generated: usize,
     #[serde(skip)]
     pub phase: String,
@@ -72,30 +73,33 @@ impl Searches {
 
     /// Starts a search. If `claim` gives a property's index, the search ends once that property is
     /// decided.
-    pub fn start(self: &Arc<Self>, claim: Option<usize>, limits: Limits) -> Arc<Search> {
+    pub fn start(
+        self: &Arc<Self>,
+        claim: Option<usize>,
+        limits: &Settings<'static>,
+    ) -> Arc<Search> {
         let search = Arc::new(Search {
             claim,
             ..Search::default()
         });
         *lock(&self.search) = Some(Arc::clone(&search));
         let (searches, running) = (Arc::clone(self), Arc::clone(&search));
+        let limits = limits.clone();
         std::thread::spawn(move || searches.search(&running, limits));
         search
     }
 
-    fn search(&self, search: &Search, limits: Limits) {
-        let options = Options {
+    fn search(&self, search: &Search, limits: Settings<'static>) {
+        let note_phase = |phase: &str| phase.clone_into(&mut lock(&search.phase));
+        let settings = Settings {
             stop_at: search
                 .claim
                 .map(|it| self.exhibit.claimed.properties[it].name),
             interrupt: Some(&search.interrupt),
             progress: Some(&|progress| *lock(&search.progress) = *progress),
-            ..limits.options()
+            phases: Some(&note_phase),
+            ..limits
         };
-        let note_phase = |phase: &str| phase.clone_into(&mut lock(&search.phase));
-        let mut settings = Settings::from(options);
-        settings.has_memory_flag = limits.has_memory_flag;
-        settings.report_phases(&note_phase);
         let note = |found: Found| {
             for (known, found) in lock(&self.verdicts).iter_mut().zip(found.verdicts) {
                 *known = found.or(known.take());
@@ -132,6 +136,7 @@ impl Searches {
             seconds: progress.elapsed.as_secs_f64(),
             exhausted: false,
             stopped: None,
+            is_bounded: false,
             phase: lock(&search.phase).clone(),
             worst_cases: lock(&self.worst_cases).clone(),
             verdicts: lock(&self.verdicts).clone(),
@@ -144,6 +149,7 @@ impl Searches {
                 seconds: found.seconds,
                 exhausted: found.exhausted,
                 stopped: found.stopped.clone(),
+                is_bounded: found.is_bounded,
                 ..view
             },
             Some(Err(why)) => SearchView {

@@ -1,4 +1,4 @@
-//! The Explorer's HTTP routes, which later releases keep.
+//! The Explorer's HTTP routes.
 //!
 //! `page/api.d.ts` declares the JSON responses. `RUN` stands for the numbers of a run's steps, such
 //! as `0/0/0`.
@@ -53,15 +53,14 @@ use super::http::{self, Request, Response};
 use super::listing::{card, listed};
 use super::scheduler::Scheduler;
 use super::searches::Search;
-use super::titled::Titles;
 use crate::families::entry::{Entry, find};
 use crate::families::selection::{Selection, query_value};
 use crate::reports::address::RunNumbers;
 use crate::reports::opened::Opened;
 use crate::reports::report::json_line;
 use crate::reports::shown::Colours;
+use crate::search::Settings;
 use crate::search::distinct::lock;
-use crate::search::limits::Limits;
 use crate::search::panics::{self, describe_panic};
 
 /// The default width of a diagram, in pixels.
@@ -87,7 +86,7 @@ pub enum Front {
 #[derive(Debug, Default)]
 pub struct ServerSettings {
     pub front: Front,
-    pub limits: Limits,
+    pub limits: Settings<'static>,
     pub allowed_hosts: Vec<String>,
     /// Selects the default model, which serves the HTTP requests that name no model.
     pub first: Option<Selection>,
@@ -105,7 +104,7 @@ pub struct Server {
     /// The latest search. Only one search runs at a time.
     search: Mutex<Option<Arc<Search>>>,
     front: Front,
-    limits: Limits,
+    limits: Settings<'static>,
     hosts: Hosts,
 }
 
@@ -203,7 +202,6 @@ impl Server {
         exhibition: &Arc<Exhibition>,
     ) -> Result<Response, Refused> {
         let (opened, query) = (&exhibition.opened, &request.query);
-        let titles = Titles::of(find(self.models, opened.about.model).ok());
         let not_found = || Refused(404, format!("not found: {}", request.path));
         let route = request.path.strip_prefix("/api/").ok_or_else(not_found)?;
         let (route, run) = route.split_once('/').unwrap_or((route, ""));
@@ -212,7 +210,7 @@ impl Server {
             None => run.parse(),
         };
         match (request.method.as_str(), route, run) {
-            (_, "run", _) => json_response(&titles.run(opened.exhibit.run(&numbers()?)?)),
+            (_, "run", _) => json_response(&opened.exhibit.run(&numbers()?)?),
             (_, "diagram", _) => diagram(exhibition, &numbers()?, query),
             ("GET", "window", _) => window(exhibition, &numbers()?, query),
             ("GET", "play", _) => play(exhibition, &numbers()?, query),
@@ -220,7 +218,7 @@ impl Server {
             ("GET", "bounds", _) => json_response(&exhibition.bounds(&numbers()?)?),
             ("GET", "itf", _) => json_response(&opened.itf(&numbers()?)?),
             ("GET", "graph", _) => json_response(&exhibition.graph(&numbers()?)?),
-            ("GET", "subject", "") => json_response(&titles.subject(opened)),
+            ("GET", "subject", "") => json_response(&opened.subject()),
             ("GET", "parameters", "") => json_response(&exhibition.parameters()),
             ("GET", "search", "") => json_response(&exhibition.searches.view()),
             ("POST", "search", "") => {
@@ -281,7 +279,7 @@ impl Server {
         // Take the lock before starting the search. Otherwise two concurrent requests could store
         // their searches in the wrong order, and the older search would replace the newer one.
         let mut latest = lock(&self.search);
-        let started = exhibition.searches.start(claim.transpose()?, self.limits);
+        let started = exhibition.searches.start(claim.transpose()?, &self.limits);
         if let Some(previous) = latest.replace(started) {
             previous.stop();
         }
@@ -298,7 +296,7 @@ impl Server {
             ("", Some((_, query))) | (query, _) => query,
         })?;
         refuse_free_play(&exhibition)?;
-        let page = exhibition.stateright(self.limits)?;
+        let page = exhibition.stateright(&self.limits)?;
         let about = &exhibition.opened.about;
         let mutant = about.mutant.as_ref();
         if self.front == Front::Stateright {
@@ -308,12 +306,11 @@ impl Server {
         // Each property has a name and a more readable title. Show the titles only if Stateright's
         // Explorer is the front page. Otherwise keep the names, because programs that read
         // `/stateright/` may look properties up by name.
-        let entry = find(self.models, about.model).ok();
-        let titles = Titles::of(entry.filter(|_| self.front == Front::Stateright));
+        let shows_titles = self.front == Front::Stateright;
         let model = format!("{} ({}{mutant})", about.model, about.instance);
         let answered = match request.method.as_str() {
             "POST" => page.post(path),
-            _ => page.get_titled(path, &model, &titles),
+            _ => page.get(path, &model, shows_titles),
         }?;
         let content_type = match path.rsplit('.').next() {
             _ if answered.status >= 400 => "text/plain",

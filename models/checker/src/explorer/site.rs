@@ -9,8 +9,7 @@ use super::hosts::Hosts;
 use super::server::{Front, Server, ServerSettings};
 use crate::families::entry::Entry;
 use crate::reports::opened::Opened;
-use crate::search::Options;
-use crate::search::limits::Limits;
+use crate::search::Settings;
 
 /// The Explorer's listening socket, which is bound on construction.
 pub struct Site {
@@ -75,23 +74,11 @@ impl Site {
     }
 
     /// Serves `model` in Stateright's web UI until the process ends. The verdicts come from
-    /// Quorate's search, which starts on the first HTTP request.
-    pub fn serve_stateright(self, model: Opened) -> ! {
-        self.serve_stateright_within(model, &Options::default())
-    }
-
-    /// Like [`serve_stateright`](Self::serve_stateright), with these limits on threads, memory and
-    /// time.
-    #[doc(hidden)]
-    pub fn serve_stateright_within(self, model: Opened, options: &Options<'_>) -> ! {
+    /// Quorate's search, which starts on the first HTTP request, and stays within `limits`.
+    pub fn serve_stateright(self, model: Opened, limits: Settings<'static>) -> ! {
         let settings = ServerSettings {
             front: Front::Stateright,
-            limits: Limits {
-                has_memory_flag: false,
-                threads: options.threads,
-                memory_max: options.memory_max,
-                time_max: options.time_max,
-            },
+            limits,
             ..ServerSettings::default()
         };
         self.serve_with(model, &[], settings)

@@ -8,7 +8,7 @@ use super::site::host_and_port;
 use super::*;
 use crate::families::check::any_model;
 use crate::properties::{Claimed, Condition, Fairness, Property, Run};
-use crate::search::Options;
+use crate::search::Settings;
 use crate::search::as_stateright::AsStateright;
 use crate::search::model_stepper::explore;
 
@@ -91,7 +91,7 @@ fn the_address_of_a_run_leads_to_its_end() {
         "three",
         Condition::sometimes(|_: &Counter, state: &u8| *state == 3),
     );
-    let exploration = explore(&Counter, &[three], &[], &Options::default());
+    let exploration = explore(&Counter, &[three], &[], &Settings::default());
     let run = exploration.verdicts[0]
         .witness
         .as_ref()

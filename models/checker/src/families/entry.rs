@@ -8,13 +8,12 @@ use serde_json::Value;
 use super::check::AnyModel;
 use super::fixed::FixedInstance;
 use super::instances::{DEFAULT, Placement};
-use super::request::Report;
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::Opened;
 use crate::reports::presentation::Presentation;
-use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport};
+use crate::reports::report::{AddedTable, MutantReport, Report};
 use crate::reports::tours::Tour;
-use crate::search::{Options, Settings};
+use crate::search::Settings;
 
 /// Describes whether and how a mutant can be checked with Stateright's `ActorModel`.
 #[derive(Clone, Debug)]
@@ -68,10 +67,14 @@ pub trait Entry: Sync {
     }
 
     /// The mutants.
-    fn mutants(&self) -> Vec<MutantSummary>;
+    fn mutants(&self) -> Vec<MutantSummary> {
+        Vec::new()
+    }
 
     /// The Explorer's guided tours: sequences of runs with commentary.
-    fn tours(&self) -> Vec<Tour>;
+    fn tours(&self) -> Vec<Tour> {
+        Vec::new()
+    }
 
     /// See [`Family::SWARM`](crate::entry::Family::SWARM).
     fn swarm(&self) -> &'static str {
@@ -117,64 +120,30 @@ pub trait Entry: Sync {
         &self,
         instance: &str,
         flags: &ArgMatches,
-        engine: Engine,
-        options: &Options<'_>,
-    ) -> Result<CheckReport, UsageError>;
-
-    /// Like [`check`](Self::check), but takes `Settings` instead of `Options`. The default
-    /// implementation uses only `settings.options`.
-    ///
-    /// # Errors
-    ///
-    /// If there is no such instance, or the parameters are invalid.
-    fn check_with(
-        &self,
-        instance: &str,
-        flags: &ArgMatches,
-        engine: Engine,
         settings: &Settings<'_>,
-    ) -> Result<CheckReport, UsageError> {
-        self.check(instance, flags, engine, &settings.options)
-    }
-
-    /// Like [`check_with`](Self::check_with), but returns the more detailed `Report`.
-    #[doc(hidden)]
-    fn report(
-        &self,
-        instance: &str,
-        flags: &ArgMatches,
-        engine: Engine,
-        settings: &Settings<'_>,
-    ) -> Result<Report, UsageError> {
-        Ok(self.check_with(instance, flags, engine, settings)?.into())
-    }
+    ) -> Result<Report, UsageError>;
 
     /// See [`Family::tables`](crate::entry::Family::tables).
-    fn tables(&self, checked: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable>;
+    fn tables(&self, _checked: &[Report], _settings: &Settings<'_>) -> Vec<AddedTable> {
+        Vec::new()
+    }
 
     /// See [`Family::TABULATES_REFUTED`](crate::entry::Family::TABULATES_REFUTED).
-    fn tabulates_refuted(&self) -> bool;
+    fn tabulates_refuted(&self) -> bool {
+        false
+    }
 
-    /// Searches for the violation that exposes a mutant.
+    /// Searches for the violation that exposes the mutant `name`, in the mutant's own instance.
     ///
     /// # Errors
     ///
     /// If there is no such mutant.
-    fn check_mutant(&self, mutant: &str, options: &Options<'_>)
-    -> Result<MutantReport, UsageError>;
-
-    /// Like [`check_mutant`](Self::check_mutant), but takes `Settings`. The default implementation
-    /// uses only `settings.options`.
-    ///
-    /// # Errors
-    ///
-    /// If there is no such mutant.
-    fn check_mutant_with(
+    fn check_mutant(
         &self,
-        mutant: &str,
+        name: &str,
         settings: &Settings<'_>,
     ) -> Result<MutantReport, UsageError> {
-        self.check_mutant(mutant, &settings.options)
+        self.check_mutant_in(&find_mutant(self, name)?, "", settings)
     }
 
     /// See [`Family::actor_mutants`](crate::entry::Family::actor_mutants).
@@ -188,18 +157,13 @@ pub trait Entry: Sync {
     ///
     /// # Errors
     ///
-    /// If there is no such mutant or instance, or the flags are invalid. The default implementation
-    /// always fails.
+    /// If there is no such mutant or instance, or the flags are invalid.
     fn check_mutant_in(
         &self,
         mutant: &MutantSummary,
         flags: &str,
         settings: &Settings<'_>,
-    ) -> Result<MutantReport, UsageError> {
-        let _ = (flags, settings);
-        let why = format!("mutant {} runs only in its own instance", mutant.mutant);
-        Err(UsageError(why))
-    }
+    ) -> Result<MutantReport, UsageError>;
 
     /// Returns the model parameters that [`open`](Self::open) would use, as a JSON object. If the
     /// result is `None`, the user cannot edit parameters in the Explorer.
@@ -246,6 +210,18 @@ pub fn find(models: &[&'static dyn Entry], name: &str) -> Result<&'static dyn En
         .or_else(|| models.iter().find(has_alias))
         .copied()
         .ok_or_else(|| UsageError::unknown("model", name, known()))
+}
+
+pub(super) fn find_mutant(
+    entry: &(impl Entry + ?Sized),
+    name: &str,
+) -> Result<MutantSummary, UsageError> {
+    let mutants = entry.mutants();
+    let found = mutants.iter().find(|mutant| mutant.mutant == name);
+    found.cloned().ok_or_else(|| {
+        let known = mutants.iter().map(|mutant| mutant.mutant);
+        UsageError::unknown(&format!("mutant of {}", entry.name()), name, known)
+    })
 }
 
 /// The model that the Explorer serves.

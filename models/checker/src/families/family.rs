@@ -7,19 +7,18 @@ use serde_json::Value;
 
 use super::assumptions::{FlagList, conflict};
 use super::check::AnyModel;
-use super::entry::{ActorMutant, Entry, Subject, parsed_flags};
+use super::entry::{ActorMutant, Entry, Subject, find_mutant, parsed_flags};
 use super::features::{Declaration, Generated};
 use super::fixed::FixedInstance;
 use super::instances::{
     DEFAULT, Instance, Placement, instance, json, named, parameter_flags, with_flags,
 };
-use super::request::Report;
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::{About, Opened};
 use crate::reports::presentation::Presentation;
-use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport};
+use crate::reports::report::{AddedTable, MutantReport, Report};
 use crate::reports::tours::{Tour, read_tours};
-use crate::search::{Options, Search, Settings};
+use crate::search::{Engine, Search, Settings};
 
 /// A family of models that differ in their parameters. Every `Family` implements [`Entry`].
 pub trait Family: Sync {
@@ -177,9 +176,9 @@ pub trait Family: Sync {
     const COMBINATIONS: &'static str = "";
 
     /// Additional tables for the report, such as the cost of a decision or a comparison with other
-    /// protocols. `checked` has the reports of the default instances. `options` apply to any
+    /// protocols. `checked` has the reports of the default instances. `settings` apply to any
     /// further search that a table needs.
-    fn tables(_checked: &[CheckReport], _options: &Options<'_>) -> Vec<AddedTable> {
+    fn tables(_checked: &[Report], _settings: &Settings<'_>) -> Vec<AddedTable> {
         Vec::new()
     }
 
@@ -320,22 +319,14 @@ fn instance_of<F: Family>(
     })
 }
 
-fn mutant<F: Family>(name: &str) -> Result<MutantSummary, UsageError> {
-    let mutants = F::mutants();
-    let found = mutants.iter().find(|mutant| mutant.mutant == name);
-    found.cloned().ok_or_else(|| {
-        let known = mutants.iter().map(|mutant| mutant.mutant);
-        UsageError::unknown(&format!("mutant of {}", F::NAME), name, known)
-    })
-}
-
-fn instance_and_mutant<F: Family>(
-    subject: Subject<'_>,
-) -> Result<(&str, Option<MutantSummary>), UsageError> {
+fn instance_and_mutant<'a>(
+    entry: &dyn Entry,
+    subject: Subject<'a>,
+) -> Result<(&'a str, Option<MutantSummary>), UsageError> {
     Ok(match subject {
         Subject::Instance(name) => (name, None),
         Subject::Mutant { name, instance } => {
-            let mutant = mutant::<F>(name)?;
+            let mutant = find_mutant(entry, name)?;
             (instance.unwrap_or(mutant.instance), Some(mutant))
         }
     })
@@ -416,68 +407,34 @@ impl<F: Family> Entry for F {
         &self,
         instance: &str,
         flags: &ArgMatches,
-        engine: Engine,
-        options: &Options<'_>,
-    ) -> Result<CheckReport, UsageError> {
-        self.check_with(instance, flags, engine, &options.clone().into())
-    }
-
-    fn check_with(
-        &self,
-        instance: &str,
-        flags: &ArgMatches,
-        engine: Engine,
-        settings: &Settings<'_>,
-    ) -> Result<CheckReport, UsageError> {
-        Ok(self.report(instance, flags, engine, settings)?.check)
-    }
-
-    fn report(
-        &self,
-        instance: &str,
-        flags: &ArgMatches,
-        engine: Engine,
         settings: &Settings<'_>,
     ) -> Result<Report, UsageError> {
         if let Some(fixed) = fixed_named(self, instance, flags)? {
-            return Ok(fixed.check(engine, settings));
+            return Ok(fixed.check(settings, &F::presentation()));
         }
         let mut chosen = choose_for_user(self, instance, flags)?;
         let mut settings = settings.clone();
         let is_automatic = settings.search == Search::Automatic;
         settings.search = search_of(self, &chosen, settings.search);
-        if is_automatic && engine == Engine::Quorate && settings.options.walks.is_none() {
+        if is_automatic && settings.engine == Engine::Quorate && settings.walks.is_none() {
             add_symmetry(self, &mut chosen, flags, &settings);
         }
-        let (named, settings) = (
-            named(F::NAME, &chosen.instance, &chosen.parameters),
-            &settings,
-        );
+        let named = named(F::NAME, &chosen.instance, &chosen.parameters);
         let model = F::model(&chosen.parameters);
-        Ok(match chosen.generated {
-            None => model.report(named, engine, settings),
-            Some(generated) => generated.check(&*model, named, engine, settings),
-        })
+        let mut report = match chosen.generated {
+            None => model.check_instance(named, &settings),
+            Some(generated) => generated.check(&*model, named, &settings),
+        };
+        report.present(&F::presentation());
+        Ok(report)
     }
 
-    fn tables(&self, checked: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable> {
-        F::tables(checked, options)
+    fn tables(&self, checked: &[Report], settings: &Settings<'_>) -> Vec<AddedTable> {
+        F::tables(checked, settings)
     }
 
     fn tabulates_refuted(&self) -> bool {
         F::TABULATES_REFUTED
-    }
-
-    fn check_mutant(&self, name: &str, options: &Options<'_>) -> Result<MutantReport, UsageError> {
-        self.check_mutant_with(name, &options.clone().into())
-    }
-
-    fn check_mutant_with(
-        &self,
-        name: &str,
-        settings: &Settings<'_>,
-    ) -> Result<MutantReport, UsageError> {
-        self.check_mutant_in(&mutant::<F>(name)?, "", settings)
     }
 
     fn actor_mutants(&self) -> Vec<ActorMutant> {
@@ -490,22 +447,24 @@ impl<F: Family> Entry for F {
         flags: &str,
         settings: &Settings<'_>,
     ) -> Result<MutantReport, UsageError> {
-        let name = mutant::<F>(moved.mutant)?.mutant;
+        let name = find_mutant(self, moved.mutant)?.mutant;
         let chosen = choose(self, moved.instance, &parsed_flags(self, flags)?)?;
         let mut settings = settings.clone();
         settings.search = search_of(self, &chosen, settings.search);
-        Ok(F::mutant(&chosen.parameters, name)?.check_mutant_with(moved, &settings))
+        let mut report = F::mutant(&chosen.parameters, name)?.check_mutant(moved, &settings);
+        report.breaks_title = F::presentation().title(moved.breaks);
+        Ok(report)
     }
 
     fn parameters(&self, subject: Subject<'_>, flags: &ArgMatches) -> Option<Value> {
-        let (name, _) = instance_and_mutant::<F>(subject).ok()?;
+        let (name, _) = instance_and_mutant(self, subject).ok()?;
         Some(json(&choose(self, name, flags).ok()?.parameters))
     }
 
     fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {
-        let (name, mutant) = instance_and_mutant::<F>(subject)?;
+        let (name, mutant) = instance_and_mutant(self, subject)?;
         if let Some(fixed) = fixed_named(self, name, flags)? {
-            return fixed.open(mutant.is_some());
+            return fixed.open(mutant.is_some(), F::presentation());
         }
         let ChosenInstance {
             instance,
@@ -516,7 +475,7 @@ impl<F: Family> Entry for F {
             None => F::model(&parameters),
             Some(mutant) => F::mutant(&parameters, mutant.mutant)?,
         };
-        let exhibit = model.exhibit(mutant.as_ref());
+        let exhibit = model.exhibit(mutant.as_ref()).presented(F::presentation());
         let (model, name, _) = named(F::NAME, &instance, &parameters);
         let about = About {
             model,

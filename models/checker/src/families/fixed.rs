@@ -4,10 +4,10 @@
 use std::fmt::{self, Debug};
 
 use super::check::AnyModel;
-use super::request::Report;
 use crate::reports::listed::{InstanceSummary, UsageError};
 use crate::reports::opened::{About, Opened};
-use crate::reports::report::Engine;
+use crate::reports::presentation::Presentation;
+use crate::reports::report::Report;
 use crate::search::Settings;
 
 /// An instance whose parameters cannot be changed.
@@ -32,16 +32,22 @@ impl FixedInstance {
         ))
     }
 
-    pub(super) fn check(self, engine: Engine, settings: &Settings<'_>) -> Report {
+    pub(super) fn check(self, settings: &Settings<'_>, presentation: &Presentation) -> Report {
         let named = (
             self.listed.model,
             self.listed.instance.to_owned(),
             self.listed.parameters,
         );
-        (self.model)().report(named, engine, settings)
+        let mut report = (self.model)().check_instance(named, settings);
+        report.present(presentation);
+        report
     }
 
-    pub(super) fn open(self, is_mutant: bool) -> Result<Opened, UsageError> {
+    pub(super) fn open(
+        self,
+        is_mutant: bool,
+        presentation: Presentation,
+    ) -> Result<Opened, UsageError> {
         if is_mutant {
             return Err(self.refusal("mutants"));
         }
@@ -51,7 +57,7 @@ impl FixedInstance {
             summary: self.listed.summary,
             mutant: None,
         };
-        let exhibit = (self.model)().exhibit(None);
+        let exhibit = (self.model)().exhibit(None).presented(presentation);
         Ok(Opened { about, exhibit })
     }
 }

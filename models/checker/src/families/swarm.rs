@@ -13,7 +13,7 @@ use super::entry::{Entry, parsed_flags};
 use super::instances::DEFAULT;
 use crate::properties::End;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{CheckReport, Engine, Outcome, PropertyReport};
+use crate::reports::report::{Outcome, PropertyReport, Report, Seeds, Stop};
 use crate::search::memory_limit::MemoryLimit;
 use crate::search::{Settings, Walks};
 
@@ -50,17 +50,13 @@ fn flags(declaration: &str, seed: u64) -> String {
         .join(" ")
 }
 
-/// Runs random walks, each with a random subset of features. Returns a report and the number of
-/// walks. The report describes the first failed walk. If none fails, it gives totals for all walks.
+/// Runs random walks, each with a random subset of features. The report describes the first
+/// failed walk. If none fails, it gives totals for all walks.
 ///
 /// # Errors
 ///
 /// If the model does not declare `Family::SWARM`, or a walk's flags are invalid.
-pub fn run(
-    entry: &dyn Entry,
-    walks: Walks,
-    settings: &Settings<'_>,
-) -> Result<(CheckReport, u64), UsageError> {
+pub fn run(entry: &dyn Entry, walks: Walks, settings: &Settings<'_>) -> Result<Report, UsageError> {
     if entry.swarm().is_empty() {
         return Err(UsageError(format!(
             "{} has no swarm: omit --swarm",
@@ -74,48 +70,42 @@ pub fn run(
         next: AtomicU64::new(0),
         count: walks.count,
         is_over: AtomicBool::new(false),
-        memory: MemoryLimit::starting_now(settings.options.memory_max),
+        memory: MemoryLimit::starting_now(settings.memory_max),
         start: Instant::now(),
     };
     let parts: Vec<_> = std::thread::scope(|scope| {
-        let workers = (0..settings.options.threads.max(1)).map(|_| scope.spawn(|| swarm.work()));
+        let workers = (0..settings.threads.max(1)).map(|_| scope.spawn(|| swarm.work()));
         let workers = workers.collect_vec().into_iter();
         workers
             .map(|worker| worker.join().unwrap_or_else(|panic| resume_unwind(panic)))
             .collect()
     });
-    let mut taken: Vec<(u64, CheckReport)> = parts.into_iter().flatten_ok().try_collect()?;
+    let mut taken: Vec<(u64, Report)> = parts.into_iter().flatten_ok().try_collect()?;
     taken.sort_by_key(|(offset, _)| *offset);
     if let Some(failed) = taken.iter().position(|(_, report)| is_failure(report)) {
-        let (offset, report) = taken.swap_remove(failed);
-        return Ok((report, offset + 1));
+        let (offset, mut report) = taken.swap_remove(failed);
+        report.seeds = Seeds::of(settings.first_seed, offset + 1);
+        return Ok(report);
     }
     let count = taken.len() as u64;
     let end = swarm.limit().unwrap_or(End::Walks(count));
     let counted = events(entry).map(|name| (name, walks_with(name, &taken)));
     let counted = counted.collect_vec();
     let sum = taken.into_iter().map(|(_, report)| report).reduce(added);
-    let mut report = CheckReport {
-        instance: NAME.to_owned(),
-        parameters: serde_json::json!({}),
-        stopped: end.stopped(),
-        seconds: swarm.start.elapsed().as_secs_f64(),
-        ..sum.expect("the first walk is always taken")
-    };
+    let mut report = sum.expect("the first walk is always taken");
+    report.instance = NAME.to_owned();
+    report.parameters = serde_json::json!({});
+    report.stopped = Some(Stop::Search(end));
+    report.seconds = swarm.start.elapsed().as_secs_f64();
+    report.seeds = Seeds::of(settings.first_seed, count);
     for (name, walks) in counted {
         report.properties.retain(|it| it.name != name);
-        report.properties.push(PropertyReport {
-            name,
-            kind: "sometimes",
-            expected: true,
-            holds: (walks > 0).then_some(true),
-            vacuous: false,
-            counterexample: None,
-            reason: vec![format!("Reached in {walks} of {count} walks")],
-            address: None,
-        });
+        let mut verdict = PropertyReport::new(name, "sometimes", (walks > 0).then_some(true));
+        verdict.reason = vec![format!("Reached in {walks} of {count} walks")];
+        report.properties.push(verdict);
     }
-    Ok((report, count))
+    report.present(&entry.presentation());
+    Ok(report)
 }
 
 /// The names of the reachability properties that `Family::SWARM` lists. Each of them should be
@@ -124,16 +114,16 @@ pub fn events(entry: &dyn Entry) -> impl Iterator<Item = &'static str> + use<> {
     (entry.swarm().lines()).filter_map(|line| line.strip_prefix("reaches: "))
 }
 
-fn walks_with(event: &str, taken: &[(u64, CheckReport)]) -> usize {
+fn walks_with(event: &str, taken: &[(u64, Report)]) -> usize {
     let verdicts = taken.iter().flat_map(|(_, report)| &report.properties);
     (verdicts.filter(|it| it.name == event && it.holds == Some(true))).count()
 }
 
-fn is_failure(report: &CheckReport) -> bool {
+fn is_failure(report: &Report) -> bool {
     report.outcome() == Outcome::NotAsExpected
 }
 
-fn added(mut sum: CheckReport, report: CheckReport) -> CheckReport {
+fn added(mut sum: Report, report: Report) -> Report {
     sum.states.unique += report.states.unique;
     sum.states.generated += report.states.generated;
     sum.states.depth = sum.states.depth.max(report.states.depth);
@@ -167,12 +157,11 @@ struct Swarm<'a> {
 impl Swarm<'_> {
     fn limit(&self) -> Option<End> {
         self.settings
-            .options
             .interrupt_or_timeout(self.start)
             .or_else(|| self.memory.is_exceeded(0).then_some(End::Memory))
     }
 
-    fn work(&self) -> Result<Vec<(u64, CheckReport)>, UsageError> {
+    fn work(&self) -> Result<Vec<(u64, Report)>, UsageError> {
         let mut taken = Vec::new();
         // A thread that has taken a seed always runs that seed's walk, even if `is_over` is set in
         // the meantime. This leaves no gaps in the range of tested seeds.
@@ -190,15 +179,14 @@ impl Swarm<'_> {
         Ok(taken)
     }
 
-    fn walk(&self, seed: u64) -> Result<CheckReport, UsageError> {
+    fn walk(&self, seed: u64) -> Result<Report, UsageError> {
         let mut settings = self.settings.clone();
         settings.started = Some(self.start);
         let (count, steps) = (1, self.steps);
-        settings.options.walks = Some(Walks { count, steps });
-        (settings.options.threads, settings.options.progress) = (1, None);
-        (settings.first_seed, settings.walks_taken) = (seed, None);
+        settings.walks = Some(Walks { count, steps });
+        (settings.threads, settings.progress) = (1, None);
+        settings.first_seed = seed;
         let flags = parsed_flags(self.entry, &flags(self.entry.swarm(), seed))?;
-        self.entry
-            .check_with(DEFAULT, &flags, Engine::Quorate, &settings)
+        self.entry.check(DEFAULT, &flags, &settings)
     }
 }

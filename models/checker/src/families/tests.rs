@@ -1,13 +1,10 @@
-use std::sync::atomic::{AtomicU64, AtomicUsize};
-
 use stateright::Model;
 
-use super::check::{any_model, check_mutant, check_mutant_by, mutant_report};
+use super::check::any_model;
 use crate::properties::{Claimed, Condition, Property};
 use crate::reports::listed::MutantSummary;
-use crate::reports::report::{Engine, RunReport};
-use crate::search::model_stepper::explore;
-use crate::search::{Options, Settings, Walks};
+use crate::reports::report::Seeds;
+use crate::search::{Settings, Walks};
 
 /// Counts from 0 to 9, and panics when the count reaches `self.0`.
 struct Counter(u8);
@@ -54,54 +51,46 @@ fn violating(breaks: &'static str) -> MutantSummary {
 }
 
 #[test]
-fn every_way_to_check_a_mutant_reports_only_the_property_that_it_must_violate() {
-    let (counter_model, options) = (counter(), Options::default());
-    let (model, properties, fairness) = counter_model.parts();
-    let search = |options| explore(model, properties, fairness, &options);
+fn the_check_of_a_mutant_reports_only_the_property_that_it_must_violate() {
     for (property, steps) in [("below 4", Some(4)), ("below 10", None)] {
-        let mutant = &violating(property);
-        for report in [
-            any_model(counter).check_mutant(mutant, &options),
-            check_mutant(mutant, &counter_model, &options, RunReport::of),
-            check_mutant_by(mutant, &counter_model, &options, RunReport::of, search),
-            mutant_report(mutant, model, &search(options.clone()), RunReport::of),
-        ] {
-            assert_eq!(
-                (report.found, report.steps, report.complete),
-                (steps.is_some(), steps, true)
-            );
-        }
+        let report = any_model(counter).check_mutant(&violating(property), &Settings::default());
+        assert_eq!(
+            (report.found, report.steps, report.complete),
+            (steps.is_some(), steps, true)
+        );
     }
 }
 
 #[test]
 fn a_search_for_a_mutant_counts_its_states_and_a_simulation_counts_its_walks() {
-    let (states, walks) = (AtomicUsize::new(0), AtomicU64::new(0));
-    let mut settings = Settings::default();
-    settings.mutant_states = Some(&states);
-    settings.walks_taken = Some(&walks);
-    settings.properties = Some(&["below 10"]);
+    let mut settings = Settings {
+        properties: Some(&["below 10"]),
+        ..Settings::default()
+    };
     let model = any_model(counter);
-    model.check_mutant_with(&violating("below 4"), &settings);
-    settings.options.walks = Some(Walks {
+    assert_eq!(
+        model.check_mutant(&violating("below 4"), &settings).states,
+        5
+    );
+    settings.walks = Some(Walks {
         count: 7,
         steps: 20,
     });
-    model.check_with(Default::default(), Engine::Quorate, &settings);
-    assert_eq!((states.into_inner(), walks.into_inner()), (5, 7));
+    let report = model.check_instance(Default::default(), &settings);
+    assert_eq!(report.seeds.map(Seeds::count), Some(7));
 }
 
 #[test]
 fn no_walk_is_taken_for_a_mutant_that_violates_a_liveness_property() {
-    let panics = Claimed {
+    let panics = any_model(|| Claimed {
         model: Counter(0),
         ..counter()
-    };
-    let options = Options {
+    });
+    let settings = Settings {
         walks: Some(Walks { count: 1, steps: 1 }),
-        ..Options::default()
+        ..Settings::default()
     };
-    let report = check_mutant(&violating("ends"), &panics, &options, RunReport::of);
+    let report = panics.check_mutant(&violating("ends"), &settings);
     assert!(!report.found && !report.complete && report.panic.is_none());
     assert!(report.reason[0].contains("use `mutants`"));
 }

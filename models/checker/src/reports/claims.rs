@@ -6,6 +6,7 @@ use quorate_engine::check::{is_witness, treatment};
 use serde::Serialize;
 use stateright::Model;
 
+use super::presentation::Presentation;
 use crate::properties::validate::{OUTLOOK_MAX, Outlook, Treated, outlook, steps};
 use crate::properties::{Claimed, Condition, OnStep, Property, Run, Strength};
 use crate::search::erased::ErasedModel;
@@ -230,10 +231,16 @@ pub struct Kept {
     pub kept: bool,
     /// A phrase that explains why the run does or does not satisfy the assumption.
     pub words: &'static str,
+    /// The assumption's title, or else its name.
+    pub title: &'static str,
 }
 
 /// Evaluates each fairness assumption on an infinite run. The result is empty for a finite run.
-pub fn kept(claimed: &Claimed<ErasedModel>, run: &Run<ErasedModel>) -> Vec<Kept> {
+pub fn kept(
+    claimed: &Claimed<ErasedModel>,
+    presentation: &Presentation,
+    run: &Run<ErasedModel>,
+) -> Vec<Kept> {
     if run.cycle.is_none() {
         return Vec::new();
     }
@@ -241,6 +248,7 @@ pub fn kept(claimed: &Claimed<ErasedModel>, run: &Run<ErasedModel>) -> Vec<Kept>
     let assumed = claimed.fairness.iter().zip(treated);
     let kept = assumed.map(|(assumption, treated)| Kept {
         name: assumption.name,
+        title: presentation.title(assumption.name),
         strength: assumption.strength,
         kept: treated != Treated::PutOffForEver,
         words: match treated {

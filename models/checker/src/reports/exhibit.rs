@@ -1,7 +1,6 @@
 //! A type-erased model that describes its states, properties and runs as text for the Explorer.
 
 use std::fmt::{self, Debug};
-use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,16 +11,17 @@ use stateright::Model;
 
 use super::address::{Leads, NoSuchRun, RunNumbers, numbered};
 use super::claims::{Here, Kept, along, kept};
+use super::presentation::Presentation;
 use super::shown::{Colours, Intervention, Panel, Scene, ShownAction, Shows};
 use crate::properties::validate::steps;
 use crate::properties::{
     Answer, Checkable, Claimed, End, Exploration, Fairness, Property, Run, class_of,
 };
+use crate::search::Settings;
 use crate::search::erased::{
     ErasedAction, ErasedModel, ErasedState, erased_fairness, erased_property, revealed_run,
 };
 use crate::search::model_stepper::explore_model;
-use crate::search::{Options, Settings};
 
 /// A property as the Explorer shows it.
 #[derive(Clone, Debug, Serialize)]
@@ -32,6 +32,8 @@ pub struct ShownClaim {
     pub kind: &'static str,
     /// Whether the property is expected to hold.
     pub expected: bool,
+    /// The property's title, or else its name.
+    pub title: &'static str,
 }
 
 /// A run as the Explorer shows it.
@@ -97,6 +99,9 @@ pub struct Found {
     /// Why the search stopped, if it was not exhaustive.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stopped: Option<String>,
+    /// Whether the search visited every state within the model's boundary or a bound on the depth.
+    #[serde(skip)]
+    pub is_bounded: bool,
     /// One verdict for each of the model's properties, in the same order. `None` means undecided.
     pub verdicts: Vec<Option<FoundVerdict>>,
 }
@@ -120,6 +125,7 @@ pub struct FoundVerdict {
 pub struct Exhibit {
     pub(crate) claimed: Claimed<ErasedModel>,
     pub(crate) typed: Arc<dyn Typed>,
+    pub(crate) presentation: Presentation,
 }
 
 /// The data from which the Explorer draws the cluster in one state.
@@ -240,6 +246,7 @@ impl Found {
                 None if found.end == End::Found => Some("when the property was decided".to_owned()),
                 None => found.end.stopped(),
             },
+            is_bounded: matches!(found.end, End::Boundary(_)),
             verdicts: verdicts.collect(),
         }
     }
@@ -247,42 +254,32 @@ impl Found {
 
 impl Exhibit {
     /// Wraps a model and its properties. `shows` renders its states and actions.
-    pub fn new<M>(claimed: Claimed<M>, shows: impl Shows<M>) -> Self
-    where
-        M: Model + Send + Sync + 'static,
-        M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
-        M::Action: Clone + Debug + PartialEq + Send + Sync,
-    {
-        Self::with_search(claimed, shows, |model, properties, fairness, options| {
-            let (parts, settings) = ((model, properties, fairness), options.clone().into());
-            Found::of(model, &explore_model(parts, None, &settings))
+    pub fn new<M: Checkable>(claimed: Claimed<M>, shows: impl Shows<M>) -> Self {
+        Self::with_search(claimed, shows, |model, properties, fairness, settings| {
+            Found::of(
+                model,
+                &explore_model((model, properties, fairness), None, settings),
+            )
         })
     }
 
     /// Like [`Exhibit::new`], but the caller supplies the search.
     #[doc(hidden)]
-    pub fn with_search<M>(
+    pub fn with_search<M: Checkable>(
         claimed: Claimed<M>,
         shows: impl Shows<M>,
-        search: impl Fn(&M, &[Property<M>], &[Fairness<M>], &Options<'_>) -> Found
+        search: impl Fn(&M, &[Property<M>], &[Fairness<M>], &Settings<'_>) -> Found
         + Send
         + Sync
         + 'static,
-    ) -> Self
-    where
-        M: Model + Send + Sync + 'static,
-        M::State: Clone + Debug + Hash + PartialEq + Send + Sync,
-        M::Action: Clone + Debug + PartialEq + Send + Sync,
-    {
+    ) -> Self {
         let model = Arc::new(claimed.model);
         Self::of_shared(
             model,
             claimed.properties,
             claimed.fairness,
             shows,
-            move |model, properties, fairness, it| {
-                search(model, properties, fairness, &it.settings.options)
-            },
+            move |model, properties, fairness, it| search(model, properties, fairness, it.settings),
         )
     }
 
@@ -310,6 +307,15 @@ impl Exhibit {
                 shows,
                 search: Box::new(search),
             }),
+            presentation: Presentation::default(),
+        }
+    }
+
+    /// Takes the titles of the properties and the fairness assumptions from `presentation`.
+    pub(crate) fn presented(self, presentation: Presentation) -> Self {
+        Self {
+            presentation,
+            ..self
         }
     }
 
@@ -323,6 +329,7 @@ impl Exhibit {
                 fairness: fairness.to_vec(),
             },
             typed: Arc::clone(&self.typed),
+            presentation: self.presentation.clone(),
         })
     }
 
@@ -344,6 +351,7 @@ impl Exhibit {
             name: claim.name,
             kind: claim.condition.kind(),
             expected: claim.expected,
+            title: self.presentation.title(claim.name),
         });
         claims.collect()
     }
@@ -375,7 +383,7 @@ impl Exhibit {
         Ok(ShownRun {
             states,
             cycle: run.cycle,
-            fairness: kept(&self.claimed, &run),
+            fairness: kept(&self.claimed, &self.presentation, &run),
             initial_states: model.init_states().len(),
         })
     }
@@ -462,7 +470,10 @@ impl Exhibit {
         colours: Colours,
     ) -> Result<Option<String>, NoSuchRun> {
         let mut run = numbers.follow(&self.claimed.model)?;
-        if kept(&self.claimed, &run).iter().any(|kept| !kept.kept) {
+        if kept(&self.claimed, &self.presentation, &run)
+            .iter()
+            .any(|kept| !kept.kept)
+        {
             // Repeating the cycle forever would violate a fairness assumption, so draw the run as a
             // finite one.
             run.cycle = None;
@@ -471,9 +482,9 @@ impl Exhibit {
     }
 
     /// Searches all states. If `claim` is a property's index, stops once that property is decided.
-    pub fn search(&self, claim: Option<usize>, options: &Options<'_>) -> Found {
-        let mut settings = Settings::from(options.clone());
-        settings.options.stop_at = claim.map(|claim| self.claimed.properties[claim].name);
+    pub fn search(&self, claim: Option<usize>, settings: &Settings<'_>) -> Found {
+        let mut settings = settings.clone();
+        settings.stop_at = claim.map(|claim| self.claimed.properties[claim].name);
         self.typed.search(Watched {
             settings: &settings,
             early: None,

@@ -36,6 +36,15 @@ pub struct MutantSummary {
     pub instance: &'static str,
 }
 
+impl MutantSummary {
+    /// The summary as a JSON object, with the title of the property that the mutant must violate.
+    pub(crate) fn with_title(&self, breaks_title: &str) -> serde_json::Value {
+        let mut object = serde_json::json!(self);
+        object["breaks_title"] = breaks_title.into();
+        object
+    }
+}
+
 /// A usage error. The message says what is wrong and how to correct it.
 #[derive(Clone, Debug, Eq, Error, PartialEq)]
 #[error("{0}")]

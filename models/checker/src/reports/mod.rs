@@ -4,7 +4,6 @@ pub(crate) mod actors;
 pub(crate) mod address;
 mod changes;
 pub(crate) mod claims;
-pub(crate) mod ending;
 pub(crate) mod exhibit;
 pub mod facts;
 mod folding;

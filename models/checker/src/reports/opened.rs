@@ -3,6 +3,7 @@
 use std::fmt::{self, Debug};
 
 use serde::Serialize;
+use serde_json::{Value, json};
 
 use super::exhibit::Exhibit;
 use super::listed::MutantSummary;
@@ -13,6 +14,17 @@ pub struct Opened {
     pub about: About,
     /// The type-erased model with its properties.
     pub exhibit: Exhibit,
+}
+
+impl Opened {
+    /// The response of `/api/subject`.
+    pub(crate) fn subject(&self) -> Value {
+        let mut about = json!(self.about);
+        if let Some(mutant) = &self.about.mutant {
+            about["mutant"] = mutant.with_title(self.exhibit.presentation.title(mutant.breaks));
+        }
+        json!({ "about": about, "claims": self.exhibit.claims() })
+    }
 }
 
 impl Debug for Opened {

@@ -2,19 +2,26 @@
 
 use std::fmt::Debug;
 use std::slice;
+use std::sync::atomic::Ordering;
 
-use serde::Serialize;
+pub use quorate_engine::check::Stop;
+use serde::ser::SerializeMap;
+use serde::{Serialize, Serializer};
 use serde_json::Value;
 use stateright::Model;
 
 use super::address::{DEFAULT_ADDRESS, address_of_run};
-use super::ending::{Stop, Subsumption};
 use super::facts;
-use super::listed::Named;
+use super::listed::{MutantSummary, Named};
+use super::presentation::Presentation;
 pub use super::run::{LINK_IS_FULL, RunReport, StepReport};
+use super::settled::Settled;
 pub use super::times::WorstCase;
-use crate::properties::{Answer, Claimed, Exploration, Panic, Parts, Run, Strength, Verdict};
+use crate::properties::{Answer, End, Exploration, Panic, Parts, Run, Strength, Verdict};
+use crate::search::actors::Walked;
+use crate::search::{Engine, Settings};
 
+const DECLARED: &str = "The model declares that this property fails.";
 const TO_BOUND: &str = "This run uses up a bound of the model before it reaches the goal:";
 
 /// The name of the verdict that `--engine stateright` adds to a report, of the kind "reduction".
@@ -22,6 +29,10 @@ pub const SAME_STATES: &str = "Stateright and Quorate reach the same states";
 
 /// The name of the verdict that `--confirm-liveness` adds.
 pub const SAME_WORST_CASES: &str = "Stateright and Quorate find the same worst cases";
+
+/// The verdicts on the assumptions of a search with subsumption, and of one that also merges states.
+const SUBSUMES: &str = "no guard or invariant depends on a message's absence";
+const MERGES: &str = "merged states only prove invariants";
 
 /// Whether a [`PropertyReport::kind`] denotes a liveness property.
 pub(crate) fn is_liveness(kind: &str) -> bool {
@@ -35,27 +46,39 @@ pub(crate) fn is_liveness(kind: &str) -> bool {
     .contains(&kind)
 }
 
-/// The result of checking one instance of one model.
-#[derive(Clone, Debug, Serialize)]
-pub struct CheckReport {
+/// The result of checking one instance of one model. `--format json` prints it.
+#[derive(Clone, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct Report {
     /// The model's name.
     pub model: &'static str,
     /// The instance's name.
     pub instance: String,
     /// All parameters of the instance.
-    pub parameters: serde_json::Value,
+    pub parameters: Value,
     /// The engine that ran the search.
     pub engine: Engine,
-    /// Whether every reachable state was visited.
+    /// Whether every reachable state within the model's boundary was visited.
     pub exhausted: bool,
-    /// Why the search stopped, if it was not exhaustive.
+    /// Why the search stopped, if it did not visit every reachable state.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub stopped: Option<String>,
+    pub stopped: Option<Stop>,
     /// The panic that ended the search, if the model's code panicked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub panic: Option<PanicReport>,
     /// The counts of visited states.
     pub states: States,
+    /// The number of distinct states if the messages in flight are ignored. `None` unless the
+    /// search used subsumption.
+    ///
+    /// Subsumption drops a state if another state differs only by having more messages in flight.
+    /// That lowers [`States::unique`], but not this count.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tuples: Option<usize>,
+    /// Whether the search merged states that differ only in their messages. A merged state has the
+    /// messages of all those states, and may be unreachable.
+    #[serde(skip)]
+    pub is_merged: bool,
     /// An upper bound on the probability of a fingerprint collision.
     pub collision_chance: f64,
     /// The fairness assumptions of the liveness properties.
@@ -63,29 +86,106 @@ pub struct CheckReport {
     pub fairness: Vec<FairnessReport>,
     /// The duration of the search, in seconds.
     pub seconds: f64,
-    /// The verdict on each property that the engine can check.
+    /// The verdict on each property that the engine can check. In JSON, the field
+    /// `liveness_checked` follows it.
+    #[serde(flatten, serialize_with = "with_liveness_checked")]
     pub properties: Vec<PropertyReport>,
     /// The properties that were skipped, because the engine or symmetry reduction does not support
     /// them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unchecked: Vec<&'static str>,
+    /// The liveness properties that hold under partial synchrony, regardless of the state in which
+    /// the system stabilises.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub settled: Vec<Settled>,
+    /// The worst-case time to reach each liveness goal, computed from the timers' durations.
+    pub worst_cases: Vec<WorstCase>,
+    /// The user can restrict an actor model, for example by bounding its states. These notes say
+    /// which steps each restriction removed, and which timers never fired.
+    pub restrictions: Vec<String>,
+    /// A note on how the search used symmetry between actors, or why it used none.
+    pub symmetry: Option<String>,
+    /// A note on how far the round-by-round search (`by_rounds`) got, or why it was not used.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rounds: Option<String>,
+    /// The reductions with which `--engine stateright` has searched.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub reductions: Vec<&'static str>,
+    /// An actor model's assumption about message delays.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timing: Option<&'static str>,
+    /// An actor model's assumption about the writes that a crash loses. `None` if no actor restarts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disks: Option<&'static str>,
+    /// What happened in the random walks of an actor model.
+    #[doc(hidden)]
+    #[serde(rename = "walks", skip_serializing_if = "Option::is_none")]
+    pub walked: Option<Walked>,
+    /// The seeds of the random walks, if any were taken.
+    #[serde(flatten)]
+    pub seeds: Option<Seeds>,
+    /// If the search stopped with [`Stop::Growth`], the lines of a warning that names the parts of
+    /// the state that keep growing.
+    #[serde(skip)]
+    pub(crate) growth: Vec<String>,
+    /// The unchecked demands that do not fail an assertion.
+    #[serde(skip)]
+    pub(crate) excused: Vec<&'static str>,
+    /// The properties that are undecided for a cause which their verdicts name.
+    #[serde(skip)]
+    pub(crate) refused: Vec<&'static str>,
+    /// The length of the counterexample to the property that a mutant must violate.
+    #[serde(skip)]
+    steps: Option<usize>,
 }
 
-/// The search that visits the states.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, clap::ValueEnum)]
-#[serde(rename_all = "kebab-case")]
-pub enum Engine {
-    /// Quorate's breadth-first search, which checks every kind of property.
-    #[default]
-    Quorate,
-    /// Stateright's breadth-first search; state properties only.
-    StaterightBfs,
-    /// Stateright's depth-first search; state properties only.
-    StaterightDfs,
+/// Another name for [`Report`].
+pub type CheckReport = Report;
+
+fn with_liveness_checked<S: Serializer>(all: &[PropertyReport], to: S) -> Result<S::Ok, S::Error> {
+    let mut fields = to.serialize_map(Some(2))?;
+    fields.serialize_entry("properties", all)?;
+    fields.serialize_entry("liveness_checked", &decides_liveness(all))?;
+    fields.end()
+}
+
+/// Whether there are liveness properties, and all of them are decided.
+pub(crate) fn decides_liveness(properties: &[PropertyReport]) -> bool {
+    let mut liveness = properties
+        .iter()
+        .filter(|it| is_liveness(it.kind))
+        .peekable();
+    liveness.peek().is_some() && liveness.all(|it| it.holds.is_some())
+}
+
+/// The seeds of the random walks that were taken. If a violation ends the simulation, the last walk
+/// is the one that found it.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
+pub struct Seeds {
+    /// The seed of the first walk.
+    pub first_seed: u64,
+    /// The seed of the last walk.
+    pub last_seed: u64,
+}
+
+impl Seeds {
+    /// The seeds of `count` walks, or `None` if there are none.
+    #[doc(hidden)]
+    pub fn of(first_seed: u64, count: u64) -> Option<Self> {
+        Some(Self {
+            first_seed,
+            last_seed: first_seed + count.checked_sub(1)?,
+        })
+    }
+
+    /// The number of walks.
+    pub fn count(self) -> u64 {
+        self.last_seed - self.first_seed + 1
+    }
 }
 
 /// How many states were visited.
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, Default, Serialize)]
 pub struct States {
     /// Distinct states.
     pub unique: usize,
@@ -106,6 +206,8 @@ pub struct FairnessReport {
     pub name: &'static str,
     /// Weak or strong fairness.
     pub strength: Strength,
+    /// The assumption's [title](Presentation::titles), or else its name.
+    pub title: &'static str,
 }
 
 /// A panic of the model's own code.
@@ -122,8 +224,7 @@ pub struct PanicReport {
 }
 
 impl PanicReport {
-    /// The report of a panic that ended a search.
-    pub fn new<M: Model<Action: Debug>>(
+    fn new<M: Model<Action: Debug>>(
         panic: &Panic<M>,
         model: &M,
         describe: impl FnOnce(&M, &Run<M>) -> RunReport,
@@ -182,11 +283,68 @@ pub struct PropertyReport {
     /// while the Explorer serves this instance at the default address.
     #[serde(skip)]
     pub address: Option<String>,
+    /// The property's [title](Presentation::titles), or else its name.
+    pub title: &'static str,
+    /// The [explanation](Presentation::reasons) of an expected violation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub why_expected: Option<String>,
 }
 
 impl PropertyReport {
+    /// The verdict on a property that is expected to hold, without a run or a reason.
+    #[doc(hidden)]
+    pub fn new(name: &'static str, kind: &'static str, holds: Option<bool>) -> Self {
+        Self {
+            name,
+            kind,
+            expected: true,
+            holds,
+            vacuous: false,
+            counterexample: None,
+            reason: Vec::new(),
+            address: None,
+            title: name,
+            why_expected: None,
+        }
+    }
+
+    fn of<M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>>(
+        verdict: &Verdict<M>,
+        model: &M,
+        describe: &impl Fn(&M, &Run<M>) -> RunReport,
+    ) -> Self {
+        let property = &verdict.property;
+        let holds = (verdict.answer != Answer::Undecided).then(|| verdict.holds());
+        let mut report = Self {
+            expected: property.expected,
+            vacuous: verdict.is_vacuous,
+            ..Self::new(property.name, property.condition.kind(), holds)
+        };
+        let Some(run) = verdict.witness.as_ref().filter(|_| !verdict.holds()) else {
+            return report;
+        };
+        let described = describe(model, run);
+        if verdict.answer == Answer::Fails {
+            report.reason = facts::of(model, property, run, &described);
+            report.counterexample = Some(described);
+        } else {
+            report.reason = [vec![TO_BOUND.to_owned()], described.actions()].concat();
+        }
+        report.address = Some(address_of_run(DEFAULT_ADDRESS, model, run));
+        report
+    }
+
+    /// The result for this property. An undecided property gives [`Outcome::NotExhausted`].
+    pub fn outcome(&self) -> Outcome {
+        match self.holds {
+            None => Outcome::NotExhausted,
+            Some(holds) if holds == self.expected && !self.is_worthless() => Outcome::AsExpected,
+            Some(_) => Outcome::NotAsExpected,
+        }
+    }
+
     pub(crate) fn is_of_subsumption(&self) -> bool {
-        Subsumption::NAMES.contains(&self.name)
+        [SUBSUMES, MERGES].contains(&self.name)
     }
 
     /// True if the property holds only vacuously, and should therefore fail the check.
@@ -199,7 +357,8 @@ impl PropertyReport {
 }
 
 /// The result of checking one mutant.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
+#[non_exhaustive]
 pub struct MutantReport {
     /// The model's name.
     pub model: &'static str,
@@ -234,6 +393,14 @@ pub struct MutantReport {
     /// while the Explorer serves this mutant at the default address.
     #[serde(skip)]
     pub address: Option<String>,
+    /// The [title](Presentation::titles) of the property that the mutant must violate.
+    pub breaks_title: &'static str,
+    /// The number of distinct states that the search visited.
+    #[serde(skip)]
+    pub states: usize,
+    /// The seeds of the random walks, if any were taken.
+    #[serde(flatten)]
+    pub seeds: Option<Seeds>,
 }
 
 /// A model-specific table that supplements the standard report of a check. Tables with the same
@@ -299,86 +466,58 @@ impl Outcome {
     }
 }
 
-impl CheckReport {
-    /// Records that the search used subsumption, which skips a state if another state differs only
-    /// by having more messages in flight. The record is stored as an entry in `properties`.
-    ///
-    /// `tuples` is the number of distinct states if the messages in flight are ignored. `is_merged`
-    /// says whether the search also merged states by taking the union of their message sets.
+impl Report {
+    /// The overall result. If `properties` is empty, nothing was checked, and the result is never
+    /// `AsExpected`.
+    pub fn outcome(&self) -> Outcome {
+        let least = if self.panic.is_some() {
+            Outcome::NotAsExpected
+        } else if self.is_complete() && !self.properties.is_empty() {
+            Outcome::AsExpected
+        } else {
+            Outcome::NotExhausted
+        };
+        let properties = self.properties.iter().map(PropertyReport::outcome);
+        properties.fold(least, Outcome::max)
+    }
+
+    /// True if the search visited every state or if it stopped where the user asked.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.exhausted || self.stopped.is_some_and(Stop::is_requested)
+    }
+
+    /// Whether the search stopped at a limit, which a smaller model or a higher limit may avoid.
     #[doc(hidden)]
-    pub fn note_subsumption(&mut self, tuples: usize, is_merged: bool) {
-        let (name, reason) = Subsumption { tuples, is_merged }.verdict();
-        self.note_reduction(name, vec![reason]);
+    pub fn has_reached_limit(&self) -> bool {
+        match self.stopped {
+            Some(Stop::Search(end)) => matches!(end, End::Memory | End::Time | End::Interrupted),
+            stop => matches!(stop, Some(Stop::States | Stop::Growth)),
+        }
     }
 
-    /// Lists an assumption of the search, which holds if the search was exhaustive.
-    pub(crate) fn note_reduction(&mut self, name: &'static str, reason: Vec<String>) {
-        self.properties.push(PropertyReport {
-            name,
-            kind: "reduction",
-            expected: true,
-            holds: self.exhausted.then_some(true),
-            vacuous: false,
-            counterexample: None,
-            reason,
-            address: None,
-        });
+    /// Whether the verdict of each undecided property names the cause.
+    pub(crate) fn explains_undecided(&self) -> bool {
+        let mut undecided = self.properties.iter().filter(|it| it.holds.is_none());
+        !self.refused.is_empty() && undecided.all(|it| self.refused.contains(&it.name))
     }
 
-    pub(crate) fn subsumption(&self) -> Option<Subsumption> {
-        let mut verdicts = self.properties.iter();
-        verdicts.find_map(|it| Subsumption::of_released(it.name, &it.reason))
-    }
-
-    pub(crate) fn stop(&self) -> Option<Stop> {
-        Stop::of_released(self.stopped.as_deref()?)
-    }
-
-    /// The number of distinct states if the messages in flight are ignored. `None` unless the
-    /// search used subsumption.
-    ///
-    /// Subsumption drops a state if another state differs only by having more messages in flight.
-    /// That lowers [`States::unique`]. It does not lower this count, because the two states are
-    /// equal once their messages are ignored.
-    pub fn tuples(&self) -> Option<usize> {
-        self.subsumption().map(|it| it.tuples)
-    }
-
-    /// Whether the search merged states by taking the union of their message sets. A merged state
-    /// may be unreachable.
-    pub fn is_merged(&self) -> bool {
-        self.subsumption().is_some_and(|it| it.is_merged)
+    /// Whether some run violates a property unexpectedly, or makes the model panic. A failed
+    /// reachability property does not count, because it has no run that demonstrates a bug.
+    #[doc(hidden)]
+    pub fn shows_bug(&self) -> bool {
+        let is_bug = |it: &PropertyReport| {
+            it.expected && it.holds == Some(false) && !["sometimes", "some step"].contains(&it.kind)
+        };
+        self.panic.is_some() || self.properties.iter().any(is_bug)
     }
 
     pub(crate) fn has_liveness(&self) -> bool {
         self.properties.iter().any(|it| is_liveness(it.kind))
     }
 
-    /// Whether the report has liveness properties, and all of them are decided.
-    pub(crate) fn decides_liveness(&self) -> bool {
-        let is_open = |it: &PropertyReport| is_liveness(it.kind) && it.holds.is_none();
-        self.has_liveness() && !self.properties.iter().any(is_open)
-    }
-
-    /// The overall result. If `properties` is empty, nothing was checked, and the result is never
-    /// `AsExpected`.
-    pub fn outcome(&self) -> Outcome {
-        self.outcome_if(self.exhausted || self.stop().is_some_and(Stop::is_requested))
-    }
-
-    /// Like `outcome`, but the caller decides whether the search counts as complete.
-    pub(crate) fn outcome_if(&self, is_complete: bool) -> Outcome {
-        let properties = self.properties.iter().map(|p| self.outcome_of(p));
-        let least = match (&self.panic, is_complete && !self.properties.is_empty()) {
-            (Some(_), _) => Outcome::NotAsExpected,
-            (None, true) => Outcome::AsExpected,
-            (None, false) => Outcome::NotExhausted,
-        };
-        properties.fold(least, Outcome::max)
-    }
-
     /// The command-line arguments that select this model, this instance and its overridden
     /// parameters.
+    #[doc(hidden)]
     pub fn arguments(&self) -> Vec<String> {
         // `self.instance` is the instance's name, followed by `name=value` for each override.
         let mut words = self.instance.split(' ');
@@ -400,14 +539,141 @@ impl CheckReport {
         named.into_iter().chain(flags).collect()
     }
 
-    /// The result for one property. An undecided property gives [`Outcome::NotExhausted`].
-    pub fn outcome_of(&self, property: &PropertyReport) -> Outcome {
-        match property.holds {
-            None => Outcome::NotExhausted,
-            Some(holds) if holds == property.expected && !property.is_worthless() => {
-                Outcome::AsExpected
+    /// The result for `mutant`, whose model this report is about.
+    pub(crate) fn into_mutant(self, mutant: &MutantSummary) -> MutantReport {
+        let mut verdicts = self.properties.into_iter();
+        let verdict = verdicts.find(|verdict| verdict.name == mutant.breaks);
+        let (holds, counterexample, reason, address) = verdict
+            .map(|it| (it.holds, it.counterexample, it.reason, it.address))
+            .unwrap_or_default();
+        // `self.steps` is set only if the search itself found the counterexample. Some checks, such
+        // as a reduction's soundness check, add a counterexample to the report afterwards. Count
+        // the steps of the reported counterexample as a fallback.
+        let described_steps = counterexample.as_ref().map(|run| run.steps.len());
+        MutantReport {
+            model: mutant.model,
+            mutant: mutant.mutant,
+            breaks: mutant.breaks,
+            instance: mutant.instance,
+            // Do not test `counterexample` here. A mutant is also caught if it makes a required
+            // state unreachable, and that failure has no counterexample.
+            found: holds == Some(false),
+            panic: self.panic,
+            steps: self.steps.or(described_steps),
+            seconds: self.seconds,
+            summary: mutant.summary,
+            // A finished search can still leave the property undecided: a run may have hit a bound
+            // of the model, or a reduction may have failed its soundness check. In those cases
+            // `holds` is `None` and `reason` is not empty, and the result counts as incomplete.
+            complete: (holds.is_some() || reason.is_empty())
+                && matches!(
+                    self.stopped,
+                    None | Some(Stop::Search(End::Found) | Stop::Decided)
+                ),
+            counterexample,
+            reason,
+            address,
+            breaks_title: mutant.breaks,
+            states: self.states.unique,
+            seeds: self.seeds,
+        }
+    }
+}
+
+/// The methods that build a report.
+#[doc(hidden)]
+impl Report {
+    /// Turns a search's result into a report. `describe` formats a run. If `only` names a property,
+    /// the report omits all other verdicts.
+    pub(crate) fn new<M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>>(
+        (name, instance, parameters): Named,
+        (model, properties, fairness): Parts<'_, M>,
+        exploration: &Exploration<M>,
+        only: Option<&str>,
+        describe: impl Fn(&M, &Run<M>) -> RunReport,
+    ) -> Self {
+        let names = properties.iter().map(|property| property.name);
+        let unchecked = names.filter(|name| exploration.verdict(name).is_none());
+        let fairness = fairness.iter().map(|assumption| FairnessReport {
+            name: assumption.name,
+            strength: assumption.strength,
+            title: assumption.name,
+        });
+        let verdicts = exploration.verdicts.iter();
+        let verdicts = verdicts.filter(|it| only.is_none_or(|name| name == it.property.name));
+        let violation = only.and_then(|name| exploration.verdict(name)?.counterexample());
+        let (progress, panic) = (exploration.progress, exploration.panic.as_ref());
+        Self {
+            model: name,
+            instance,
+            parameters,
+            exhausted: exploration.exhausted(),
+            stopped: (!exploration.exhausted()).then_some(Stop::Search(exploration.end)),
+            panic: panic.map(|panic| PanicReport::new(panic, model, &describe)),
+            states: States {
+                unique: progress.unique,
+                generated: progress.generated,
+                depth: progress.depth,
+                in_orbits: None,
+            },
+            collision_chance: exploration.collision_chance(),
+            fairness: fairness.collect(),
+            seconds: progress.elapsed.as_secs_f64(),
+            properties: verdicts
+                .map(|it| PropertyReport::of(it, model, &describe))
+                .collect(),
+            unchecked: unchecked.collect(),
+            steps: violation.map(|run| run.steps.len()),
+            ..Self::default()
+        }
+    }
+
+    /// Adds the titles, and the explanation of each expected violation.
+    pub fn present(&mut self, presentation: &Presentation) {
+        for assumption in &mut self.fairness {
+            assumption.title = presentation.title(assumption.name);
+        }
+        for property in &mut self.properties {
+            property.title = presentation.title(property.name);
+            if property.holds == Some(false) && !property.expected {
+                let reason = presentation.reason(self.model, property.name);
+                property.why_expected = Some(reason.unwrap_or_else(|| DECLARED.to_owned()));
             }
-            Some(_) => Outcome::NotAsExpected,
+        }
+    }
+
+    /// Records that the search used subsumption, and lists its assumption as a verdict.
+    pub fn note_subsumption(&mut self, tuples: usize, is_merged: bool) {
+        (self.tuples, self.is_merged) = (Some(tuples), is_merged);
+        let name = if is_merged { MERGES } else { SUBSUMES };
+        self.note_reduction(name, vec![format!("{tuples} tuples")]);
+    }
+
+    /// Lists an assumption of the search, which holds if the search was exhaustive.
+    pub(crate) fn note_reduction(&mut self, name: &'static str, reason: Vec<String>) {
+        self.properties.push(PropertyReport {
+            reason,
+            ..PropertyReport::new(name, "reduction", self.exhausted.then_some(true))
+        });
+    }
+
+    /// Records that a liveness property holds under partial synchrony, regardless of the state in
+    /// which the system stabilises.
+    pub fn note_settled(&mut self, settled: Settled) {
+        let mut verdicts = self.properties.iter_mut();
+        if let Some(verdict) = verdicts.find(|it| it.name == settled.property) {
+            verdict.reason = settled.reason();
+            self.settled.push(settled);
+        }
+    }
+
+    /// Changes the stop reason to `Stop::States` if the state limit was exceeded. The search itself
+    /// reports `End::Memory` for both the state limit and the memory limit.
+    pub(crate) fn note_states_max(&mut self, settings: &Settings<'_>) {
+        let is_exceeded = self.states.unique > settings.states_max
+            || (settings.exceeds_states_max).is_some_and(|flag| flag.load(Ordering::Relaxed));
+        if is_exceeded && self.stopped == Some(Stop::Search(End::Memory)) {
+            self.stopped = Some(Stop::States);
         }
     }
 }
@@ -423,131 +689,25 @@ impl MutantReport {
     }
 }
 
-/// Turns a search's result into a report. `describe` formats a run.
-pub fn check_report<M>(
-    named: Named,
-    engine: Engine,
-    claimed: &Claimed<M>,
-    exploration: &Exploration<M>,
-    describe: impl Fn(&M, &Run<M>) -> RunReport,
-) -> CheckReport
-where
-    M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>,
-{
-    report_of_parts(named, engine, claimed.parts(), exploration, None, describe)
-}
-
-/// Like [`check_report`]. If `only` names a property, the report omits all other verdicts.
-pub(crate) fn report_of_parts<M>(
-    (name, instance, parameters): Named,
-    engine: Engine,
-    (model, properties, fairness): Parts<'_, M>,
-    exploration: &Exploration<M>,
-    only: Option<&str>,
-    describe: impl Fn(&M, &Run<M>) -> RunReport,
-) -> CheckReport
-where
-    M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>,
-{
-    let panic = exploration.panic.as_ref();
-    let panic = panic.map(|panic| PanicReport::new(panic, model, &describe));
-    let property = |verdict: &Verdict<M>| {
-        let run = verdict.counterexample();
-        let to_bound = (verdict.witness.as_ref()).filter(|_| verdict.answer == Answer::Undecided);
-        let reason =
-            to_bound.map(|run| [vec![TO_BOUND.to_owned()], describe(model, run).actions()]);
-        let counterexample = run.map(|run| describe(model, run));
-        let facts = run.zip(counterexample.as_ref());
-        let facts = facts.map(|(run, it)| facts::of(model, &verdict.property, run, it));
-        PropertyReport {
-            name: verdict.property.name,
-            kind: verdict.property.condition.kind(),
-            expected: verdict.property.expected,
-            holds: match verdict.answer {
-                Answer::Holds => Some(true),
-                Answer::Fails => Some(false),
-                Answer::Undecided => None,
-            },
-            vacuous: verdict.is_vacuous,
-            counterexample,
-            reason: facts.unwrap_or_else(|| reason.unwrap_or_default().concat()),
-            address: run
-                .or(to_bound)
-                .map(|run| address_of_run(DEFAULT_ADDRESS, model, run)),
-        }
-    };
-    let names = properties.iter().map(|property| property.name);
-    let unchecked = names.filter(|name| exploration.verdict(name).is_none());
-    let progress = exploration.progress;
-    CheckReport {
-        model: name,
-        instance,
-        parameters,
-        engine,
-        exhausted: exploration.exhausted(),
-        stopped: exploration.end.stopped(),
-        panic,
-        states: States {
-            unique: progress.unique,
-            generated: progress.generated,
-            depth: progress.depth,
-            in_orbits: None,
-        },
-        collision_chance: exploration.collision_chance(),
-        fairness: (fairness.iter())
-            .map(|assumption| FairnessReport {
-                name: assumption.name,
-                strength: assumption.strength,
-            })
-            .collect(),
-        seconds: progress.elapsed.as_secs_f64(),
-        properties: (exploration.verdicts.iter())
-            .filter(|verdict| only.is_none_or(|name| name == verdict.property.name))
-            .map(property)
-            .collect(),
-        unchecked: unchecked.collect(),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn report(exhausted: bool, expected: bool, holds: Option<bool>) -> CheckReport {
-        CheckReport {
-            model: "a model",
-            instance: "an instance".into(),
-            parameters: serde_json::Value::Null,
-            engine: Engine::Quorate,
+    fn report(exhausted: bool, expected: bool, holds: Option<bool>) -> Report {
+        let property = PropertyReport {
+            expected,
+            ..PropertyReport::new("a property", "always", holds)
+        };
+        Report {
             exhausted,
-            stopped: None,
-            panic: None,
-            states: States {
-                unique: 1,
-                generated: 1,
-                depth: 1,
-                in_orbits: None,
-            },
-            collision_chance: 0.0,
-            fairness: Vec::new(),
-            seconds: 0.0,
-            unchecked: Vec::new(),
-            properties: vec![PropertyReport {
-                name: "a property",
-                kind: "always",
-                expected,
-                holds,
-                vacuous: false,
-                counterexample: None,
-                reason: Vec::new(),
-                address: None,
-            }],
+            properties: vec![property],
+            ..Report::default()
         }
     }
 
     #[test]
     fn a_claim_that_comes_out_otherwise_is_exit_code_1_and_an_undecided_one_3() {
-        let exit_code = |report: CheckReport| report.outcome().exit_code();
+        let exit_code = |report: Report| report.outcome().exit_code();
         assert_eq!(exit_code(report(true, true, Some(true))), 0);
         assert_eq!(exit_code(report(true, true, Some(false))), 1);
         // The property holds, although a violation was expected.
@@ -573,19 +733,10 @@ mod tests {
     fn a_mutant_that_survives_or_panics_is_exit_code_1_and_an_unfinished_search_3() {
         let exit_code = |found, complete, panic| {
             let report = MutantReport {
-                model: "a model",
-                mutant: "a mutant",
-                breaks: "a property",
-                instance: "an instance",
                 found,
                 panic,
-                steps: None,
-                seconds: 0.0,
-                summary: "",
                 complete,
-                counterexample: None,
-                reason: Vec::new(),
-                address: None,
+                ..MutantReport::default()
             };
             report.outcome().exit_code()
         };

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 
 use super::run::RunReport;
+use crate::properties::in_milliseconds;
 
 /// The worst-case time to reach the goal of a liveness property. It is reported only if the
 /// property holds.
@@ -27,13 +28,6 @@ pub struct WorstCase {
     /// A run that takes the worst-case time.
     #[serde(skip)]
     pub run: Option<RunReport>,
-}
-
-pub(crate) fn in_milliseconds<S: Serializer>(
-    time: &Option<Duration>,
-    to: S,
-) -> Result<S::Ok, S::Error> {
-    time.map(|it| it.as_nanos() as f64 / 1e6).serialize(to)
 }
 
 /// A time such as "1,150 ms" or "0.5 ms".

@@ -256,7 +256,7 @@ pub fn check_again(
         return unknown;
     }
     let mut settings = settings.clone();
-    (settings.options.progress, settings.finishes) = (None, None);
+    (settings.progress, settings.finishes) = (None, None);
     if settings.comparison == Comparison::Sampled {
         settings.comparison = Comparison::Always;
     }

@@ -17,8 +17,7 @@ use crate::search::actors::{
 use crate::search::erased::{
     ErasedAction, ErasedModel, ErasedState, check_erased, erased_exploration, walk_erased,
 };
-use crate::search::stateright_engine::StaterightSearch;
-use crate::search::{Search, Settings, Walks};
+use crate::search::{Engine, Search, Settings, Walks};
 
 /// The reason shown to the user when subsumption does not support this kind of model.
 pub const NO_PROTOCOL: &str = "it needs a protocol in Quorate's own environment, or an `ActorModel` whose properties ignore the network";
@@ -39,7 +38,7 @@ pub enum Method {
     /// Visits every state.
     Full,
     /// Checks only state properties.
-    Stateright(StaterightSearch),
+    Stateright,
     /// Finds examples and counterexamples, but proves nothing.
     Walks(Walks),
 }
@@ -60,15 +59,12 @@ pub enum Coverage {
 
 impl Method {
     /// The searches to try, in order. The last one never declines.
-    pub(super) fn candidates(
-        check: &Check,
-        foreign: Option<StaterightSearch>,
-        settings: &Settings<'_>,
-    ) -> Vec<Self> {
-        if let Some(only) =
-            (foreign.map(Self::Stateright)).or(settings.options.walks.map(Self::Walks))
-        {
-            return vec![only];
+    pub(super) fn candidates(check: &Check, settings: &Settings<'_>) -> Vec<Self> {
+        if settings.engine != Engine::Quorate {
+            return vec![Self::Stateright];
+        }
+        if let Some(walks) = settings.walks {
+            return vec![Self::Walks(walks)];
         }
         let (properties, _) = selected(check.claimed.parts(), &check.names(settings));
         // A goal that stays reachable with more messages need not stay reachable with fewer.
@@ -92,12 +88,12 @@ impl Method {
     /// Whether this is one of Quorate's exhaustive searches. Only those support symmetry and a
     /// depth bound.
     pub fn is_own_search(self) -> bool {
-        !matches!(self, Self::Stateright(_) | Self::Walks(_))
+        !matches!(self, Self::Stateright | Self::Walks(_))
     }
 
     /// Whether the search follows a run beyond stabilisation.
     pub fn stabilises(self) -> bool {
-        !matches!(self, Self::Stateright(_))
+        !matches!(self, Self::Stateright)
     }
 
     pub fn coverage(self, check: &Check, property: &str) -> Coverage {
@@ -156,8 +152,8 @@ impl Method {
                 }
                 found
             }
-            Self::Stateright(search) if settings.confirms => return Ok(task.confirm(search)),
-            Self::Stateright(search) => check_erased(model, &properties, search, settings),
+            Self::Stateright if settings.engine == Engine::Stateright => return Ok(task.confirm()),
+            Self::Stateright => check_erased(model, &properties, settings),
             Self::Walks(walks) if check.actors.is_some() => return task.walk_actors(walks),
             Self::Walks(walks) => {
                 let (found, taken) = walk_erased(model, &properties, walks, settings);
@@ -231,15 +227,9 @@ impl Task<'_> {
 
     /// Runs Stateright's search with reductions. A model that they do not suit is left undecided.
     #[inline]
-    fn confirm(&self, search: StaterightSearch) -> Reduced<ErasedModel> {
-        let result = self.on_actors(&|parts| {
-            confirm(
-                parts,
-                &self.check.scopes,
-                self.settings,
-                &|model, properties, settings| check_erased(model, properties, search, settings),
-            )
-        });
+    fn confirm(&self) -> Reduced<ErasedModel> {
+        let result = self
+            .on_actors(&|parts| confirm(parts, &self.check.scopes, self.settings, &check_erased));
         result.unwrap_or_else(|Declined(why)| self.refusal(&why))
     }
 

@@ -21,7 +21,6 @@ use crate::search::actors::erased::{Split, State, Synchrony, split};
 use crate::search::actors::{DELIVERIES_END, Scopes};
 use crate::search::erased::{ErasedModel, ErasedState, revealed_exploration};
 use crate::search::panics::described;
-use crate::search::stateright_engine::StaterightSearch;
 
 mod declaration;
 mod duplicates;
@@ -52,7 +51,7 @@ pub const LATE_SAFETY: &str = "safety after stabilisation";
 /// takes each delivery, timeout, recovery and random choice that stays enabled.
 pub fn check<M: Checkable>(model: M, settings: &Settings<'_>) -> Exploration<M> {
     let declaration = Declaration::new(model);
-    let checked = declaration.erase().run(None, settings, None);
+    let checked = declaration.erase().run(settings, None);
     revealed_exploration(checked.found, &declaration.properties)
 }
 
@@ -243,21 +242,16 @@ impl Check {
             .collect()
     }
 
-    /// Decides the selected properties, by one of Stateright's searches if `foreign` names one.
+    /// Decides the selected properties.
     #[inline]
-    pub fn run(
-        &self,
-        foreign: Option<StaterightSearch>,
-        settings: &Settings<'_>,
-        early: Early<'_>,
-    ) -> Checked {
+    pub fn run(&self, settings: &Settings<'_>, early: Early<'_>) -> Checked {
         let mut settings = settings.clone();
         (
             settings.decides_within_boundary,
             settings.names_nondeterminism,
         ) = (true, true);
         settings.started.get_or_insert_with(std::time::Instant::now);
-        let methods = Method::candidates(self, foreign, &settings);
+        let methods = Method::candidates(self, &settings);
         let task = self.task(methods[0], &settings, early);
         let (method, mut result) = methods::first_applicable(&methods, &task);
         task.earlier.take().restore(&mut result);

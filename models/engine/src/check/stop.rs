@@ -2,11 +2,15 @@
 
 use std::fmt::{self, Display};
 
+use serde::{Serialize, Serializer};
+
 use crate::properties::End;
 
-/// Why a search did not visit every state.
+/// Why a search did not visit every state. In JSON, it is the phrase that `Display` writes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[non_exhaustive]
 pub enum Stop {
+    /// The search itself ended for this reason.
     Search(End),
     /// The search reached `--stop-at-states`.
     States,
@@ -20,37 +24,14 @@ pub enum Stop {
     AllRounds,
     /// The engine does not apply to the model.
     Refused,
+    /// The program has ended the search, because another check has failed.
+    Abandoned,
 }
 
 impl Stop {
     /// Whether the search has done all that the user asked for.
     pub fn is_requested(self) -> bool {
         matches!(self, Self::Decided | Self::Depth(_))
-    }
-
-    /// Parses the text that `Display` writes.
-    pub fn of_released(text: &str) -> Option<Self> {
-        let number = text.split(' ').find_map(|word| word.parse().ok());
-        let number = number.unwrap_or(0);
-        let ends = [
-            End::Found,
-            End::Memory,
-            End::Time,
-            End::Interrupted,
-            End::Panicked,
-            End::Boundary(number),
-            End::Walks(number as u64),
-        ];
-        let others = [
-            Self::States,
-            Self::Decided,
-            Self::Depth(number),
-            Self::Growth,
-            Self::AllRounds,
-            Self::Refused,
-        ];
-        let mut all = ends.map(Self::Search).into_iter().chain(others);
-        all.find(|stop| stop.to_string() == text)
     }
 }
 
@@ -64,8 +45,15 @@ impl Display for Stop {
             Self::Growth => f.write_str("because a part of the state may grow without bound"),
             Self::AllRounds => f.write_str("because it cannot decide all rounds"),
             Self::Refused => f.write_str("because this engine cannot check the model"),
+            Self::Abandoned => f.write_str("because another check has failed"),
             Self::Depth(1) => f.write_str("at the depth bound of 1 step"),
             Self::Depth(steps) => write!(f, "at the depth bound of {steps} steps"),
         }
+    }
+}
+
+impl Serialize for Stop {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_str(self)
     }
 }

@@ -9,6 +9,7 @@ use super::Task;
 use super::methods::{Coverage, Method};
 use super::stop::Stop;
 use crate::properties::{Answer, End, Exploration, Run, SYMMETRIC, Verdict};
+use crate::search::Engine;
 use crate::search::actors::{DELIVERIES_END, Facts, Reduced};
 use crate::search::erased::ErasedModel;
 
@@ -44,7 +45,9 @@ pub(super) fn conclude(task: &Task<'_>, method: Method, result: Reduced<ErasedMo
     checked.omit_deliveries_end();
     checked.apply_coverage(task);
     checked.excuse_vacuity(task);
-    if method.is_own_search() || task.settings.confirms && !checked.found.is_refused() {
+    if method.is_own_search()
+        || task.settings.engine == Engine::Stateright && !checked.found.is_refused()
+    {
         checked.apply_stop(task);
     }
     if method.is_own_search() || checked.facts.comparison.is_some() {

@@ -11,4 +11,6 @@ pub use property::{
     Claimed, ClassOf, Condition, DETERMINISTIC, Fairness, OnCase, OnState, OnStep, Parts, Property,
     SAME_STEPS, SYMMETRIC, Strength,
 };
-pub use results::{Answer, End, Exploration, Memory, Panic, Progress, Run, Verdict};
+pub use results::{
+    Answer, End, Exploration, Memory, Panic, Progress, Run, Verdict, in_milliseconds,
+};

@@ -242,7 +242,7 @@ impl<M: Model> Condition<M> {
 /// A named property of a model.
 ///
 /// ```
-/// use quorate_engine::{Condition, Options, Property, explore};
+/// use quorate_engine::{Condition, Settings, Property, explore};
 /// # use quorate_engine::stateright::Model;
 /// # struct Counter;
 /// # impl Model for Counter {
@@ -254,9 +254,9 @@ impl<M: Model> Condition<M> {
 /// # }
 /// // `Counter` counts from 0 to 5. Each property captures its own `bound`.
 /// let stays_below = |bound| Property::holds("it stays small", Condition::always(move |_: &Counter, state| *state < bound));
-/// let six = explore(&Counter, &[stays_below(6)], &[], &Options::default());
+/// let six = explore(&Counter, &[stays_below(6)], &[], &Settings::default());
 /// assert!(six.verdicts[0].holds());
-/// let three = explore(&Counter, &[stays_below(3)], &[], &Options::default());
+/// let three = explore(&Counter, &[stays_below(3)], &[], &Settings::default());
 /// let run = three.verdicts[0].counterexample().expect("it does not");
 /// assert_eq!((run.steps.len(), *run.last()), (3, 3));
 /// ```

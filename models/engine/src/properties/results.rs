@@ -3,7 +3,7 @@
 use std::fmt::{self, Debug};
 use std::time::Duration;
 
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use stateright::Model;
 
 use super::Property;
@@ -21,6 +21,11 @@ pub struct Progress {
     pub frontier: usize,
     /// The time since the search started.
     pub elapsed: Duration,
+}
+
+/// Serialises a time as a number of milliseconds.
+pub fn in_milliseconds<S: Serializer>(time: &Option<Duration>, to: S) -> Result<S::Ok, S::Error> {
+    time.map(|it| it.as_nanos() as f64 / 1e6).serialize(to)
 }
 
 /// Why a search ended.

@@ -9,10 +9,9 @@ use std::sync::Arc;
 
 use stateright::{Model, Path};
 
-use super::Settings;
-use super::Walks;
 use super::simulate::{take_walks, variant};
-use super::stateright_engine::{StaterightSearch, check_with_stateright};
+use super::stateright_engine::check_with_stateright;
+use super::{Settings, Walks};
 use crate::properties::{
     Checkable, Condition, End, Exploration, Fairness, OnCase, OnState, OnStep, Property, Run,
     Verdict,
@@ -351,10 +350,9 @@ fn on_case<M: Checkable>(holds: &OnCase<M>) -> OnCase<ErasedModel> {
 pub fn check_erased(
     model: &ErasedModel,
     properties: &[Property<ErasedModel>],
-    search: StaterightSearch,
     settings: &Settings<'_>,
 ) -> Exploration<ErasedModel> {
-    let mut found = check_with_stateright(model.clone(), properties, search, &settings.options);
+    let mut found = check_with_stateright(model.clone(), properties, settings);
     if matches!(found.end, End::Boundary(_)) && settings.decides_within_boundary {
         for it in &mut found.verdicts {
             *it = Verdict::new(it.property.clone(), it.witness.take(), true);

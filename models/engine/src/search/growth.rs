@@ -43,7 +43,7 @@ impl Growth {
 
     /// Whether a violation of `property` ends the whole search.
     pub fn ends_search(settings: &Settings<'_>, property: &str) -> bool {
-        property == Self::WITHIN_LIMITS && settings.options.stop_at.is_none()
+        property == Self::WITHIN_LIMITS && settings.stop_at.is_none()
     }
 
     /// Creates a detector, which is disabled unless `stops_at_growth` is set.
@@ -86,7 +86,10 @@ mod tests {
     use super::*;
 
     fn first_suspicion(frontier: fn(usize) -> usize) -> Option<usize> {
-        let mut growth = Growth::new(&Settings::default().stopping_at_growth());
+        let mut growth = Growth::new(&Settings {
+            stops_at_growth: true,
+            ..Settings::default()
+        });
         (1..600).find(|&depth| {
             growth.is_suspected(&Progress {
                 depth,

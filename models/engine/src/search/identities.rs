@@ -63,7 +63,7 @@ pub struct Identities<'a, S> {
 
 impl<'a, S: Clone + Hash + PartialEq> Identities<'a, S> {
     pub fn new(settings: &Settings<'a>) -> Self {
-        let bits = settings.options.fingerprint_bits;
+        let bits = settings.fingerprint_bits;
         Self {
             states: Distinct::new(bits),
             doubts_hash: settings.doubts_hash,
@@ -71,7 +71,7 @@ impl<'a, S: Clone + Hash + PartialEq> Identities<'a, S> {
             comparison: settings.comparison,
             count: AtomicUsize::new(0),
             memory: MemoryLimit::starting_now(MemoryLimit::share(
-                settings.options.memory_max,
+                settings.memory_max,
                 MEMORY_DIVISOR,
             )),
             trusts_hash: match settings.comparison {

@@ -10,7 +10,7 @@ use super::explore::explore_with;
 use super::fingerprint::{Fingerprint, fingerprint};
 use super::identities::{Comparison, Identities};
 use super::stepper::{Plane, Stepper, Successors, class_of, is_witness, is_witness_step};
-use super::{FingerprintBits, Options, Settings};
+use super::{FingerprintBits, Settings};
 use crate::properties::{Condition, Exploration, Fairness, Parts, Property};
 
 /// The index of a candidate that has been dropped.
@@ -38,19 +38,19 @@ pub type Representative<S> = Arc<dyn Fn(&S) -> S + Send + Sync>;
 /// # Panics
 ///
 /// If the model is not deterministic: equal states must have equal actions and successors. Also if
-/// `options.stop_at` names a property that is not in `properties`.
+/// `settings.stop_at` names a property that is not in `properties`.
 pub fn explore<M>(
     model: &M,
     properties: &[Property<M>],
     fairness: &[Fairness<M>],
-    options: &Options<'_>,
+    settings: &Settings<'_>,
 ) -> Exploration<M>
 where
     M: Model + Sync,
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + Send,
 {
-    let mut settings = Settings::from(options.clone());
+    let mut settings = settings.clone();
     settings.comparison = Comparison::FirstStates;
     explore_model((model, properties, fairness), None, &settings)
 }
@@ -72,7 +72,7 @@ where
     if representative.is_some() {
         // Use one thread. Otherwise timing would decide which state of a symmetry class is reached
         // first, and the state counts would vary.
-        settings.options.threads = 1;
+        settings.threads = 1;
         // Turn off the diagnosis of nondeterministic models. It needs all successors of a state,
         // but symmetry reduction omits a successor that is symmetric to a known state.
         settings.names_nondeterminism = false;

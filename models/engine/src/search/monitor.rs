@@ -4,10 +4,10 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use super::Settings;
 use super::alarm::Alarm;
 use super::distinct::lock;
 use super::memory_limit::MemoryLimit;
-use super::{Listener, Settings};
 use crate::properties::{End, Progress};
 
 /// How often progress is reported.
@@ -22,7 +22,7 @@ impl Settings<'_> {
     #[doc(hidden)]
     pub fn may_shorten(&self) -> bool {
         let start = self.started.unwrap_or_else(Instant::now) + SHORTENING_GRACE;
-        self.options.interrupt_or_timeout(start).is_none()
+        self.interrupt_or_timeout(start).is_none()
     }
 }
 
@@ -52,10 +52,10 @@ impl<'a> Monitor<'a> {
     pub fn start(settings: &'a Settings<'a>) -> Self {
         let start = Instant::now();
         let spent = settings.started.map_or(Duration::ZERO, |it| start - it);
-        let time_left = settings.options.time_max.map(|it| it.saturating_sub(spent));
+        let time_left = settings.time_max.map(|it| it.saturating_sub(spent));
         Self {
             settings,
-            memory: MemoryLimit::starting_now(settings.options.memory_max),
+            memory: MemoryLimit::starting_now(settings.memory_max),
             is_out_of_memory: AtomicBool::new(false),
             start,
             alarm: time_left.and_then(Alarm::after),
@@ -74,7 +74,7 @@ impl<'a> Monitor<'a> {
 
     /// Like [`Self::enter`], but tells the listener at once.
     pub(crate) fn announce_phase(&self, progress: Progress, phase: String) {
-        if let Some(Listener(note)) = self.settings.phases {
+        if let Some(note) = self.settings.phases {
             note(&phase);
         }
         self.enter(progress, phase);
@@ -85,12 +85,12 @@ impl<'a> Monitor<'a> {
     pub(crate) fn count(&self, states: usize) {
         let (status, elapsed) = (&mut *lock(&self.status), self.elapsed());
         status.transient += states;
-        if let Some(report) = self.settings.options.progress
+        if let Some(report) = self.settings.progress
             && elapsed >= status.reported + REPORT_EVERY
         {
             status.reported = elapsed;
             let generated = status.progress.generated + status.transient;
-            if let Some(Listener(note)) = self.settings.phases {
+            if let Some(note) = self.settings.phases {
                 note(&status.phase);
             }
             report(&Progress {
@@ -110,7 +110,7 @@ impl<'a> Monitor<'a> {
     /// [`Self::limit`] at longer intervals.
     #[inline]
     pub fn cancellation(&self) -> Option<End> {
-        if self.settings.options.is_interrupted() {
+        if self.settings.is_interrupted() {
             return Some(End::Interrupted);
         }
         self.alarm
@@ -128,7 +128,7 @@ impl<'a> Monitor<'a> {
     /// and `bytes` give the current size of the search.
     pub fn limit(&self, states: usize, bytes: usize) -> Option<End> {
         let started = self.settings.started.unwrap_or(self.start);
-        if let Some(end) = self.settings.options.interrupt_or_timeout(started) {
+        if let Some(end) = self.settings.interrupt_or_timeout(started) {
             Some(end)
         } else if states > self.settings.states_max {
             if let Some(flag) = self.settings.exceeds_states_max {
@@ -158,9 +158,11 @@ mod tests {
 
     #[test]
     fn a_time_limit_cancels_a_search_and_each_later_one_that_shares_it() {
-        let mut settings = Settings::default();
-        settings.options.time_max = Some(Duration::from_millis(20));
-        settings.started = Some(Instant::now());
+        let settings = Settings {
+            time_max: Some(Duration::from_millis(20)),
+            started: Some(Instant::now()),
+            ..Settings::default()
+        };
         let monitor = Monitor::start(&settings);
         while !monitor.is_cancelled() {
             std::thread::yield_now();
@@ -175,8 +177,10 @@ mod tests {
 
     #[test]
     fn a_monitor_that_has_run_out_of_memory_keeps_saying_so() {
-        let mut settings = Settings::default();
-        settings.options.memory_max = 1;
+        let settings = Settings {
+            memory_max: 1,
+            ..Settings::default()
+        };
         let (monitor, mut used) = (Monitor::start(&settings), Vec::new());
         while monitor.limit(0, 0).is_none() {
             used.push(vec![1_u8; 1 << 20]);

@@ -2,13 +2,276 @@
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
-use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
-use stateright::Model;
+use serde::Serialize;
 
-use super::Options;
 use super::identities::Comparison;
-use crate::properties::Exploration;
+use crate::properties::{End, Progress};
+
+/// The kind, the limits and the progress reports of a search.
+///
+/// ```
+/// use quorate_engine::Settings;
+///
+/// let settings = Settings { threads: 1, fails_fast: true, ..Settings::default() };
+/// ```
+#[derive(Clone)]
+pub struct Settings<'a> {
+    /// The checker that visits the states. [`explore`](crate::explore()) ignores it.
+    pub engine: Engine,
+    /// The kind of search, if the engine is Quorate's.
+    pub search: Search,
+    /// Replaces the search by random walks, for a model that is too large. Only Quorate's engine
+    /// takes walks, and [`explore`](crate::explore()) ignores this setting.
+    pub walks: Option<Walks>,
+    /// The seed of the first random walk. Each further walk increments the seed.
+    pub first_seed: u64,
+    /// The names of the properties to check, or `None` for all. The soundness checks of state-space
+    /// reductions always run, because every verdict depends on them.
+    pub properties: Option<&'a [&'static str]>,
+    /// Once the named property has an example or a counterexample, the search finishes its current
+    /// breadth-first level and stops. A liveness property is decided only after the whole search.
+    pub stop_at: Option<&'a str>,
+    /// If true, Quorate's engine stops when it finds an unexpected safety violation. It first
+    /// finishes the current breadth-first level.
+    pub fails_fast: bool,
+    /// Worker threads, at least 1.
+    pub threads: usize,
+    /// The search stops when the resident memory of the process has grown by this many bytes. On
+    /// Linux, it also stops if the process, its container or the machine is almost out of memory.
+    pub memory_max: usize,
+    /// How long the search may take.
+    pub time_max: Option<Duration>,
+    /// The search stops when this flag becomes true.
+    pub interrupt: Option<&'a AtomicBool>,
+    /// The width of a state's fingerprint.
+    pub fingerprint_bits: FingerprintBits,
+    /// If true (the default), a property that declares which parts of a state it reads is evaluated
+    /// only once for each distinct value of those parts. If false, it is evaluated on every state.
+    pub caches_properties: bool,
+    /// Whether a property can pass although `Model::within_boundary` has excluded some states from
+    /// the search.
+    ///
+    /// If false (the default), a property is then undecided, unless the search has found an example
+    /// or a counterexample.
+    ///
+    /// If true, the excluded states are ignored, as in Stateright. A liveness property is still
+    /// undecided if a run can enter an excluded state before it reaches the goal.
+    pub decides_within_boundary: bool,
+    /// Called periodically, on any thread.
+    pub progress: Option<&'a (dyn Fn(&Progress) + Sync)>,
+
+    // Only Quorate's packages set the fields below. They are public so that `..Settings::default()`
+    // works outside this crate.
+    /// If true, [`Engine::Stateright`] also confirms liveness. This is `--confirm-liveness`.
+    #[doc(hidden)]
+    pub confirms_liveness: bool,
+    /// If true, a fallback from subsumption to the full search is explained on standard error.
+    #[doc(hidden)]
+    pub explains_search: bool,
+    /// When the time limit began to run, if several searches share it.
+    #[doc(hidden)]
+    pub started: Option<Instant>,
+    /// Whether the user gave `--memory`. That flag overrides a limit set through `ModelCheck`.
+    #[doc(hidden)]
+    pub has_memory_flag: bool,
+    /// The state limit. A search that exceeds it stops with `End::Memory`.
+    #[doc(hidden)]
+    pub states_max: usize,
+    /// The search sets this flag when it exceeds `states_max`. The reported state count may still
+    /// be below the limit, because that count omits the states visited after the network
+    /// stabilises.
+    #[doc(hidden)]
+    pub exceeds_states_max: Option<&'a AtomicBool>,
+    /// The search stops with `End::Memory` once it has generated this many states.
+    #[doc(hidden)]
+    pub generated_max: usize,
+    /// The depth limit. States this many steps from an initial state are not expanded, and the
+    /// search ends with `End::Boundary`.
+    #[doc(hidden)]
+    pub depth_max: usize,
+    /// Whether the search stops once every property has an example or a counterexample.
+    #[doc(hidden)]
+    pub stops_when_decided: bool,
+    /// Whether the search stops when the state space looks infinite. See `Growth`.
+    #[doc(hidden)]
+    pub stops_at_growth: bool,
+    /// Whether to stop, given the names of the properties with an example or a counterexample.
+    #[doc(hidden)]
+    pub finishes: Option<Finishes<'a>>,
+    /// The search assumes that an action in a given state always leads to the same successor. This
+    /// flag decides what happens if the search notices otherwise: it reports a violation (true) or
+    /// panics (false).
+    #[doc(hidden)]
+    pub names_nondeterminism: bool,
+    #[doc(hidden)]
+    pub comparison: Comparison,
+    /// Set if [`Comparison::Sampled`] finds a collision, or cannot replay a run. The search's result
+    /// is then worthless.
+    #[doc(hidden)]
+    pub doubts_hash: Option<&'a AtomicBool>,
+    /// If true, a liveness property that is undecided because of the model's boundary gets a
+    /// witness if a run can continue only beyond the boundary.
+    #[doc(hidden)]
+    pub ends_at_boundary: bool,
+    /// Controls how random walks treat an action for which `Model::next_state` returns `None`. If
+    /// true, the action is a stuttering step, and step properties are checked on it. Otherwise the
+    /// action is disabled.
+    #[doc(hidden)]
+    pub judges_stuttering: bool,
+    /// Receives the name of a violated safety property, and whether the property was expected to
+    /// hold. One check may report a property several times.
+    #[doc(hidden)]
+    pub violations: Option<Violations<'a>>,
+    /// Receives the name of the current search phase before each progress report.
+    #[doc(hidden)]
+    pub phases: Option<&'a (dyn Fn(&str) + Sync)>,
+}
+
+/// Another name for [`Settings`].
+pub type Options<'a> = Settings<'a>;
+
+type Violations<'a> = &'a (dyn Fn(&'static str, bool) + Sync);
+type Finishes<'a> = &'a (dyn Fn(&BTreeSet<&'static str>) -> bool + Sync);
+
+impl Default for Settings<'_> {
+    /// Checks every property with Quorate's engine. Uses all cores, 8 GiB and 64-bit fingerprints,
+    /// with no time limit or progress reports.
+    fn default() -> Self {
+        Self {
+            engine: Engine::default(),
+            search: Search::default(),
+            walks: None,
+            first_seed: 0,
+            properties: None,
+            stop_at: None,
+            fails_fast: false,
+            threads: std::thread::available_parallelism().map_or(1, usize::from),
+            memory_max: 8 << 30,
+            time_max: None,
+            interrupt: None,
+            fingerprint_bits: FingerprintBits::default(),
+            caches_properties: true,
+            decides_within_boundary: false,
+            progress: None,
+            confirms_liveness: false,
+            explains_search: false,
+            started: None,
+            has_memory_flag: false,
+            states_max: usize::MAX,
+            exceeds_states_max: None,
+            generated_max: usize::MAX,
+            depth_max: usize::MAX,
+            stops_when_decided: false,
+            stops_at_growth: false,
+            finishes: None,
+            names_nondeterminism: false,
+            comparison: Comparison::WhileMemoryLasts,
+            doubts_hash: None,
+            ends_at_boundary: false,
+            judges_stuttering: false,
+            violations: None,
+            phases: None,
+        }
+    }
+}
+
+impl Debug for Settings<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Settings")
+            .field("engine", &self.engine)
+            .field("search", &self.search)
+            .field("walks", &self.walks)
+            .field("threads", &self.threads)
+            .field("memory_max", &self.memory_max)
+            .field("time_max", &self.time_max)
+            .finish_non_exhaustive()
+    }
+}
+
+#[doc(hidden)]
+impl Settings<'_> {
+    /// The settings of an auxiliary search. It has the same threads, memory, time and progress
+    /// reports, but its time starts again, and it inherits no other reason to stop.
+    #[must_use]
+    pub fn auxiliary(&self) -> Self {
+        Self {
+            threads: self.threads,
+            memory_max: self.memory_max,
+            time_max: self.time_max,
+            interrupt: self.interrupt,
+            fingerprint_bits: self.fingerprint_bits,
+            progress: self.progress,
+            ..Self::default()
+        }
+    }
+
+    /// Lowers the state limit to at most `states_max`.
+    #[must_use]
+    pub fn with_states_max(self, states_max: usize) -> Self {
+        Self {
+            states_max: states_max.min(self.states_max),
+            exceeds_states_max: None,
+            ..self
+        }
+    }
+
+    #[inline]
+    pub fn is_interrupted(&self) -> bool {
+        self.interrupt
+            .is_some_and(|flag| flag.load(Ordering::Relaxed))
+    }
+
+    pub fn interrupt_or_timeout(&self, start: Instant) -> Option<End> {
+        if self.is_interrupted() {
+            return Some(End::Interrupted);
+        }
+        let is_late = self.time_max.is_some_and(|time| start.elapsed() >= time);
+        is_late.then_some(End::Time)
+    }
+
+    /// Raises `limit` in proportion to the memory budget, but never lowers it. For example, a
+    /// budget of 16 GiB doubles `limit`, because the default budget is 8 GiB.
+    pub fn scaled_by_memory(&self, limit: usize) -> usize {
+        limit.saturating_mul((self.memory_max >> 30).max(8)) / 8
+    }
+
+    /// Reports that a safety property is violated, while the search goes on.
+    pub fn announce(&self, property: &'static str, is_expected_to_hold: bool) {
+        if let Some(listener) = self.violations {
+            listener(property, is_expected_to_hold);
+        }
+    }
+
+    /// Tells the user why the checker falls back from the subsumption search to the full search.
+    pub fn decline(&self, why: &str) {
+        if self.explains_search && self.search != Search::Full {
+            eprintln!("note: using the full search instead of subsumption: {why}");
+        }
+    }
+}
+
+/// The checker that visits the states.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize)]
+#[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Engine {
+    /// Quorate's search, which checks every kind of property
+    #[default]
+    Quorate,
+    /// Stateright's breadth-first search of actors, with reductions; it checks invariants and
+    /// witnesses, and must reach the same states as Quorate's search
+    // In JSON, a report names the algorithm here, and lists the reductions in a field of their own.
+    #[serde(rename = "stateright-bfs")]
+    Stateright,
+    /// Stateright's breadth-first search of every state; invariants and witnesses only
+    StaterightBfs,
+    /// Stateright's depth-first search of every state; invariants and witnesses only
+    StaterightDfs,
+}
 
 /// The search algorithm for a protocol's model. If subsumption is chosen but the model does not
 /// meet its soundness conditions, the checker falls back to `Full`.
@@ -32,231 +295,38 @@ pub enum Search {
     Merging,
 }
 
-/// All settings of a search, including its [`Options`].
-///
-/// `Options` cannot gain fields, because programs construct it with struct literals. New options
-/// therefore go in `Settings`, each with a default.
-///
-/// ```
-/// use quorate_engine::{Options, Settings};
-///
-/// let mut settings = Settings::from(Options { threads: 1, ..Options::default() });
-/// settings.caches_properties = false;
-/// ```
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Settings<'a> {
-    /// Threads, limits and progress reports.
-    pub options: Options<'a>,
-    /// If true (the default), a property that declares which parts of a state it reads is evaluated
-    /// only once for each distinct value of those parts. If false, it is evaluated on every state.
-    pub caches_properties: bool,
-    /// The names of the properties to check, or `None` (the default) for all. The soundness checks
-    /// of state-space reductions always run, because every verdict depends on them.
-    pub properties: Option<&'a [&'static str]>,
-    /// If true, the search stops early when it finds an unexpected safety violation. It first
-    /// finishes the current breadth-first level. The default is false.
+/// The width of a state's fingerprint. The search treats states with equal fingerprints as equal.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub enum FingerprintBits {
+    /// Enough for millions of states.
+    #[default]
+    Bits64,
+    /// For billions of states, or to make a collision even less likely in a smaller search. With 64
+    /// bits, the probability of a collision reaches one in a million at about six million states.
+    Bits128,
+}
+
+impl FingerprintBits {
+    /// The number of bits.
+    pub fn number(self) -> u32 {
+        match self {
+            Self::Bits64 => 64,
+            Self::Bits128 => 128,
+        }
+    }
+}
+
+/// Random walks, in place of a search.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Walks {
+    /// The number of walks. Their seeds count up from
+    /// [`Settings::first_seed`].
+    pub count: u64,
+    /// The maximum number of steps in one walk, including those taken after backtracking from a
+    /// dead end. A walk keeps one state in memory for each step.
     ///
-    /// This setting applies only to Quorate's own search engine.
-    pub fails_fast: bool,
-    /// The seed of the first random walk (default 0). Each further walk increments the seed.
-    pub first_seed: u64,
-    /// When the time limit began to run, if several searches share it.
-    #[doc(hidden)]
-    pub started: Option<std::time::Instant>,
-    /// Receives the number of random walks taken. If a violation ends the simulation, walks are
-    /// counted up to and including the one that found the violation.
-    pub walks_taken: Option<&'a AtomicU64>,
-    /// Receives the number of distinct states visited while checking a mutant.
-    pub mutant_states: Option<&'a AtomicUsize>,
-    /// Whether a property can pass although `Model::within_boundary` has excluded some states from
-    /// the search.
-    ///
-    /// If false (the default), a property is then undecided, unless the search has found an example
-    /// or a counterexample.
-    ///
-    /// If true, the excluded states are ignored, as in Stateright. A liveness property is still
-    /// undecided if a run can enter an excluded state before it reaches the goal.
-    pub decides_within_boundary: bool,
-    /// The kind of search.
-    pub search: Search,
-    /// If true, Stateright's breadth-first search uses reductions, and is compared with our own
-    /// search. This is `--engine stateright`.
-    #[doc(hidden)]
-    pub confirms: bool,
-    /// If true, [`Self::confirms`] extends to liveness. This is `--confirm-liveness`.
-    #[doc(hidden)]
-    pub confirms_liveness: bool,
-    /// If true, a fallback from subsumption to the full search is explained on standard error.
-    #[doc(hidden)]
-    pub explains_search: bool,
-    /// The state limit. A search that exceeds it stops with `End::Memory`.
-    #[doc(hidden)]
-    pub states_max: usize,
-    /// The search sets this flag when it exceeds `states_max`. The reported state count may still
-    /// be below the limit, because that count omits the states visited after the network
-    /// stabilises.
-    #[doc(hidden)]
-    pub exceeds_states_max: Option<&'a AtomicBool>,
-    /// The depth limit. States this many steps from an initial state are not expanded, and the
-    /// search ends with `End::Boundary`.
-    #[doc(hidden)]
-    pub depth_max: usize,
-    /// Whether the search stops once every property has an example or a counterexample.
-    #[doc(hidden)]
-    pub stops_when_decided: bool,
-    /// Whether the search stops when the state space looks infinite. See `Growth`.
-    pub(crate) stops_at_growth: bool,
-    /// The search assumes that an action in a given state always leads to the same successor. This
-    /// flag decides what happens if the search notices otherwise: it reports a violation (true) or
-    /// panics (false).
-    pub(crate) names_nondeterminism: bool,
-    #[doc(hidden)]
-    pub comparison: Comparison,
-    /// Set if [`Comparison::Sampled`] finds a collision, or cannot replay a run. The search's result
-    /// is then worthless.
-    pub(crate) doubts_hash: Option<&'a AtomicBool>,
-    /// The search stops with `End::Memory` once it has generated this many states.
-    pub(crate) generated_max: usize,
-    /// Whether to stop, given the names of the properties with an example or a counterexample.
-    pub(crate) finishes: Option<Listener<Finishes<'a>>>,
-    /// If true, a liveness property that is undecided because of the model's boundary gets a
-    /// witness if a run can continue only beyond the boundary.
-    pub(crate) ends_at_boundary: bool,
-    /// Controls how random walks treat an action for which `Model::next_state` returns `None`. If
-    /// true, the action is a stuttering step, and step properties are checked on it.
-    pub(crate) judges_stuttering: bool,
-    /// Whether the user gave `--memory`. That flag overrides a limit set through `ModelCheck`.
-    #[doc(hidden)]
-    pub has_memory_flag: bool,
-    /// Receives the name of a violated safety property, and whether the property was expected to
-    /// hold. One check may report a property several times.
-    #[doc(hidden)]
-    pub violations: Option<Listener<Violations<'a>>>,
-    /// Receives the name of the current search phase before each progress report.
-    pub(crate) phases: Option<Listener<Phases<'a>>>,
-}
-
-type Violations<'a> = &'a (dyn Fn(&'static str, bool) + Sync);
-type Finishes<'a> = &'a (dyn Fn(&BTreeSet<&'static str>) -> bool + Sync);
-type Phases<'a> = &'a (dyn Fn(&str) + Sync);
-
-#[derive(Clone, Copy)]
-pub struct Listener<F>(pub F);
-
-impl<F> Debug for Listener<F> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Listener")
-    }
-}
-
-impl<'a> Settings<'a> {
-    /// Registers a callback that receives the name of the search phase before each progress report.
-    #[doc(hidden)]
-    pub fn report_phases(&mut self, to: Phases<'a>) {
-        self.phases = Some(Listener(to));
-    }
-
-    /// Raises `limit` in proportion to the memory budget, but never lowers it. For example, a
-    /// budget of 16 GiB doubles `limit`, because the default budget is 8 GiB.
-    #[doc(hidden)]
-    pub fn scaled_by_memory(&self, limit: usize) -> usize {
-        limit.saturating_mul((self.options.memory_max >> 30).max(8)) / 8
-    }
-
-    /// Lowers the state limit to at most `states_max`.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_states_max(self, states_max: usize) -> Self {
-        let states_max = states_max.min(self.states_max);
-        Self {
-            states_max,
-            exceeds_states_max: None,
-            ..self
-        }
-    }
-
-    /// Makes the search stop early if the state space looks infinite. `Growth` has the heuristic.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn stopping_at_growth(mut self) -> Self {
-        self.stops_at_growth = true;
-        self
-    }
-
-    /// Makes random walks treat an action as a stuttering step if `Model::next_state` returns
-    /// `None`, and check step properties on that step. By default, such an action is disabled.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_stuttering(mut self) -> Self {
-        self.judges_stuttering = true;
-        self
-    }
-
-    /// Reports that a safety property is violated, while the search goes on.
-    #[doc(hidden)]
-    pub fn announce(&self, property: &'static str, is_expected_to_hold: bool) {
-        if let Some(Listener(listener)) = self.violations {
-            listener(property, is_expected_to_hold);
-        }
-    }
-
-    /// Tells the user why the checker falls back from the subsumption search to the full search.
-    #[doc(hidden)]
-    pub fn decline(&self, why: &str) {
-        if self.explains_search && self.search != Search::Full {
-            eprintln!("note: using the full search instead of subsumption: {why}");
-        }
-    }
-
-    /// Stores the state count of `exploration` in [`mutant_states`](Self::mutant_states).
-    #[doc(hidden)]
-    pub fn counted<M: Model>(&self, exploration: Exploration<M>) -> Exploration<M> {
-        if let Some(states) = self.mutant_states {
-            states.store(exploration.progress.unique, Ordering::Relaxed);
-        }
-        exploration
-    }
-}
-
-impl<'a> From<Options<'a>> for Settings<'a> {
-    /// Uses `options`, and gives every other setting its default.
-    fn from(options: Options<'a>) -> Self {
-        Self {
-            options,
-            caches_properties: true,
-            properties: None,
-            fails_fast: false,
-            first_seed: 0,
-            started: None,
-            walks_taken: None,
-            mutant_states: None,
-            decides_within_boundary: false,
-            search: Search::default(),
-            confirms: false,
-            confirms_liveness: false,
-            explains_search: false,
-            states_max: usize::MAX,
-            exceeds_states_max: None,
-            depth_max: usize::MAX,
-            stops_when_decided: false,
-            stops_at_growth: false,
-            names_nondeterminism: false,
-            comparison: Comparison::WhileMemoryLasts,
-            doubts_hash: None,
-            generated_max: usize::MAX,
-            finishes: None,
-            ends_at_boundary: false,
-            judges_stuttering: false,
-            has_memory_flag: false,
-            violations: None,
-            phases: None,
-        }
-    }
-}
-
-impl Default for Settings<'_> {
-    fn default() -> Self {
-        Options::default().into()
-    }
+    /// A walk of `quorate_checker::actors` does not backtrack, and keeps only its actions. Drops and
+    /// the steps after stabilisation do not count there, unless the model is timed from its start.
+    /// A walk then waits for its goals for ten times as many steps, and for at least 10,000.
+    pub steps: usize,
 }

@@ -32,7 +32,7 @@ use super::distinct::lock;
 use super::identities::Comparison;
 use super::monitor::{Monitor, REPORT_EVERY};
 use super::panics::{self, panic_message};
-use super::{Options, Settings, Walks};
+use super::{Settings, Walks};
 use crate::properties::validate::validate;
 use crate::properties::{
     Answer, End, Exploration, Memory, Panic, Progress, Property, Run, Verdict,
@@ -46,27 +46,10 @@ const LIMITS_EVERY: usize = 1 << 12;
 /// The time limit for shrinking a run. This affects only the length of a counterexample.
 pub(crate) const SMALLER_WITHIN: Duration = Duration::from_secs(20);
 
-/// Takes random walks, and checks each state and step. If `options.stop_at` names a property, stops
+/// Takes random walks, and checks each state and step. If `settings.stop_at` names a property, stops
 /// at its first example or counterexample. Otherwise stops at the first unexpected violation.
 /// Unless a resource limit is hit, the verdicts and runs do not depend on the number of threads.
-#[doc(hidden)]
 pub fn simulate<M>(
-    model: &M,
-    properties: &[Property<M>],
-    walks: Walks,
-    options: &Options<'_>,
-) -> Exploration<M>
-where
-    M: Model + Sync,
-    M::State: Clone + Hash + PartialEq + Send + Sync,
-    M::Action: Clone + PartialEq + Send,
-{
-    simulate_with(model, properties, walks, &options.clone().into())
-}
-
-/// Like [`simulate`], but takes `Settings` instead of `Options`.
-#[doc(hidden)]
-pub fn simulate_with<M>(
     model: &M,
     properties: &[Property<M>],
     walks: Walks,
@@ -77,11 +60,7 @@ where
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + PartialEq + Send,
 {
-    let (exploration, taken) = take_walks(model, properties, walks, variant, settings);
-    if let Some(counter) = settings.walks_taken {
-        counter.store(taken, Ordering::Relaxed);
-    }
-    exploration
+    take_walks(model, properties, walks, variant, settings).0
 }
 
 /// Returns the result of the walks, and how many were taken. `kind` returns an action's
@@ -98,7 +77,6 @@ where
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + PartialEq + Send,
 {
-    let options = &settings.options;
     let simulation = Simulation {
         kind,
         first_seed: settings.first_seed,
@@ -107,7 +85,7 @@ where
         model,
         properties,
         walks,
-        options,
+        settings,
         shown: properties.iter().map(|_| Mutex::default()).collect(),
         caught: Mutex::default(),
         next: AtomicU64::new(0),
@@ -117,8 +95,8 @@ where
         states: HyperLogLog::new(),
         monitor: Monitor::start(settings),
     };
-    let stopped = on_all_threads(options, &|is_first| {
-        simulation.work(options.progress.filter(|_| is_first))
+    let stopped = on_all_threads(settings, &|is_first| {
+        simulation.work(settings.progress.filter(|_| is_first))
     });
     let begun = simulation.next.load(Ordering::Relaxed);
     let taken = begun.min(simulation.end.load(Ordering::Relaxed));
@@ -128,11 +106,11 @@ where
 /// Runs `work(true)` on the calling thread, and `work(false)` on each additional thread. Returns
 /// the resource limit that a thread has hit, if any.
 pub(crate) fn on_all_threads(
-    options: &Options<'_>,
+    settings: &Settings<'_>,
     work: &(dyn Fn(bool) -> Option<End> + Sync),
 ) -> Option<End> {
     std::thread::scope(|scope| {
-        let workers = (1..options.threads.max(1)).map(|_| scope.spawn(|| work(false)));
+        let workers = (1..settings.threads.max(1)).map(|_| scope.spawn(|| work(false)));
         let workers: Vec<_> = workers.collect();
         let mut stopped = work(true);
         for worker in workers {
@@ -207,7 +185,7 @@ struct Simulation<'a, M: Model> {
     first_seed: u64,
     judges_stuttering: bool,
     trusts_hash: bool,
-    options: &'a Options<'a>,
+    settings: &'a Settings<'a>,
     /// For each property, the walk that found an example or a counterexample. If several walks
     /// found one, the walk with the lowest seed is kept.
     shown: Vec<WitnessSlot<M>>,
@@ -396,7 +374,7 @@ where
             if !is_known(&shown) {
                 *shown = Some(walk.clone());
             }
-            let is_last = match self.options.stop_at {
+            let is_last = match self.settings.stop_at {
                 Some(name) => name == property.name,
                 None => property.expected && !property.condition.witness_is_example(),
             };
@@ -449,7 +427,7 @@ where
             progress,
             end: match () {
                 () if panic.is_some() => End::Panicked,
-                () if self.options.stop_at.is_some_and(found) => End::Found,
+                () if self.settings.stop_at.is_some_and(found) => End::Found,
                 () => stopped.unwrap_or(End::Walks(end)),
             },
             verdicts,
@@ -693,11 +671,11 @@ mod tests {
             count: 50,
             steps: 200,
         };
-        let options = Options {
+        let settings = Settings {
             threads,
-            ..Options::default()
+            ..Settings::default()
         };
-        simulate(&Numbers { panics_from }, &properties, walks, &options)
+        simulate(&Numbers { panics_from }, &properties, walks, &settings)
     }
 
     #[test]
@@ -728,7 +706,7 @@ mod tests {
             count: 1,
             steps: usize::MAX,
         };
-        let walked = simulate(&model, &properties, walks, &Options::default());
+        let walked = simulate(&model, &properties, walks, &Settings::default());
         assert_eq!(walked.progress.generated, 1008);
         // `simulate` replays the recorded path to each goal. This test therefore also fails if the
         // walk records a wrong path after it backtracks from a dead end.
@@ -755,12 +733,15 @@ mod tests {
         let properties = [Property::holds("moves", moves)];
         let counterexample = |settings: Settings<'_>| {
             let walks = Walks { count: 1, steps: 9 };
-            let walked = simulate_with(&Ignores, &properties, walks, &settings);
+            let walked = simulate(&Ignores, &properties, walks, &settings);
             let run = walked.verdicts[0].counterexample()?;
             Some(Vec::from_iter(run.states().copied()))
         };
         assert_eq!(counterexample(Settings::default()), None);
-        let run = counterexample(Settings::default().with_stuttering());
+        let run = counterexample(Settings {
+            judges_stuttering: true,
+            ..Settings::default()
+        });
         assert_eq!(run, Some(vec![0, 1, 2, 2]));
     }
 
@@ -788,7 +769,7 @@ mod tests {
             &Job,
             &[stays],
             Walks { count: 1, steps: 9 },
-            &Options::default(),
+            &Settings::default(),
         );
         assert!(walked.verdicts[0].counterexample().is_some());
     }

@@ -13,7 +13,7 @@ use stateright::{Checker, Model};
 use super::as_stateright::AsStateright;
 use super::monitor::Monitor;
 use super::panics::{self, panic_message};
-use super::{Options, Settings};
+use super::{Engine, Settings};
 use crate::properties::{
     Condition, End, Exploration, Memory, Panic, Progress, Property, Run, Verdict,
 };
@@ -21,16 +21,9 @@ use crate::properties::{
 /// How often to check for an interrupt, and for an exceeded time or memory limit.
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 
-/// One of Stateright's search algorithms.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum StaterightSearch {
-    /// Uses Stateright's `spawn_bfs`.
-    BreadthFirst,
-    /// Uses Stateright's `spawn_dfs`.
-    DepthFirst,
-}
-
-/// Visits every reachable state within the model's boundary, with one of Stateright's checkers.
+/// Visits every reachable state within the model's boundary, with Stateright's depth-first
+/// search if that is `settings.engine`, and otherwise with its breadth-first search.
+///
 /// Only `Always` and `Sometimes` properties get a verdict. A witness (example or counterexample)
 /// need not be a shortest one. If the boundary excludes a state, the search ends with
 /// [`End::Boundary`], and a property without a witness is undecided.
@@ -45,8 +38,7 @@ pub enum StaterightSearch {
 pub fn check_with_stateright<M>(
     model: M,
     properties: &[Property<M>],
-    search: StaterightSearch,
-    options: &Options<'_>,
+    settings: &Settings<'_>,
 ) -> Exploration<M>
 where
     M: Model + Send + Sync + 'static,
@@ -56,17 +48,18 @@ where
     let start = Instant::now();
     let model = AsStateright::to_search(model, properties);
     panics::watch();
-    let builder = model.checker().threads(options.threads);
-    match search {
-        StaterightSearch::BreadthFirst => report(builder.spawn_bfs(), properties, options, start),
-        StaterightSearch::DepthFirst => report(builder.spawn_dfs(), properties, options, start),
+    let builder = model.checker().threads(settings.threads);
+    if settings.engine == Engine::StaterightDfs {
+        report(builder.spawn_dfs(), properties, settings, start)
+    } else {
+        report(builder.spawn_bfs(), properties, settings, start)
     }
 }
 
 fn report<M>(
     mut checker: impl Checker<AsStateright<M>>,
     properties: &[Property<M>],
-    options: &Options<'_>,
+    settings: &Settings<'_>,
     start: Instant,
 ) -> Exploration<M>
 where
@@ -84,7 +77,7 @@ where
         let _ = over.send(joined.err());
     };
     std::thread::spawn(join);
-    let settings = Settings::from(options.clone());
+    let settings = settings.auxiliary();
     let monitor = Monitor::start(&settings);
     let mut end = End::Exhausted;
     let mut panic = None;

@@ -9,8 +9,7 @@ use quorate_actors::selection::{INSTANCE, Model, Row, Tally};
 use quorate_checker::SampleReport;
 use quorate_checker::cli::count;
 use quorate_checker::cli::sample::print_sample;
-use quorate_checker::report::Outcome;
-use quorate_checker::request::Report;
+use quorate_checker::report::{Outcome, Report, Stop};
 
 use crate::check::{self, Search};
 use crate::report::print_report;
@@ -57,7 +56,7 @@ impl Finished {
                 let search = search.with_limits_of(limits);
                 let model = search.scoped(&model);
                 let mut report = check::check_selected(&model, &search)?;
-                report.check.instance = format!("{INSTANCE} {}", row.flags).trim_end().to_owned();
+                report.instance = format!("{INSTANCE} {}", row.flags).trim_end().to_owned();
                 Found::Search(model, Box::new(report))
             }
             Some(Command::Sample {
@@ -91,7 +90,7 @@ impl Finished {
     fn abandon(&mut self) {
         self.is_abandoned = true;
         if let Found::Search(_, report) = &mut self.result {
-            report.check.stopped = Some("because another check has failed".to_owned());
+            report.stopped = Some(Stop::Abandoned);
         }
     }
 

@@ -47,7 +47,7 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     let lanes = if search.has_limits() {
         1
     } else {
-        search.options().threads.min(LANES_MAX)
+        search.limits().threads.min(LANES_MAX)
     };
     let watchdog = Watchdog::new(Pace::new(&usual, lanes));
     watchdog.during(|| {

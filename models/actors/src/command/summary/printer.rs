@@ -7,12 +7,12 @@ use std::time::Duration;
 use console::style;
 use quorate_actors::selection::summary::{FURTHER, Line, SECTIONS, TOPICS};
 use quorate_actors::selection::{Model, Row};
-use quorate_checker::cli::{Format, interrupt, paragraph, print};
+use quorate_checker::cli::{Format, interrupt, json, paragraph, print};
 use quorate_checker::report::Outcome;
 
 use super::command_of;
 use super::finished::{Finished, Found};
-use crate::check::{self, Search};
+use crate::check::Search;
 
 pub struct Printer<'a> {
     search: &'a Search,
@@ -189,7 +189,7 @@ impl<'a> Printer<'a> {
             && let Some(finished) = self.result_of(row)
         {
             if let Found::Search(_, report) = &finished.result {
-                check::print_json(report);
+                json(report);
             } else if finished.is_abandoned {
                 eprintln!("`{}` did not finish.", command_of(row, self.search));
             } else if finished.outcome != Outcome::AsExpected {

@@ -19,18 +19,17 @@ use crate::cli::swarm::{self, ShortSwarm};
 use crate::cli::violations::Violations;
 use crate::cli::{arguments, interrupt, json, lanes, liveness, summary};
 use crate::families::entry::Entry;
-use crate::families::request::Report;
 use crate::properties::Progress;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{AddedTable, Engine, Outcome};
-use crate::search::{Listener, Settings};
+use crate::reports::report::{AddedTable, Outcome, Report, Stop};
+use crate::search::{Engine, Settings};
 
 /// The maximum number of instances that are searched at a time. Each needs its own memory.
 const LANES_MAX: usize = 4;
 
 impl Session<'_> {
     /// Checks the instances in `plan`, and prints their reports.
-    pub fn check(&self, plan: &Plan<'_>, engine: Engine) -> Result<Outcome, UsageError> {
+    pub fn check(&self, plan: &Plan<'_>) -> Result<Outcome, UsageError> {
         let start = Instant::now();
         let part = self.begin(Work::Instances, plan.instances.len() as u64);
         let instances = part.deal(&plan.instances);
@@ -48,7 +47,7 @@ impl Session<'_> {
             && self.format == Format::Table
             && !self.is_verbose;
         let mut printed = 0;
-        let reports = self.check_instances(written, engine, &mut |reports| {
+        let reports = self.check_instances(written, &mut |reports| {
             let next = written
                 .get(reports.len())
                 .map(|planned| planned.entry.name());
@@ -65,9 +64,9 @@ impl Session<'_> {
         })?;
         let mut outcomes: Vec<Outcome> = reports.iter().map(Report::outcome).collect();
         let has_bug = reports.iter().any(Report::shows_bug);
-        let cells = match self.fails_fast && has_bug || interrupt::is_set() {
+        let cells = match self.settings.fails_fast && has_bug || interrupt::is_set() {
             true => Cells::default(),
-            false => Cells::check(self.line, cells, &self.settings(&|_| ()), self.format)?,
+            false => Cells::check(self.line, cells, &self.settings, self.format)?,
         };
         outcomes.extend(&cells.outcomes);
         let skipped = instances.len() - outcomes.len();
@@ -86,7 +85,7 @@ impl Session<'_> {
         // After the exhaustive searches, run random walks (`swarms`). Skip the walks if the user
         // narrowed the check, for example to one instance or one property.
         let is_default_run = is_whole && (checked.len() > 1 || self.line.models.len() == 1);
-        let swarms = match is_default_run && engine == Engine::Quorate {
+        let swarms = match is_default_run && self.settings.engine == Engine::Quorate {
             true => self.swarms(&models)?,
             false => Vec::new(),
         };
@@ -130,7 +129,7 @@ impl Session<'_> {
             if let Some((index, samples)) = self.undecided.get() {
                 let undecided = Undecided {
                     line: self.line,
-                    matches: self.matches,
+                    settings: &self.settings,
                     planned: written[*index],
                     report: &reports[*index],
                     is_alone: instances.len() == 1,
@@ -152,7 +151,7 @@ impl Session<'_> {
         let run = |entry: &&'b dyn Entry| {
             let watch = Watch::start(format!("swarm of {}", entry.name()));
             let is_deep = arguments::is_deep(self.matches);
-            let swarm = ShortSwarm::run(*entry, is_deep, &self.settings(&|_| ()));
+            let swarm = ShortSwarm::run(*entry, is_deep, &self.settings);
             watch.finish();
             swarm
         };
@@ -202,8 +201,11 @@ impl Session<'_> {
 
     fn tables(&self, entry: &dyn Entry, reports: &[Report]) -> Vec<AddedTable> {
         let watch = Watch::start(format!("tables of {}", entry.name()));
-        let reports = reports.iter().map(|it| it.check.clone()).collect_vec();
-        let tables = entry.tables(&reports, &self.settings(&|p| watch.report(p)).options);
+        let settings = Settings {
+            progress: Some(&|progress| watch.report(progress)),
+            ..self.settings.auxiliary()
+        };
+        let tables = entry.tables(reports, &settings);
         watch.finish();
         if self.format == Format::Json {
             let objects = tables.iter().flat_map(|table| &table.objects);
@@ -217,13 +219,12 @@ impl Session<'_> {
     pub fn check_instances(
         &self,
         instances: &[&Planned<'_>],
-        engine: Engine,
         so_far: &mut dyn FnMut(&[Report]),
     ) -> Result<Vec<Report>, UsageError> {
         let count = instances.len();
         let lanes = match arguments::searches_alone(self.matches) {
             true => 1,
-            false => self.threads.min(count).clamp(1, LANES_MAX),
+            false => self.settings.threads.min(count).clamp(1, LANES_MAX),
         };
         // If several models are checked and stderr is a terminal, log only the instances that do
         // not pass. The passing instances are covered by each model's summary.
@@ -241,17 +242,19 @@ impl Session<'_> {
                 news.on_progress(progress);
             };
             let announce = |property, expected| news.on_violation(property, expected);
-            let mut settings = self.settings(&progress);
-            let note_phase = |phase: &str| watch.note_phase(phase);
-            settings.report_phases(&note_phase);
-            settings.violations = Some(Listener(&announce));
-            settings.options.threads = self.threads.div_ceil(lanes);
+            let mut settings = Settings {
+                threads: self.settings.threads.div_ceil(lanes),
+                progress: Some(&progress),
+                phases: Some(&|phase| watch.note_phase(phase)),
+                violations: Some(&announce),
+                ..self.settings.clone()
+            };
             if arguments::is_deep(self.matches) {
                 // `--deep` generates extra instances by combining protocol features. The state
                 // limit is meant only for those instances, which `Cells::check` checks later.
                 settings.states_max = usize::MAX;
             }
-            let report = check_with_diagnosis(planned, engine, settings, &what);
+            let report = check_with_diagnosis(planned, settings, &what);
             let samples = watch.finish();
             if let Ok(report) = &report
                 && count > 1
@@ -261,10 +264,10 @@ impl Session<'_> {
                 let (result, search) = (output::result(report), output::search_line(report));
                 progress::print_between(|| eprintln!("{what}: {result}, {search}"));
             }
-            (planned.entry, report, samples)
+            (report, samples)
         };
         let (mut reports, mut error) = (Vec::new(), None);
-        lanes::in_order(count, lanes, check, |(entry, report, samples)| {
+        lanes::in_order(count, lanes, check, |(report, samples)| {
             let Ok(report) = report.map_err(|why| error = Some(why)) else {
                 return ControlFlow::Break(());
             };
@@ -274,7 +277,7 @@ impl Session<'_> {
             }
             progress::print_between(|| {
                 if self.format == Format::Json {
-                    json::check(&entry.presentation(), &report, None);
+                    json(&report);
                 }
                 reports.push(report);
                 so_far(&reports);
@@ -295,12 +298,14 @@ impl Session<'_> {
 /// if no bug was found, the function searches again without that stopping rule.
 fn check_with_diagnosis(
     planned: &Planned<'_>,
-    engine: Engine,
     settings: Settings<'_>,
     what: &str,
 ) -> Result<Report, UsageError> {
-    let report = planned.check(engine, settings.clone().stopping_at_growth())?;
-    if !report.has_grown() {
+    let report = planned.check(Settings {
+        stops_at_growth: true,
+        ..settings.clone()
+    })?;
+    if report.stopped != Some(Stop::Growth) {
         return Ok(report);
     }
     progress::print_between(|| eprintln!("{what}: {}", report.growth.join("\n")));
@@ -308,7 +313,7 @@ fn check_with_diagnosis(
         return Ok(report);
     }
     progress::print_between(|| eprintln!("{what}: searching again, until a limit or Ctrl-C."));
-    planned.check(engine, settings)
+    planned.check(settings)
 }
 
 /// Pairs each model with its reports. The reports must be in the order of `models`, and only models

@@ -1,7 +1,6 @@
 //! The commands that search: `check`, `mutants` and `simulate`.
 
 use std::sync::OnceLock;
-use std::time::Duration;
 
 use clap::ArgMatches;
 
@@ -12,7 +11,7 @@ use super::shard::Work;
 use super::{arguments, interrupt};
 use crate::properties::Progress;
 use crate::reports::report::Outcome;
-use crate::search::{FingerprintBits, Options, Search, Settings};
+use crate::search::Settings;
 
 mod check;
 mod mutants;
@@ -23,12 +22,7 @@ pub struct Session<'a> {
     line: &'a CommandLine,
     matches: &'a ArgMatches,
     format: Format,
-    threads: usize,
-    memory_max: usize,
-    time_max: Option<Duration>,
-    fingerprint_bits: FingerprintBits,
-    caches_properties: bool,
-    fails_fast: bool,
+    pub settings: Settings<'static>,
     is_verbose: bool,
     /// The first search that ended without a verdict: its index among the reports, and its progress
     /// samples. After all searches, the program uses them to advise the user on what to try next.
@@ -41,12 +35,7 @@ impl<'a> Session<'a> {
             line,
             matches,
             format: arguments::format(matches),
-            threads: arguments::threads(matches),
-            memory_max: arguments::memory_max(matches),
-            time_max: arguments::time_max(matches),
-            fingerprint_bits: arguments::fingerprint_bits(matches),
-            caches_properties: !matches.get_flag("no-property-cache"),
-            fails_fast: arguments::fails_fast(matches),
+            settings: arguments::settings(matches),
             is_verbose: matches.get_flag("verbose"),
             undecided: OnceLock::new(),
         }
@@ -78,32 +67,7 @@ impl<'a> Session<'a> {
     /// message after Ctrl-C can say how many searches finished and how many failed.
     pub fn stops_after(&self, outcome: Outcome, is_fatal: bool) -> bool {
         interrupt::note(outcome);
-        interrupt::is_set() || self.fails_fast && is_fatal
-    }
-
-    fn settings<'b>(&self, progress: &'b (dyn Fn(&Progress) + Sync)) -> Settings<'b> {
-        let options = Options {
-            threads: self.threads,
-            memory_max: self.memory_max,
-            time_max: self.time_max,
-            interrupt: Some(&interrupt::FLAG),
-            fingerprint_bits: self.fingerprint_bits,
-            stop_at: None,
-            walks: None,
-            progress: Some(progress),
-        };
-        let search = arguments::search(self.matches);
-        let mut settings = Settings::from(options);
-        settings.search = search;
-        let check = self.matches.subcommand_matches("check");
-        settings.confirms = check.is_some_and(|it| arguments::engine(it).confirms());
-        settings.confirms_liveness = check.is_some_and(arguments::confirms_liveness);
-        settings.explains_search = search != Search::Automatic;
-        settings.caches_properties = self.caches_properties;
-        settings.fails_fast = self.fails_fast;
-        settings.states_max = arguments::states_max(self.matches);
-        settings.has_memory_flag = arguments::limits(self.matches).has_memory_flag;
-        settings
+        interrupt::is_set() || self.settings.fails_fast && is_fatal
     }
 }
 

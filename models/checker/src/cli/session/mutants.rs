@@ -9,16 +9,13 @@ use crate::cli::progress::Watch;
 use crate::cli::shard::Work;
 use crate::cli::{interrupt, json};
 use crate::families::entry::{ActorMutant, Entry, find};
-use crate::properties::Progress;
 use crate::reports::listed::UsageError;
 use crate::reports::report::{MutantReport, Outcome};
 use crate::search::Settings;
 
 impl Session<'_> {
     pub fn check_mutant(&self, entry: &dyn Entry, name: &str) -> Result<MutantReport, UsageError> {
-        self.watch_mutant(entry, name, &|settings| {
-            entry.check_mutant_with(name, settings)
-        })
+        self.watch_mutant(entry, name, &|settings| entry.check_mutant(name, settings))
     }
 
     fn watch_mutant(
@@ -28,12 +25,13 @@ impl Session<'_> {
         check: &dyn Fn(&Settings<'_>) -> Result<MutantReport, UsageError>,
     ) -> Result<MutantReport, UsageError> {
         let watch = Watch::start(format!("{} mutant {name}", entry.name()));
-        let progress = |progress: &Progress| watch.report(progress);
-        let mut settings = self.settings(&progress);
-        // Each mutant is meant to violate one particular property. The search may find violations
-        // of other properties first, so it must not stop at the first violation.
-        settings.fails_fast = false;
-        let report = check(&settings);
+        let report = check(&Settings {
+            progress: Some(&|progress| watch.report(progress)),
+            // Each mutant is meant to violate one particular property. The search may find violations
+            // of other properties first, so it must not stop at the first violation.
+            fails_fast: false,
+            ..self.settings.clone()
+        });
         watch.finish();
         report
     }
@@ -96,7 +94,7 @@ impl Session<'_> {
             };
             let flags = moved.as_ref().map(|(_, flags)| flags.as_str());
             match self.format {
-                Format::Json => json::mutant(&entry.presentation(), &report, None),
+                Format::Json => json(&report),
                 Format::Table => Printer::new(self.line, entry).mutant(&report, flags),
             }
             let outcome = report.outcome();

@@ -1,23 +1,19 @@
 //! The command `simulate`.
 
-use std::sync::atomic::{AtomicU64, Ordering};
-
 use clap::ArgMatches;
 
 use super::{Session, worst};
-use crate::cli::arguments;
-use crate::cli::json::{self, Seeds};
 use crate::cli::line::Format;
 use crate::cli::output::{self, Printer};
 use crate::cli::progress::Watch;
 use crate::cli::shard::Work;
 use crate::cli::verdict::NOTHING_CHECKED;
+use crate::cli::{arguments, json};
 use crate::families::entry::{Entry, Subject};
 use crate::families::swarm;
-use crate::properties::Progress;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{Engine, Outcome};
-use crate::search::Walks;
+use crate::reports::report::Outcome;
+use crate::search::{Settings, Walks};
 
 impl Session<'_> {
     /// Takes random walks through an instance or a mutant.
@@ -60,34 +56,24 @@ impl Session<'_> {
         first_seed: u64,
     ) -> Result<Outcome, UsageError> {
         let watch = Watch::start(format!("{}, {subject}", entry.name()));
-        let progress = |progress: &Progress| watch.report(progress);
-        let taken = AtomicU64::new(0);
-        let mut settings = self.settings(&progress);
-        settings.options.walks = Some(walks);
-        settings.first_seed = first_seed;
-        settings.walks_taken = Some(&taken);
-        let seeds = || {
-            let last_seed = first_seed + taken.load(Ordering::Relaxed).checked_sub(1)?;
-            Some(Seeds {
-                first_seed,
-                last_seed,
-            })
+        let settings = Settings {
+            walks: Some(walks),
+            first_seed,
+            progress: Some(&|progress| watch.report(progress)),
+            ..self.settings.clone()
         };
         let printer = Printer::new(self.line, entry);
         match subject {
             Subject::Instance(instance) => {
                 let report = match arguments::wants_swarm(flags) {
-                    true => swarm::run(entry, walks, &settings).map(|(report, count)| {
-                        taken.store(count, Ordering::Relaxed);
-                        report.into()
-                    }),
-                    false => entry.report(instance, flags, Engine::default(), &settings),
+                    true => swarm::run(entry, walks, &settings),
+                    false => entry.check(instance, flags, &settings),
                 };
                 watch.finish();
                 let report = report?;
                 match self.format {
-                    Format::Json => json::check(&entry.presentation(), &report, seeds()),
-                    Format::Table => printer.simulated(&report, seeds()),
+                    Format::Json => json(&report),
+                    Format::Table => printer.simulated(&report),
                 }
                 // Random walks never cover every state, so `NotExhausted` normally counts as a
                 // success. The exceptions are a simulation that had no property or no state to check,
@@ -111,14 +97,14 @@ impl Session<'_> {
                     let why = "a mutant is simulated in its own instance: omit --instance and all parameters";
                     return Err(UsageError(why.to_owned()));
                 }
-                let report = entry.check_mutant_with(name, &settings);
+                let report = entry.check_mutant(name, &settings);
                 watch.finish();
                 let report = report?;
                 match self.format {
-                    Format::Json => json::mutant(&entry.presentation(), &report, seeds()),
+                    Format::Json => json(&report),
                     Format::Table => {
                         printer.mutant(&report, None);
-                        output::print_seeds(seeds(), report.found);
+                        output::print_seeds(report.seeds, report.found);
                     }
                 }
                 Ok(report.outcome())

@@ -14,11 +14,10 @@ use super::syntax::REPORT;
 use super::{arguments, interrupt, json};
 use crate::explorer::recording::{RecordedPage, shared_files};
 use crate::families::entry::{Entry, find};
-use crate::families::request::Report;
 use crate::families::selection::Selection;
 use crate::reports::address::RunNumbers;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{Engine, MutantReport, Outcome};
+use crate::reports::report::{MutantReport, Outcome, Report};
 use crate::reports::tours::Tour;
 
 mod directory;
@@ -40,7 +39,7 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
     let session = Session::new(line, all);
     let instances: Vec<_> = plan.instances.iter().collect();
     interrupt::begin("instance", instances.len());
-    let reports = session.check_instances(&instances, Engine::default(), &mut |_| ())?;
+    let reports = session.check_instances(&instances, &mut |_| ())?;
     let mut outcomes: Vec<Outcome> = reports.iter().map(Report::outcome).collect();
     let mut models = Vec::new();
     for reports in reports.chunk_by(|one, next| one.model == next.model) {
@@ -170,7 +169,7 @@ impl Writer<'_> {
             return Ok(None);
         };
         let mut page = RecordedPage::default();
-        let added = page.add((self.entry, &opened), &selection.query(), &numbers);
+        let added = page.add(&opened, &selection.query(), &numbers);
         let Ok(itf) = added.and_then(|()| opened.itf(&numbers)) else {
             return Ok(None);
         };
@@ -190,7 +189,7 @@ impl Writer<'_> {
             let selection = Selection::of_query(&stop.subject).expect("a stop names its model");
             let numbers = stop.run.parse().expect("a stop has the numbers of a run");
             let opened = selection.open(self.entry)?;
-            let added = page.add((self.entry, &opened), &stop.subject, &numbers);
+            let added = page.add(&opened, &stop.subject, &numbers);
             added.map_err(|why| UsageError(format!("tour {}: {why}", tour.name)))?;
         }
         page.set_tour(json!({ "title": tour.title, "stops": stops }));

@@ -7,11 +7,10 @@ use crate::cli::layout::{count, counted};
 use crate::cli::liveness;
 use crate::cli::output::{evidence, search_line};
 use crate::cli::summary::Judged;
-use crate::cli::verdict::{Shown, kind, rank, why_expected};
+use crate::cli::verdict::{Shown, kind, rank};
 use crate::families::entry::Entry;
-use crate::families::request::Report;
 use crate::properties::Strength;
-use crate::reports::report::{MutantReport, Outcome, PropertyReport};
+use crate::reports::report::{MutantReport, Outcome, PropertyReport, Report};
 
 /// The file names of a counterexample's HTML page and its Informal Trace Format export.
 pub struct Trace {
@@ -243,17 +242,13 @@ pub fn instance(
         body.extend([element("p", message), text_lines(panic.lines())]);
     }
     let properties = report.properties.iter().zip(traces);
-    let is_expected = |property| report.outcome_of(property) == Outcome::AsExpected;
+    let is_expected = |property: &PropertyReport| property.outcome() == Outcome::AsExpected;
     let properties = properties.sorted_by_key(|(p, _)| (is_expected(p), p.holds, rank(p)));
     let rows = properties.map(|(property, trace)| {
         let shown = verdict(Shown::of(report, property));
-        let title = presentation.title(property.name).into();
-        let why = text_lines(Vec::from_iter(why_expected(
-            &presentation,
-            report,
-            property,
-        )));
-        let evidence = [why, evidence_cell(report, property, trace.as_ref())];
+        let title = property.title.into();
+        let why = text_lines(Vec::from_iter(property.why_expected.clone()));
+        let evidence = [why, evidence_cell(property, trace.as_ref())];
         let evidence = evidence.into_iter().collect();
         vec![shown, kind(property).into(), title, evidence]
     });
@@ -290,9 +285,8 @@ pub fn instance(
     )
 }
 
-fn evidence_cell(report: &Report, property: &PropertyReport, trace: Option<&Trace>) -> Html {
-    let has_failed =
-        property.holds == Some(false) || report.outcome_of(property) == Outcome::NotAsExpected;
+fn evidence_cell(property: &PropertyReport, trace: Option<&Trace>) -> Html {
+    let has_failed = property.holds == Some(false) || property.outcome() == Outcome::NotAsExpected;
     match trace {
         Some(trace) => [trace.links(), text_lines(property.reason.clone())]
             .into_iter()

@@ -4,7 +4,6 @@
 //! Stateright is given no properties, for three reasons. It cannot decide liveness, does not find
 //! the shortest counterexamples, and rebuilds each counterexample for every request.
 
-use std::fmt::{self, Debug};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::sync::{Arc, Once};
 use std::time::Duration;
@@ -14,9 +13,8 @@ use stateright::Model;
 
 use super::error::ServeError;
 use super::searches::Searches;
-use super::titled::Titles;
 use crate::reports::exhibit::Exhibit;
-use crate::search::limits::Limits;
+use crate::search::Settings;
 
 mod narrated;
 mod verdicts;
@@ -41,18 +39,10 @@ pub struct StaterightPage {
     client: ureq::Agent,
     focus: Arc<Focus>,
     searches: Arc<Searches>,
-    limits: Limits,
+    limits: Settings<'static>,
     /// Ensures that the search of all properties starts only once.
     started: Arc<Once>,
     has_begun: Arc<Once>,
-}
-
-impl Debug for StaterightPage {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("StaterightPage")
-            .field(&self.address)
-            .finish()
-    }
 }
 
 /// An HTTP response from Stateright's Explorer.
@@ -66,7 +56,7 @@ impl StaterightPage {
     /// Starts the server. Stateright takes an address rather than a socket, so this function finds
     /// a free port and releases it for Stateright to bind. If another program takes the port in
     /// between, the function tries a new port.
-    pub(super) fn serve(exhibit: &Exhibit, limits: Limits) -> Result<Self, ServeError> {
+    pub(super) fn serve(exhibit: &Exhibit, limits: &Settings<'static>) -> Result<Self, ServeError> {
         for _ in 0..TRIES_MAX {
             let free =
                 TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|free| free.local_addr());
@@ -89,7 +79,7 @@ impl StaterightPage {
                         client,
                         focus,
                         searches: Searches::of(exhibit),
-                        limits,
+                        limits: limits.clone(),
                         started: Arc::new(Once::new()),
                         has_begun: Arc::new(Once::new()),
                     });
@@ -106,7 +96,7 @@ impl StaterightPage {
         self.has_begun.call_once(|| {
             let claims = self.searches.exhibit.claims();
             match claims.iter().position(|claim| Some(claim.name) == target) {
-                Some(claim) => drop(self.searches.start(Some(claim), self.limits)),
+                Some(claim) => drop(self.searches.start(Some(claim), &self.limits)),
                 None => self.complete(),
             }
         });
@@ -115,25 +105,21 @@ impl StaterightPage {
     fn complete(&self) {
         self.started.call_once(|| {
             self.searches.stop();
-            self.searches.start(None, self.limits);
+            self.searches.start(None, &self.limits);
         });
     }
 
     /// Sends a `GET` request to Stateright's Explorer.
-    pub fn get(&self, path: &str) -> Result<Answered, ureq::Error> {
-        self.get_titled(path, "model", &Titles::of(None))
-    }
-
-    pub(super) fn get_titled(
+    pub fn get(
         &self,
         path: &str,
         model: &str,
-        titles: &Titles,
+        shows_titles: bool,
     ) -> Result<Answered, ureq::Error> {
         let verdicts = Verdicts {
             exhibit: &self.searches.exhibit,
             search: self.searches.view(),
-            titles,
+            shows_titles,
         };
         // Stateright's `/.states/RUN` returns every step that can follow RUN, each with a diagram.
         // This proxy adds the path `/.step/RUN/N`, which returns only step N of that list.
@@ -191,16 +177,5 @@ impl StaterightPage {
                 .limit(ANSWER_MAX)
                 .read_to_vec()?,
         })
-    }
-}
-
-impl Exhibit {
-    /// Starts Stateright's own Explorer for the model, on a free local port.
-    ///
-    /// # Errors
-    ///
-    /// If no port can be bound.
-    pub fn open_stateright(&self) -> Result<StaterightPage, ServeError> {
-        StaterightPage::serve(self, Limits::default())
     }
 }

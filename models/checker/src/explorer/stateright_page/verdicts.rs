@@ -6,10 +6,7 @@ use stateright::Model;
 
 use super::narrated::{WIDTH, in_words};
 use crate::explorer::searches::SearchView;
-use crate::explorer::titled::Titles;
-use crate::properties::End;
 use crate::reports::address::RunNumbers;
-use crate::reports::ending::Stop;
 use crate::reports::exhibit::{Exhibit, FoundVerdict, ShownClaim};
 use crate::reports::shown::Colours;
 use crate::reports::times::milliseconds;
@@ -17,7 +14,8 @@ use crate::reports::times::milliseconds;
 pub struct Verdicts<'a> {
     pub exhibit: &'a Exhibit,
     pub search: SearchView,
-    pub titles: &'a Titles,
+    /// Whether properties appear under their titles, instead of their names.
+    pub shows_titles: bool,
 }
 
 struct Listed<'a>(ShownClaim, Option<&'a FoundVerdict>);
@@ -50,9 +48,17 @@ impl Verdicts<'_> {
         all.sorted_by_key(|it| !it.is_of_states())
     }
 
+    fn title(&self, Listed(property, _): &Listed<'_>) -> &'static str {
+        if self.shows_titles {
+            property.title
+        } else {
+            property.name
+        }
+    }
+
     fn row(&self, listed: &Listed<'_>) -> Value {
         let path = listed.run().map(|run| run.for_stateright().to_string());
-        let title = self.titles.title(listed.0.name);
+        let title = self.title(listed);
         // The page writes "Always" before the title.
         let title = match listed.0.kind {
             "stays reachable" => format!("reachable: {title}"),
@@ -63,11 +69,6 @@ impl Verdicts<'_> {
 
     fn has_ended(&self) -> bool {
         self.search.exhausted || self.search.stopped.is_some()
-    }
-
-    fn is_bounded(&self) -> bool {
-        let stop = self.search.stopped.as_deref().and_then(Stop::of_released);
-        matches!(stop, Some(Stop::Depth(_) | Stop::Search(End::Boundary(_))))
     }
 
     fn summary(&self, listed: &Listed<'_>) -> String {
@@ -95,7 +96,7 @@ impl Verdicts<'_> {
             (_, true) if verdict.run.is_some() && listed.expectation() == "Eventually" => {
                 " (worst run)"
             }
-            _ if verdict.run.is_none() && self.is_bounded() => " within the bound",
+            _ if verdict.run.is_none() && self.search.is_bounded => " within the bound",
             _ => "",
         };
         match self.search.worst_cases.get(property.name) {
@@ -115,7 +116,7 @@ impl Verdicts<'_> {
             // A search may target one property, such as the one that a mutant should violate. The
             // page automatically opens the run that was found for that property.
             "opens": target.map(|run| run.for_stateright().to_string()),
-            "done": search.exhausted || self.is_bounded(),
+            "done": search.exhausted || self.search.is_bounded,
             "model": model,
             "state_count": search.generated,
             "unique_state_count": search.states,
@@ -176,7 +177,7 @@ impl Verdicts<'_> {
         let step = steps.get_mut(index)?;
         let action =
             (step["action"].as_str()).map_or_else(|| format!("Init {index}"), str::to_owned);
-        let title = self.titles.title(listed.0.name);
+        let title = self.title(listed);
         step["action"] = format!("{action} {mark}, violating “{title}”").into();
         if rest.is_empty() {
             step["svg"] = self

@@ -18,7 +18,7 @@ use itertools::Itertools;
 use super::array::Row;
 use super::generated::TOGETHER_STATES_MAX;
 use super::{Array, Combination, Generated, Matrix};
-use crate::reports::report::{Engine, Outcome, is_liveness};
+use crate::reports::report::{Outcome, is_liveness};
 use crate::search::Settings;
 
 /// An instance is accepted only if a search finds a run that uses all of its features. That search
@@ -290,15 +290,18 @@ impl Column<'_> {
         if model.occur_together(&generated.signs, ROW_TOGETHER_STATES_MAX) != Some(true) {
             return Ok(Trial::Unsuitable);
         }
-        let mut settings = Settings::default();
-        (settings.options.threads, settings.states_max) = (1, limit);
-        settings.search = (self.given.declaration.generated_search).unwrap_or_default();
+        let settings = Settings {
+            threads: 1,
+            states_max: limit,
+            search: (self.given.declaration.generated_search).unwrap_or_default(),
+            ..Settings::default()
+        };
         let named = (
             self.given.entry.name(),
             String::new(),
             serde_json::Value::Null,
         );
-        let report = generated.check_guarantees(&*model, named, Engine::Quorate, &settings);
+        let report = generated.check_guarantees(&*model, named, &settings);
         let has_liveness = (report.properties.iter()).any(|property| is_liveness(property.kind));
         match report.outcome() {
             Outcome::NotAsExpected => {

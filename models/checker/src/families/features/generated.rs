@@ -6,12 +6,11 @@ use super::array::{Array, Row};
 use super::{Combination, Declaration};
 use crate::families::check::AnyModel;
 use crate::families::entry::Entry;
-use crate::families::request::Report;
 use crate::reports::exhibit::ShownClaim;
 use crate::reports::listed::{InstanceSummary, Named, UsageError};
-use crate::reports::report::{Engine, Outcome, PropertyReport, is_liveness};
-use crate::search::Settings;
+use crate::reports::report::{Outcome, PropertyReport, Report, is_liveness};
 use crate::search::together::Sign;
+use crate::search::{Engine, Settings};
 
 /// The name of a reachability property that is added to every generated instance.
 pub const TOGETHER: &str = "the features and the fault occur together in one run";
@@ -149,30 +148,18 @@ impl Generated {
     /// Checks the properties that are expected to hold. Then checks that the instance really tests
     /// its features in combination: at least one run must use all of the features and also contain
     /// the fault that the instance injects.
-    pub fn check(
-        &self,
-        model: &dyn AnyModel,
-        named: Named,
-        engine: Engine,
-        settings: &Settings<'_>,
-    ) -> Report {
-        let mut report = self.check_guarantees(model, named, engine, settings);
-        let is_selected = settings.properties.is_some() || settings.options.walks.is_some();
+    pub fn check(&self, model: &dyn AnyModel, named: Named, settings: &Settings<'_>) -> Report {
+        let mut report = self.check_guarantees(model, named, settings);
+        let is_selected = settings.properties.is_some() || settings.walks.is_some();
         if is_selected || report.outcome() == Outcome::NotAsExpected {
             return report;
         }
         let start = std::time::Instant::now();
-        report.check.properties.push(PropertyReport {
-            name: TOGETHER,
-            kind: "sometimes",
-            expected: true,
-            holds: model.occur_together(&self.signs, TOGETHER_STATES_MAX),
-            vacuous: false,
-            counterexample: None,
-            reason: Vec::new(),
-            address: None,
-        });
-        report.check.seconds += start.elapsed().as_secs_f64();
+        let holds = model.occur_together(&self.signs, TOGETHER_STATES_MAX);
+        report
+            .properties
+            .push(PropertyReport::new(TOGETHER, "sometimes", holds));
+        report.seconds += start.elapsed().as_secs_f64();
         report
     }
 
@@ -180,21 +167,20 @@ impl Generated {
         &self,
         model: &dyn AnyModel,
         named: Named,
-        engine: Engine,
         settings: &Settings<'_>,
     ) -> Report {
         let guarantees = self.guarantees(model).into_iter();
         let names: Vec<_> = guarantees.map(|property| property.name).collect();
         let mut settings = settings.clone();
         settings.properties = settings.properties.or(Some(&names));
-        let mut report = model.report(named, engine, &settings);
+        let mut report = model.check_instance(named, &settings);
         // Drop vacuous verdicts. A liveness property whose trigger never occurs says nothing about
         // this combination.
-        report.check.properties.retain(|property| !property.vacuous);
+        report.properties.retain(|property| !property.vacuous);
         // A search with symmetry reduction skips the liveness properties, and reports them as
         // `unchecked`. If this instance is meant to check only safety, the user need not be told.
-        if engine == Engine::Quorate && !self.is_live {
-            report.check.unchecked.clear();
+        if settings.engine == Engine::Quorate && !self.is_live {
+            report.unchecked.clear();
         }
         report
     }

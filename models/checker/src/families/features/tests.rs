@@ -9,7 +9,6 @@ use crate::families::entry::no_flags;
 use crate::families::family::Family;
 use crate::families::instances::{DEFAULT, Instance};
 use crate::properties::{Claimed, Condition, Property};
-use crate::reports::report::Engine;
 use crate::search::Settings;
 
 /// A toy model whose features are named after colours. Each step of a run either uses one enabled
@@ -160,12 +159,7 @@ fn the_generator_names_a_combination_that_violates_a_property() {
 fn an_instance_fails_if_its_features_occur_only_in_different_runs() {
     let entry: &dyn Entry = &Colours::<false>;
     let verdicts = |name| {
-        let report = entry.check_with(
-            name,
-            &no_flags(entry),
-            Engine::Quorate,
-            &Settings::default(),
-        );
+        let report = entry.check(name, &no_flags(entry), &Settings::default());
         let properties = report.expect("a valid name").properties.into_iter();
         properties
             .map(|property| (property.name, property.holds))

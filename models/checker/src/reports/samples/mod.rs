@@ -6,7 +6,8 @@ use serde::Serialize;
 
 use super::actors::Recording;
 use super::report::{Outcome, RunReport};
-use super::times::{in_milliseconds, milliseconds};
+use super::times::milliseconds;
+use crate::properties::in_milliseconds;
 use crate::search::actors::{Beginning, meets};
 
 mod plot;

@@ -11,12 +11,12 @@ use super::declaration::Declaration;
 use super::duplicates::{FIRST_COPIES, HIDES_SENDS, check_again};
 use super::verdicts::{note, note_initial_goal};
 use crate::properties::{Checkable, Condition, Exploration, Fairness, Progress, Property};
+use crate::search::Settings;
 use crate::search::erased::{
     ErasedModel, erased_exploration, erased_fairness, revealed_exploration,
 };
 use crate::search::identities::Comparison;
 use crate::search::model_stepper::explore_model;
-use crate::search::{Listener, Settings};
 
 mod checker;
 mod paths;
@@ -195,16 +195,18 @@ impl<M: Checkable> QuorateBuilder<M> {
         }));
         let finishes = |found: &BTreeSet<&'static str>| self.finish_when.matches(found, &kinds);
         let start = Instant::now();
-        let mut settings = Settings::default();
-        settings.options.threads = self.threads;
+        let mut settings = Settings {
+            threads: self.threads,
+            ..Settings::default()
+        };
         // Other tests share the process, so only the operating system limits the memory.
-        settings.options.memory_max = usize::MAX;
-        settings.options.time_max = self.timeout;
-        settings.options.progress = Some(progress);
-        settings.options.interrupt = Some(&interrupts.is_dropped);
+        settings.memory_max = usize::MAX;
+        settings.time_max = self.timeout;
+        settings.progress = Some(progress);
+        settings.interrupt = Some(&interrupts.is_dropped);
         settings.depth_max = self.depth.wrapping_sub(1);
         settings.generated_max = Some(self.states).filter(|it| *it > 0).unwrap_or(usize::MAX);
-        settings.finishes = Some(Listener(&finishes));
+        settings.finishes = Some(&finishes);
         settings.comparison = self.comparison;
         (settings.decides_within_boundary, settings.ends_at_boundary) = (true, true);
         let parts = (&*own.model, &own.properties[..], &fairness[..]);
@@ -214,7 +216,7 @@ impl<M: Checkable> QuorateBuilder<M> {
         if self.comparison == Comparison::Sampled {
             let mut first = settings.clone();
             first.doubts_hash = Some(&interrupts.ends_sampled);
-            first.options.interrupt = Some(&interrupts.ends_sampled);
+            first.interrupt = Some(&interrupts.ends_sampled);
             let found = explore_model(parts, None, &first);
             let doubts_hash = interrupts.ends_sampled.load(Ordering::SeqCst)
                 && !interrupts.is_dropped.load(Ordering::SeqCst);
@@ -227,7 +229,7 @@ impl<M: Checkable> QuorateBuilder<M> {
                  end: omit the field from `==` too, or call `trust_hash`.",
             );
             settings.comparison = Comparison::Always;
-            settings.options.time_max = self.timeout.map(|it| it.saturating_sub(start.elapsed()));
+            settings.time_max = self.timeout.map(|it| it.saturating_sub(start.elapsed()));
         }
         conclude(explore_model(parts, None, &settings), &settings)
     }

@@ -18,9 +18,9 @@ use super::stable::Searches;
 use super::verdicts::conclusions::Facts;
 use super::verdicts::findings::{Finding, Method, Script};
 use crate::properties::{End, Progress};
-use crate::search::Settings;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
+use crate::search::{Engine, Settings};
 
 /// One search explores the states before the network stabilises. It passes them in batches to a
 /// second search, which continues from them with a stable network.  The first search passes a batch
@@ -95,11 +95,11 @@ pub fn search(
         _ => 0,
     };
     let mut searched = phases.result(end);
-    if settings.confirms && end == End::Exhausted {
+    if settings.engine == Engine::Stateright && end == End::Exhausted {
         searched.facts.reached = phases.prefix.all_tuples();
     }
     phases.prefix.steps.cache.group.check()?;
-    if let Some(report) = settings.options.progress {
+    if let Some(report) = settings.progress {
         report(&searched.progress);
     }
     Ok(searched)

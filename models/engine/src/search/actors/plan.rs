@@ -234,7 +234,7 @@ impl Plan {
         }
         let ending = those(&|it| {
             let is_unexpected = it.expected != it.condition.witness_is_example();
-            settings.options.stop_at == Some(it.name) || settings.fails_fast && is_unexpected
+            settings.stop_at == Some(it.name) || settings.fails_fast && is_unexpected
         });
         let bit = |own| mask(methods.iter().positions(|it| *it == Method::Liveness(own)));
         let (liveness, plain, nobody) = (

@@ -145,7 +145,7 @@ impl Search<'_> {
             }
             found
         };
-        let threads = self.options.threads.max(1).min(cases.len());
+        let threads = self.settings.threads.max(1).min(cases.len());
         let found: Vec<(Case, (Finding, usize))> = thread::scope(|scope| {
             let workers = (0..threads).map(|_| scope.spawn(work)).collect_vec();
             let workers = workers.into_iter();

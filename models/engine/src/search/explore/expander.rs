@@ -89,7 +89,7 @@ fn catching<T>(code: impl FnOnce() -> T) -> Result<T, String> {
 
 impl<'a, M: Model, S: Stepper<M>> Expander<'a, M, S> {
     pub fn new(search: &'a Search<'a>, model: &'a M, stepper: &dyn Fn() -> S) -> Self {
-        let workers = search.options.threads.max(1);
+        let workers = search.settings.threads.max(1);
         Self {
             search,
             model,
@@ -107,7 +107,7 @@ impl<'a, M: Model, S: Stepper<M>> Expander<'a, M, S> {
         Worker {
             search,
             stepper,
-            successors: Successors::new(search.options.fingerprint_bits, classes),
+            successors: Successors::new(search.settings.fingerprint_bits, classes),
             next: VecDeque::new(),
             part: Part::default(),
             unique: 0,
@@ -171,7 +171,7 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
             return;
         }
         self.successors.generated += 1;
-        let bits = self.search.options.fingerprint_bits;
+        let bits = self.search.settings.fingerprint_bits;
         let fingerprint = self.stepper.fingerprint(&state, bits);
         let visit = self.search.visited.visitor().visit(fingerprint, 0);
         if visit.is_new {

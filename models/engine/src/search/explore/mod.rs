@@ -15,11 +15,10 @@ use stateright::Model;
 use super::graph::{Classes, Expansion, Graph, STEPS_MAX};
 use super::growth::Growth;
 use super::monitor::{Monitor, REPORT_EVERY};
-use super::panics;
 use super::segmented::{BitSet, Segmented};
 use super::stepper::{Fingerprint, Plane, Stepper, Successors};
 use super::visited::{Level, NUMBERS_MAX, Number, Visited};
-use super::{Listener, Options, Settings};
+use super::{Settings, panics};
 use crate::properties::{
     Condition, End, Exploration, Fairness, Progress, Property, SYMMETRIC, Strength,
 };
@@ -62,7 +61,7 @@ where
     if let Some(caught) = &*search.caught() {
         panics::raise_if_own(&caught.message);
     }
-    let (stepper, bits) = (RefCell::new(stepper()), settings.options.fingerprint_bits);
+    let (stepper, bits) = (RefCell::new(stepper()), settings.fingerprint_bits);
     let successors = |state: &M::State| {
         let (stepper, mut words) = (&mut *stepper.borrow_mut(), Vec::new());
         let (candidate, mut found) = (stepper.propose(state.clone()), Successors::new(bits, None));
@@ -146,7 +145,7 @@ impl PropertyMetadata {
             },
             cases: property.condition.cases(),
             has_bound: property.bound.is_some(),
-            ends_search: settings.options.stop_at == Some(property.name)
+            ends_search: settings.stop_at == Some(property.name)
                 || Growth::ends_search(settings, property.name)
                 || settings.fails_fast && is_unexpected,
             refutes: (!property.condition.witness_is_example()).then_some(property.expected),
@@ -202,7 +201,6 @@ trait Expands: Sync {
 struct Search<'a> {
     properties: Vec<PropertyMetadata>,
     strengths: Vec<Strength>,
-    options: &'a Options<'a>,
     settings: &'a Settings<'a>,
     planes: Vec<Plane>,
     visited: Visited,
@@ -260,16 +258,14 @@ impl<'a> Search<'a> {
         strengths: Vec<Strength>,
         settings: &'a Settings<'a>,
     ) -> Self {
-        let options = &settings.options;
-        if let Some(name) = options.stop_at {
+        if let Some(name) = settings.stop_at {
             let known = properties.iter().any(|property| property.name == name);
             assert!(known, "there is no property {name:?} to stop at");
         }
         Self {
-            options,
             settings,
-            planes: planes(&properties, options.stop_at),
-            visited: Visited::new(options.fingerprint_bits),
+            planes: planes(&properties, settings.stop_at),
+            visited: Visited::new(settings.fingerprint_bits),
             classes: Classes::default(),
             witnesses: properties.iter().map(|_| Mutex::default()).collect(),
             found: properties.iter().map(|_| AtomicBool::new(false)).collect(),
@@ -290,7 +286,7 @@ impl<'a> Search<'a> {
     fn run(&self, model: &dyn Expands) -> Searched {
         let over = (Mutex::new(false), Condvar::new());
         std::thread::scope(|scope| {
-            if let Some(report) = self.options.progress {
+            if let Some(report) = self.settings.progress {
                 let over = &over;
                 scope.spawn(move || {
                     let mut ended = over.0.lock().expect("nobody panics holding it");
@@ -315,7 +311,7 @@ impl<'a> Search<'a> {
     }
 
     fn explore(&self, model: &dyn Expands, explored: &mut Explored) -> End {
-        let threads = self.options.threads.max(1);
+        let threads = self.settings.threads.max(1);
         std::thread::scope(|scope| {
             let helpers = (1..threads).map(|own| {
                 let (task, tasks) = channel::<Arc<Level>>();
@@ -388,7 +384,7 @@ impl<'a> Search<'a> {
     fn settle(&self, explored: &mut Explored, parts: Vec<Part>) -> Level {
         let first = explored.parents.len();
         explored.levels.push(first);
-        let level = self.visited.settle(first, self.options.threads);
+        let level = self.visited.settle(first, self.settings.threads);
         for parents in &level.parents {
             explored.parents.extend(parents.iter().copied());
         }
@@ -435,7 +431,7 @@ impl<'a> Search<'a> {
         }
         let all = self.properties.iter().zip(&self.found);
         let found = all.filter_map(|(it, found)| found.load(Ordering::Relaxed).then_some(it.name));
-        (self.settings.finishes).is_some_and(|Listener(it)| it(&found.collect()))
+        (self.settings.finishes).is_some_and(|it| it(&found.collect()))
     }
 
     /// True if every property has an example or a counterexample.

@@ -117,7 +117,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             steps: explored.graph.steps(),
             classes: self.search.classes.settled(&self.search.strengths).len(),
             memory,
-            fingerprint_bits: self.search.options.fingerprint_bits.number(),
+            fingerprint_bits: self.search.settings.fingerprint_bits.number(),
             panic: caught.map(|caught| self.panic(caught, &explored)),
         }
     }

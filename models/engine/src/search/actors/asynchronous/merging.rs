@@ -82,7 +82,7 @@ pub fn search(
     }
     merged.steps.cache.group.check()?;
     let searched = result(&merged, findings, end, monitor);
-    if let Some(report) = monitor.settings.options.progress {
+    if let Some(report) = monitor.settings.progress {
         report(&searched.progress);
     }
     Ok(searched)

@@ -216,7 +216,7 @@ impl Confirmation<'_> {
         (scopes.rounds, scopes.merges) = (None, false);
         let mut settings = self.settings.clone();
         (settings.fails_fast, settings.stops_when_decided) = (false, false);
-        (settings.options.stop_at, settings.states_max) = (None, usize::MAX);
+        (settings.stop_at, settings.states_max) = (None, usize::MAX);
         reduce((model, &self.properties, &[]), &scopes, (&settings, None))
     }
 }

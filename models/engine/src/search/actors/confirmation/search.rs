@@ -98,7 +98,7 @@ impl<'a> Search<'a> {
     ) -> Property<ErasedModel> {
         let is_example = property.condition.witness_is_example();
         let ends_search = run_shows_bug(property) && self.settings.fails_fast
-            || self.settings.options.stop_at == Some(property.name);
+            || self.settings.stop_at == Some(property.name);
         let (condition, declared) = (property.condition.clone(), self.declared.clone());
         let (reduced, has_run) = (Arc::clone(&self.reduced), AtomicBool::new(false));
         let is_first_run = move |state: &ErasedState| {
@@ -171,7 +171,7 @@ fn run_shows_bug(property: &Property<Synchrony>) -> bool {
 pub fn remaining<'a>(settings: &Settings<'a>) -> Settings<'a> {
     let mut settings = settings.clone();
     let spent = settings.started.unwrap_or_else(Instant::now).elapsed();
-    settings.options.time_max = settings.options.time_max.map(|it| it.saturating_sub(spent));
+    settings.time_max = settings.time_max.map(|it| it.saturating_sub(spent));
     settings
 }
 

@@ -9,10 +9,7 @@ use stateright::Model;
 
 use crate::properties::{Answer, End, Exploration, Parts, Progress, Property, Run, Verdict};
 use crate::search::Settings;
-use crate::search::actors::Declined;
-use crate::search::actors::erased::Scopes;
-use crate::search::actors::erased::{State, Synchrony};
-use crate::search::actors::guarded;
+use crate::search::actors::erased::{Scopes, State, Synchrony};
 use crate::search::actors::ids::group::Group;
 use crate::search::actors::ids::table::{Id, Mirror};
 use crate::search::actors::ids::{Cache, IdModel};
@@ -24,6 +21,7 @@ use crate::search::actors::verdicts::conclusions::{
 };
 use crate::search::actors::verdicts::findings::{Origin, Stabilised};
 use crate::search::actors::verdicts::replay;
+use crate::search::actors::{Declined, guarded};
 use crate::search::model_stepper::explore_model;
 use crate::search::monitor::Monitor;
 

@@ -86,7 +86,7 @@ pub fn search(
         keys: Keys::new(hints.clone()),
         restarts: plan.crashes_max > 0,
     };
-    let mut workers = Workers::new(own, settings.options.threads.max(1));
+    let mut workers = Workers::new(own, settings.threads.max(1));
     let mut results = Results::new(plan.methods.len());
     results.decide(
         reading_all_actors(plan),
@@ -97,7 +97,7 @@ pub fn search(
         None => bounded(context, &mut workers, results)?,
     };
     cache.group.check()?;
-    if let Some(report) = settings.options.progress {
+    if let Some(report) = settings.progress {
         report(&searched.progress);
     }
     Ok(searched)

@@ -214,7 +214,7 @@ impl Recorder {
         has_stopped: bool,
     ) -> bool {
         let pairs = histories * self.effects.len();
-        pairs * size_of::<Option<Id>>() <= monitor.settings.options.memory_max
+        pairs * size_of::<Option<Id>>() <= monitor.settings.memory_max
             && (!has_stopped || pairs <= QUICK_PAIRS_MAX)
     }
 

@@ -183,11 +183,13 @@ impl Toy {
             ..Scopes::default()
         };
         let claimed = self.model().erased(&scopes).claimed();
-        let mut settings = Settings::default();
-        settings.options.threads = 1;
-        settings.options.memory_max = usize::MAX;
-        settings.options.time_max = self.time_max;
-        settings.states_max = 200_000;
+        let settings = Settings {
+            threads: 1,
+            memory_max: usize::MAX,
+            time_max: self.time_max,
+            states_max: 200_000,
+            ..Settings::default()
+        };
         let mut ids = IdModel::new(&claimed.model, &claimed.properties).unwrap();
         let plan = Plan::new(claimed.parts(), &mut ids, &scopes, &settings).unwrap();
         let sets: &[&[usize]] = if self.is_symmetric { &[&[0, 1]] } else { &[] };

@@ -10,8 +10,7 @@ use stateright::actor::Id;
 
 use super::course::{Beginning, Course, Trial};
 use super::world::{Sampled, World};
-use crate::search::actors::erased::Scopes;
-use crate::search::actors::erased::Synchrony;
+use crate::search::actors::erased::{Scopes, Synchrony};
 use crate::search::monitor::Monitor;
 use crate::search::panics::{self, panic_message};
 use crate::search::simulate::pick;

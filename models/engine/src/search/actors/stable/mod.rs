@@ -222,7 +222,7 @@ impl Searches {
         let threads = if monitor.elapsed() < THREADS_AFTER {
             1
         } else {
-            monitor.settings.options.threads
+            monitor.settings.threads
         };
         let searches = Vec::from_iter(self.0.iter_mut().map(Mutex::new));
         map_chunks(&mut vec![(); threads.max(1)], (&searches, 1), |(), own| {

@@ -102,7 +102,7 @@ pub fn walk_actors(
         steps_max: walks.steps,
         monitor: &Monitor::start(settings),
     };
-    let is_decisive = |property: &Property<Synchrony>| match settings.options.stop_at {
+    let is_decisive = |property: &Property<Synchrony>| match settings.stop_at {
         Some(name) => name == property.name,
         None => property.expected && !property.condition.witness_is_example(),
     };
@@ -132,7 +132,7 @@ pub fn walk_actors(
             panic: None,
         }),
     };
-    let limit = on_all_threads(&settings.options, &|_| simulation.work());
+    let limit = on_all_threads(&settings, &|_| simulation.work());
     simulation.result(limit)
 }
 
@@ -298,7 +298,7 @@ impl Simulation<'_> {
                 action: caught.trying,
             }
         });
-        let is_found = self.settings.options.stop_at.is_some()
+        let is_found = self.settings.stop_at.is_some()
             && self
                 .decisive
                 .iter()

@@ -229,8 +229,10 @@ fn each_shrunk_counterexample_is_valid_and_the_same_on_any_number_of_threads() {
         let (model, properties, fairness) = claimed.parts();
         let property = &properties[(seed as usize % 14).min(7)];
         let walk = |threads| {
-            let mut settings = Settings::default();
-            settings.options.threads = threads;
+            let settings = Settings {
+                threads,
+                ..Settings::default()
+            };
             let parts = (model, std::slice::from_ref(property), fairness);
             walk_actors(
                 parts,

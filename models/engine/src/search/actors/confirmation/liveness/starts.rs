@@ -103,7 +103,7 @@ impl Starts {
         let is_reached = move |_: &Synchrony, state: &State| Tuple::of(&state.actors) == *wanted;
         let property = Property::holds(REACHES_TUPLE, Condition::sometimes(is_reached));
         let mut settings = settings.clone();
-        settings.options.stop_at = Some(REACHES_TUPLE);
+        settings.stop_at = Some(REACHES_TUPLE);
         let search = Search::new(&self.model, &settings, None);
         let mut found = search.run(&[property], breadth_first).ok()?;
         found.verdicts.pop()?.witness
