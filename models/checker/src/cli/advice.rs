@@ -1,5 +1,7 @@
 //! Reports how an inconclusive search was growing, and suggests commands to try.
 
+use std::borrow::Cow;
+
 use clap::{Command, ValueEnum};
 use itertools::Itertools;
 use serde_json::Value;
@@ -274,12 +276,9 @@ fn growth(states: usize, seconds: f64, samples: &[Progress]) -> String {
 }
 
 /// Quotes a word for a POSIX shell.
-fn quoted(word: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "+,-./:=_".contains(c);
-    match !word.is_empty() && word.chars().all(is_plain) {
-        true => word.to_owned(),
-        false => format!("'{}'", word.replace('\'', r"'\''")),
-    }
+fn quoted(word: &str) -> Cow<'_, str> {
+    // Only a null character is refused, and no shell could pass that on.
+    shlex::try_quote(word).unwrap_or(Cow::Borrowed(word))
 }
 
 #[cfg(test)]
@@ -314,7 +313,7 @@ mod tests {
 
     #[test]
     fn a_value_that_a_shell_would_interpret_is_quoted() {
-        assert_eq!(quoted("0:wx,rx/1:+xa"), "0:wx,rx/1:+xa");
-        assert_eq!(quoted("it's $HOME"), r"'it'\''s $HOME'");
+        assert_eq!(quoted("0:wx/1:+xa"), "0:wx/1:+xa");
+        assert_eq!(quoted("it's $HOME"), r#""it's "'$HOME'"#);
     }
 }

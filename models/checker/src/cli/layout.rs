@@ -1,19 +1,31 @@
 //! Lays out text and tables to fit the terminal. No word or number is ever broken.
 
+use std::borrow::Cow;
 use std::fmt::{self, Display};
 use std::io::Write;
 use std::path::Path;
 
-use console::{Alignment, Term, measure_text_width, pad_str};
+use comfy_table::{
+    CellAlignment, ColumnConstraint, ContentArrangement, ContentLineStyle, LineStyle, TableStyle,
+    Width,
+};
+use console::{Term, measure_text_width};
 use indicatif::HumanCount;
 use itertools::Itertools;
 use serde::Serialize;
+use textwrap::WordSplitter;
 
 use crate::reports::listed::UsageError;
 use crate::reports::report::json_line;
 
 /// The spaces between two columns.
 const GAP: usize = 2;
+
+/// A rule below the headings, and no other lines.
+const STYLE: TableStyle = TableStyle::new()
+    .header_lines(ContentLineStyle::none().junction(' '))
+    .header_separator(LineStyle::none().fill('─').junction(' '))
+    .content_lines(ContentLineStyle::none().junction(' '));
 
 /// The width of the output: `COLUMNS` if it is set, else the terminal's width, else 80.
 pub(super) fn width() -> usize {
@@ -59,20 +71,11 @@ pub fn paragraph(text: &str) {
 
 /// Splits text into lines at spaces. A word that is wider than `width` gets a line of its own.
 pub fn wrap(text: &str, width: usize) -> Vec<String> {
-    let mut lines = Vec::new();
-    for given in text.split('\n') {
-        let mut words = given.split(' ');
-        let mut line = words.next().unwrap_or_default().to_owned();
-        for word in words {
-            if measure_text_width(&line) + 1 + measure_text_width(word) <= width {
-                line = format!("{line} {word}");
-            } else if !word.is_empty() {
-                lines.push(std::mem::replace(&mut line, word.to_owned()));
-            }
-        }
-        lines.push(line);
-    }
-    lines
+    let options = textwrap::Options::new(width)
+        .word_splitter(WordSplitter::NoHyphenation)
+        .break_words(false);
+    let lines = textwrap::wrap(text, options);
+    lines.into_iter().map(Cow::into_owned).collect()
 }
 
 /// Truncates `text` at a word boundary to fit `width`, and adds an ellipsis if it was too long.
@@ -123,11 +126,13 @@ impl Table {
         self
     }
 
-    /// The width of a column whose cells are wrapped to `width`.
-    fn wrapped_width(&self, column: usize, width: usize) -> usize {
-        let lines = self.rows.iter().flat_map(|row| wrap(&row[column], width));
-        let widths = lines.map(|line| measure_text_width(&line));
-        widths.max().unwrap_or(0)
+    /// The width of the longest word in a column.
+    fn narrowest(&self, column: usize) -> usize {
+        let words = self
+            .rows
+            .iter()
+            .flat_map(|row| row[column].split([' ', '\n']));
+        words.map(measure_text_width).max().unwrap_or(0)
     }
 
     fn is_numeric(&self, column: usize) -> bool {
@@ -137,7 +142,7 @@ impl Table {
 
     fn render(&self, width: usize) -> String {
         let narrowest: Vec<usize> = (0..self.rows[0].len())
-            .map(|column| self.wrapped_width(column, 0))
+            .map(|column| self.narrowest(column))
             .collect();
         let mut groups = vec![(0..narrowest.len().min(1)).collect_vec()];
         for column in 1..narrowest.len() {
@@ -154,38 +159,26 @@ impl Table {
     }
 
     fn render_columns(&self, columns: &[usize], narrowest: &[usize], width: usize) -> String {
-        let widest = |&column: &usize| self.wrapped_width(column, usize::MAX);
-        let mut widths: Vec<usize> = columns.iter().map(widest).collect();
-        while widths.iter().map(|width| width + GAP).sum::<usize>() > width + GAP {
-            let can_shrink = (0..columns.len()).filter(|&at| widths[at] > narrowest[columns[at]]);
-            match can_shrink.max_by_key(|&at| widths[at]) {
-                Some(at) => widths[at] -= 1,
-                None => break,
+        let cells = |row: &Vec<String>| columns.iter().map(|&at| row[at].clone()).collect_vec();
+        let mut table = comfy_table::Table::new();
+        table
+            .load_style(STYLE)
+            .set_content_arrangement(ContentArrangement::Dynamic)
+            .set_width(u16::try_from(width).unwrap_or(u16::MAX))
+            .set_header(cells(&self.rows[0]))
+            .add_rows(self.rows[1..].iter().map(cells));
+        for (column, &at) in table.column_iter_mut().zip(columns) {
+            // The style puts one space between two columns, and the padding adds the other.
+            let padding = u16::from(Some(&at) != columns.last());
+            let least = u16::try_from(narrowest[at]).unwrap_or(u16::MAX);
+            let least = Width::Fixed(least.saturating_add(padding));
+            column.set_padding((0, padding));
+            column.set_constraint(ColumnConstraint::LowerBoundary(least));
+            if self.is_numeric(at) {
+                column.set_cell_alignment(CellAlignment::Right);
             }
         }
-        let alignment = |&column: &usize| match self.is_numeric(column) {
-            true => Alignment::Right,
-            false => Alignment::Left,
-        };
-        let alignments: Vec<Alignment> = columns.iter().map(alignment).collect();
-        let gap = " ".repeat(GAP);
-        let mut lines = Vec::new();
-        for (number, row) in self.rows.iter().enumerate() {
-            let cells = columns.iter().zip(&widths);
-            let cells = cells.map(|(&column, &width)| wrap(&row[column], width));
-            let cells: Vec<Vec<String>> = cells.collect();
-            for line in 0..cells.iter().map(Vec::len).max().unwrap_or(0) {
-                let mut padded = cells.iter().enumerate().map(|(at, cell)| {
-                    let text = cell.get(line).map_or("", String::as_str);
-                    pad_str(text, widths[at], alignments[at], None)
-                });
-                lines.push(padded.join(&gap).trim_end().to_owned());
-            }
-            if number == 0 {
-                lines.push(widths.iter().map(|&width| "─".repeat(width)).join(&gap));
-            }
-        }
-        lines.join("\n")
+        table.trim_fmt()
     }
 }
 
@@ -220,7 +213,7 @@ mod tests {
     fn a_table_that_fits_has_one_line_for_each_row_and_aligns_numbers_right() {
         let expected = "\
 instance     purpose                  states  generated
-───────────  ──────────────────────  ───────  ─────────
+──────────── ─────────────────────── ──────── ─────────
 replication  a command is committed  417,759  2,918,335
 élection     one leader                   15";
         assert_eq!(table().render(55), expected);

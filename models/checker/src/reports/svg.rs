@@ -1,6 +1,9 @@
 //! A minimal SVG writer, with escaping and a few shapes.
 
+use std::borrow::Cow;
 use std::fmt::{Display, Write};
+
+use textwrap::WordSplitter;
 
 /// An attribute: its name and value.
 pub type Attribute<'a> = (&'a str, &'a dyn Display);
@@ -50,35 +53,13 @@ impl Svg {
 
 /// Wraps text to `characters_max` characters per line, at spaces if possible.
 pub(crate) fn wrapped(text: &str, characters_max: usize) -> Vec<String> {
-    let mut lines = vec![String::new()];
-    let mut length = 0;
-    for word in text.split_inclusive(' ') {
-        let word: Vec<char> = word.chars().collect();
-        let needed = word
-            .iter()
-            .rposition(|c| *c != ' ')
-            .map_or(0, |last| last + 1);
-        if length > 0 && length + needed > characters_max {
-            lines.push(String::new());
-            length = 0;
-        }
-        for character in word {
-            if length >= characters_max && character != ' ' {
-                lines.push(String::new());
-                length = 0;
-            }
-            lines.last_mut().expect("there is one").push(character);
-            length += 1;
-        }
-    }
-    lines
-        .iter()
-        .map(|line| line.trim_end().to_owned())
-        .collect()
+    let options = textwrap::Options::new(characters_max).word_splitter(WordSplitter::NoHyphenation);
+    let lines = textwrap::wrap(text, options);
+    lines.into_iter().map(Cow::into_owned).collect()
 }
 
 /// Escapes text for XML and HTML.
-pub(crate) fn escaped(text: &str) -> String {
+pub fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for character in text.chars() {
         match character {
