@@ -2,7 +2,6 @@
 
 use std::fmt::{self, Write as _};
 
-use clojure_reader::edn::Edn;
 use hashbrown::hash_table::Entry;
 use hashbrown::{DefaultHashBuilder, HashMap, HashTable};
 use itertools::Itertools;
@@ -60,7 +59,7 @@ pub enum Datum {
 
 impl Datum {
     /// Builds a map. The order of `entries` does not matter.
-    pub(crate) fn map(mut entries: Vec<(Self, Self)>) -> Self {
+    pub fn map(mut entries: Vec<(Self, Self)>) -> Self {
         entries.sort_unstable();
         let mut text = String::from("{");
         for (index, (key, value)) in entries.iter().enumerate() {
@@ -113,35 +112,6 @@ impl fmt::Display for Datum {
                 }
                 f.write_str("]")
             }
-        }
-    }
-}
-
-impl From<&Edn<'_>> for Datum {
-    fn from(edn: &Edn<'_>) -> Self {
-        match edn {
-            Edn::Nil => Self::Nil,
-            Edn::Bool(value) => Self::Bool(*value),
-            Edn::Int(value) => Self::Integer(*value),
-            Edn::Str(text) => Self::Text(text.clone().into_owned()),
-            Edn::Key(name) | Edn::Symbol(name) => Self::Name(name.clone().into_owned()),
-            Edn::Vector(values) | Edn::List(values) => {
-                Self::List(values.iter().map(Self::from).collect())
-            }
-            Edn::Set(values) => {
-                let mut values: Vec<Self> = values.iter().map(Self::from).collect();
-                values.sort_unstable();
-                Self::List(values)
-            }
-            Edn::Map(entries) => {
-                let entries = entries.iter();
-                Self::map(
-                    entries
-                        .map(|(key, value)| (key.into(), value.into()))
-                        .collect(),
-                )
-            }
-            other => Self::Other(other.to_string()),
         }
     }
 }
@@ -220,11 +190,11 @@ impl<'de> Visitor<'de> for DatumVisitor<'_> {
 }
 
 /// The id of a value in [`Data`].
-pub type DatumId = u32;
+pub(crate) type DatumId = u32;
 
 /// Interned values, numbered in the order of their first occurrence.
 #[derive(Debug, Default)]
-pub struct Data {
+pub(crate) struct Data {
     all: Vec<Datum>,
     /// Pairs of an id and its value's hash. Storing the hash lets the table grow without rehashing
     /// the values.
@@ -242,7 +212,7 @@ impl Data {
     /// # Panics
     ///
     /// If 2³² values are already interned.
-    pub fn id(&mut self, datum: Datum) -> DatumId {
+    pub(crate) fn id(&mut self, datum: Datum) -> DatumId {
         let Self {
             all, ids, hasher, ..
         } = self;
@@ -288,7 +258,7 @@ impl Data {
     }
 
     /// The value with this id.
-    pub fn get(&self, id: DatumId) -> &Datum {
+    pub(crate) fn get(&self, id: DatumId) -> &Datum {
         &self.all[id as usize]
     }
 }

@@ -11,11 +11,8 @@ use quorate::protocol::{ProcessId, Protocol};
 use quorate_checker::shown::Fact;
 use serde_json::Value;
 
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "use `quorate_actors::two_phase_commit`")]
-pub mod actor_model;
 pub mod application;
-pub mod cases;
+pub(crate) mod cases;
 pub mod comparison;
 pub mod cost;
 
@@ -99,12 +96,12 @@ pub fn validity(view: &View, participants: u16) -> bool {
 }
 
 /// Some process has committed a transaction.
-pub fn commits(view: &View) -> bool {
+pub(crate) fn commits(view: &View) -> bool {
     view.transactions.values().any(|t| !t.committed.is_empty())
 }
 
 /// Some process has aborted a transaction.
-pub fn aborts(view: &View) -> bool {
+pub(crate) fn aborts(view: &View) -> bool {
     view.transactions.values().any(|t| !t.aborted.is_empty())
 }
 

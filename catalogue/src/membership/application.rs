@@ -12,6 +12,9 @@ use quorate::raft::{
     Output, Proposal, Request, Role, Rules, Stage, State, Term, Ticket, Timer,
 };
 use quorate_checker::shown::Fact;
+use quorate_system::{
+    Action, Application, Envelope, Environment, Event, Knowledge, Process, Timers,
+};
 
 use super::parameters::Parameters;
 use super::{Machine, ModelState, MutatedRaft};
@@ -21,9 +24,6 @@ use crate::raft::shown;
 use crate::raft::spent::{is_late, is_rejected};
 use crate::register::{History, Operation, Register};
 use crate::steps;
-use crate::system::{
-    Action, Application, Envelope, Environment, Event, Knowledge, Process, Timers,
-};
 
 /// The search has two rules for discarding obsolete messages. Rule 0 discards late responses. Rule
 /// 1, `REJECTED`, discards requests that the receiver will always reject.

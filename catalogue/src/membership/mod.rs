@@ -6,12 +6,11 @@ use std::num::NonZeroU16;
 
 use quorate::raft::{Extensions, Limits, Published, Raft, Register, Rules, WithMembers};
 use quorate_checker::Claimed;
+use quorate_system::mutant::Mutated;
+use quorate_system::{System, SystemState};
 
-use crate::mutant::Mutated;
-use crate::system::{System, SystemState};
-
-pub mod application;
-pub mod entry;
+pub(crate) mod application;
+pub(crate) mod entry;
 mod liveness;
 pub mod mutants;
 pub mod parameters;

@@ -12,12 +12,12 @@ use quorate::protocol::{DiskState, ProcessId};
 use quorate::raft::Raft;
 use quorate::replicated_log::{self, Batch, Entry, Register, Request, Timer};
 use quorate_checker::shown::Fact;
+use quorate_system::{Action, Application, Envelope, Event, Knowledge, Process};
 
 use super::parameters::Parameters;
 use super::{Paxos, shown, situations};
 use crate::raft::{application as raft, batches};
 use crate::register;
-use crate::system::{Action, Application, Envelope, Event, Knowledge, Process};
 
 /// The search discards obsolete messages according to numbered rules. Rule 0 discards responses,
 /// such as `Promise`. Rule 1 discards requests, such as `Prepare`.

@@ -4,15 +4,17 @@
 use quorate::multi_paxos::{Message, Output, Role, State};
 use quorate::replicated_log::{self, Entry, Progress, Register, Request, Sending, Timer, is_probe};
 use quorate_checker::{Condition, Property};
+use quorate_system::scoped::{self, Any};
+use quorate_system::{Action, Campaigns, Envelope, Event, NetworkKind, Process, Timers};
 
 use super::parameters::{INSTANCES, Parameters};
 use super::{Model, Paxos};
 use crate::logs::LogState;
-use crate::logs::situations::{self as shared, *};
+use crate::logs::situations::{
+    *, {self as shared},
+};
 use crate::presentation::properties;
 use crate::raft::application::FORGED;
-use crate::system::scoped::{self, Any};
-use crate::system::{Action, Campaigns, Envelope, Event, NetworkKind, Process, Timers};
 use crate::{logs, steps};
 
 properties! {
@@ -99,7 +101,7 @@ pub(super) fn witnesses(parameters: &Parameters) -> Vec<Property<Model>> {
     let mut names = Vec::from_iter(has_longer_log.then_some(DESCENDS));
     names.extend((has_longer_log && parameters.snapshots > 0).then_some(INSTALLS_BELOW_VOTES));
     let mut instances = INSTANCES.all().into_iter();
-    if let Some(same) = instances.find(|it| it.parameters.released == *parameters) {
+    if let Some(same) = instances.find(|it| it.parameters == *parameters) {
         let promised = PROMISED.iter().filter(|(name, _)| *name == same.name);
         names.extend(promised.flat_map(|(_, names)| *names));
     }

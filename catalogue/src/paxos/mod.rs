@@ -2,15 +2,12 @@
 
 use quorate::paxos::{Paxos, Rules};
 use quorate_checker::Claimed;
+use quorate_system::System;
+use quorate_system::renumbering::same_steps;
 
 use crate::property;
-use crate::system::System;
-use crate::system::renumbering::same_steps;
 
 mod abstraction;
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "use `quorate_actors::paxos`")]
-pub mod actor_model;
 pub mod application;
 pub mod ballots;
 pub mod bounded_liveness;
@@ -24,7 +21,7 @@ pub mod parameters;
 mod promises;
 pub mod properties;
 mod settling;
-pub mod shown;
+pub(crate) mod shown;
 
 use application::{Clients, Value};
 use liveness::Unbounded;

@@ -14,38 +14,22 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::protocol::Protocol;
 use quorate::raft::Term;
+use quorate_system::renumbering::{Faults, Numbering, Renaming};
+use quorate_system::{
+    Application, Envelope, Interned, InternedProcess, Number, Process, System, SystemState,
+};
 
 use super::Model;
 use super::application::Clients;
 use super::other_terms::{HaveTerms, Kind, Rename, Servers, renamed_message, renamed_process};
 use super::properties::AnyRaft;
-use crate::system::renumbering::{Faults, Numbering, Renaming};
-use crate::system::{
-    Application, Envelope, Interned, InternedProcess, Number, Process, System, SystemState,
-};
 
 /// Renumbers the terms of `state` canonically.
 ///
 /// A term is stale if it is below every server's current term. If log entries have `n` distinct
 /// stale terms, those become 1 to `n`, in order. A message that was sent in a stale term gets the
 /// term `n + 1`. The terms that are not stale are shifted so that they start at `n + 2`.
-pub fn canonical<P: AnyRaft>(
-    model: &Model<P>,
-    state: &SystemState<P, Clients>,
-) -> SystemState<P, Clients> {
-    canonical_with_gaps(model, state, Term::MAX)
-}
-
-/// Raises all terms by one, which gives an equivalent state.
-pub fn raised<P: AnyRaft>(
-    model: &Model<P>,
-    state: &SystemState<P, Clients>,
-) -> SystemState<P, Clients> {
-    model.renamed(state, &TermNumbering, |terms, _| raised_terms(terms))
-}
-
-/// Like `canonical`, but shrinks each gap between successive terms to at most `gap_max` unused
-/// numbers.
+/// Each gap between successive terms shrinks to at most `gap_max` unused numbers.
 ///
 /// A `gap_max` of 0 is unsound, because the size of a gap determines how many elections a lagging
 /// server must start before its term overtakes another server's term.

@@ -4,10 +4,11 @@
 use quorate::paxos;
 use quorate::protocol::{Effect, Protocol};
 use quorate::registers::{Durable, Kept, Message, Registers};
+use quorate_system::mutant::{Bug, Mutated};
 
 use super::parameters::Parameters;
 use super::{AGREEMENT, LINEARIZABLE, protocol};
-use crate::mutant::{self, Bug, Mutated};
+use crate::mutant;
 use crate::register::Value;
 use crate::replication::Key;
 
@@ -19,7 +20,7 @@ pub type Mutant = mutant::Mutant<(), Registers<Key, Value>>;
 
 impl Mutant {
     /// Builds the protocol with this mutant's bug.
-    pub fn protocol(&self, parameters: &Parameters) -> Mutated<Registers<Key, Value>> {
+    pub(crate) fn protocol(&self, parameters: &Parameters) -> Mutated<Registers<Key, Value>> {
         self.bug.put_into(|_| protocol(parameters))
     }
 }

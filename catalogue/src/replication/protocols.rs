@@ -1,10 +1,10 @@
-//! Implements `Replication` for each of the seven replication protocols.
+//! A type that implements `Replication` for each of the seven replication protocols.
 
-use quorate::paxos;
 use quorate::protocol::Protocol;
-use quorate::replication as cores;
+use quorate::{paxos, replication as cores};
 use quorate_checker::entry::{MutantSummary, UsageError};
 use quorate_checker::presentation::{Headline, Presentation};
+use quorate_system::mutant::{Bug, Mutated};
 
 use super::interface::{Replication, Visitor};
 use super::object::{Counters, Registers, Sets, WriteOnceRegisters};
@@ -12,12 +12,12 @@ use super::{
     log_based, operation_based, presented, primary_backup, quorum, state_based, t_connected,
     write_once,
 };
-use crate::entry::{mutant, right_or_wrong, summaries};
-use crate::framework::Framework;
-use crate::mutant::{Bug, Mutant, Mutated};
+use crate::entry::{find, right_or_wrong, summaries};
+use crate::instances::Instances;
+use crate::mutant::Mutant;
 use crate::presentation::{Group, Titles};
 
-/// Implements [`Replication`] for a protocol. `$module` must have the submodules `entry`,
+/// Declares a protocol's type and implements [`Replication`]. `$module` must have the submodules
 /// `parameters` and `mutants`. The macro has two forms:
 ///
 /// * For a protocol that always replicates the same data type, `objects` is that type, such as
@@ -44,7 +44,10 @@ macro_rules! replication {
     ($type:ident in $module:ident, show: $show:expr;
      flags: $flags:expr, first: $first:literal, headline: $headline:expr $(, reason: $reason:expr)?;
      $($constant:item)*) => {
-        impl Replication for $module::entry::$type {
+        #[derive(Clone, Copy, Debug)]
+        pub struct $type;
+
+        impl Replication for $type {
             type Parameters = $module::parameters::Parameters;
             $($constant)*
             const FEATURES: &'static str = concat!(
@@ -54,13 +57,17 @@ macro_rules! replication {
             );
             const COMBINATIONS: &'static str =
                 include_str!(concat!(stringify!($module), "/combinations.txt"));
-            const INSTANCES: &'static str =
-                include_str!(concat!(stringify!($module), "/instances.txt"));
+
+            fn instances() -> &'static Instances<Self::Parameters> {
+                static INSTANCES: Instances<$module::parameters::Parameters> =
+                    Instances::of(include_str!(concat!(stringify!($module), "/instances.txt")));
+                &INSTANCES
+            }
 
             fn presentation() -> Presentation {
                 static TITLES: Titles = Titles::with_reasons(
                     presented::TITLES,
-                    &[$((<$module::entry::$type as Replication>::NAME, $reason))?],
+                    &[$((<$type as Replication>::NAME, $reason))?],
                 );
                 let mut shown = presented::new(&TITLES, &$flags, $first);
                 shown.headlines = vec![$headline];
@@ -233,7 +240,7 @@ fn wrong_rules<R: Copy, P: Protocol>(
     let Some(name) = name else {
         return Ok(None);
     };
-    match mutant(name, mutants, Framework::System)?.bug {
+    match find(name, mutants).bug {
         Bug::Rule(_, wrong) => Ok(Some(wrong)),
         _ => Err(UsageError(format!(
             "mutant {name} applies only to sets: use --objects set"

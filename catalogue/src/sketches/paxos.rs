@@ -14,6 +14,7 @@ use quorate::protocol::{Effects, ProcessId};
 use quorate_checker::shown::Fact;
 use quorate_checker::words::words;
 use quorate_checker::{Claimed, Condition, Property};
+use quorate_system::{Action, Application, NetworkKind, Process, System, SystemState};
 use serde::{Deserialize, Serialize};
 
 use super::parameters::{Compares, Parameters};
@@ -25,7 +26,6 @@ use crate::paxos::properties::{
     PROMISES_GROW, VALIDITY,
 };
 use crate::property;
-use crate::system::{Action, Application, NetworkKind, Process, System, SystemState};
 
 /// A simplified textbook version of Paxos.
 #[derive(Clone, Copy, Debug)]

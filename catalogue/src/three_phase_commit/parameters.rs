@@ -1,12 +1,11 @@
 //! The parameters of a three-phase-commit model, and its named instances.
 
 use clap::{ArgAction, Args, ValueEnum};
-use quorate_checker::instances::Instance;
+use quorate_system::framework::{Framework, RequestOrder};
+use quorate_system::{Environment, NetworkKind, PROCESSES_MAX, Timers};
 use serde::Serialize;
 
-use crate::framework::{Framework, RequestOrder};
 use crate::instances::Instances;
-use crate::system::{Environment, NetworkKind, PROCESSES_MAX, Timers};
 
 /// How an undecided participant proceeds after its coordinator has failed.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -91,9 +90,5 @@ impl Parameters {
     }
 }
 
-pub(super) static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
-
 /// The named instances.
-pub fn instances() -> Vec<Instance<Parameters>> {
-    INSTANCES.released()
-}
+pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

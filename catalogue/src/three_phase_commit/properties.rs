@@ -9,6 +9,10 @@ use quorate::three_phase_commit::{
     Progress, Remembered, Standing, ThreePhaseCommit, TransactionId,
 };
 use quorate_checker::{Fairness, Property, Strength};
+use quorate_system::framework::{Framework, RequestOrder};
+use quorate_system::mutant::Like;
+use quorate_system::scoped::{self, All, without_network};
+use quorate_system::{Disk, NetworkKind, Process, System, SystemState, Timers};
 
 use super::Model;
 use super::parameters::{OnFailure, Parameters};
@@ -18,12 +22,8 @@ use crate::atomic_commit::{
     ABORTS, AGREEMENT, ALL_COMMIT, COMMITS, NAMES_ARE_UNIQUE, PROMISE_NEEDS_WORK,
     RECOVERY_READS_BACK, STABILITY, VALIDITY, aborts, agreement, commits, stability, validity,
 };
-use crate::framework::{Framework, RequestOrder};
-use crate::mutant::Like;
 use crate::presentation::properties;
 use crate::property;
-use crate::system::scoped::{self, All, without_network};
-use crate::system::{Disk, NetworkKind, Process, System, SystemState, Timers};
 
 /// Three-phase commit, or one of its mutants.
 pub trait AnyThreePhaseCommit: Like<ThreePhaseCommit> + 'static {}
@@ -63,7 +63,9 @@ properties! {
 }
 
 /// The properties that apply under these parameters, with their expected verdicts.
-pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
+pub(crate) fn properties<P: AnyThreePhaseCommit>(
+    parameters: &Parameters,
+) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let crashes = environment.crashes > 0;
     let is_atomic = is_atomic(parameters);
@@ -189,7 +191,7 @@ fn is_expected(parameters: &Parameters, claim: &str) -> Option<bool> {
 }
 
 /// The fairness assumptions of the properties.
-pub fn fairness<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
+pub(crate) fn fairness<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
     let environment = &parameters.environment;
     let mut fairness = vec![System::deliveries()];
     // Without failures and aborts, no message has to be resent. Progress then does not depend on
@@ -206,7 +208,7 @@ pub fn fairness<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Fairness
 }
 
 /// Whether failures can be distinguished from delays.
-pub fn is_synchronous(parameters: &Parameters) -> bool {
+pub(crate) fn is_synchronous(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     environment.timers == Timers::Accurate && environment.partitions == 0
 }
@@ -220,7 +222,7 @@ fn agreement_name(parameters: &Parameters, holds: bool) -> &'static str {
     } else if parameters.environment.timers == Timers::Accurate {
         AGREEMENT_PARTED
     } else if parameters.framework == Framework::ActorModel {
-        // A violation is expected here too. For backward compatibility, the name omits the cause.
+        // A violation is expected here too. Programs match on the name, which omits the cause.
         AGREEMENT
     } else {
         AGREEMENT_ERRING

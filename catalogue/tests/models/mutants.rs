@@ -8,14 +8,14 @@ use quorate_checker::Options;
 use quorate_checker::instances::instance;
 use quorate_checker::report::{Engine, Outcome};
 use quorate_models::catalogue::MODELS;
-use quorate_models::entry::mutant;
-use quorate_models::framework::Framework;
+use quorate_models::entry::find;
 use quorate_models::museum::EXHIBITS;
-use quorate_models::mutant::{Bug, Mutant};
-use quorate_models::system::explore;
+use quorate_models::mutant::Mutant;
 use quorate_models::{
     membership, paxos, raft, replication, roster, three_phase_commit, two_phase_commit,
 };
+use quorate_system::explore;
+use quorate_system::mutant::Bug;
 
 /// The names of the methods that a trait declares in a source file.
 fn methods_of_trait<'a>(source: &'a str, name: &str) -> BTreeSet<&'a str> {
@@ -102,9 +102,8 @@ fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
 /// What of its claims does not come out as expected.
 macro_rules! broken_in {
     ($protocol:ident, $mutant:expr, $instance:expr) => {{
-        let mutant =
-            mutant($mutant, $protocol::mutants::MUTANTS, Framework::System).expect("a mutant");
-        let instances = $protocol::parameters::instances();
+        let mutant = find($mutant, $protocol::mutants::MUTANTS);
+        let instances = $protocol::parameters::INSTANCES.all();
         let parameters = instance("", $instance, instances).expect("a named instance");
         let parameters = parameters.parameters;
         let checked = $protocol::model(&parameters, mutant.protocol(&parameters));

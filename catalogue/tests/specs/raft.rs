@@ -13,7 +13,6 @@ use quorate::raft::{
     State, Term, Timer, Transfer,
 };
 use quorate_checker::{Fairness, Property, Strength};
-use quorate_models::framework::{Framework, RequestOrder};
 use quorate_models::raft::application::{Clients, View};
 use quorate_models::raft::bounded_liveness::{self, CATCHES_UP, COMMITS, LEADS_FOR_GOOD};
 use quorate_models::raft::mutants::{MutatedRaft, unmutated};
@@ -24,7 +23,8 @@ use quorate_models::raft::properties::{
     TERMS_GROW, properties,
 };
 use quorate_models::raft::{self, model};
-use quorate_models::system::{Envelope, Environment, System, SystemState};
+use quorate_system::framework::{Framework, RequestOrder};
+use quorate_system::{Envelope, Environment, System, SystemState};
 
 use super::environment::environment;
 use super::fairness::{Per, each_link, fair, timers};
@@ -251,6 +251,7 @@ fn parameters(instance: &Instance) -> Parameters {
         entries_max: instance.number("EntriesMax"),
         in_flight_max: instance.number("InFlightMax"),
         environment: environment(instance),
+        ..Parameters::default()
     };
     instance.assert_valid(parameters.validate());
     parameters

@@ -294,6 +294,7 @@ impl<P: Protocol + 'static> Stores<P> {
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// Interns a process for use in this system's states.
+    #[doc(hidden)]
     pub fn intern_process(&self, process: Process<P>) -> InternedProcess<P> {
         self.stores.processes.get(self.process_id(process))
     }
@@ -345,12 +346,12 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             self.tables
                 .views
                 .push(ViewRecord::new(hash, &requests, stage.0));
-            ViewMemo(
-                self.stores.identity(id),
-                PhantomData,
-                history.clone(),
+            ViewMemo {
+                identity: self.stores.identity(id),
+                history: history.clone(),
                 stage,
-            )
+                system: PhantomData,
+            }
         })
     }
 
@@ -366,9 +367,13 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 
     pub(crate) fn id_of_view(&self, view: InternedView<P, A>) -> Id {
-        let own = self.stores.own(&view.memo().0);
+        let own = self.stores.own(&view.memo().identity);
         own.unwrap_or_else(|| {
-            self.view_id_with(A::View::clone(&view), view.memo().2.clone(), view.memo().3)
+            self.view_id_with(
+                A::View::clone(&view),
+                view.memo().history.clone(),
+                view.memo().stage,
+            )
         })
     }
 
