@@ -4,12 +4,12 @@
 //! timers and crashes. `cargo catalogue` checks them all. A program can check one instance:
 //!
 //! ```
-//! use quorate_checker::Options;
+//! use quorate_checker::Settings;
 //! use quorate_checker::entry::no_flags;
 //! use quorate_checker::report::{Engine, Outcome};
 //!
 //! let raft = quorate_models::catalogue::model("raft")?;
-//! let report = raft.check("election-two", &no_flags(raft), Engine::Quorate, &Options::default())?;
+//! let report = raft.check("election-two", &no_flags(raft), &Settings::default())?;
 //! assert_eq!(report.outcome(), Outcome::AsExpected);
 //! # Ok::<(), quorate_checker::entry::UsageError>(())
 //! ```

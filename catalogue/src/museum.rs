@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Arg, ArgMatches, Command, value_parser};
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_checker::cli::{AddedCommand, Format, json, print};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::{MutantReport, Outcome};
@@ -225,7 +225,7 @@ impl Exhibit {
     ///
     /// If there is no such mutant.
     pub(crate) fn check(&self) -> Result<MutantReport, UsageError> {
-        model(self.model)?.check_mutant(self.mutant, &Options::default())
+        model(self.model)?.check_mutant(self.mutant, &Settings::default())
     }
 
     /// Formats this bug and the checker's `report` as a row of the Markdown table.

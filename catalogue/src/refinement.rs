@@ -1,8 +1,6 @@
 //! The command `refinement` compares two ways to detect a mutant: checking the property that the
 //! mutant breaks, and checking that the protocol refines its abstract specification.
 
-use std::sync::atomic::AtomicUsize;
-
 use clap::{Arg, ArgMatches, Command};
 use quorate_checker::Settings;
 use quorate_checker::cli::{AddedCommand, Format, json, paragraph, print};
@@ -119,15 +117,13 @@ impl Detection {
         (mutant, flags): &(MutantSummary, &str),
         by_refinement: bool,
     ) -> Result<Self, UsageError> {
-        let (mut mutant, states) = (mutant.clone(), AtomicUsize::new(0));
+        let mut mutant = mutant.clone();
         if by_refinement {
             mutant.breaks = REFINES;
         }
-        let mut settings = Settings::default();
-        settings.mutant_states = Some(&states);
         let flags = format!("{flags} --refinement {by_refinement}");
-        let report = entry.check_mutant_in(&mutant, &flags, &settings)?;
-        let states = states.into_inner();
+        let report = entry.check_mutant_in(&mutant, &flags, &Settings::default())?;
+        let states = report.states;
         Ok(Self { states, report })
     }
 

@@ -32,10 +32,10 @@ use quorate_actors::raft;
 use quorate_actors::selection::{Model as ActorModel, Simulation};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{no_flags, parsed_flags};
-use quorate_checker::report::{Engine, Outcome};
+use quorate_checker::report::Outcome;
 use quorate_checker::{
-    Claimed, Condition, Exploration, Fairness, Options, Property, Quorate, Search, Settings,
-    StaterightSearch, check_with_stateright, explore,
+    Claimed, Condition, Engine, Exploration, Fairness, Property, Quorate, Search, Settings,
+    check_with_stateright, explore,
 };
 use quorate_models::atomic_commit::application::Clients;
 use quorate_models::catalogue;
@@ -78,7 +78,7 @@ fn over_states<M: StaterightModel>(property: &Property<M>) -> bool {
 }
 
 /// Quorate's search for a type of model.
-type Explore<M> = fn(&M, &[Property<M>], &[Fairness<M>], &Options<'_>) -> Exploration<M>;
+type Explore<M> = fn(&M, &[Property<M>], &[Fairness<M>], &Settings<'_>) -> Exploration<M>;
 
 /// Prints the size of a state space, and returns the number of its states.
 fn count<M: StaterightModel>(name: &str, exploration: &Exploration<M>) -> usize {
@@ -112,7 +112,7 @@ fn searches<M>(
     let unique = LazyCell::new(|| {
         count(
             name,
-            &explore(&model, &properties, &fairness, &Options::default()),
+            &explore(&model, &properties, &fairness, &Settings::default()),
         )
     });
     // Criterion needs the throughput in advance, but only a search that runs is worth a count.
@@ -130,9 +130,9 @@ fn searches<M>(
     let states: Vec<_> = properties.iter().filter(is_over_states).cloned().collect();
     let safety: Vec<_> = properties.iter().filter(is_safety).cloned().collect();
     for &threads in threads {
-        let options = Options {
+        let options = Settings {
             threads,
-            ..Options::default()
+            ..Settings::default()
         };
         let mut quorate = |which: &str, properties: &[Property<M>]| {
             bench(which, threads, &|| {
@@ -149,12 +149,16 @@ fn searches<M>(
         if properties.len() > safety.len() {
             quorate("quorate, safety and liveness", &properties);
         }
-        for (which, search) in [
-            ("stateright-bfs", StaterightSearch::BreadthFirst),
-            ("stateright-dfs", StaterightSearch::DepthFirst),
+        for (which, engine) in [
+            ("stateright-bfs", Engine::StaterightBfs),
+            ("stateright-dfs", Engine::StaterightDfs),
         ] {
+            let settings = Settings {
+                engine,
+                ..options.clone()
+            };
             bench(which, threads, &|| {
-                check_with_stateright(build().model, &states, search, &options)
+                check_with_stateright(build().model, &states, &settings)
                     .progress
                     .unique
             });
@@ -263,13 +267,20 @@ fn subsumption(criterion: &mut Criterion) {
         ("stateright-dfs", Engine::StaterightDfs, Search::Full),
     ] {
         let (mut settings, flags) = (Settings::default(), no_flags(raft));
-        (settings.options.threads, settings.search) = (2, search);
+        (settings.threads, settings.search) = (2, search);
         group.bench_function(name, |bencher| {
             bencher.iter(|| {
-                let report = raft.check_with("replication", &flags, engine, &settings);
+                let report = raft.check(
+                    "replication",
+                    &flags,
+                    &Settings {
+                        engine,
+                        ..settings.clone()
+                    },
+                );
                 let report = report.expect("a listed instance");
                 assert_eq!(report.outcome(), Outcome::AsExpected);
-                assert_eq!(report.tuples().is_some(), search == Search::Subsumption);
+                assert_eq!(report.tuples.is_some(), search == Search::Subsumption);
             });
         });
     }
@@ -289,14 +300,17 @@ fn liveness(criterion: &mut Criterion) {
         ("full search", Search::Full),
         ("from tuples", Search::Subsumption),
     ] {
-        let mut settings = Settings::default();
-        (settings.options.threads, settings.search) = (2, search);
+        let settings = Settings {
+            threads: 2,
+            search,
+            ..Settings::default()
+        };
         group.bench_function(name, |bencher| {
             bencher.iter(|| {
-                let report = raft.check_with("replication", &flags, Engine::Quorate, &settings);
+                let report = raft.check("replication", &flags, &settings);
                 let report = report.expect("a listed instance");
                 assert_eq!(report.outcome(), Outcome::AsExpected);
-                assert_eq!(report.tuples().is_some(), search == Search::Subsumption);
+                assert_eq!(report.tuples.is_some(), search == Search::Subsumption);
                 assert!(report.unchecked.is_empty());
             });
         });
@@ -358,11 +372,20 @@ fn raft_actors(criterion: &mut Criterion) {
         ("subsumption", Engine::Quorate, check().without_symmetry()),
         ("stateright-dfs", Engine::StaterightDfs, check()),
     ] {
-        let mut settings = Settings::default();
-        (settings.options.threads, settings.properties) = (2, Some(&names[..]));
+        let settings = Settings {
+            threads: 2,
+            properties: Some(&names[..]),
+            ..Settings::default()
+        };
         group.bench_function(name, |bencher| {
             bencher.iter(|| {
-                let report = check.report(("raft", String::new(), ().into()), engine, &settings);
+                let report = check.check_instance(
+                    ("raft", String::new(), ().into()),
+                    &Settings {
+                        engine,
+                        ..settings.clone()
+                    },
+                );
                 assert!(report.exhausted && report.outcome() == Outcome::AsExpected);
             });
         });
@@ -373,9 +396,9 @@ fn raft_actors(criterion: &mut Criterion) {
 /// Steps per second on one thread. The longer walks show whether the cost of a step grows.
 fn walks(criterion: &mut Criterion) {
     let mut group = group(criterion, "walks");
-    let options = Options {
+    let options = Settings {
         threads: 1,
-        ..Options::default()
+        ..Settings::default()
     };
     for model in ActorModel::all().into_iter().filter(ActorModel::is_log) {
         for steps in [1_000, 10_000] {

@@ -12,7 +12,7 @@ use std::process::ExitCode;
 use comfy_table::{CellAlignment, Table, presets};
 use peak_alloc::PeakAlloc;
 use quorate_checker::{
-    Condition, Exploration, Fairness, FingerprintBits, Options, Property, explore,
+    Condition, Exploration, Fairness, FingerprintBits, Property, Settings, explore,
 };
 use stateright::Model;
 
@@ -64,9 +64,9 @@ fn measure(depth: u64, is_liveness: bool, bits: FingerprintBits) -> (usize, Expl
         false => Condition::sometimes(last),
     };
     let steps = Fairness::strong("each place", |model: &Levels, to| Some(to % model.width));
-    let options = Options {
+    let options = Settings {
         fingerprint_bits: bits,
-        ..Options::default()
+        ..Settings::default()
     };
     let before = ALLOCATOR.current_usage();
     ALLOCATOR.reset_peak_usage();

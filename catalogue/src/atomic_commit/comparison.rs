@@ -1,7 +1,7 @@
 //! Compares atomic commit protocols by the failures that they survive.
 
 use quorate_checker::report::{AddedTable, Cell, json_line};
-use quorate_checker::{Answer, Fairness, Options, Strength};
+use quorate_checker::{Answer, Fairness, Settings, Strength};
 use quorate_system::scoped::without_network;
 use quorate_system::{Action, Environment, NetworkKind, System, SystemState, Timers, explore};
 use serde::Serialize;
@@ -92,7 +92,7 @@ pub fn environments() -> Vec<(&'static str, Environment)> {
 
 /// Checks one protocol in each environment of the comparison. `protocol` constructs the protocol,
 /// and `options` limits the searches.
-pub fn compared<P>(name: &'static str, protocol: impl Fn() -> P, options: &Options<'_>) -> Compared
+pub fn compared<P>(name: &'static str, protocol: impl Fn() -> P, options: &Settings<'_>) -> Compared
 where
     P: AnyAtomicCommit + 'static,
     System<P, Clients>: Sync,
@@ -108,7 +108,7 @@ where
     }
 }
 
-fn survival<P>(protocol: P, environment: Environment, options: &Options<'_>) -> Option<Survival>
+fn survival<P>(protocol: P, environment: Environment, options: &Settings<'_>) -> Option<Survival>
 where
     P: AnyAtomicCommit + 'static,
     System<P, Clients>: Sync,

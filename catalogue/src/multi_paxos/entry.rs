@@ -19,13 +19,12 @@ use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
 use super::properties::{self, AGREEMENT};
 use super::{promises, protocol, situations};
-use crate::actors;
 use crate::entry::{features, right_or_wrong, summaries};
 use crate::keep_alives::announce;
-use crate::logs;
 use crate::logs::goals::SETTLES;
 use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, Titles};
 use crate::refinable::settles;
+use crate::{actors, logs};
 
 /// Returns a small keep-alive message that stands in for `message`, or `None` if `message` has no
 /// payload that could be large. A large message may take a long time to arrive, and the keep-alive

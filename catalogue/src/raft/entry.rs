@@ -24,15 +24,14 @@ use super::sole_candidate::ELECTED;
 use super::transfers::SUCCEEDS;
 use super::{batches, model, settling, ties, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants, moved};
-use crate::actors;
 use crate::entry::{features, find, liveness_choices, summaries};
 use crate::keep_alives::announce;
-use crate::logs;
 use crate::logs::goals::SETTLES;
 use crate::presentation::{
     self, Bounds, Described, Group, OPERATIONS, Play, REQUESTS, Sizes, TERMS, Titles,
 };
 use crate::refinable::settles::symmetric_choices;
+use crate::{actors, logs};
 
 /// Returns the keep-alive that the model sends ahead of a large `message`, or `None` if `message`
 /// is small. The keep-alive stops the receiver from timing out during the slow transfer.

@@ -10,10 +10,10 @@ use std::thread::{available_parallelism, scope};
 
 use clap::{Arg, ArgMatches, Command, value_parser};
 use itertools::Itertools;
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_checker::cli::{AddedCommand, Format, print, tables};
 use quorate_checker::entry::UsageError;
-use quorate_checker::report::{AddedTable, CheckReport, Engine, Outcome};
+use quorate_checker::report::{AddedTable, Outcome, Report};
 use quorate_checker::svg::{Attribute, Svg};
 
 use super::atlas_table::{
@@ -96,7 +96,7 @@ const fn row(index: usize) -> Row {
 /// Tabulates the reports in `checked`, with one line for each replicated object.
 pub fn table<'a>(
     heading: String,
-    checked: impl IntoIterator<Item = (&'static Row, &'a CheckReport)>,
+    checked: impl IntoIterator<Item = (&'static Row, &'a Report)>,
 ) -> AddedTable {
     let checked = checked.into_iter().map(|(row, report)| Checked {
         name: row.name,
@@ -108,7 +108,7 @@ pub fn table<'a>(
 
 /// Some properties test the check itself, such as the soundness of a reduction. Returns the names
 /// of those that failed. If any failed, the report's other verdicts cannot be trusted.
-pub fn failed_premises(report: &CheckReport) -> Vec<&'static str> {
+pub fn failed_premises(report: &Report) -> Vec<&'static str> {
     let claims = report.properties.iter();
     let premises = claims.filter(|claim| claim.name.parse::<Promise>().is_err());
     let failed = premises.filter(|claim| claim.holds == Some(!claim.expected));
@@ -188,12 +188,12 @@ impl AddedCommand for AtlasCommand {
     }
 }
 
-fn named(reports: &[CheckReport]) -> impl Iterator<Item = (&'static Row, &CheckReport)> {
+fn named(reports: &[Report]) -> impl Iterator<Item = (&'static Row, &Report)> {
     ROWS.iter().zip(reports)
 }
 
 /// Checks each replicated object in `ROWS` under `environment`. Runs one check per core at a time.
-fn check_all(environment: &Surroundings) -> Result<Vec<CheckReport>, UsageError> {
+fn check_all(environment: &Surroundings) -> Result<Vec<Report>, UsageError> {
     let next = AtomicUsize::new(0);
     let checked = Mutex::new(BTreeMap::new());
     let check = || {
@@ -218,7 +218,7 @@ impl Row {
         delays.expect("each row has an instance")
     }
 
-    fn check(&self, environment: &Surroundings) -> Result<CheckReport, UsageError> {
+    fn check(&self, environment: &Surroundings) -> Result<Report, UsageError> {
         let command = Command::new(self.model.name()).no_binary_name(true);
         let command = self.model.flags(command);
         let bounds = match self.model.name() {
@@ -232,12 +232,11 @@ impl Row {
         };
         let flags = [environment.flags, bounds, clients].map(str::split_whitespace);
         let flags = command.get_matches_from(flags.into_iter().flatten());
-        let options = Options {
+        let options = Settings {
             threads: 1,
-            ..Options::default()
+            ..Settings::default()
         };
-        let engine = Engine::Quorate;
-        self.model.check(self.instance, &flags, engine, &options)
+        self.model.check(self.instance, &flags, &options)
     }
 }
 
@@ -321,12 +320,12 @@ fn markdown<'a>(tables: impl Iterator<Item = &'a AddedTable>) -> String {
 
 /// Draws all verdicts as SVG, with a row for each object and a column for each consistency model.
 /// Each violation shows the length of a shortest counterexample.
-fn svg(asynchronous: &[CheckReport], cut: &[CheckReport]) -> String {
+fn svg(asynchronous: &[Report], cut: &[Report]) -> String {
     const CELL: i32 = 34;
     const LEFT: i32 = 260;
     const TOP: i32 = 210;
     let models = Promise::all().filter(|promise| matches!(promise, Promise::Consistency(_)));
-    let columns: Vec<(String, &[CheckReport], Promise)> = models
+    let columns: Vec<(String, &[Report], Promise)> = models
         .map(|model| (model.name().to_owned(), asynchronous, model))
         .chain([
             (

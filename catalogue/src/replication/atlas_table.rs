@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use itertools::Itertools;
 use quorate_checker::entry::UsageError;
-use quorate_checker::report::{AddedTable, Cell, CheckReport, PropertyReport, json_line};
+use quorate_checker::report::{AddedTable, Cell, PropertyReport, Report, json_line};
 use serde::Serialize;
 
 use self::Technique::{ByOperation, ByState, Centre, Decrees, Log, Primary, Quorums};
@@ -230,7 +230,7 @@ pub const CUT: usize = 2;
 pub struct Checked<'a> {
     pub name: &'static str,
     pub delays: Delays,
-    pub report: &'a CheckReport,
+    pub report: &'a Report,
 }
 
 /// Builds a table of the guarantees that `model`'s replicated objects provide in an asynchronous
@@ -241,7 +241,7 @@ pub struct Checked<'a> {
 /// delays.
 pub fn of_model(
     model: &str,
-    reports: &[CheckReport],
+    reports: &[Report],
     delays: &dyn Fn(&str) -> Result<Delays, UsageError>,
 ) -> Vec<AddedTable> {
     let objects = OBJECTS.into_iter();
@@ -265,7 +265,7 @@ pub fn of_model(
 /// Returns the strongest satisfied consistency models if `holds`, else the weakest violated ones.
 /// `follows(a, b)` must say whether the verdict on model `a` follows from the verdict on model `b`.
 fn extremes(
-    report: &CheckReport,
+    report: &Report,
     holds: bool,
     follows: fn(of: Promise, from: Promise) -> bool,
 ) -> Vec<&PropertyReport> {
@@ -289,7 +289,7 @@ fn abbreviated(property: &PropertyReport) -> String {
 }
 
 /// The strongest consistency models that hold.
-fn kept(report: &CheckReport) -> String {
+fn kept(report: &Report) -> String {
     let kept = extremes(report, true, |of, from| from.implies(of));
     match &kept[..] {
         [] => "–".to_owned(),
@@ -298,7 +298,7 @@ fn kept(report: &CheckReport) -> String {
 }
 
 /// The weakest violated consistency models, each with the length of a shortest counterexample.
-fn broken(report: &CheckReport) -> String {
+fn broken(report: &Report) -> String {
     let broken = extremes(report, false, |of, from| of.implies(from));
     let broken = broken
         .iter()
@@ -317,7 +317,7 @@ pub fn steps(property: &PropertyReport) -> usize {
 
 /// The report on one guarantee, or `None` if it was not checked. A guarantee is skipped if it does
 /// not apply, or if a checked guarantee implies it.
-pub fn property(report: &CheckReport, promise: Promise) -> Option<&PropertyReport> {
+pub fn property(report: &Report, promise: Promise) -> Option<&PropertyReport> {
     let mut properties = report.properties.iter();
     properties.find(|property| property.name == promise.name())
 }
@@ -328,13 +328,13 @@ pub fn property(report: &CheckReport, promise: Promise) -> Option<&PropertyRepor
 ///
 /// This function does not infer a weaker consistency model from a stronger one, because the weaker
 /// model may be undefined for the object's data type.
-pub fn is_kept(report: &CheckReport, promise: Promise) -> bool {
+pub fn is_kept(report: &Report, promise: Promise) -> bool {
     let holds = |promise| property(report, promise).is_some_and(|claim| claim.holds == Some(true));
     holds(promise) || promise == Promise::Available && holds(Promise::AtOnce)
 }
 
 /// The verdict on a guarantee, in a word or two.
-fn verdict(report: &CheckReport, promise: Promise) -> String {
+fn verdict(report: &Report, promise: Promise) -> String {
     match property(report, promise) {
         _ if promise == Promise::Available && is_kept(report, Promise::AtOnce) => {
             "immediate".to_owned()

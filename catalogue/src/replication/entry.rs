@@ -1,12 +1,12 @@
 //! Connects the models of replicated objects to the command line.
 
 use itertools::Itertools;
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Entry, Family, MutantSummary, UsageError, parsed_flags};
 use quorate_checker::instances::{DEFAULT, Instance, Placement, instance, with_flags};
 use quorate_checker::presentation::Presentation;
-use quorate_checker::report::{AddedTable, CheckReport};
+use quorate_checker::report::{AddedTable, Report};
 use quorate_system::adversary::Attack;
 use quorate_system::entry::in_system;
 
@@ -133,7 +133,7 @@ impl<R: Replication> Family for ReplicationEntry<R> {
 
     const TABULATES_REFUTED: bool = true;
 
-    fn tables(checked: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
+    fn tables(checked: &[Report], _: &Settings<'_>) -> Vec<AddedTable> {
         atlas_table::of_model(R::NAME, checked, &delays_of::<R>)
     }
 

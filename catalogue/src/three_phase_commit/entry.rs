@@ -2,13 +2,13 @@
 
 use quorate::three_phase_commit::{Published, Rules, ThreePhaseCommit};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
 use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
-use quorate_checker::report::{AddedTable, CheckReport};
+use quorate_checker::report::{AddedTable, Report};
 use quorate_system::cost;
 use quorate_system::entry::{in_actor_system, in_system};
 use quorate_system::framework::Framework;
@@ -81,7 +81,7 @@ impl Family for ThreePhaseCommitEntry {
         vec![ACCURATE.to_owned()]
     }
 
-    fn tables(_: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable> {
+    fn tables(_: &[Report], options: &Settings<'_>) -> Vec<AddedTable> {
         let participants = usize::from(PARTICIPANTS);
         let two = || {
             let rules: &dyn two_phase_commit::Rules = &two_phase_commit::Published;

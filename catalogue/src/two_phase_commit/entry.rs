@@ -1,13 +1,13 @@
 //! Declares how the two-phase commit model is built, checked and presented.
 
 use quorate::two_phase_commit::{Published, Rules, TwoPhaseCommit};
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, FixedInstance, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
 use quorate_checker::instances::{Instance, Placement};
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
-use quorate_checker::report::{AddedTable, CheckReport};
+use quorate_checker::report::{AddedTable, Report};
 use quorate_system::cost;
 use quorate_system::entry::{in_actor_system, in_system_or_orbits};
 use quorate_system::framework::Framework;
@@ -90,7 +90,7 @@ impl Family for TwoPhaseCommitEntry {
         choices.map(str::to_owned).into()
     }
 
-    fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
+    fn tables(_: &[Report], _: &Settings<'_>) -> Vec<AddedTable> {
         let participants = usize::from(PARTICIPANTS);
         let protocol = || {
             let published = TwoPhaseCommit::with_rules(participants, &Published as &dyn Rules);

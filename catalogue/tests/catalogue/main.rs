@@ -8,18 +8,13 @@ mod recorded_histories;
 mod tiers;
 mod titles;
 
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_checker::entry::no_flags;
-use quorate_checker::report::{CheckReport, Engine};
+use quorate_checker::report::Report;
 use quorate_models::catalogue;
 
-fn check(model: &str, instance: &str) -> CheckReport {
+fn check(model: &str, instance: &str) -> Report {
     let model = catalogue::model(model).unwrap();
-    let report = model.check(
-        instance,
-        &no_flags(model),
-        Engine::Quorate,
-        &Options::default(),
-    );
+    let report = model.check(instance, &no_flags(model), &Settings::default());
     report.unwrap()
 }

@@ -1,6 +1,6 @@
 //! An exhaustive check of safety and liveness, and a mutant, for each main protocol.
 
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_checker::report::Outcome;
 use quorate_models::catalogue;
 use quorate_models::two_phase_commit::liveness::IN_DOUBT_DECIDES;
@@ -19,7 +19,7 @@ fn assert_holds(model: &str, instance: &str, states: usize, property: &str) {
 
 fn assert_violates(model: &str, mutant: &str, property: &str) {
     let model = catalogue::model(model).unwrap();
-    let report = model.check_mutant(mutant, &Options::default()).unwrap();
+    let report = model.check_mutant(mutant, &Settings::default()).unwrap();
     assert_eq!(report.breaks, property);
     assert!(report.found && report.panic.is_none(), "{report:#?}");
     assert!(report.counterexample.is_some());

@@ -89,7 +89,9 @@ async fn explore(page: &Page, model: impl AnyModel, mutant: Option<MutantSummary
         mutant,
         ..About::default()
     };
-    std::thread::spawn(move || site.serve_stateright(Opened { about, exhibit }));
+    std::thread::spawn(move || {
+        site.serve_stateright(Opened { about, exhibit }, Default::default())
+    });
     Ok(page.browser.client.goto(&url).await?)
 }
 

@@ -11,7 +11,7 @@ use libtest_mimic::{Arguments, Trial};
 use quorate::protocol::Protocol;
 use quorate::three_phase_commit::{Published, Rules};
 use quorate_checker::explorer::{About, Exhibit, Opened, Site, address_of_run};
-use quorate_checker::{Claimed, Condition, Options, Property, Run};
+use quorate_checker::{Claimed, Condition, Property, Run, Settings};
 use quorate_models::atomic_commit::agreement;
 use quorate_models::atomic_commit::application::Clients;
 use quorate_models::three_phase_commit::mutants::MutatedThreePhaseCommit as ThreePhaseCommit;
@@ -254,7 +254,7 @@ fn mutant() -> &'static Mutant {
 
 async fn opens_a_counterexample(page: &Page) -> Result {
     let report = catalogue::model("two-phase-commit")?;
-    let report = report.check_mutant(mutant().name, &Options::default())?;
+    let report = report.check_mutant(mutant().name, &Settings::default())?;
     let address = report.address.expect("the mutant is found");
     let (_, run) = address.split_once('#').expect("it has the run");
     let mutant = format!("?model=two-phase-commit&mutant={}#{run}", mutant().name);
@@ -281,7 +281,7 @@ async fn opens_a_lasso(page: &Page) -> Result {
     let claims = liveness::claims(&stabilising_bag()).into_iter();
     let claims: Vec<_> = claims.filter(|c| c.name == IN_DOUBT_DECIDES).collect();
     let weak = [System::deliveries(), System::timers(), System::recoveries()];
-    let exploration = explore(&page.model, &claims, &weak, &Options::default());
+    let exploration = explore(&page.model, &claims, &weak, &Settings::default());
     let lasso = exploration.verdicts[0].counterexample();
     let lasso = lasso.expect("weak fairness is not enough");
     let begins = lasso.cycle.expect("a run that goes on for ever");
@@ -430,9 +430,9 @@ where
         to: fn(&System<P, Clients>, &SystemState<P, Clients>) -> bool,
     ) -> Run<System<P, Clients>> {
         let property = Property::holds("the end", Condition::sometimes(to));
-        let options = Options {
+        let options = Settings {
             stop_at: Some("the end"),
-            ..Options::default()
+            ..Settings::default()
         };
         let exploration = explore(&self.model, &[property], &[], &options);
         let verdict = exploration.verdicts.into_iter().next();

@@ -4,8 +4,8 @@ use std::cell::Cell;
 use std::collections::HashSet;
 
 use quorate_checker::entry::{ActorMutant, Entry, Subject, parsed_flags};
-use quorate_checker::report::{CheckReport, Engine, Outcome};
-use quorate_checker::{Options, Settings};
+use quorate_checker::report::{Outcome, Report};
+use quorate_checker::{Engine, Settings};
 use quorate_models::catalogue::model;
 use quorate_models::raft::properties::ANSWERS_ARE_DURABLE;
 use quorate_models::two_phase_commit;
@@ -20,19 +20,26 @@ fn entry(name: &str) -> &'static dyn Entry {
     model(name).expect("a model")
 }
 
-fn check(name: &str, instance: &str, flags: &str) -> CheckReport {
+fn check(name: &str, instance: &str, flags: &str) -> Report {
     check_by(Engine::Quorate, name, instance, flags)
 }
 
-fn check_by(engine: Engine, name: &str, instance: &str, flags: &str) -> CheckReport {
+fn check_by(engine: Engine, name: &str, instance: &str, flags: &str) -> Report {
     let flags = parsed_flags(entry(name), flags).expect("valid flags");
-    let report = entry(name).check(instance, &flags, engine, &Options::default());
+    let report = entry(name).check(
+        instance,
+        &flags,
+        &Settings {
+            engine,
+            ..Settings::default()
+        },
+    );
     report.expect("valid parameters")
 }
 
 /// The numbers of states and steps, and each verdict with the length of its counterexample. Names are
 /// left out, because three-phase commit names agreement differently in the two frameworks.
-fn results(report: &CheckReport) -> impl PartialEq + std::fmt::Debug + use<> {
+fn results(report: &Report) -> impl PartialEq + std::fmt::Debug + use<> {
     let own = report
         .properties
         .iter()
@@ -49,9 +56,9 @@ fn results(report: &CheckReport) -> impl PartialEq + std::fmt::Debug + use<> {
 }
 
 /// Stateright's search steps the `ActorModel` itself, without Quorate's tables.
-fn assert_stateright_confirms(ours: &CheckReport, instance: &str, flags: &str) {
+fn assert_stateright_confirms(ours: &Report, instance: &str, flags: &str) {
     let theirs = check_by(Engine::StaterightDfs, ours.model, instance, flags);
-    let counts = |it: &CheckReport| (it.states.unique, it.states.generated);
+    let counts = |it: &Report| (it.states.unique, it.states.generated);
     assert!(ours.exhausted && theirs.exhausted, "{instance} {flags}");
     assert_eq!(
         counts(ours),
@@ -326,7 +333,7 @@ fn tables_that_differ_from_the_actor_model_fail_the_comparison() {
             two_phase_commit::model(&parameters, protocol)
         });
         let named = ("2pc", String::new(), serde_json::Value::Null);
-        let report = model.check(named, Engine::Quorate, &Options::default());
+        let report = model.check_instance(named, &Settings::default());
         let violated = report
             .properties
             .iter()

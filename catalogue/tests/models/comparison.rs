@@ -2,7 +2,7 @@
 
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_models::atomic_commit::comparison::{Compared, compared, environments};
 use quorate_models::atomic_commit::cost::{self, PARTICIPANTS};
 use quorate_models::paxos;
@@ -19,7 +19,7 @@ fn fares(compared: &Compared) -> Vec<(&'static str, &'static str)> {
 fn two_phase_commit_is_atomic_under_all_failures_and_blocks_where_somebody_is_gone_for_good() {
     let participants = usize::from(PARTICIPANTS);
     let protocol = || TwoPhaseCommit::new(participants).expect("there are participants");
-    let compared = compared("two-phase-commit", protocol, &Options::default());
+    let compared = compared("two-phase-commit", protocol, &Settings::default());
     assert_eq!(
         fares(&compared),
         [
@@ -42,7 +42,7 @@ fn two_phase_commit_is_atomic_under_all_failures_and_blocks_where_somebody_is_go
 fn three_phase_commit_decides_unless_all_fail_and_is_atomic_only_if_failures_can_be_told() {
     let participants = usize::from(PARTICIPANTS);
     let protocol = || ThreePhaseCommit::new(participants).expect("there are participants");
-    let compared = compared("three-phase-commit", protocol, &Options::default());
+    let compared = compared("three-phase-commit", protocol, &Settings::default());
     assert_eq!(
         fares(&compared),
         [

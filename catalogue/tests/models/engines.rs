@@ -1,16 +1,23 @@
 //! Three searches, one state space: Quorate's, as catalogue/tests/models/counts.md has it, and Stateright's two.
 
-use quorate_checker::Options;
-use quorate_checker::report::{CheckReport, Engine, Outcome};
+use quorate_checker::report::{Outcome, Report};
+use quorate_checker::{Engine, Settings};
 use quorate_models::catalogue::{self, MODELS};
 
 use crate::combinations::is_generated;
 
-fn check(model: &str, instance: &str, engine: Engine) -> CheckReport {
+fn check(model: &str, instance: &str, engine: Engine) -> Report {
     let model = catalogue::model(model).expect("a listed model");
     let flags = model.flags(clap::Command::new("flags"));
     let flags = flags.get_matches_from(["flags"]);
-    let check = model.check(instance, &flags, engine, &Options::default());
+    let check = model.check(
+        instance,
+        &flags,
+        &Settings {
+            engine,
+            ..Settings::default()
+        },
+    );
     check.expect("a listed instance")
 }
 
@@ -64,7 +71,7 @@ fn compare(sizes: std::ops::RangeInclusive<usize>) -> usize {
         }
         // Subsumption counts only the maximal states.
         if check(listed.model, listed.instance, Engine::Quorate)
-            .tuples()
+            .tuples
             .is_some()
         {
             continue;

@@ -1,7 +1,7 @@
 //! That the check of what is forgotten fails in each of its parts: a small protocol, wrong in one way or another.
 
 use quorate::protocol::{DiskState, Effects, Input, ProcessId, Protocol, TimerKind};
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_system::reduction::{self, Finding, Forgetful, SPENT};
 use quorate_system::{
     Application, Asked, Disk, Envelope, Environment, Fault, Knowledge, System, explore,
@@ -244,7 +244,7 @@ fn model(bug: Bug, disk: Disk) -> System<Counting, Audience> {
 /// Searches the model, and checks what it forgets.
 fn asked(bug: Bug) -> Asked<Counting> {
     let model = model(bug, Disk::Atomic);
-    let exploration = explore(&model, &[], &[], &Options::default());
+    let exploration = explore(&model, &[], &[], &Settings::default());
     assert!(exploration.exhausted());
     model.check_forgetting()
 }
@@ -256,7 +256,7 @@ fn fault(bug: Bug) -> Fault<Counting> {
 
 fn finding(bug: Bug, disk: Disk) -> Finding<System<Counting, Audience>> {
     let forgetful = model(bug, disk);
-    let options = Options::default();
+    let options = Settings::default();
     let exploration = explore(&forgetful, &[], &[], &options);
     let whole = || model(bug, disk).whole();
     let finding = reduction::check(&forgetful, &exploration, whole, &options);
@@ -359,7 +359,7 @@ fn without_a_run_the_finding_says_so() {
 #[test]
 fn a_search_that_was_stopped_leaves_the_claim_undecided() {
     let forgetful = model(Bug::CountsAny, Disk::Atomic);
-    let options = Options::default().with_time_max(Some(std::time::Duration::ZERO));
+    let options = Settings::default().with_time_max(Some(std::time::Duration::ZERO));
     let exploration = explore(&forgetful, &[], &[], &options);
     assert!(!exploration.exhausted());
     let whole = || unreachable!("nothing is found");

@@ -8,9 +8,9 @@ use quorate::protocol::ProcessId;
 use quorate_checker::entry::no_flags;
 use quorate_checker::instances::instance;
 use quorate_checker::quotient::Quotient;
-use quorate_checker::report::{CheckReport, Engine, json_line};
+use quorate_checker::report::json_line;
 use quorate_checker::{
-    Answer, Claimed, Condition, End, Exploration, FingerprintBits, Options, Property, Settings,
+    Answer, Claimed, Condition, End, Exploration, FingerprintBits, Property, Settings,
 };
 use quorate_models::catalogue::MODELS;
 use quorate_models::raft::mutants::{MutatedRaft, unmutated};
@@ -72,7 +72,7 @@ where
 {
     for (threads, fingerprint_bits) in [(1, FingerprintBits::Bits64), (3, FingerprintBits::Bits128)]
     {
-        let options = Options::default()
+        let options = Settings::default()
             .with_threads(threads)
             .with_fingerprint_bits(fingerprint_bits);
         let [typed, on_ids] = [build(), build()];
@@ -130,7 +130,7 @@ fn a_quotient_by_another_function_does_not_use_the_tables_of_the_numbering() {
         stateright::Model::init_states(system).remove(0)
     });
     assert_eq!(
-        explore(&merged, &[], &[], &Options::default())
+        explore(&merged, &[], &[], &Settings::default())
             .progress
             .unique,
         1
@@ -199,7 +199,7 @@ fn scoped_and_plain() -> Vec<(Condition<Raft>, Condition<Raft>)> {
 fn a_scoped_property_has_the_counterexample_of_the_same_property_without_a_scope() {
     let search = |condition| {
         let property = [Property::holds("it holds", condition)];
-        explore(&small_raft().model, &property, &[], &Options::default())
+        explore(&small_raft().model, &property, &[], &Settings::default())
     };
     for (scoped, plain) in scoped_and_plain() {
         let (scoped, plain) = (search(scoped), search(plain));
@@ -228,7 +228,7 @@ fn a_scoped_predicate_keeps_its_meaning_in_another_kind_of_condition() {
             Condition::SomeStep(holds) => Condition::EveryStep(holds),
             _ => unreachable!("`scoped` builds no other kind"),
         };
-        let (property, options) = ([Property::holds(name, moved)], Options::default());
+        let (property, options) = ([Property::holds(name, moved)], Settings::default());
         let typed = quorate_checker::explore(&model, &property, &[], &options);
         assert!(typed.verdicts[0].witness.is_some(), "{name}");
         let found = explore(&model, &property, &[], &options);
@@ -251,7 +251,7 @@ fn a_scoped_property_is_evaluated_for_few_states_and_a_wrapper_of_it_for_all() {
     let wrapped = Condition::sometimes(move |model, state| inner(model, state));
     let count = |condition| {
         let property = [Property::fails("never", condition)];
-        let found = explore(&small_raft().model, &property, &[], &Options::default());
+        let found = explore(&small_raft().model, &property, &[], &Settings::default());
         (calls.swap(0, Ordering::Relaxed), found.progress.unique)
     };
     let (evaluated, states) = count(scoped);
@@ -264,7 +264,7 @@ fn a_scoped_property_is_evaluated_for_few_states_and_a_wrapper_of_it_for_all() {
 fn a_property_without_network_that_reads_the_network_is_reported_as_a_panic() {
     let reads = Condition::always(|_, state: &RaftState| state.network.in_flight().count() < 99);
     let property = [without_network(Property::holds("few messages", reads))];
-    let found = explore(&small_raft().model, &property, &[], &Options::default());
+    let found = explore(&small_raft().model, &property, &[], &Settings::default());
     assert_eq!(found.end, End::Panicked);
     assert!(found.panic.unwrap().message.contains("reads the network"));
 }
@@ -280,18 +280,14 @@ fn compare_caches(states_max: usize) -> usize {
                 continue;
             }
             let [cached, plain] = [true, false].map(|caches| {
-                let mut settings = Settings::default();
-                settings.caches_properties = caches;
-                let report = model.check_with(
-                    listed.instance,
-                    &no_flags(*model),
-                    Engine::Quorate,
-                    &settings,
-                );
-                json_line(&CheckReport {
-                    seconds: 0.0,
-                    ..report.unwrap()
-                })
+                let settings = Settings {
+                    caches_properties: caches,
+                    ..Settings::default()
+                };
+                let report = model.check(listed.instance, &no_flags(*model), &settings);
+                let mut report = report.unwrap();
+                report.seconds = 0.0;
+                json_line(&report)
             });
             assert_eq!(cached, plain, "{} {}", listed.model, listed.instance);
             compared += 1;
@@ -314,7 +310,7 @@ fn the_property_cache_changes_no_report_of_a_larger_instance() {
 #[test]
 fn memory_that_was_resident_before_a_search_does_not_count_towards_its_limit() {
     let resident = std::hint::black_box(vec![1_u8; 400 << 20]);
-    let options = Options::default().with_memory_max(300 << 20);
+    let options = Settings::default().with_memory_max(300 << 20);
     assert!(explore(&small_raft().model, &[], &[], &options).exhausted());
     drop(resident);
 }

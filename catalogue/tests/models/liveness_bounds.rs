@@ -2,8 +2,7 @@
 
 use quorate_checker::entry::parsed_flags;
 use quorate_checker::instances::instance;
-use quorate_checker::report::Engine;
-use quorate_checker::{Condition, Options, Property};
+use quorate_checker::{Condition, Property, Settings};
 use quorate_models::catalogue::model;
 use quorate_models::{paxos, two_phase_commit};
 use quorate_system::explore;
@@ -14,7 +13,7 @@ fn a_property_that_a_bound_leaves_undecided_comes_with_the_run_that_uses_the_bou
     let entry = model("raft").unwrap();
     let flags = "--servers 2 --terms 1 --terms-left 1 --commands 0 --drops 0 --crashes 1";
     let flags = parsed_flags(entry, flags).unwrap();
-    let report = entry.check("catches-up", &flags, Engine::Quorate, &Options::default());
+    let report = entry.check("catches-up", &flags, &Settings::default());
     let report = report.unwrap();
     assert!(report.exhausted);
     let open = report.properties.iter().find(|it| it.holds.is_none());
@@ -33,7 +32,7 @@ fn the_steps_before_stabilisation_are_not_stored_and_the_verdicts_stay() {
     );
     let parameters = named.unwrap().parameters;
     let mut checked = paxos::unbounded_model(&parameters, paxos::mutants::unmutated(&parameters));
-    let options = Options::default();
+    let options = Settings::default();
     let (model, properties, fairness) = checked.parts();
     let without = explore(model, properties, fairness, &options);
     // This kind of property needs the steps of all states.
@@ -64,7 +63,7 @@ fn a_trigger_before_stabilisation_fails_a_search_that_stores_no_steps_there() {
     let protocol = two_phase_commit::mutants::unmutated(&parameters);
     let mut checked = two_phase_commit::model(&parameters, protocol);
     checked.model.liveness_begins_at_stabilisation();
-    let options = Options::default();
+    let options = Settings::default();
     let (model, properties, fairness) = checked.parts();
     let found = explore(model, properties, fairness, &options);
     found

@@ -2,7 +2,7 @@
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_checker::instances::instance;
-use quorate_checker::{Condition, Options, Property, Settings};
+use quorate_checker::{Condition, Property, Settings};
 use quorate_models::catalogue;
 use quorate_models::membership::mutants::{Bug, MUTANTS};
 use quorate_models::membership::parameters::INSTANCES;
@@ -77,7 +77,7 @@ fn survivors_complete_the_replacement(bug: Option<Bug>) -> bool {
         &system,
         &[Property::holds("completes", completes)],
         &[],
-        &Options::default(),
+        &Settings::default(),
     );
     assert!(found.exhausted());
     found.verdicts[0].holds()

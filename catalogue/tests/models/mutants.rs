@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Command;
 use quorate::protocol::Protocol;
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_checker::instances::instance;
-use quorate_checker::report::{Engine, Outcome};
+use quorate_checker::report::Outcome;
 use quorate_models::catalogue::MODELS;
 use quorate_models::entry::find;
 use quorate_models::museum::EXHIBITS;
@@ -54,7 +54,7 @@ fn every_mutant_is_found_in_the_instance_that_it_names_and_in_the_museum_if_othe
         assert_eq!(model.mutants().is_empty(), model.name() == "sketches");
         for mutant in model.mutants() {
             let report = model
-                .check_mutant(mutant.mutant, &Options::default())
+                .check_mutant(mutant.mutant, &Settings::default())
                 .expect("a listed mutant");
             assert!(report.found, "{} survives", mutant.mutant);
             // That something never happens has no run to show it.
@@ -91,7 +91,7 @@ fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
                     .iter()
                     .any(|it| it.instance == name && it.is_deep)
             {
-                let check = model.check(name, &flags, Engine::Quorate, &Options::default());
+                let check = model.check(name, &flags, &Settings::default());
                 let report = check.expect("a listed instance");
                 assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");
             }
@@ -108,7 +108,7 @@ macro_rules! broken_in {
         let parameters = parameters.parameters;
         let checked = $protocol::model(&parameters, mutant.protocol(&parameters));
         let (model, properties, fairness) = checked.parts();
-        let found = explore(model, properties, fairness, &Options::default());
+        let found = explore(model, properties, fairness, &Settings::default());
         assert!(found.exhausted());
         let broken = found.verdicts.into_iter();
         let broken = broken.filter(|verdict| !verdict.as_expected());

@@ -2,7 +2,7 @@
 //! instances that have names.
 
 use itertools::iproduct;
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_models::two_phase_commit::model;
 use quorate_models::two_phase_commit::mutants::unmutated;
 use quorate_models::two_phase_commit::parameters::Parameters;
@@ -15,7 +15,7 @@ fn assert_as_expected(parameters: &Parameters) {
     assert_eq!(parameters.validate(), Ok(()), "{parameters:?}");
     let checked = model(parameters, unmutated(parameters));
     let (model, properties, fairness) = checked.parts();
-    let exploration = explore(model, properties, fairness, &Options::default());
+    let exploration = explore(model, properties, fairness, &Settings::default());
     assert!(exploration.exhausted());
     for verdict in &exploration.verdicts {
         assert!(verdict.as_expected(), "{verdict:?} under {parameters:#?}");

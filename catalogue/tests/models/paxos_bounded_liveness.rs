@@ -2,7 +2,7 @@
 //! where there are two.
 
 use itertools::iproduct;
-use quorate_checker::{Answer, Claimed, Options, Property};
+use quorate_checker::{Answer, Claimed, Property, Settings};
 use quorate_models::paxos::bounded_liveness::{ALL_LEARN, BALLOT_DECIDES, claims, fairness};
 use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
 use quorate_models::paxos::parameters::Parameters;
@@ -21,7 +21,7 @@ fn claimed(parameters: &Parameters) -> Claimed<Model<Protocol>> {
 fn holds(parameters: &Parameters, property: Property<Model<Protocol>>) -> bool {
     let Claimed { model, .. } = claimed(parameters);
     let fairness = fairness(parameters);
-    let exploration = explore(&model, &[property], &fairness, &Options::default());
+    let exploration = explore(&model, &[property], &fairness, &Settings::default());
     assert!(exploration.exhausted(), "{parameters:?}");
     match exploration.verdicts[0].answer {
         Answer::Holds => true,

@@ -6,8 +6,8 @@ use std::collections::{HashSet, VecDeque};
 use quorate::paxos::State;
 use quorate_checker::entry::{UsageError, parsed_flags};
 use quorate_checker::quotient::Quotient;
-use quorate_checker::report::{CheckReport, Engine, Outcome};
-use quorate_checker::{Answer, Claimed, Options, Settings};
+use quorate_checker::report::{Outcome, Report};
+use quorate_checker::{Answer, Claimed, Settings};
 use quorate_models::catalogue::model;
 use quorate_models::paxos::application::{Clients, Value};
 use quorate_models::paxos::ballots::canonical_with_gaps;
@@ -136,7 +136,7 @@ fn the_livelock_of_duelling_proposers_goes_on_for_three_turns_of_the_model_itsel
     const TURNS: usize = 3;
     let checked = claimed(&parameters("duel"));
     let (model, properties, fairness) = checked.parts();
-    let found = explore(model, properties, fairness, &Options::default());
+    let found = explore(model, properties, fairness, &Settings::default());
     assert!(found.exhausted());
     let verdict = found.verdict(LIVELOCK).expect("it is claimed");
     let lasso = verdict.counterexample().expect("it fails");
@@ -177,7 +177,7 @@ fn each_assumption_of_fairness_is_needed() {
         for without in 0..fairness.len() {
             let mut left = fairness.clone();
             let dropped = left.remove(without);
-            let found = explore(&model, &properties, &left, &Options::default());
+            let found = explore(&model, &properties, &left, &Settings::default());
             let verdict = found.verdict(claim).expect("it is claimed");
             assert_eq!(
                 verdict.answer,
@@ -191,15 +191,10 @@ fn each_assumption_of_fairness_is_needed() {
     assert_eq!(needed.len(), 4);
 }
 
-fn with_live_ballots(flags: &str) -> Result<CheckReport, UsageError> {
+fn with_live_ballots(flags: &str) -> Result<Report, UsageError> {
     let entry = model("paxos").unwrap();
     let flags = parsed_flags(entry, flags).unwrap();
-    entry.check(
-        "back-off-three",
-        &flags,
-        Engine::Quorate,
-        &Options::default(),
-    )
+    entry.check("back-off-three", &flags, &Settings::default())
 }
 
 #[test]

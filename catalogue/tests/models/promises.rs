@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use quorate::protocol::{Effect, Protocol};
 use quorate::{paxos as synod, raft as consensus, two_phase_commit as commit};
+use quorate_checker::Settings;
 use quorate_checker::instances::instance;
-use quorate_checker::{Options, Settings};
 use quorate_models::catalogue::model;
 use quorate_models::{paxos, raft, two_phase_commit};
 use quorate_system::explore;
@@ -59,9 +59,9 @@ macro_rules! assert_broken_if {
             })
         });
         let checked = $protocol::model(&parameters, protocol);
-        let options = Options {
+        let options = Settings {
             stop_at: Some(breaks),
-            ..Options::default()
+            ..Settings::default()
         };
         let found = explore(&checked.model, &checked.properties, &[], &options);
         assert!(

@@ -3,7 +3,7 @@
 
 use quorate::protocol::{Effect, ProcessSet};
 use quorate::raft::{Configuration, Purpose, Raft, Record, Register, Rules, State};
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_models::raft::mutants::{MUTANTS, unmutated};
 use quorate_models::raft::parameters::Parameters;
 use quorate_models::raft::properties::{ANSWERS_ARE_DURABLE, AnyRaft};
@@ -21,7 +21,7 @@ where
     parameters.validate().expect("sensible parameters");
     let checked = model(parameters, protocol);
     let (model, properties, fairness) = checked.parts();
-    let found = explore(model, properties, fairness, &Options::default());
+    let found = explore(model, properties, fairness, &Settings::default());
     assert!(found.exhausted());
     let broken = found
         .verdicts

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 
 use itertools::iproduct;
 use quorate_checker::quotient::Quotient;
-use quorate_checker::{Answer, Claimed, Options};
+use quorate_checker::{Answer, Claimed, Settings};
 use quorate_models::raft::application::{Clients, somebody_has_led};
 use quorate_models::raft::bounded_liveness::{APPLIES, CATCHES_UP, LEADS_FOR_GOOD};
 use quorate_models::raft::liveness::{ELECTED, SPLIT_VOTES, Unbounded};
@@ -90,7 +90,7 @@ fn split_votes_go_on_for_three_turns_of_the_model_itself() {
     const TURNS: usize = 3;
     let checked = claimed(&parameters("split-votes"));
     let (model, properties, fairness) = checked.parts();
-    let found = explore(model, properties, fairness, &Options::default());
+    let found = explore(model, properties, fairness, &Settings::default());
     assert!(found.exhausted());
     let verdict = found.verdict(SPLIT_VOTES).expect("it is claimed");
     let lasso = verdict.counterexample().expect("it fails");
@@ -127,7 +127,7 @@ fn each_assumption_of_fairness_is_needed() {
     for without in 0..fairness.len() {
         let mut left = fairness.clone();
         let dropped = left.remove(without).name;
-        let found = explore(&elections, &properties, &left, &Options::default());
+        let found = explore(&elections, &properties, &left, &Settings::default());
         let verdict = found.verdict(ELECTED).expect("it is claimed");
         fails("elected-without-one", ELECTED, dropped, verdict.answer);
     }
@@ -145,7 +145,7 @@ fn each_assumption_of_fairness_is_needed() {
         for without in 0..fairness.len() {
             let mut left = fairness.clone();
             let dropped = left.remove(without).name;
-            let found = explore(&model, &properties, &left, &Options::default());
+            let found = explore(&model, &properties, &left, &Settings::default());
             let verdict = found.verdict(claim).expect("it is claimed");
             fails(instance, claim, dropped, verdict.answer);
         }
@@ -190,7 +190,7 @@ fn elections_of_small_size_come_out_as_expected() {
         }
         let checked = claimed(&parameters);
         let (model, properties, fairness) = checked.parts();
-        let found = explore(model, properties, fairness, &Options::default());
+        let found = explore(model, properties, fairness, &Settings::default());
         assert!(found.exhausted(), "{parameters:?}");
         for verdict in &found.verdicts {
             assert!(verdict.as_expected(), "{verdict:?}: {parameters:?}");

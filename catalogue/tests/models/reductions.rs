@@ -7,7 +7,7 @@ use quorate::protocol::{Effect, ProcessId, ProcessSet, Protocol};
 use quorate::raft::{
     self, Configuration, Entries, Output, Position, Purpose, Raft, Record, Register, State, Term,
 };
-use quorate_checker::{Claimed, End, Options};
+use quorate_checker::{Claimed, End, Settings};
 use quorate_models::{paxos as paxos_models, raft as raft_models};
 use quorate_system::mutant::instead;
 use quorate_system::reduction::{self, Forgetful, SPENT};
@@ -421,7 +421,7 @@ where
 {
     let checked = build();
     let (model, properties, fairness) = checked.parts();
-    let options = Options::default();
+    let options = Settings::default();
     let exploration = explore(model, properties, fairness, &options);
     if let End::Panicked = exploration.end {
         return vec!["the protocol's own code panics"];

@@ -4,8 +4,8 @@ use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::Configuration;
 use quorate_checker::entry::parsed_flags;
 use quorate_checker::features::Sign;
-use quorate_checker::report::{Engine, MutantReport, Outcome};
-use quorate_checker::{Options, Walks};
+use quorate_checker::report::{MutantReport, Outcome};
+use quorate_checker::{Settings, Walks};
 use quorate_models::catalogue::{MODELS, model};
 use quorate_models::refinement::{Detection, cases};
 use quorate_system::refinement::REFINES;
@@ -124,14 +124,14 @@ fn random_walks_with_seven_nodes_refine_the_abstract_protocols() {
     ] {
         let entry = model(name).expect("a model");
         let flags = parsed_flags(entry, &format!("{flags} {faults}")).expect("valid flags");
-        let options = Options {
+        let options = Settings {
             walks: Some(Walks {
                 count: 10,
                 steps: 2000,
             }),
-            ..Options::default()
+            ..Settings::default()
         };
-        let report = entry.check("default", &flags, Engine::Quorate, &options);
+        let report = entry.check("default", &flags, &options);
         let report = report.expect("valid parameters");
         assert_eq!(report.outcome(), Outcome::NotExhausted, "{report:#?}");
         let verdict = |name| {

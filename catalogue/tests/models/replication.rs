@@ -9,8 +9,8 @@ use quorate::replication::primary_backup::{
     Configuration, PrimaryBackup, Published, Reads, Replication, Rules, State,
 };
 use quorate::replication::{Operation, Output, Request, Response};
-use quorate_checker::Options;
-use quorate_checker::report::{CheckReport, Engine};
+use quorate_checker::Settings;
+use quorate_checker::report::Report;
 use quorate_models::catalogue::model;
 use quorate_models::replication::atlas::{ROWS, Row, failed_premises, table};
 use quorate_models::replication::cap::{Attacks, attack_all, cap};
@@ -23,11 +23,11 @@ use quorate_system::mutant::Mutated;
 use quorate_system::reduction::SPENT;
 use quorate_test_support::Text;
 
-fn check(name: &str, instance: &str, flags: &str) -> CheckReport {
+fn check(name: &str, instance: &str, flags: &str) -> Report {
     let model = model(name).expect("a listed model");
     let command = model.flags(Command::new("flags").no_binary_name(true));
     let matches = command.get_matches_from(flags.split_whitespace());
-    let report = model.check(instance, &matches, Engine::Quorate, &Options::default());
+    let report = model.check(instance, &matches, &Settings::default());
     let report = report.expect("a listed instance");
     assert!(report.exhausted);
     let failed = failed_premises(&report);
@@ -36,7 +36,7 @@ fn check(name: &str, instance: &str, flags: &str) -> CheckReport {
 }
 
 /// The promises that a check has found to be kept.
-fn kept(report: &CheckReport) -> Vec<Promise> {
+fn kept(report: &Report) -> Vec<Promise> {
     let properties = report.properties.iter();
     let kept = properties.filter(|property| property.holds == Some(true));
     kept.filter_map(|property| property.name.parse().ok())
@@ -266,7 +266,7 @@ fn what_objects_cannot_do_is_refused() {
         let model = model(name).expect("a listed model");
         let command = model.flags(Command::new("flags").no_binary_name(true));
         let flags = command.get_matches_from(flags.split_whitespace());
-        let report = model.check(instance, &flags, Engine::Quorate, &Options::default());
+        let report = model.check(instance, &flags, &Settings::default());
         report.expect_err("it is refused").to_string()
     };
     let error = refused("state-based", "counter", "--clients 0:wx");

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use quorate_checker::entry::MutantSummary;
-use quorate_checker::{FingerprintBits, Options};
+use quorate_checker::{FingerprintBits, Settings};
 use quorate_models::{paxos, raft, registers, two_phase_commit};
 use quorate_system::{Disk, Environment, NetworkKind, Timers};
 
@@ -39,7 +39,7 @@ setters!(MutantSummarySetters for MutantSummary {
     with_instance(instance: &'static str),
 });
 
-setters!(OptionsSetters for Options<'_> {
+setters!(OptionsSetters for Settings<'_> {
     with_threads(threads: usize),
     with_memory_max(memory_max: usize),
     with_time_max(time_max: Option<Duration>),

@@ -9,8 +9,8 @@ use std::sync::{Arc, Mutex};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate_checker::entry::parsed_flags;
 use quorate_checker::instances::with_flags;
-use quorate_checker::report::{Engine, MutantReport, Outcome};
-use quorate_checker::{Claimed, Condition, Options, Property, Search, Settings};
+use quorate_checker::report::{MutantReport, Outcome};
+use quorate_checker::{Claimed, Condition, Engine, Property, Search, Settings};
 use quorate_models::catalogue::model;
 use quorate_models::{paxos, raft, two_phase_commit};
 use quorate_system::scoped::{running_eventually_always, without_network};
@@ -200,7 +200,7 @@ where
     let fallible = (0..fallible).map(ProcessId);
     settle(&mut checked, Settling::default().tolerating(1, fallible));
     let (model, properties, fairness) = checked.parts();
-    let found = explore(model, properties, fairness, &Options::default());
+    let found = explore(model, properties, fairness, &Settings::default());
     assert!(found.verdicts.iter().all(|it| it.holds()));
     &*tuples.lock().unwrap() & &*stable.lock().unwrap()
 }
@@ -241,10 +241,10 @@ fn the_first_quiescent_states_of_a_lossy_network_without_duplicates_are_among_th
 fn the_full_search_checks_spent_messages_only_within_the_bounds() {
     let entry = model("raft").unwrap();
     let flags = parsed_flags(entry, "--servers 2 --terms 1 --crashes 1 --settles true").unwrap();
-    let report = entry.check_with("replication", &flags, Engine::Quorate, &Settings::default());
+    let report = entry.check("replication", &flags, &Settings::default());
     let report = report.unwrap();
     assert_eq!(
-        (report.outcome(), report.tuples()),
+        (report.outcome(), report.tuples),
         (Outcome::AsExpected, None)
     );
     assert!(report.properties.iter().any(|it| it.name == RAFT));
@@ -255,9 +255,19 @@ fn only_a_search_by_subsumption_judges_liveness_on_orbits() {
     let entry = model("paxos").unwrap();
     let flags = parsed_flags(entry, "--acceptors 2 --inquiries false").unwrap();
     let check = |engine, search| {
-        let mut settings = Settings::default();
-        settings.search = search;
-        (entry.check_with("early-inquiries", &flags, engine, &settings)).unwrap()
+        let settings = Settings {
+            search,
+            ..Settings::default()
+        };
+        (entry.check(
+            "early-inquiries",
+            &flags,
+            &Settings {
+                engine,
+                ..settings.clone()
+            },
+        ))
+        .unwrap()
     };
     let full = check(Engine::Quorate, Search::Full);
     let by_stateright = check(Engine::StaterightBfs, Search::Full);
@@ -291,7 +301,7 @@ fn a_jammed_window_lets_all_servers_commit_one_log_until_a_new_client_writes() {
     checked.properties = vec![Property::holds("goal", all_commit)];
     settle(&mut checked, Settling::default());
     let (model, properties, fairness) = checked.parts();
-    let found = explore(model, properties, fairness, &Options::default());
+    let found = explore(model, properties, fairness, &Settings::default());
     assert!(found.verdicts[0].holds());
 
     let place = ("two-commands", "--servers 2 --terms 1");
@@ -322,7 +332,7 @@ fn a_window_beyond_the_limits_violates_an_invariant() {
             &checked.model,
             &checked.properties,
             &[],
-            &Options::default(),
+            &Settings::default(),
         );
         let verdict = found
             .verdict(quorate_checker::Growth::WITHIN_LIMITS)

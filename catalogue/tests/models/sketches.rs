@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use clap::Command;
-use quorate_checker::Options;
-use quorate_checker::report::{Engine, Outcome};
+use quorate_checker::Settings;
+use quorate_checker::report::Outcome;
 use quorate_models::atomic_commit::{AGREEMENT as AC1, ALL_COMMIT, STABILITY};
 use quorate_models::catalogue;
 use quorate_models::catalogue::{MODELS, model};
@@ -159,7 +159,7 @@ fn each_sketch_violates_what_its_protocol_does_not_in_so_many_steps() {
     let flags = sketches.flags(Command::new("flags"));
     let flags = flags.get_matches_from(["flags"]);
     for (instance, violated) in VIOLATED {
-        let report = sketches.check(instance, &flags, Engine::Quorate, &Options::default());
+        let report = sketches.check(instance, &flags, &Settings::default());
         let report = report.expect("a listed instance");
         assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");
         let properties = report.properties.into_iter();

@@ -13,7 +13,7 @@ use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Entry, parsed_flags};
 use quorate_checker::instances::{instance, with_flags};
 use quorate_checker::quotient::SAME_STEPS;
-use quorate_checker::report::{CheckReport, Engine, Outcome, PropertyReport};
+use quorate_checker::report::{Outcome, PropertyReport, Report};
 use quorate_checker::{Claimed, Condition, Property, Search, Settings};
 use quorate_models::catalogue::{MODELS, model};
 use quorate_models::raft::mutants::MutatedRaft;
@@ -28,28 +28,30 @@ use quorate_system::{
 use crate::setters::MutantSummarySetters;
 
 fn settings(search: Search) -> Settings<'static> {
-    let mut settings = Settings::default();
-    settings.search = search;
+    let settings = Settings {
+        search,
+        ..Settings::default()
+    };
     settings
 }
 
-fn run(model: &dyn AnyModel, settings: &Settings<'_>) -> CheckReport {
+fn run(model: &dyn AnyModel, settings: &Settings<'_>) -> Report {
     let named = ("test", "test".to_owned(), serde_json::Value::Null);
-    model.check_with(named, Engine::Quorate, settings)
+    model.check_instance(named, settings)
 }
 
-fn check(name: &str, instance: &str, flags: &str, settings: &Settings<'_>) -> CheckReport {
+fn check(name: &str, instance: &str, flags: &str, settings: &Settings<'_>) -> Report {
     let entry = model(name).unwrap();
     let flags = parsed_flags(entry, flags).unwrap();
-    (entry.check_with(instance, &flags, Engine::Quorate, settings)).unwrap()
+    (entry.check(instance, &flags, settings)).unwrap()
 }
 
-fn verdict<'a>(report: &'a CheckReport, name: &str) -> &'a PropertyReport {
+fn verdict<'a>(report: &'a Report, name: &str) -> &'a PropertyReport {
     report.properties.iter().find(|it| it.name == name).unwrap()
 }
 
 /// The verdicts on the model's own safety and reachability properties.
-fn verdicts(report: &CheckReport) -> BTreeSet<(&'static str, Option<bool>)> {
+fn verdicts(report: &Report) -> BTreeSet<(&'static str, Option<bool>)> {
     let kinds = ["always", "sometimes", "every step", "some step"];
     let own = report.properties.iter();
     let own = own.filter(|it| kinds.contains(&it.kind) && it.name != SAME_STEPS);
@@ -120,7 +122,7 @@ macro_rules! assert_same_tuples {
         });
         let name = format!("{} {} {}", $name, $instance, $flags);
         assert!(full.0.exhausted && subsumed.0.exhausted, "{name}");
-        assert!(subsumed.0.tuples().is_some(), "{name} got the full search");
+        assert!(subsumed.0.tuples.is_some(), "{name} got the full search");
         assert_eq!(verdicts(&subsumed.0), verdicts(&full.0), "{name}");
         assert_eq!(subsumed.0.outcome(), full.0.outcome(), "{name}");
         assert_eq!(subsumed.1.len(), full.1.len(), "{name}");
@@ -193,7 +195,7 @@ fn the_counts_of_raft_replication_are_those_of_an_independent_prototype() {
     let report = check("raft", "replication", "", &settings(Search::Subsumption));
     assert_eq!(report.outcome(), Outcome::AsExpected);
     assert_eq!(
-        (report.states.unique, report.tuples()),
+        (report.states.unique, report.tuples),
         (44_055, Some(26_994))
     );
 }
@@ -202,17 +204,17 @@ fn the_counts_of_raft_replication_are_those_of_an_independent_prototype() {
 fn a_named_instance_keeps_its_count_and_a_changed_one_gets_subsumption_with_symmetry() {
     let automatic = settings(Search::Automatic);
     let named = check("raft", "election", "", &automatic);
-    assert_eq!((named.states.unique, named.tuples()), (15_790, None));
+    assert_eq!((named.states.unique, named.tuples), (15_790, None));
     for (flags, is_symmetric) in [("--terms 2", true), ("--terms 2 --symmetry false", false)] {
         let changed = check("raft", "election", flags, &automatic);
-        assert!(changed.tuples().is_some(), "{flags}");
+        assert!(changed.tuples.is_some(), "{flags}");
         assert_eq!(changed.parameters["symmetry"], is_symmetric);
     }
     let with_liveness = check("2pc", "default", "--participants 2", &automatic);
-    assert_eq!(with_liveness.tuples(), None);
+    assert_eq!(with_liveness.tuples, None);
     assert!(with_liveness.unchecked.is_empty());
     let by_a_program = check("raft", "election", "--terms 2", &Settings::default());
-    assert_eq!(by_a_program.tuples(), None);
+    assert_eq!(by_a_program.tuples, None);
 }
 
 #[test]
@@ -223,7 +225,7 @@ fn subsumption_finds_every_mutant_whose_instance_allows_it() {
         for mutant in entry.mutants() {
             let listed = instances.iter().find(|it| it.instance == mutant.instance);
             if listed.is_some_and(|listed| allows_subsumption(&listed.parameters)) {
-                let report = entry.check_mutant_with(mutant.mutant, &settings(Search::Subsumption));
+                let report = entry.check_mutant(mutant.mutant, &settings(Search::Subsumption));
                 assert!(report.unwrap().found, "{} survives", mutant.mutant);
                 count += 1;
             }
@@ -302,10 +304,10 @@ fn a_report_does_not_depend_on_the_number_of_threads() {
     for search in [Search::Subsumption, Search::Merging] {
         let mut reports = [1, 2, 5].into_iter().map(|threads| {
             let mut settings = settings(search);
-            settings.options.threads = threads;
+            settings.threads = threads;
             let mut report = run(&*model, &settings);
             // Smaller searches have batches for only one thread.
-            assert!(report.tuples() > Some(16_384), "{:?}", report.tuples());
+            assert!(report.tuples > Some(16_384), "{:?}", report.tuples);
             assert!(verdict(&report, mutant.breaks).counterexample.is_some());
             report.seconds = 0.0;
             serde_json::to_string(&report).unwrap()
@@ -369,7 +371,7 @@ fn elections(
     waits: bool,
     condition: impl Fn() -> Condition<Electing> + 'static,
     search: Search,
-) -> CheckReport {
+) -> Report {
     let model = in_system(move || {
         let protocol = raft::mutants::unmutated(&Default::default());
         Claimed {
@@ -390,11 +392,11 @@ fn what_reads_the_network_without_a_scope_gets_the_full_search() {
     let ignores_it = || Condition::always(|_, it: &ElectingState| has_one_leader_a_term(&it.view));
     assert!(
         elections(false, ignores_it, Search::Subsumption)
-            .tuples()
+            .tuples
             .is_some()
     );
     assert_eq!(
-        elections(true, ignores_it, Search::Subsumption).tuples(),
+        elections(true, ignores_it, Search::Subsumption).tuples,
         None
     );
     // Only a state that is not maximal violates this: a server in term 2 rejects a late request.
@@ -414,20 +416,17 @@ fn what_reads_the_network_without_a_scope_gets_the_full_search() {
     };
     let report = elections(false, all_are_answered, Search::Subsumption);
     assert_eq!(
-        (report.tuples(), report.properties[0].holds),
+        (report.tuples, report.properties[0].holds),
         (None, Some(false))
     );
     let compares_it =
         || Condition::always(|_, it: &ElectingState| it.network == it.clone().network);
     assert_eq!(
-        elections(false, compares_it, Search::Subsumption).tuples(),
+        elections(false, compares_it, Search::Subsumption).tuples,
         None
     );
     let of_steps = || Condition::every_step(|_, _: &ElectingState, _, _| true);
-    assert_eq!(
-        elections(false, of_steps, Search::Subsumption).tuples(),
-        None
-    );
+    assert_eq!(elections(false, of_steps, Search::Subsumption).tuples, None);
 }
 
 #[test]
@@ -441,7 +440,7 @@ fn a_violation_that_only_merged_states_have_is_not_reported() {
         })
     };
     let report = elections(false, safety, Search::Merging);
-    assert!(report.is_merged() && VIOLATIONS.load(Ordering::Relaxed) > 0);
+    assert!(report.is_merged && VIOLATIONS.load(Ordering::Relaxed) > 0);
     assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");
 }
 
@@ -457,7 +456,7 @@ fn merging_has_the_verdicts_of_subsumption_with_fewer_states() {
     });
     assert_eq!(merged.outcome(), Outcome::AsExpected, "{merged:#?}");
     assert_eq!(verdicts(&merged), verdicts(&exact));
-    assert!(merged.is_merged() && merged.states.unique < exact.states.unique);
+    assert!(merged.is_merged && merged.states.unique < exact.states.unique);
 }
 
 #[test]
@@ -486,7 +485,7 @@ fn an_invariant_that_names_a_server_fails_the_check_of_symmetry() {
 fn a_counterexample_is_shortest_or_says_that_it_may_not_be() {
     let entry = model("raft").unwrap();
     let [full, subsumed] = [Search::Full, Search::Subsumption]
-        .map(|search| (entry.check_mutant_with("ignores-voted-for", &settings(search))).unwrap());
+        .map(|search| (entry.check_mutant("ignores-voted-for", &settings(search))).unwrap());
     assert_eq!(subsumed.steps, full.steps);
     assert_eq!(subsumed.reason[0], "These facts break the property:");
     let listed = entry
@@ -510,15 +509,15 @@ fn any_number_of_restarts_is_finite_and_independent_of_the_number_of_crashes() {
         assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");
         report
     };
-    let all_up = report("--crashes 1 --any-restarts", Search::Subsumption).tuples();
-    assert!(all_up > report("--crashes 0", Search::Subsumption).tuples());
+    let all_up = report("--crashes 1 --any-restarts", Search::Subsumption).tuples;
+    assert!(all_up > report("--crashes 0", Search::Subsumption).tuples);
     assert_eq!(
         all_up,
         report(
             "--any-restarts --crashes 2 --down-max 2",
             Search::Subsumption
         )
-        .tuples()
+        .tuples
     );
     assert!(
         Some(
@@ -552,5 +551,5 @@ fn a_protocol_check_of_safety_uses_subsumption() {
                 <= 1
         })
         .assert_properties();
-    assert!(report.tuples().is_some());
+    assert!(report.tuples.is_some());
 }

@@ -9,8 +9,8 @@ use quorate::raft::{Configuration, Published, Purpose, Role, Rules};
 use quorate_checker::entry::{Entry, Family, find};
 use quorate_checker::instances::instance;
 use quorate_checker::quotient::SAME_STEPS;
-use quorate_checker::report::{CheckReport, Engine, Outcome};
-use quorate_checker::{Condition, Options, Property};
+use quorate_checker::report::{Outcome, Report};
+use quorate_checker::{Condition, Property, Settings};
 use quorate_models::catalogue::MODELS;
 use quorate_models::paxos::entry::PaxosEntry;
 use quorate_models::raft::entry::RaftEntry;
@@ -63,7 +63,7 @@ macro_rules! states_without_order {
         let parameters = named.expect("an instance").parameters;
         let protocol = $protocol::mutants::unmutated(&parameters);
         let claimed = orbits($protocol::model(&parameters, protocol), Vec::new());
-        let found = explore(&claimed.model, &[], &[], &Options::default());
+        let found = explore(&claimed.model, &[], &[], &Settings::default());
         assert!(found.exhausted());
         found.progress.unique
     }};
@@ -74,13 +74,13 @@ fn assert_orbits_add_up(model: &str, instance: &str) -> bool {
     let model = find(MODELS, model).expect("a model");
     let check = |symmetry| {
         let flags = flags(model, &["--symmetry", symmetry]);
-        model.check(instance, &flags, Engine::Quorate, &Options::default())
+        model.check(instance, &flags, &Settings::default())
     };
     let Ok(orbits) = check("true") else {
         return false;
     };
     // Subsumption does not count the states of the orbits.
-    if orbits.tuples().is_some() {
+    if orbits.tuples.is_some() {
         return false;
     }
     let whole = check("false").expect("a listed instance");
@@ -96,7 +96,7 @@ fn assert_orbits_add_up(model: &str, instance: &str) -> bool {
     };
     assert!(states <= whole.states.unique, "{name}");
     assert_eq!(orbits.states.in_orbits, Some(states), "{name}");
-    let steps = |report: &CheckReport, name: &str| {
+    let steps = |report: &Report, name: &str| {
         let property = report.properties.iter().find(|found| found.name == name)?;
         Some((property.counterexample.as_ref()).map(|run| run.steps.len()))
     };
@@ -173,7 +173,7 @@ fn assert_mutants_are_found<F: Family>(with_symmetry: fn(&mut F::Parameters)) ->
         }
         let find = |parameters: &F::Parameters| {
             let model = F::mutant(parameters, mutant.mutant).expect("a mutant");
-            model.check_mutant(&mutant, &Options::default())
+            model.check_mutant(&mutant, &Settings::default())
         };
         let without = find(&instance.parameters);
         let run = without.counterexample.as_ref();
@@ -232,7 +232,7 @@ fn differences(
         &claimed.model,
         &claimed.properties,
         &[],
-        &Options::default(),
+        &Settings::default(),
     );
     assert!(found.exhausted());
     let differences = claimed.model.model.check_symmetry();

@@ -3,7 +3,7 @@
 
 use itertools::iproduct;
 use quorate::three_phase_commit::{Published, Rules};
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_models::three_phase_commit::mutants::TimeoutsAlone;
 use quorate_models::three_phase_commit::parameters::{OnFailure, Parameters};
 use quorate_models::three_phase_commit::{model, protocol};
@@ -17,7 +17,7 @@ const BOTH: [bool; 2] = [false, true];
 fn assert_as_expected(parameters: &Parameters, rules: &'static dyn Rules) {
     assert_eq!(parameters.validate(), Ok(()), "{parameters:?}");
     let claimed = model(parameters, Mutated::of(protocol(parameters, rules)));
-    let options = Options::default();
+    let options = Settings::default();
     let (model, properties, fairness) = claimed.parts();
     let exploration = explore(model, properties, fairness, &options);
     assert!(exploration.exhausted());

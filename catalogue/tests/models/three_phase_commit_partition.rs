@@ -1,7 +1,7 @@
 //! What a person sees when the network parts under three-phase commit: the run, who suspects whom, and the picture.
 
 use quorate::three_phase_commit::{Published, Rules};
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_models::three_phase_commit::mutants::MutatedThreePhaseCommit;
 use quorate_models::three_phase_commit::parameters::INSTANCES;
 use quorate_models::three_phase_commit::properties::AGREEMENT_PARTED;
@@ -26,9 +26,9 @@ fn the_shortest_run_to_two_outcomes_reads_as_it_always_did_and_its_picture_has_t
     let protocol = Mutated::of(protocol(&parameters, &Published as &dyn Rules));
     let claimed = model(&parameters, protocol);
     let system: &TheModel = &claimed.model;
-    let options = Options {
+    let options = Settings {
         stop_at: Some(AGREEMENT_PARTED),
-        ..Options::default()
+        ..Settings::default()
     };
     let exploration = explore(system, &claimed.properties, &claimed.fairness, &options);
     let verdict = exploration

@@ -3,7 +3,7 @@
 
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::COORDINATOR;
-use quorate_checker::{Answer, Claimed, Exploration, Fairness, Options, Property, Run};
+use quorate_checker::{Answer, Claimed, Exploration, Fairness, Property, Run, Settings};
 use quorate_models::atomic_commit::ALL_COMMIT;
 use quorate_models::two_phase_commit::liveness::{
     self, COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
@@ -26,7 +26,7 @@ fn parameters(instance: &str) -> Parameters {
 fn check(parameters: &Parameters, fairness: &[Fairness<TheModel>]) -> Exploration<TheModel> {
     let Claimed { model, .. } = model(parameters, unmutated(parameters));
     let properties: Vec<Property<TheModel>> = liveness::properties(parameters);
-    let exploration = explore(&model, &properties, fairness, &Options::default());
+    let exploration = explore(&model, &properties, fairness, &Settings::default());
     assert!(exploration.exhausted());
     exploration
 }
@@ -184,7 +184,7 @@ fn without_real_loss_the_mutants_of_timers_are_not_found() {
                 model, properties, ..
             } = model(&parameters, mutant.protocol(&parameters));
             let fairness = liveness::fairness(&parameters);
-            let exploration = explore(&model, &properties, &fairness, &Options::default());
+            let exploration = explore(&model, &properties, &fairness, &Settings::default());
             let verdict = exploration.verdict(claim).expect("the claim is made");
             assert_eq!(verdict.answer, expected, "{name}");
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{Published, TwoPhaseCommit};
-use quorate_checker::{Condition, Options, Property};
+use quorate_checker::{Condition, Property, Settings};
 use quorate_system::{Disk, Environment, System, explore};
 
 use crate::setters::EnvironmentSetters;
@@ -53,7 +53,7 @@ fn assert_claims_hold(model: &Model) {
             }),
         ),
     ];
-    let exploration = explore(model, &properties, &[], &Options::default());
+    let exploration = explore(model, &properties, &[], &Settings::default());
     assert!(exploration.exhausted());
     for verdict in exploration.verdicts {
         assert!(verdict.holds(), "{}: {verdict:?}", verdict.property.name);

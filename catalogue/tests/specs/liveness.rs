@@ -2,7 +2,7 @@
 //! same fairness; and each assumption of fairness is needed, in both.
 
 use libtest_mimic::Failed;
-use quorate_checker::{Answer, Fairness, Options, Property};
+use quorate_checker::{Answer, Fairness, Property, Settings};
 use quorate_system::explore;
 
 use super::instance::{Instance, instances};
@@ -30,7 +30,7 @@ pub fn hold<S: Spec>(
     fairness: &[Fairness<S::Model>],
 ) -> Result<Vec<bool>, Failed> {
     let model = S::model(instance);
-    let exploration = explore(&model, properties, fairness, &Options::default());
+    let exploration = explore(&model, properties, fairness, &Settings::default());
     let verdicts = exploration.verdicts.iter();
     let hold = verdicts.map(|verdict| match (exploration.exhausted(), verdict.answer) {
         (true, Answer::Holds) => Ok(true),

@@ -16,7 +16,7 @@ use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use libtest_mimic::{Arguments, Failed, Trial};
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_system::explore;
 
 mod actor_fairness;
@@ -68,7 +68,7 @@ const LARGE: &str = "large-";
 /// Whether an instance is checked only where ignored tests are asked for: its name says so, or it has more states than this.
 fn is_large<S: Spec>(instance: &Instance, states_max: usize) -> bool {
     let states = || {
-        let exploration = explore(&S::model(instance), &[], &[], &Options::default());
+        let exploration = explore(&S::model(instance), &[], &[], &Settings::default());
         exploration.progress.unique
     };
     instance.name.starts_with(LARGE) || states() > states_max
@@ -281,7 +281,7 @@ fn compare<S: Spec>(
 ) -> Result<(usize, Option<String>), Failed> {
     let configuration = instance.configuration("Spec", invariants, steps);
     let scratch = Scratch::new::<S>(&instance.name, spec, &configuration)?;
-    let exploration = explore(&S::model(instance), &[], &[], &Options::default());
+    let exploration = explore(&S::model(instance), &[], &[], &Settings::default());
     assert!(exploration.exhausted(), "{}: not exhausted", instance.name);
     let unique = exploration.progress.unique;
     // Of states that it takes for one TLC keeps any.

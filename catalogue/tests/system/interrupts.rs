@@ -78,6 +78,6 @@ fn a_search_of_a_system_stops_within_a_batch() {
             claimed
         });
         let report = fuse.assert_stops(&*model, searching(search));
-        assert_eq!(report.tuples().is_some(), search != Search::Full);
+        assert_eq!(report.tuples.is_some(), search != Search::Full);
     }
 }

@@ -2,7 +2,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use quorate_checker::report::{CheckReport, PropertyReport};
+use quorate_checker::report::{PropertyReport, Report};
 
 #[path = "../../../tests/stateright/fuse.rs"]
 mod fuse;
@@ -15,7 +15,7 @@ mod stuck_transfer;
 mod stuttering;
 mod tabled;
 
-fn property<'a>(report: &'a CheckReport, name: &str) -> &'a PropertyReport {
+fn property<'a>(report: &'a Report, name: &str) -> &'a PropertyReport {
     let found = report.properties.iter().find(|p| p.name == name);
     found.unwrap_or_else(|| panic!("no verdict on {name}: {report:?}"))
 }

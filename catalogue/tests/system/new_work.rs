@@ -26,9 +26,9 @@ fn twice(rules: &[Rule<'_>]) -> Case {
 /// The verdict, which the search from tuples and the full search must agree on.
 fn serves(case: &Case) -> Option<bool> {
     let [reduced, full] = [Search::Subsumption, Search::Full].map(|search| case.check(search));
-    assert!(reduced.tuples().is_some(), "{:?}", reduced.check);
-    let holds = property(&reduced.check, SERVES).holds;
-    assert_eq!(holds, property(&full.check, SERVES).holds, "{case:?}");
+    assert!(reduced.tuples.is_some(), "{:?}", reduced);
+    let holds = property(&reduced, SERVES).holds;
+    assert_eq!(holds, property(&full, SERVES).holds, "{case:?}");
     holds
 }
 
@@ -46,7 +46,7 @@ fn a_system_that_serves_only_one_request_fails_with_a_run_that_shows_the_waiting
         [Some(true), Some(false)]
     );
     let report = with(1).check(Search::Subsumption);
-    let run = property(&report.check, SERVES).counterexample.as_ref();
+    let run = property(&report, SERVES).counterexample.as_ref();
     let last = run.unwrap().steps.last().unwrap().state.join("\n");
     assert!(last.contains("has 1 of 2 responses, and waits"), "{last}");
 }
@@ -91,7 +91,7 @@ fn random_exchanges_serve_the_client_alike_in_each_search() {
         let holds = serves(&case).unwrap();
         let opaque = case.with("opaque", Condition::eventually_always(|_, _| true));
         let report = opaque.check(Search::Subsumption);
-        assert_eq!(property(&report.check, SERVES).holds, Some(holds), "{seed}");
+        assert_eq!(property(&report, SERVES).holds, Some(holds), "{seed}");
         verdicts[usize::from(holds)] += 1;
     }
     assert!(verdicts.iter().all(|count| *count > 30), "{verdicts:?}");

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use quorate_checker::quotient::Quotient;
-use quorate_checker::{Condition, Options, Property};
+use quorate_checker::{Condition, Property, Settings};
 use quorate_system::scoped::{self, All, on_classes, without_network};
 use quorate_system::{Searchable, explore};
 use quorate_test_support::{Text, output_of_test, with_captured_output};
@@ -20,7 +20,7 @@ fn counted() -> (Property<Model>, Arc<AtomicUsize>) {
 }
 
 fn holds<M: Searchable + Sync>(model: &M, property: Property<M>) -> bool {
-    let found = explore(model, &[property], &[], &Options::default());
+    let found = explore(model, &[property], &[], &Settings::default());
     assert_eq!(found.progress.unique, 5);
     found.verdicts[0].holds()
 }

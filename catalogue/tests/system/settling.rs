@@ -2,8 +2,7 @@
 //! that does not.
 
 use quorate::protocol::ProcessId;
-use quorate_checker::report::{Outcome, PropertyReport, RunReport};
-use quorate_checker::request::Report;
+use quorate_checker::report::{Outcome, PropertyReport, Report, RunReport, Stop};
 use quorate_checker::{Condition, Search};
 use quorate_system::scoped::{All, pairs, processes, running_eventually_always};
 use quorate_system::{
@@ -63,7 +62,7 @@ fn pair(rules: &[Rule<'_>], goal: Condition<Model>) -> Case {
 #[track_caller]
 fn from_tuples(case: &Case) -> Report {
     let report = case.check(Search::Subsumption);
-    assert!(report.tuples().is_some(), "{:?}", report.check);
+    assert!(report.tuples.is_some(), "{:?}", report);
     report
 }
 
@@ -71,8 +70,8 @@ fn from_tuples(case: &Case) -> Report {
 #[track_caller]
 fn assert_holds(case: &Case) -> (u16, u16) {
     let report = from_tuples(case);
-    let outcome = report.check.outcome();
-    assert_eq!(outcome, Outcome::AsExpected, "{:?}", report.check);
+    let outcome = report.outcome();
+    assert_eq!(outcome, Outcome::AsExpected, "{:?}", report);
     (report.settled[0].timeouts, report.settled[0].campaigns)
 }
 
@@ -90,14 +89,14 @@ fn tail(verdict: &PropertyReport) -> [Vec<String>; 2] {
 /// Returns the actions of the cycle. A dead end has none.
 #[track_caller]
 fn assert_violated(case: &Case) -> Vec<String> {
-    let [_, cycle] = tail(property(&from_tuples(case).check, GOAL));
+    let [_, cycle] = tail(property(&from_tuples(case), GOAL));
     cycle
 }
 
 #[track_caller]
 fn assert_undecided(case: &Case, reason: &[&str]) -> Report {
     let report = from_tuples(case);
-    let verdict = property(&report.check, GOAL);
+    let verdict = property(&report, GOAL);
     assert_eq!(verdict.holds, None, "{verdict:?}");
     verdict.reason.join("\n").assert_contains_all(reason);
     report
@@ -107,7 +106,7 @@ fn assert_undecided(case: &Case, reason: &[&str]) -> Report {
 #[track_caller]
 fn assert_endless(case: &Case) -> Vec<String> {
     let report = assert_undecided(case, &["deliveries go on forever"]);
-    let [_, cycle] = tail(property(&report.check, DELIVERIES_END));
+    let [_, cycle] = tail(property(&report, DELIVERIES_END));
     cycle
 }
 
@@ -145,7 +144,7 @@ fn an_exchange_that_is_endless_only_while_a_message_is_delayed_is_no_violation()
         pair(&rules, keeps(0, 1))
     };
     let report = assert_undecided(&with(&[Become(1)]), &["while another message is delayed"]);
-    let mut names = report.check.properties.iter().map(|it| it.name);
+    let mut names = report.properties.iter().map(|it| it.name);
     assert!(!names.any(|name| name == DELIVERIES_END));
     assert_eq!(assert_endless(&with(&[])).len(), 2);
 }
@@ -263,7 +262,7 @@ fn counting(roles: &[u8], invariant: Condition<Model>) -> Case {
 /// The number of steps after stabilisation in the counterexample of the invariant.
 #[track_caller]
 fn steps_to_violation(report: &Report) -> usize {
-    let verdict = property(&report.check, INVARIANT);
+    let verdict = property(&report, INVARIANT);
     assert_eq!(verdict.holds, Some(false), "{verdict:?}");
     let steps = &verdict.counterexample.as_ref().unwrap().steps;
     let stabilises = (steps.iter().rev()).position(|it| it.action.contains("stabilis"));
@@ -285,7 +284,7 @@ fn an_invariant_of_processes_is_violated_beyond_the_bound_after_stabilisation() 
         ] {
             let report = case.check(search);
             assert!(steps_to_violation(&report) > 0);
-            assert_eq!(property(&report.check, GOAL).holds, Some(true));
+            assert_eq!(property(&report, GOAL).holds, Some(true));
         }
     }
 }
@@ -326,7 +325,7 @@ fn an_invariant_is_not_evaluated_on_a_process_that_stays_down() {
 fn a_verdict_says_if_it_leaves_out_states_after_stabilisation() {
     let reason = |case: Case| {
         let report = from_tuples(&case);
-        let verdict = property(&report.check, INVARIANT);
+        let verdict = property(&report, INVARIANT);
         assert_eq!(verdict.holds, Some(true));
         verdict.reason.concat()
     };
@@ -446,7 +445,7 @@ fn a_trigger_that_implies_its_goal_is_vacuous() {
     let implied = Condition::leads_to(1, |_, it, _| has(it, 0, 1), |_, it, _| !has(it, 0, 0));
     for (goal, is_vacuous) in [(implied, true), (proceeds(0), false)] {
         let report = from_tuples(&pair(&rules, goal));
-        assert_eq!(property(&report.check, GOAL).vacuous, is_vacuous);
+        assert_eq!(property(&report, GOAL).vacuous, is_vacuous);
     }
 }
 
@@ -475,7 +474,7 @@ fn fail_fast_does_not_stop_at_an_undecided_goal() {
     settings.fails_fast = true;
     let report = case.check_with(&settings);
     assert_eq!(report.stopped, None);
-    let verdicts = [GOAL, "second"].map(|name| property(&report.check, name).holds);
+    let verdicts = [GOAL, "second"].map(|name| property(&report, name).holds);
     assert_eq!(verdicts, [None, Some(true)]);
 }
 
@@ -487,7 +486,7 @@ fn a_queue_beyond_its_limit_ends_each_search_of_an_infinite_model_with_a_run() {
         .with(name, processes(All, |it| value(it) < Some(3)));
     for search in [Search::Full, Search::Subsumption, Search::Merging] {
         let report = case.check(search);
-        let run = property(&report.check, name).counterexample.as_ref();
+        let run = property(&report, name).counterexample.as_ref();
         assert_eq!(run.unwrap().steps.len(), 3);
     }
 }
@@ -499,8 +498,11 @@ fn each_search_shows_the_step_and_the_process_that_grow_without_bound() {
     (case.table.rules).extend((0..6).map(|value| ((1, value, TICK), vec![Increment])));
     let case = case.with("any", processes(All, |_| true));
     for search in [Search::Full, Search::Subsumption, Search::Merging] {
-        let report = case.check_with(&settings(search).stopping_at_growth());
-        assert!(report.has_grown());
+        let report = case.check_with(&Settings {
+            stops_at_growth: true,
+            ..settings(search)
+        });
+        assert_eq!(report.stopped, Some(Stop::Growth));
         let parts = report.growth.join("\n");
         let (run, growing) = parts.split_once("keeps changing").expect(&parts);
         run.assert_contains_all(&["process 0", " times)"]);
@@ -523,11 +525,11 @@ fn a_violation_that_only_merged_states_reach_is_not_reported() {
     };
     let either = sending(&[Become(1), Send(1, 1)]);
     let merged = either.check(Search::Merging);
-    assert!(merged.tuples() > from_tuples(&either).tuples());
-    assert_eq!(property(&merged.check, GOAL).holds, Some(true));
+    assert!(merged.tuples > from_tuples(&either).tuples);
+    assert_eq!(property(&merged, GOAL).holds, Some(true));
     assert_eq!(merged.settled.len(), 1);
     let both = sending(&[Become(1), Send(1, 0), Send(1, 1)]);
-    tail(property(&both.check(Search::Merging).check, GOAL));
+    tail(property(&both.check(Search::Merging), GOAL));
 }
 
 #[test]
@@ -692,7 +694,7 @@ fn a_violation_may_need_a_process_that_stays_down() {
     };
     assert_holds(&tolerating(0, &rules[..2]));
     let report = from_tuples(&tolerating(1, &rules[..2]));
-    let run = property(&report.check, GOAL).counterexample.as_ref();
+    let run = property(&report, GOAL).counterexample.as_ref();
     run.unwrap().steps[0]
         .action
         .assert_contains_all(&["process 0", "crash"]);
@@ -721,7 +723,7 @@ fn the_tuples_include_those_after_a_request_or_a_flush_that_only_sends() {
         let mut case = pair(&[rules, &others].concat(), is_unmoved);
         case.client.requests = vec![(FIRST, RETRIED)];
         (case.environment.disk, case.environment.pending_max) = (Disk::Buffered, 1);
-        assert_eq!(property(&from_tuples(&case).check, GOAL).holds, Some(false));
+        assert_eq!(property(&from_tuples(&case), GOAL).holds, Some(false));
     }
 }
 
@@ -737,8 +739,8 @@ fn a_goal_that_reads_the_network_gets_the_full_search() {
     };
     for (case, holds) in [(sending_at(0), true), (sending_at(ANY), false)] {
         let report = case.check(Search::Subsumption);
-        assert_eq!(report.tuples(), None);
-        assert_eq!(property(&report.check, GOAL).holds, Some(holds));
+        assert_eq!(report.tuples, None);
+        assert_eq!(property(&report, GOAL).holds, Some(holds));
     }
 }
 
@@ -748,7 +750,7 @@ fn a_goal_that_reads_the_network_is_undecided_with_symmetry() {
     let goal = Condition::eventually_always(move |_, state| is_silent(state));
     let rules: [Rule<'_>; 1] = [(0, ANY, TICK, &[Become(1), Send(0, 0)])];
     let case = Case::new(&[0, 0], &rules).with(GOAL, goal).symmetric();
-    let report = case.check(Search::Subsumption).check;
+    let report = case.check(Search::Subsumption);
     let verdict = property(&report, GOAL);
     assert_eq!(verdict.holds, None);
     verdict.reason[0].assert_contains_all(&["reads the network", "without symmetry"]);
@@ -763,8 +765,8 @@ fn a_panic_beyond_the_bound_fails_the_check_with_or_without_symmetry() {
     });
     let mut case = Case::new(&[0, 0], &rules).with(GOAL, goal);
     case.client.bound = Some(1);
-    assert!(case.check(Search::Subsumption).check.panic.is_some());
-    let report = case.symmetric().check(Search::Subsumption).check;
+    assert!(case.check(Search::Subsumption).panic.is_some());
+    let report = case.symmetric().check(Search::Subsumption);
     assert_ne!(report.outcome(), Outcome::AsExpected);
     property(&report, GOAL).reason[0].assert_contains("panicked: too far");
 }
@@ -788,7 +790,7 @@ fn a_protocol_check_that_settles_finds_a_missing_retransmission() {
             .leads_to(GOAL, saved(1), saved(2))
             .settles(Settling::default())
     };
-    assert!(check(&rules).assert_properties().tuples().is_some());
+    assert!(check(&rules).assert_properties().tuples.is_some());
     let [stem, cycle] = tail(property(&check(&rules[..3]).check(), GOAL));
     assert!(stem.is_empty() && cycle.is_empty());
 }
@@ -807,11 +809,11 @@ fn a_report_does_not_depend_on_the_number_of_threads() {
     for case in [case.symmetric(), violated.clone().symmetric(), violated] {
         let [one, three] = [1, 3].map(|threads| {
             let mut settings = settings(Search::Subsumption);
-            settings.options.threads = threads;
+            settings.threads = threads;
             let report = case.check_with(&settings);
             // Smaller graphs are left to one thread.
             assert!(report.settled[0].states > 250, "{:?}", report.settled);
-            format!("{:?}", (report.check.properties, report.settled))
+            format!("{:?}", (report.properties, report.settled))
         });
         assert_eq!(one, three);
     }
@@ -841,7 +843,7 @@ fn a_merged_search_that_a_limit_stops_names_the_invariants_that_it_suspects() {
         .with("low", below(2))
         .with("high", below(60_000));
     let mut settings = settings(Search::Merging);
-    settings.options.interrupt = Some(&STOPS);
+    settings.interrupt = Some(&STOPS);
     let report = case.check_with(&settings);
     let is_suspected = |name| {
         property(&report, name)

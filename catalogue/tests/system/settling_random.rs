@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use fastrand::Rng;
 use quorate::protocol::ProcessId;
-use quorate_checker::request::Report;
+use quorate_checker::report::Report;
 use quorate_checker::{Condition, Search};
 use quorate_system::scoped::running_eventually_always;
 use quorate_system::{Action, Campaigns, Disk, Environment, NetworkKind, Process};
@@ -188,20 +188,16 @@ fn cases(seed: u64) -> [Case; 3] {
 
 fn check(case: &Case, search: Search) -> Option<Report> {
     let report = case.check_with(&settings(search).with_states_max(STATES_MAX));
-    assert!(report.check.panic.is_none(), "{:?}", report.check.panic);
-    report.check.exhausted.then_some(report)
+    assert!(report.panic.is_none(), "{:?}", report.panic);
+    report.exhausted.then_some(report)
 }
 
 fn holds(report: &Report, name: &str) -> Option<bool> {
-    property(&report.check, name).holds
+    property(&report, name).holds
 }
 
 fn is_endless(report: &Report) -> bool {
-    report
-        .check
-        .properties
-        .iter()
-        .any(|it| it.name == DELIVERIES_END)
+    report.properties.iter().any(|it| it.name == DELIVERIES_END)
 }
 
 /// The instance on a bag that stabilises, if each of its runs has a tail that settles.
@@ -274,7 +270,7 @@ type Counts = BTreeMap<(&'static str, Option<bool>), usize>;
 
 /// Compares a verdict from tuples with that of another search, and returns it if both have one.
 fn compare_verdicts(report: &Report, (what, other): (&str, &Report), name: &str) -> Option<bool> {
-    let [own, theirs] = [report, other].map(|it| property(&it.check, name));
+    let [own, theirs] = [report, other].map(|it| property(&it, name));
     for reason in [own, theirs].iter().flat_map(|it| it.reason.first()) {
         assert!(!reason.contains("does not confirm"), "{what}, {name}");
     }
@@ -295,7 +291,7 @@ fn compare(seed: u64, counts: &mut Counts) {
     let mut count = |what, verdict| *counts.entry((what, verdict)).or_default() += 1;
     let mut opaque = None;
     for (at, case) in cases(seed).into_iter().enumerate() {
-        let from_tuples = check(&case, Search::Subsumption).filter(|it| it.tuples().is_some());
+        let from_tuples = check(&case, Search::Subsumption).filter(|it| it.tuples.is_some());
         let Some(report) = from_tuples.filter(|it| !is_endless(it)) else {
             return count("skipped", None);
         };

@@ -10,7 +10,7 @@ use quorate::raft::{
     Timer,
 };
 use quorate_checker::Property;
-use quorate_checker::report::{CheckReport, Outcome};
+use quorate_checker::report::{Outcome, Report};
 use quorate_system::scoped::running_eventually_always;
 use quorate_system::{Process, ProtocolCheck, Settling};
 use quorate_test_support::Text;
@@ -100,7 +100,7 @@ impl Protocol for Flagged {
     }
 }
 
-fn check(keeps_flag: bool) -> CheckReport {
+fn check(keeps_flag: bool) -> Report {
     let extensions = Extensions {
         transfer: NonZeroU16::new(1),
         ..Extensions::default()

@@ -3,8 +3,8 @@
 use quorate::protocol::{Effects, Input, ProcessId, Protocol, TimerKind};
 use quorate_checker::check::AnyModel;
 use quorate_checker::explorer::RunNumbers;
-use quorate_checker::report::{Engine, PropertyReport};
-use quorate_checker::{Claimed, Condition, Options, Property, Search, Settings, Walks, validate};
+use quorate_checker::report::PropertyReport;
+use quorate_checker::{Claimed, Condition, Property, Search, Settings, Walks, validate};
 use quorate_system::entry::{in_actor_system, in_system};
 use quorate_system::promises::promise;
 use quorate_system::{Action, Application, Environment, FullLinks, NetworkKind, System};
@@ -118,13 +118,15 @@ fn as_step_property(answers: bool) -> Claimed<Model> {
 
 fn verdict(model: &dyn AnyModel, settings: &Settings<'_>) -> (PropertyReport, Option<usize>) {
     let named = ("phase one", "default".into(), serde_json::Value::Null);
-    let report = model.check_with(named, Engine::Quorate, settings);
-    (report.properties[0].clone(), report.tuples())
+    let report = model.check_instance(named, settings);
+    (report.properties[0].clone(), report.tuples)
 }
 
 fn with(search: Search) -> Settings<'static> {
-    let mut settings = Settings::default();
-    settings.search = search;
+    let settings = Settings {
+        search,
+        ..Settings::default()
+    };
     settings
 }
 
@@ -161,8 +163,10 @@ fn an_ignored_prepare_violates_a_step_property_with_and_without_the_cache() {
 
 #[test]
 fn random_walks_and_the_actor_model_find_an_ignored_prepare() {
-    let mut walks = Settings::default();
-    walks.options.walks = Some(Walks { count: 3, steps: 9 });
+    let walks = Settings {
+        walks: Some(Walks { count: 3, steps: 9 }),
+        ..Settings::default()
+    };
     for build in [promised, as_step_property] {
         assert_ignores_prepare(&verdict(&*in_system(move || build(false)), &walks).0);
         let actors = in_actor_system(move || build(false));
@@ -184,7 +188,7 @@ fn a_step_that_changes_nothing_is_an_example_and_its_run_is_valid() {
     let is_ignored = Condition::some_step(|_: &Model, from, _, to| from == to);
     let checked = claimed(false, vec![Property::holds("ignored", is_ignored)]);
     let (model, properties) = (&checked.model, &checked.properties);
-    let found = quorate_system::explore(model, properties, &[], &Options::default());
+    let found = quorate_system::explore(model, properties, &[], &Settings::default());
     let run = found.verdicts[0].witness.as_ref().unwrap();
     assert_eq!(validate(model, &properties[0], &[], run), Ok(()));
     assert_eq!((run.steps.len(), found.progress.unique), (2, 3));
@@ -209,7 +213,9 @@ fn an_action_that_a_full_link_holds_up_is_not_judged() {
         }
     });
     assert_eq!(verdict(&*model, &with(Search::Full)).0.holds, Some(true));
-    let mut walks = Settings::default();
-    walks.options.walks = Some(Walks { count: 9, steps: 9 });
+    let walks = Settings {
+        walks: Some(Walks { count: 9, steps: 9 }),
+        ..Settings::default()
+    };
     assert_eq!(verdict(&*model, &walks).0.holds, None);
 }

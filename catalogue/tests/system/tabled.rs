@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use quorate::protocol::{Effects, Input, Permute, ProcessId, Protocol, TimerKind};
-use quorate_checker::report::Engine;
-use quorate_checker::request::Report;
+use quorate_checker::report::Report;
 use quorate_checker::{Claimed, Condition, Fairness, Property, Search, Settings, Strength};
 use quorate_system::entry::in_system_or_orbits;
 use quorate_system::{
@@ -320,12 +319,15 @@ impl Case {
             case.clone().build()
         });
         let named = ("table", String::new(), ().into());
-        model.report(named, Engine::Quorate, settings)
+        model.check_instance(named, settings)
     }
 }
 
 pub fn settings(search: Search) -> Settings<'static> {
-    let mut settings = Settings::default();
-    (settings.search, settings.options.threads) = (search, 1);
+    let settings = Settings {
+        search,
+        threads: 1,
+        ..Settings::default()
+    };
     settings
 }

@@ -5,12 +5,12 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use quorate::protocol::Protocol;
-use quorate_checker::check::Runner;
+use quorate_checker::check::AnyModel;
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::Exhibit;
-use quorate_checker::report::Engine;
-use quorate_checker::request::{Report, Request, run, search_by_stateright};
-use quorate_checker::{Claimed, Search};
+use quorate_checker::report::Report;
+use quorate_checker::request::{Request, run, search_by_stateright};
+use quorate_checker::{Claimed, Engine, Search};
 
 use super::subject::Typed;
 use super::system_model::{SystemModel, found};
@@ -52,20 +52,20 @@ where
         let model = Arc::new(model);
         let parts = (&*model, &properties[..], &fairness[..]);
         let mut report = run(request, parts, ActorSystem::describe, |settings| {
-            search_by_stateright(request.engine, &model, &properties, settings)
+            search_by_stateright(&model, &properties, settings)
         });
-        report.check.unchecked.extend(forgets.then_some(SPENT));
+        report.unchecked.extend(forgets.then_some(SPENT));
         report
     }
 }
 
-impl<P, A> Runner for ActorChecks<P, A>
+impl<P, A> AnyModel for ActorChecks<P, A>
 where
     P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
     A: Application<P, View: Send + Sync> + Send + Sync + 'static,
 {
     fn run(&self, request: &Request<'_>) -> Report {
-        if request.engine != Engine::Quorate {
+        if request.settings.engine != Engine::Quorate {
             return self.run_by_stateright(request);
         }
         let build = Rc::clone(&self.0);
@@ -73,15 +73,15 @@ where
         run_on_ids(&system, self, request)
     }
 
-    fn open(&self, _: Option<&MutantSummary>) -> Exhibit {
+    fn exhibit(&self, _: Option<&MutantSummary>) -> Exhibit {
         let (system, actors) = (
             Self::conforming(&*self.0),
             ActorSystem::with_properties((self.0)()),
         );
-        Exhibit::with_search(actors, Processes, move |_, own, _, options| {
+        Exhibit::with_search(actors, Processes, move |_, own, _, settings| {
             let mut found = found(
                 &Typed::new(&system.model, &system.properties, &system.fairness),
-                options,
+                settings,
             );
             let conformance = found.verdicts.split_off(own.len());
             assert!(
@@ -94,13 +94,13 @@ where
 }
 
 /// Searches `system`, and confirms each counterexample by replaying it on the `ActorModel`.
-fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) -> Report {
+fn run_on_ids(system: &SystemModel, actors: &dyn AnyModel, request: &Request<'_>) -> Report {
     let selected = (request.settings.properties).map(|names| [names, &CONFORMANCE].concat());
     let mut request = request.clone();
     request.settings.decline("it needs --framework system");
     (request.settings.search, request.settings.properties) = (Search::Full, selected.as_deref());
-    let (mut report, actors) = (system.run(&request), LazyCell::new(|| actors.open(None)));
-    for verdict in &mut report.check.properties {
+    let (mut report, actors) = (system.run(&request), LazyCell::new(|| actors.exhibit(None)));
+    for verdict in &mut report.properties {
         if verdict.name == SPENT || CONFORMANCE.contains(&verdict.name) {
             // `SPENT` and `CONFORMANCE` test the checker's own soundness, so their counterexamples
             // may not be runs of the `ActorModel`. The Explorer can show only runs of that model,
@@ -111,7 +111,7 @@ fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) 
         {
             // The `ActorModel` does not reproduce the counterexample, so the property is undecided.
             // In random-walk mode, undecided counts as a pass, so keep the violation in that mode.
-            verdict.holds = request.settings.options.walks.map(|_| false);
+            verdict.holds = request.settings.walks.map(|_| false);
             (verdict.reason).push("The ActorModel does not confirm this run.".to_owned());
         }
     }

@@ -11,7 +11,7 @@ use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet, Protocol};
 use quorate_checker::quotient::{Quotient, Representative};
 use quorate_checker::report::RunReport;
-use quorate_checker::{Claimed, Condition, End, Options, Property, Run, Verdict, explore};
+use quorate_checker::{Claimed, Condition, End, Property, Run, Settings, Verdict, explore};
 use stateright::Model;
 
 use super::subject::Typed;
@@ -326,11 +326,11 @@ impl Siege<'_> {
             fairness,
         } = claimed(self.subject);
         let is_decided = |end| matches!(end, End::Exhausted | End::Found);
-        let options = Options {
+        let options = Settings {
             threads: 1,
-            ..Options::default()
+            ..Settings::default()
         };
-        let to_first = Options {
+        let to_first = Settings {
             stop_at: Some(LINEARIZABLE),
             ..options.clone()
         };

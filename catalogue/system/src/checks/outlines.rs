@@ -56,6 +56,7 @@ pub(super) fn outlines<M: OfSystem>(
             Condition::Eventually(goal) => (Kind::Eventually, on_state(goal), None),
             Condition::InfinitelyOften(goal) => (Kind::InfinitelyOften, on_state(goal), None),
             Condition::EventuallyAlways(goal) => (Kind::EventuallyAlways, on_state(goal), None),
+            Condition::StaysReachable(_) => unreachable!("it has been refused"),
             &Condition::LeadsTo {
                 cases,
                 ref trigger,

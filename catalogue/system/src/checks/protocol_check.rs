@@ -7,7 +7,7 @@ use clap::{ArgAction, Args};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate_checker::presentation::Presentation;
 use quorate_checker::program::Program;
-use quorate_checker::report::CheckReport;
+use quorate_checker::report::Report;
 use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
 use serde::Serialize;
 
@@ -193,7 +193,7 @@ where
     ///
     /// If the environment is [invalid](Environment::validate).
     #[track_caller]
-    pub fn check(self) -> CheckReport {
+    pub fn check(self) -> Report {
         self.program().check()
     }
 
@@ -204,7 +204,7 @@ where
     /// If the environment is invalid, or a property is violated or undecided. The message has the
     /// counterexample.
     #[track_caller]
-    pub fn assert_properties(self) -> CheckReport {
+    pub fn assert_properties(self) -> Report {
         self.program().assert_properties()
     }
 

@@ -2,8 +2,7 @@
 //! counterexample.
 
 use quorate_checker::quotient::{Quotient, SAME_STEPS};
-use quorate_checker::report::PropertyReport;
-use quorate_checker::request::Report;
+use quorate_checker::report::{PropertyReport, Report};
 use quorate_checker::settled::Settled;
 use quorate_checker::{Answer, Condition, Verdict, validate};
 
@@ -135,14 +134,8 @@ pub(super) fn add_verdicts<'a>(
             Some(Finding::Endless(run)) => {
                 refuse(ENDLESS);
                 notes.endless = Some(PropertyReport {
-                    name: DELIVERIES_END,
-                    kind: KIND,
-                    expected: true,
-                    holds: Some(false),
-                    vacuous: false,
                     counterexample: Some(subject.describe(&run)),
-                    reason: Vec::new(),
-                    address: None,
+                    ..PropertyReport::new(DELIVERIES_END, KIND, Some(false))
                 });
                 Some(run)
             }
@@ -177,7 +170,7 @@ pub(super) fn note_coverage(
         };
         // Leave unexpected and vacuous verdicts alone. The report generates an explanation for
         // them, but only if their `reason` is empty.
-        let holding = (report.check.properties.iter_mut())
+        let holding = (report.properties.iter_mut())
             .filter(|it| it.holds == Some(true) && it.expected && !it.vacuous);
         for verdict in holding.filter(|it| it.name == outline.name) {
             verdict.reason.push(line.to_owned());
@@ -218,7 +211,7 @@ impl Notes {
         self.settled
             .into_iter()
             .for_each(|it| report.note_settled(it));
-        for verdict in &mut report.check.properties {
+        for verdict in &mut report.properties {
             if let Some((_, why)) = self.refused.iter().find(|it| it.0 == verdict.name) {
                 // By default, the first line of `reason` says that the property is undecided
                 // because a run reached a bound of the model. Here the real cause is `why`, so
@@ -227,6 +220,6 @@ impl Notes {
                 verdict.reason = [vec![why.clone()], run].concat();
             }
         }
-        report.check.properties.extend(self.endless);
+        report.properties.extend(self.endless);
     }
 }

@@ -7,7 +7,7 @@ use quorate::protocol::Protocol;
 use quorate_checker::quotient::{Quotient, Representative};
 use quorate_checker::report::RunReport;
 use quorate_checker::stepper::{is_witness, is_witness_step};
-use quorate_checker::{Exploration, Fairness, Options, Panic, Property, Run, Settings, Verdict};
+use quorate_checker::{Exploration, Fairness, Panic, Property, Run, Settings, Verdict};
 
 use super::outlines::outlines;
 use super::subsumed;
@@ -91,10 +91,10 @@ pub fn explore<M: Searchable + Sync>(
     model: &M,
     properties: &[Property<M>],
     fairness: &[Fairness<M>],
-    options: &Options<'_>,
+    settings: &Settings<'_>,
 ) -> Exploration<M> {
     let subject = Typed::new(model, properties, fairness);
-    let found = explore_ids(&subject, options);
+    let found = explore_ids(&subject, settings);
     let verdicts = found.verdicts.iter().zip(properties);
     let verdicts = verdicts.map(|(verdict, property)| Verdict {
         property: property.clone(),
@@ -120,16 +120,16 @@ pub fn explore<M: Searchable + Sync>(
 
 pub(crate) fn explore_ids<'a>(
     subject: &'a dyn Subject,
-    options: &Options<'_>,
+    settings: &Settings<'_>,
 ) -> Exploration<IdModel<'a>> {
-    let (claimed, settings) = (claimed(subject), Settings::from(options.clone()));
+    let claimed = claimed(subject);
     let settles = subject.system().tables.settles.is_some();
     let from_tuples =
-        settles.then(|| subsumed::explore(claimed.parts(), Mode::Exact, &settings, None));
+        settles.then(|| subsumed::explore(claimed.parts(), Mode::Exact, settings, None));
     match from_tuples {
         Some(Ok((exploration, _))) => exploration,
-        Some(Err(_)) => subsumed::search_instead(claimed.parts(), &settings),
-        None => subsumed::search_in_full(claimed.parts(), &settings),
+        Some(Err(_)) => subsumed::search_instead(claimed.parts(), settings),
+        None => subsumed::search_in_full(claimed.parts(), settings),
     }
 }
 

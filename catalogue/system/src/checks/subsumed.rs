@@ -62,10 +62,7 @@ pub(super) fn explore<'a>(
             property.condition,
             Condition::Sometimes(_) | Condition::SomeStep(_)
         );
-        let is_reported = settings
-            .options
-            .stop_at
-            .is_none_or(|it| it == property.name);
+        let is_reported = settings.stop_at.is_none_or(|it| it == property.name);
         let mut witness = None;
         if subsumed.witnesses[index].is_some() && mode != Mode::Merging && is_reported {
             let mut run = confirmed(model, &subsumed, index)?;
@@ -168,7 +165,7 @@ fn refuse_open<M: Model>(
         return Err(Declined("no step changes a process".to_owned()));
     }
     let is_asked =
-        |it: &&Verdict<M>| (settings.options.stop_at).is_none_or(|name| name == it.property.name);
+        |it: &&Verdict<M>| (settings.stop_at).is_none_or(|name| name == it.property.name);
     let mut asked = verdicts.iter().filter(is_asked);
     let has_failed = (asked.clone()).any(|it| it.answer != Answer::Undecided && !it.as_expected());
     match asked.find(|it| it.answer == Answer::Undecided) {
@@ -194,7 +191,7 @@ fn use_shortest<'a>(
     }
     // Use one thread, so that the state limit stops the search at the same point on every run.
     let mut settings = settings.clone().with_states_max(SHORTEST_STATES_MAX);
-    (settings.options.threads, settings.options.progress) = (1, None);
+    (settings.threads, settings.progress) = (1, None);
     let tables = model.model.0.system().tables;
     let full = tables.within_bounds(|| stepper::search(model, properties, &[], &settings));
     let mut shortened = Vec::new();
@@ -251,7 +248,7 @@ pub(super) fn search_in_full<'a>(
     {
         true => {
             let mut settings = settings.clone();
-            let stop_at = &mut settings.options.stop_at;
+            let stop_at = &mut settings.stop_at;
             stop_at.take_if(|name| safety.iter().all(|it| it.name != *name));
             tables.within_bounds(|| stepper::search(model, safety, &[], &settings))
         }

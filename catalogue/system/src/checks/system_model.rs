@@ -5,14 +5,14 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::sync::atomic::Ordering;
 
-use quorate_checker::check::Runner;
+use quorate_checker::check::AnyModel;
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::{DEFAULT_ADDRESS, Exhibit, Found, address_of_run};
 use quorate_checker::features::Sign;
 use quorate_checker::quotient::SAME_STEPS;
-use quorate_checker::report::{Engine, PropertyReport, RunReport};
-use quorate_checker::request::{Report, Request, run, run_model, walk_or};
-use quorate_checker::{Claimed, End, Options, Run, Search, Settings};
+use quorate_checker::report::{PropertyReport, Report, RunReport, Stop};
+use quorate_checker::request::{Request, run, run_model, walk_or};
+use quorate_checker::{Claimed, End, Engine, Run, Search, Settings};
 
 use super::subject::{Searchable, Typed, explore_ids};
 use super::subsumed::{self, Notes};
@@ -77,14 +77,14 @@ where
     }
 
     fn exhibit(self: Box<Self>) -> Exhibit {
-        Exhibit::with_search(*self, Processes, |model, properties, fairness, options| {
-            found(&Typed::new(model, properties, fairness), options)
+        Exhibit::with_search(*self, Processes, |model, properties, fairness, settings| {
+            found(&Typed::new(model, properties, fairness), settings)
         })
     }
 }
 
-pub(super) fn found(subject: &dyn Subject, options: &Options<'_>) -> Found {
-    Found::of(&claimed(subject).model, &explore_ids(subject, options))
+pub(super) fn found(subject: &dyn Subject, settings: &Settings<'_>) -> Found {
+    Found::of(&claimed(subject).model, &explore_ids(subject, settings))
 }
 
 /// Holds a function that builds the system. One check may need several copies of the system, for
@@ -156,9 +156,12 @@ fn run_on_ids<'a>(
                 None => subsumed::search_in_full(parts, settings),
             }
         };
-        let mut walk_or_search =
-            || walk_or(parts, &settings.clone().with_stuttering(), &mut search);
-        let searched = match settings.options.walks {
+        let stuttering = Settings {
+            judges_stuttering: true,
+            ..settings.clone()
+        };
+        let mut walk_or_search = || walk_or(parts, &stuttering, &mut search);
+        let searched = match settings.walks {
             Some(_) => tables.within_bounds(walk_or_search),
             None => walk_or_search(),
         };
@@ -174,13 +177,13 @@ fn run_on_ids<'a>(
         }
         searched
     });
-    for verdict in &mut report.check.properties {
+    for verdict in &mut report.properties {
         if let Some((name, state)) = last_states.iter().find(|it| it.0 == verdict.name) {
             (verdict.reason).extend(facts::of_invariant(model.model.0, name, state));
         }
     }
     if let Some(why) = declined.filter(|_| is_on_orbits) {
-        let verdicts = report.check.properties.iter_mut();
+        let verdicts = report.properties.iter_mut();
         for verdict in verdicts.filter(|it| is_liveness(it.name)) {
             verdict.reason = vec![format!(
                 "The search from tuples does not apply: {why}. {WITHOUT_SYMMETRY}"
@@ -203,12 +206,11 @@ fn run_on_ids<'a>(
         liveness,
     }) = notes
     {
-        let verdicts = report.check.properties.iter_mut();
+        let verdicts = report.properties.iter_mut();
         for verdict in verdicts.filter(|verdict| shortened.contains(&verdict.name)) {
             verdict.reason.insert(0, SHORTENED.to_owned());
         }
         for verdict in report
-            .check
             .properties
             .iter_mut()
             .filter(|it| suspected.contains(&it.name))
@@ -247,13 +249,13 @@ impl SystemModel {
     /// The search discards the messages that the model declares obsolete. This method checks that
     /// delivering them would have had no effect. It returns the seconds taken and the verdict.
     ///
-    /// If the check fails, the method searches for a counterexample within the limits in `options`.
+    /// If the check fails, the method searches for a counterexample within the limits in `settings`.
     /// Pass `None` to skip that search.
     fn check_obsolete(
         &self,
         subject: &dyn Subject,
         is_exhausted: bool,
-        options: Option<&Options<'_>>,
+        settings: Option<&Settings<'_>>,
     ) -> Option<(f64, PropertyReport)> {
         if subject.system().tables.forgetting.rules == 0 {
             return None;
@@ -267,10 +269,10 @@ impl SystemModel {
         let built = OnceCell::new();
         let whole = OnceCell::new();
         let show = || {
-            let options = options.ok_or("merging may have added the states that show this")?;
+            let settings = settings.ok_or("merging may have added the states that show this")?;
             let built = built.get_or_init(|| (self.0)().whole(true));
             let whole = &**whole.get_or_init(|| built.subject());
-            let exploration = explore_ids(whole, &reduction::to_first_witness(options));
+            let exploration = explore_ids(whole, &reduction::to_first_witness(settings));
             Ok((claimed(whole).model, reduction::witness(exploration)?))
         };
         let finding = reduction::finding(is_exhausted, ask, show);
@@ -286,10 +288,9 @@ impl SystemModel {
         let subject: &'static dyn Subject =
             Box::leak(Box::leak(self.selected(&request.settings)).subject());
         let tables = subject.system().tables;
-        let mut report =
-            tables.within_bounds(|| run_model(request, claimed(subject), describe, |_, _| ()));
+        let mut report = tables.within_bounds(|| run_model(request, claimed(subject), describe));
         settled::note_coverage(subject, &[], false, &mut report);
-        let unchecked = &mut report.check.unchecked;
+        let unchecked = &mut report.unchecked;
         if tables.forgetting.rules > 0 {
             unchecked.push(SPENT);
         }
@@ -309,10 +310,10 @@ impl SystemModel {
         // right after the safety search, because a liveness search also caches transitions to which
         // the reductions do not apply.
         let mut inspect = |is_exhausted| {
-            let (tables, options) = (subject.system().tables, &request.settings.options);
+            let (tables, settings) = (subject.system().tables, &request.settings);
             symmetry = reduction::symmetry(tables, is_exhausted, || subject.check_symmetry());
             let shows = mode != Some(Mode::Merging) || !admits(subject);
-            obsolete = self.check_obsolete(subject, is_exhausted, shows.then_some(options));
+            obsolete = self.check_obsolete(subject, is_exhausted, shows.then_some(settings));
         };
         // In `Mode::Confirming`, an earlier search has already checked the reductions (see
         // `run_merging`). Skip `inspect` in that mode if it would delay a liveness search.
@@ -320,30 +321,29 @@ impl SystemModel {
             mode == Some(Mode::Confirming) && outlines(subject).any(|it| it.kind.is_liveness());
         let inspect = (!is_urgent).then_some(&mut inspect as &mut dyn FnMut(bool));
         let mut report = run_on_ids(request, mode, claimed(subject), inspect);
-        let is_full = report.tuples().is_none();
-        let check = &mut report.check;
+        let is_full = report.tuples.is_none();
         // The duration of a subsumption search already includes the soundness checks. For any other
         // search, add their duration here.
-        let mut add_time = |seconds: f64| check.seconds += if is_full { seconds } else { 0.0 };
+        let mut add_time = |seconds: f64| report.seconds += if is_full { seconds } else { 0.0 };
         symmetry.iter().for_each(|it| add_time(it.seconds));
         obsolete.iter().for_each(|it| add_time(it.0));
         if let Some(symmetry) = symmetry {
             // `symmetry.states` sums the sizes of the visited orbits, which gives the size of the
             // unreduced state space. The sum is right only if each orbit was counted once, so omit
             // it after random walks or if the symmetry is unsound.
-            let same_steps = check.properties.iter().find(|it| it.name == SAME_STEPS);
+            let same_steps = report.properties.iter().find(|it| it.name == SAME_STEPS);
             let is_counted = same_steps.is_some_and(|it| it.holds != Some(false))
-                && request.settings.options.walks.is_none();
-            check.states.in_orbits = symmetry.states.filter(|_| is_full && is_counted);
-            check.unchecked.extend(symmetry.left_out);
-            check.properties.push(symmetry.claim);
+                && request.settings.walks.is_none();
+            report.states.in_orbits = symmetry.states.filter(|_| is_full && is_counted);
+            report.unchecked.extend(symmetry.left_out);
+            report.properties.push(symmetry.claim);
         }
         if let Some((_, mut verdict)) = obsolete {
             // Omit the link to the Explorer, which could not replay this counterexample. The
             // counterexample delivers an obsolete message, and the Explorer discards such messages
             // unless it is showing a mutant.
             verdict.address = None;
-            check.properties.push(verdict);
+            report.properties.push(verdict);
         }
         report
     }
@@ -364,36 +364,39 @@ impl SystemModel {
         let mut merged = self.run_instance(request, Some(Mode::Merging));
         // The search may have stopped early because it suspected unbounded state growth or a
         // violation. Merged states can be unreachable, so verify the suspicion without merging.
-        if merged.is_merged() && (merged.has_grown() || merged.stopped == End::Found.stopped()) {
+        if merged.is_merged
+            && matches!(
+                merged.stopped,
+                Some(Stop::Growth | Stop::Search(End::Found))
+            )
+        {
             return self.run_instance(request, Some(Mode::Exact));
         }
-        if merged.tuples().is_none() || !merged.exhausted {
+        if merged.tuples.is_none() || !merged.exhausted {
             return merged;
         }
-        let check = &mut merged.check;
         let is_reduction = |it: &PropertyReport| it.kind == KIND || it.name == SAME_STEPS;
         let needs_all = |it: &PropertyReport| {
             is_reduction(it) && it.holds != Some(true)
                 || it.reason == [settled::UNCONFIRMED_INVARIANT]
         };
-        if check.properties.iter().any(needs_all) {
+        if merged.properties.iter().any(needs_all) {
             return self.run_instance(request, Some(Mode::Exact));
         }
-        let open = check.properties.iter().filter(|it| it.holds.is_none());
+        let open = merged.properties.iter().filter(|it| it.holds.is_none());
         let open: Vec<&'static str> = open.map(|it| it.name).collect();
         let mut request = request.clone();
         request.settings.properties = Some(&open);
         let exact = self.run_instance(&request, Some(Mode::Confirming));
         merged.settled.extend(exact.settled);
-        let exact = exact.check;
-        (check.seconds, check.panic) = (check.seconds + exact.seconds, exact.panic);
+        (merged.seconds, merged.panic) = (merged.seconds + exact.seconds, exact.panic);
         for found in exact.properties {
             let is_news = open.contains(&found.name) || found.holds == Some(false);
-            let mut verdicts = check.properties.iter_mut();
+            let mut verdicts = merged.properties.iter_mut();
             if let Some(verdict) = verdicts.find(|it| is_news && it.name == found.name) {
                 *verdict = found;
             } else if is_news {
-                check.properties.push(found);
+                merged.properties.push(found);
             }
         }
         merged
@@ -402,14 +405,14 @@ impl SystemModel {
     fn prefers_merging(&self, request: &Request<'_>) -> bool {
         let settings = &request.settings;
         settings.search == Search::Automatic
-            && settings.options.walks.is_none()
+            && settings.walks.is_none()
             && (self.0)().prefers_merging()
     }
 
     /// Checks a mutant in which a supposedly obsolete message has an effect. `check_obsolete` needs
     /// all reachable states to detect the bug, so the search must not stop early.
     fn run_spent_mutant(&self, mut request: Request<'_>) -> Report {
-        request.settings.options.stop_at = None;
+        request.settings.stop_at = None;
         let built = (self.0)();
         let subject = &*built.subject();
         let bare = Claimed {
@@ -418,12 +421,12 @@ impl SystemModel {
             ..claimed(subject)
         };
         let mut report = run_on_ids(&request, mode(&request), bare, None);
-        let (check, options) = (&mut report.check, &request.settings.options);
+
         if let Some((seconds, verdict)) =
-            self.check_obsolete(subject, check.exhausted, Some(options))
+            self.check_obsolete(subject, report.exhausted, Some(&request.settings))
         {
-            check.seconds += seconds;
-            check.properties.push(verdict);
+            report.seconds += seconds;
+            report.properties.push(verdict);
         }
         report
     }
@@ -439,16 +442,16 @@ impl SystemModel {
     }
 }
 
-impl Runner for SystemModel {
+impl AnyModel for SystemModel {
     fn run(&self, request: &Request<'_>) -> Report {
         match request.target {
-            None if request.engine == Engine::Quorate => match mode(request) {
+            None if request.settings.engine == Engine::Quorate => match mode(request) {
                 Some(Mode::Merging) => self.run_merging(request),
                 _ if self.prefers_merging(request) => self.run_merging(request),
                 mode => self.run_instance(request, mode),
             },
             None => self.run_by_stateright(request),
-            Some(SPENT) if request.settings.options.walks.is_none() => {
+            Some(SPENT) if request.settings.walks.is_none() => {
                 self.run_spent_mutant(request.clone())
             }
             target => {
@@ -462,15 +465,15 @@ impl Runner for SystemModel {
         }
     }
 
-    fn admits_subsumption(&self, settings: &Settings<'_>) -> bool {
+    fn allows_subsumption(&self, settings: &Settings<'_>) -> bool {
         admits(&*self.selected(settings).subject())
     }
 
-    fn shows_all(&self, signs: &[Sign], states_max: usize) -> Option<bool> {
+    fn occur_together(&self, signs: &[Sign], states_max: usize) -> Option<bool> {
         are_exercised_together(&*(self.0)().subject(), signs, states_max)
     }
 
-    fn open(&self, mutant: Option<&MutantSummary>) -> Exhibit {
+    fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit {
         self.showing(mutant.map(|mutant| mutant.breaks)).exhibit()
     }
 }

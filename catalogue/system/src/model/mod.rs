@@ -46,7 +46,7 @@ use store::{Store, Stores};
 /// ```
 /// use quorate::paxos::{Output, Paxos, Quorums, Request, State, Timer};
 /// use quorate::protocol::ProcessId;
-/// use quorate_checker::{Condition, Options, Property};
+/// use quorate_checker::{Condition, Settings, Property};
 /// use quorate_system::{Application, Environment, System, SystemState, explore};
 ///
 /// struct Seven;
@@ -84,7 +84,7 @@ use store::{Store, Stores};
 ///     Property::holds("7 is chosen", Condition::sometimes(|_, whole: &Whole| whole.view.1 == Some(7))),
 ///     Property::holds("nothing else is", Condition::always(|_, whole: &Whole| whole.view.1.is_none_or(|told| told == 7))),
 /// ];
-/// let exploration = explore(&system, &claims, &[], &Options::default());
+/// let exploration = explore(&system, &claims, &[], &Settings::default());
 /// assert!(exploration.exhausted() && exploration.verdicts.iter().all(|verdict| verdict.holds()));
 /// # Ok::<(), quorate::paxos::ConfigurationError>(())
 /// ```

@@ -292,6 +292,7 @@ pub(crate) fn map_functions<M: Model, N: Model>(
             Condition::Eventually(goal) => Condition::Eventually(on_state(goal)),
             Condition::InfinitelyOften(goal) => Condition::InfinitelyOften(on_state(goal)),
             Condition::EventuallyAlways(goal) => Condition::EventuallyAlways(on_state(goal)),
+            Condition::StaysReachable(goal) => Condition::StaysReachable(on_state(goal)),
             Condition::LeadsTo {
                 cases,
                 trigger,

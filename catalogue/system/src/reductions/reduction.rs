@@ -13,7 +13,7 @@ use derive_where::derive_where;
 use quorate::protocol::Protocol;
 use quorate_checker::quotient::{Quotient, Representative};
 use quorate_checker::report::{PropertyReport, RunReport};
-use quorate_checker::{Condition, End, Exploration, Options, Property, Run, explore};
+use quorate_checker::{Condition, End, Exploration, Property, Run, Settings, explore};
 use stateright::Model;
 
 use super::forgetting::Asked;
@@ -137,7 +137,7 @@ pub fn check<M>(
     model: &M,
     exploration: &Exploration<M>,
     whole: impl FnOnce() -> M,
-    options: &Options<'_>,
+    settings: &Settings<'_>,
 ) -> Option<Finding<M>>
 where
     M: Forgetful + Sync,
@@ -156,7 +156,7 @@ where
     };
     let show = || {
         let (whole, property) = (whole(), [M::spent_messages_change_nothing()]);
-        let run = witness(explore(&whole, &property, &[], &to_first_witness(options)))?;
+        let run = witness(explore(&whole, &property, &[], &to_first_witness(settings)))?;
         Ok((whole, run))
     };
     Some(finding(exploration.exhausted(), ask, show))
@@ -197,10 +197,10 @@ pub(crate) fn finding<M: Model>(
     finding
 }
 
-pub(crate) fn to_first_witness<'a>(options: &Options<'a>) -> Options<'a> {
-    Options {
+pub(crate) fn to_first_witness<'a>(settings: &Settings<'a>) -> Settings<'a> {
+    Settings {
         stop_at: Some(SPENT),
-        ..options.clone()
+        ..settings.auxiliary()
     }
 }
 
@@ -249,19 +249,14 @@ pub(crate) fn symmetry(
     let start = Instant::now();
     let differences = is_exhausted.then(differences);
     let differences = differences.flatten();
+    let holds = differences.as_ref().map(Vec::is_empty);
     Some(Symmetry {
         states: Some(states),
         left_out: symmetry.left_out.clone(),
         seconds: start.elapsed().as_secs_f64(),
         claim: PropertyReport {
-            name: INTERCHANGEABLE,
-            kind: KIND,
-            expected: true,
-            holds: differences.as_ref().map(Vec::is_empty),
-            vacuous: false,
-            counterexample: None,
             reason: differences.unwrap_or_default(),
-            address: None,
+            ..PropertyReport::new(INTERCHANGEABLE, KIND, holds)
         },
     })
 }
@@ -272,14 +267,10 @@ impl<M: Model> Finding<M> {
     pub fn report(&self, describe: impl Fn(&M, &Run<M>) -> RunReport) -> PropertyReport {
         let shown = self.shown.as_ref();
         PropertyReport {
-            name: SPENT,
-            kind: KIND,
-            expected: true,
-            holds: self.holds,
             vacuous: self.is_vacuous,
             counterexample: shown.map(|(whole, run)| describe(whole, run)),
             reason: self.violation.clone(),
-            address: None,
+            ..PropertyReport::new(SPENT, KIND, self.holds)
         }
     }
 }

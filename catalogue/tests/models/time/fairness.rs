@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 use quorate::protocol::Protocol;
-use quorate_checker::{Answer, Condition, Fairness, Options, Property, Strength};
+use quorate_checker::{Answer, Condition, Fairness, Property, Settings, Strength};
 use quorate_system::mutant::Mutated;
 use quorate_system::{Action, Environment, NetworkKind, System, SystemState, Timers, explore};
 use stateright::Model;
@@ -44,7 +44,7 @@ where
         ),
     );
     let system = System::new(protocol, Mayor, environment);
-    let exploration = explore(&system, &[everybody], fairness, &Options::default());
+    let exploration = explore(&system, &[everybody], fairness, &Settings::default());
     assert!(exploration.exhausted());
     assert_ne!(exploration.verdicts[0].answer, Answer::Undecided);
     exploration.verdicts[0].holds()
@@ -78,7 +78,7 @@ fn what_may_be_asked_is_asked_if_requests_are_fair_and_need_not_be_if_they_are_n
     let system = system(&[], Environment::default());
     for (fairness, holds) in [(&[TheSystem::requests()][..], true), (&[], false)] {
         let claims = std::slice::from_ref(&asks);
-        let exploration = explore(&system, claims, fairness, &Options::default());
+        let exploration = explore(&system, claims, fairness, &Settings::default());
         assert!(exploration.exhausted());
         assert_ne!(exploration.verdicts[0].answer, Answer::Undecided);
         assert_eq!(exploration.verdicts[0].holds(), holds);

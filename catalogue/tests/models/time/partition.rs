@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::{Answer, Condition, Fairness, Options, Property};
+use quorate_checker::{Answer, Condition, Fairness, Property, Settings};
 use quorate_system::{Action, Disk, Environment, NetworkKind, Timers, cuts, explore};
 use quorate_test_support::Text;
 use stateright::Model;
@@ -264,7 +264,7 @@ fn news_spread(heals: bool, fairness: &[Fairness<TheSystem>]) -> bool {
     );
     let environment = parting(Timers::Asynchronous).with_heals(heals);
     let system = system(&[], environment);
-    let exploration = explore(&system, &[everybody], fairness, &Options::default());
+    let exploration = explore(&system, &[everybody], fairness, &Settings::default());
     assert!(exploration.exhausted());
     assert_ne!(exploration.verdicts[0].answer, Answer::Undecided);
     exploration.verdicts[0].holds()

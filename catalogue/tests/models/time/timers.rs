@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::protocol::{Effect, ProcessId, Protocol, TimerKind};
-use quorate_checker::{Condition, Options};
+use quorate_checker::{Condition, Settings};
 use quorate_system::mutant::Mutated;
 use quorate_system::{Action, Environment, NetworkKind, System, Timers, explore};
 use stateright::Model;
@@ -201,7 +201,7 @@ fn a_timer_that_is_read_off_and_was_not_told_ends_the_search_with_the_run_to_it(
         ..Mutated::of(Town::of(&[]))
     };
     let system = System::new(silent, Mayor, harsh(Timers::Asynchronous, false));
-    let exploration = explore(&system, &[], &[], &Options::default());
+    let exploration = explore(&system, &[], &[], &Settings::default());
     let panic = exploration.panic.expect("the comparison");
     assert!(
         panic.message.contains("the running timers are"),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use quorate::protocol::{DiskState, Effects, Input, ProcessId, Protocol, TimerKind};
-use quorate_checker::{Condition, Options, Property};
+use quorate_checker::{Condition, Property, Settings};
 use quorate_system::{
     Action, Application, Disk, Envelope, Environment, Interned, NetworkKind, System, SystemState,
     Timers, explore,
@@ -245,7 +245,7 @@ pub fn system(campaigners: &[ProcessId], environment: Environment) -> TheSystem 
 
 pub fn explored(system: &TheSystem, claim: Condition<TheSystem>) -> bool {
     let claim = Property::holds("the claim", claim);
-    let exploration = explore(system, &[claim], &[], &Options::default());
+    let exploration = explore(system, &[claim], &[], &Settings::default());
     assert!(exploration.exhausted());
     exploration.verdicts[0].holds()
 }

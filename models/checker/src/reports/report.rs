@@ -126,8 +126,9 @@ pub struct Report {
     pub seeds: Option<Seeds>,
     /// If the search stopped with [`Stop::Growth`], the lines of a warning that names the parts of
     /// the state that keep growing.
+    #[doc(hidden)]
     #[serde(skip)]
-    pub(crate) growth: Vec<String>,
+    pub growth: Vec<String>,
     /// The unchecked demands that do not fail an assertion.
     #[serde(skip)]
     pub(crate) excused: Vec<&'static str>,

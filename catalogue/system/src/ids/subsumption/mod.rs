@@ -112,7 +112,7 @@ pub fn search<'a>(
     inspect: Inspect<'_>,
 ) -> Result<Subsumed<'a>, Declined> {
     let methods = admission::admit(subject, count)?;
-    let threads = 0..settings.options.threads.max(1);
+    let threads = 0..settings.threads.max(1);
     let liveness = Liveness::new(
         subject,
         count,
@@ -182,7 +182,7 @@ pub fn search<'a>(
 /// `is_witness` is true if the search found an example or a counterexample, and false if the search
 /// could not decide the property.
 fn ends_search(settings: &Settings<'_>, outline: &Outline, is_witness: bool) -> bool {
-    settings.options.stop_at == Some(outline.name)
+    settings.stop_at == Some(outline.name)
         || is_witness && Growth::ends_search(settings, outline.name)
         || settings.fails_fast && is_witness && !outline.expects_witness()
 }
