@@ -195,13 +195,14 @@ impl Family for Locks {
     }
 }
 
+pub(crate) const LINE: CommandLine = CommandLine {
+    name: "lock-server",
+    about: "Model-checks a lock server",
+    version: env!("CARGO_PKG_VERSION"),
+    models: &[&Locks],
+    commands: &[],
+};
+
 fn main() -> ExitCode {
-    let line = CommandLine {
-        name: "lock-server",
-        about: "Model-checks a lock server",
-        version: env!("CARGO_PKG_VERSION"),
-        models: &[&Locks],
-        commands: &[],
-    };
-    line.run(std::env::args_os())
+    LINE.run(std::env::args_os())
 }

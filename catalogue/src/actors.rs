@@ -25,6 +25,8 @@ pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
             summary: "the Stateright ActorModel that `cargo actors` checks",
             flags: String::new(),
             by_default: true,
+            is_deep: false,
+            is_generated: false,
             parameters,
         },
         command: format!("cargo actors check {}{flags}", model.names().command),

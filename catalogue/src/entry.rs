@@ -7,14 +7,18 @@ use quorate_system::mutant::Mutated;
 
 use crate::mutant::Mutant;
 
-/// Builds a model's `FEATURES` text from two files. `environment.txt` declares the faults that all
-/// models share, and the model's own `features.txt` declares the rest.
+/// Builds a model's `FEATURES` from the files beside its `entry.rs`. `environment.txt` declares the
+/// faults that all models share, and the model's own `features.txt` declares the rest.
 macro_rules! features {
     () => {
-        concat!(
-            include_str!("../environment.txt"),
-            include_str!("features.txt")
-        )
+        features!(swarm: "")
+    };
+    (swarm: $swarm:expr) => {
+        Some(&$crate::features::FeatureFiles {
+            declaration: concat!(include_str!("../environment.txt"), include_str!("features.txt")),
+            combinations: include_str!("combinations.txt"),
+            swarm: $swarm,
+        })
     };
 }
 pub(crate) use features;

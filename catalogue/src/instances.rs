@@ -3,7 +3,7 @@
 use std::sync::OnceLock;
 
 use clap::Args;
-use quorate_checker::instances::{Instance, Placement, read_instances, read_placements};
+use quorate_checker::instances::{Instance, read_instances};
 
 /// A model's instances, which are named sets of parameter values.
 #[derive(Debug)]
@@ -24,10 +24,5 @@ impl<P: Args + Clone + Default> Instances<P> {
     /// The instances, in the order of the file.
     pub fn all(&self) -> Vec<Instance<P>> {
         self.all.get_or_init(|| read_instances(self.text)).clone()
-    }
-
-    /// Each instance's search, and whether `--deep` checks it.
-    pub fn placements(&self) -> Vec<Placement> {
-        read_placements(self.text)
     }
 }

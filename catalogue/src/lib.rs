@@ -23,8 +23,10 @@ mod actors;
 #[doc(hidden)]
 pub mod atomic_commit;
 pub mod catalogue;
+pub mod command_line;
 #[doc(hidden)]
 pub mod entry;
+pub mod features;
 mod instances;
 mod keep_alives;
 #[doc(hidden)]

@@ -64,5 +64,5 @@ fn main() -> ExitCode {
             &RefinementCommand,
         ],
     };
-    line.run(std::env::args_os())
+    quorate_models::command_line::run(&line, std::env::args_os())
 }

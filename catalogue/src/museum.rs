@@ -314,7 +314,7 @@ impl AddedCommand for MuseumCommand {
             .arg(markdown)
     }
 
-    fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
+    fn run(&self, _: &str, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
         let mut rows = Vec::new();
         let mut all_are_found = true;
         if matches!(format, Format::Table) {

@@ -38,7 +38,7 @@ impl AddedCommand for ProveCommand {
             .args(arguments)
     }
 
-    fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
+    fn run(&self, _: &str, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
         let specifications = specifications(matches)?;
         let seconds: &NonZeroU16 = matches.get_one("query-seconds").expect("it has a default");
         let limit = Duration::from_secs(seconds.get().into());

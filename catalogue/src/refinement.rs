@@ -159,7 +159,7 @@ impl AddedCommand for RefinementCommand {
             .arg(mutant.help("Only this mutant, with its counterexample to the refinement"))
     }
 
-    fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
+    fn run(&self, _: &str, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
         let mutant = matches.get_one::<String>("mutant");
         let (mut model, mut are_found) = ("", true);
         for (entry, case) in chosen(matches.get_one("model"), mutant)? {

@@ -88,18 +88,7 @@ fn the_hints_of_a_counterexample_open_and_draw_it() {
 }
 
 #[test]
-fn a_users_model_gets_a_report_a_picture_and_a_trace() {
-    let directory = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("election-report");
-    let (status, text) = run(ELECTION, &["report", directory.to_str().unwrap()]);
-    assert_eq!(status, 1, "{text}");
-    let read = |file: &str| std::fs::read_to_string(directory.join(file)).unwrap();
-    read("index.html").assert_contains_all(&["FAILED", "instance-default.html"]);
-    let verdicts = read("election/instance-default.html");
-    verdicts.assert_contains_all(&["at most one leader", "step through"]);
-    let page = verdicts.split("\">step through").next().unwrap();
-    let page = read(&format!("election/{}", page.rsplit('"').next().unwrap()));
-    page.assert_contains(r#"{"from":1,"to":0,"words":"Refuse"}"#);
-
+fn a_users_model_gets_a_trace() {
     let (status, trace) = election("export");
     assert_eq!(status, 0, "{trace}");
     let trace: Value = serde_json::from_str(&trace).unwrap();

@@ -191,20 +191,3 @@ fn an_assertion_that_reaches_a_limit_fails_and_names_it() {
         panic_of(|| limited.assert_properties()).assert_contains_all(&["it: undecided", limit]);
     }
 }
-
-#[test]
-fn a_static_report_does_not_call_a_search_with_a_depth_bound_exhaustive() {
-    with_captured_output(|| {
-        let directory = tempfile::tempdir().unwrap();
-        let arguments = ["counters", "report", directory.path().to_str().unwrap()];
-        assert_eq!(
-            counters(3, below(3)).depth(2).main_with_args(arguments),
-            ExitCode::SUCCESS
-        );
-        for page in ["index.html", "counters/instance-default.html"] {
-            let text = std::fs::read_to_string(directory.path().join(page)).unwrap();
-            text.assert_contains("at its depth bound");
-            assert!(!text.contains("exhaustive"), "{text}");
-        }
-    });
-}

@@ -411,7 +411,7 @@ impl AddedCommand for LatticeCommand {
             )
     }
 
-    fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
+    fn run(&self, _: &str, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
         let size = |name| usize::from(*matches.get_one::<u8>(name).expect("has a default"));
         let sizes = Sizes {
             timed: size("timed"),

@@ -7,7 +7,8 @@ use quorate_checker::Claimed;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
-use quorate_checker::instances::{Instance, Placement};
+use quorate_checker::features::Features;
+use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_system::entry::in_system;
 use quorate_system::mutant::Mutated;
@@ -30,15 +31,10 @@ impl Family for LedgerEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "ledger";
     const SUMMARY: &'static str = "sharded accounts on two-phase or three-phase commit";
-    const FEATURES: &'static str = features!();
-    const COMBINATIONS: &'static str = include_str!("combinations.txt");
+    const FEATURES: Option<&'static dyn Features> = features!();
 
     fn instances() -> Vec<Instance<Parameters>> {
         INSTANCES.all()
-    }
-
-    fn placements() -> Vec<Placement> {
-        INSTANCES.placements()
     }
 
     fn validate(parameters: &Parameters) -> Result<(), String> {

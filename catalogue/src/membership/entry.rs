@@ -4,7 +4,8 @@ use itertools::Itertools;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
-use quorate_checker::instances::{Instance, Placement};
+use quorate_checker::features::Features;
+use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_system::entry::in_system;
 use serde_json::Value;
@@ -25,17 +26,11 @@ impl Family for MembershipEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "membership";
     const SUMMARY: &'static str = "Raft's membership changes: joint consensus with learners";
-    const FEATURES: &'static str = features!();
-    const COMBINATIONS: &'static str = include_str!("combinations.txt");
+    const FEATURES: Option<&'static dyn Features> = features!(swarm: include_str!("swarm.txt"));
     const TOURS: &'static str = include_str!("tours.txt");
-    const SWARM: &'static str = include_str!("swarm.txt");
 
     fn instances() -> Vec<Instance<Parameters>> {
         INSTANCES.all()
-    }
-
-    fn placements() -> Vec<Placement> {
-        INSTANCES.placements()
     }
 
     fn validate(parameters: &Parameters) -> Result<(), String> {

@@ -6,7 +6,8 @@ use quorate_checker::Claimed;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, FixedInstance, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
-use quorate_checker::instances::{Instance, Placement};
+use quorate_checker::features::Features;
+use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_system::System;
 use quorate_system::entry::in_system;
@@ -46,16 +47,10 @@ impl Family for MultiPaxosEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "multi-paxos";
     const SUMMARY: &'static str = "a replicated log on Paxos, with snapshots, reads and sessions";
-    const FEATURES: &'static str = features!();
-    const COMBINATIONS: &'static str = include_str!("combinations.txt");
-    const SWARM: &'static str = include_str!("swarm.txt");
+    const FEATURES: Option<&'static dyn Features> = features!(swarm: include_str!("swarm.txt"));
 
     fn instances() -> Vec<Instance<Parameters>> {
         INSTANCES.all()
-    }
-
-    fn placements() -> Vec<Placement> {
-        INSTANCES.placements()
     }
 
     fn fixed_instance() -> Option<FixedInstance> {

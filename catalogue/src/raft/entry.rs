@@ -4,7 +4,8 @@ use quorate::raft::{Message, Register};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, FixedInstance, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
-use quorate_checker::instances::{Instance, Placement};
+use quorate_checker::features::Features;
+use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_system::entry::{in_actor_system, in_quotient, in_system_or_orbits};
 use quorate_system::framework::Framework;
@@ -84,17 +85,11 @@ impl Family for RaftEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "raft";
     const SUMMARY: &'static str = "a replicated log, with snapshots, reads and sessions";
-    const FEATURES: &'static str = features!();
-    const COMBINATIONS: &'static str = include_str!("combinations.txt");
+    const FEATURES: Option<&'static dyn Features> = features!(swarm: include_str!("swarm.txt"));
     const TOURS: &'static str = include_str!("tours.txt");
-    const SWARM: &'static str = include_str!("swarm.txt");
 
     fn instances() -> Vec<Instance<Parameters>> {
         INSTANCES.all()
-    }
-
-    fn placements() -> Vec<Placement> {
-        INSTANCES.placements()
     }
 
     fn fixed_instance() -> Option<FixedInstance> {

@@ -3,7 +3,8 @@
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
-use quorate_checker::instances::{Instance, Placement};
+use quorate_checker::features::Features;
+use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_system::entry::in_system;
 use quorate_system::mutant::Mutated;
@@ -23,15 +24,10 @@ impl Family for RegistersEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "registers";
     const SUMMARY: &'static str = "write-once registers on Paxos";
-    const FEATURES: &'static str = features!();
-    const COMBINATIONS: &'static str = include_str!("combinations.txt");
+    const FEATURES: Option<&'static dyn Features> = features!();
 
     fn instances() -> Vec<Instance<Parameters>> {
         INSTANCES.all()
-    }
-
-    fn placements() -> Vec<Placement> {
-        INSTANCES.placements()
     }
 
     fn validate(parameters: &Parameters) -> Result<(), String> {

@@ -11,7 +11,8 @@ use std::thread::{available_parallelism, scope};
 use clap::{Arg, ArgMatches, Command, value_parser};
 use itertools::Itertools;
 use quorate_checker::Settings;
-use quorate_checker::cli::{AddedCommand, Format, print, tables};
+use quorate_checker::cli::output::tables;
+use quorate_checker::cli::{AddedCommand, Format, print};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::{AddedTable, Outcome, Report};
 use quorate_checker::svg::{Attribute, Svg};
@@ -134,11 +135,7 @@ impl AddedCommand for AtlasCommand {
             .arg(file("svg", "Draw the verdicts to FILE as SVG"))
     }
 
-    fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
-        self.run_as(env!("CARGO_PKG_NAME"), matches, format)
-    }
-
-    fn run_as(
+    fn run(
         &self,
         program: &str,
         matches: &ArgMatches,

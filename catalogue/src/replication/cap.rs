@@ -2,7 +2,8 @@
 //! table shows whether a partition costs it availability or linearizability.
 
 use clap::{ArgMatches, Command};
-use quorate_checker::cli::{AddedCommand, Format, print, tables};
+use quorate_checker::cli::output::tables;
+use quorate_checker::cli::{AddedCommand, Format, print};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::{AddedTable, Cell, Outcome, RunReport, json_line};
 use quorate_system::adversary::{Attack, GivenUp};
@@ -28,7 +29,7 @@ impl AddedCommand for CapCommand {
         Command::new("cap").about("Show what each replicated object gives up in a partition")
     }
 
-    fn run(&self, _: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
+    fn run(&self, _: &str, _: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
         let (objects, mutants) = attack_all()?;
         let table = cap(&objects);
         match format {

@@ -4,7 +4,8 @@ use itertools::Itertools;
 use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Entry, Family, MutantSummary, UsageError, parsed_flags};
-use quorate_checker::instances::{DEFAULT, Instance, Placement, instance, with_flags};
+use quorate_checker::features::Features;
+use quorate_checker::instances::{DEFAULT, Instance, instance, with_flags};
 use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, Report};
 use quorate_system::adversary::Attack;
@@ -92,8 +93,7 @@ impl<R: Replication> Family for ReplicationEntry<R> {
     const NAME: &'static str = R::NAME;
     const SUMMARY: &'static str = R::SUMMARY;
     const TOURS: &'static str = R::TOURS;
-    const FEATURES: &'static str = R::FEATURES;
-    const COMBINATIONS: &'static str = R::COMBINATIONS;
+    const FEATURES: Option<&'static dyn Features> = Some(&R::FEATURES);
 
     fn presentation() -> Presentation {
         R::presentation()
@@ -101,10 +101,6 @@ impl<R: Replication> Family for ReplicationEntry<R> {
 
     fn instances() -> Vec<Instance<R::Parameters>> {
         R::instances().all()
-    }
-
-    fn placements() -> Vec<Placement> {
-        R::instances().placements()
     }
 
     fn validate(parameters: &R::Parameters) -> Result<(), String> {

@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::Replicated;
 use super::object::Object;
 use super::scenario::Scenario;
+use crate::features::FeatureFiles;
 use crate::instances::Instances;
 
 /// The parameters of models of replicated objects.
@@ -40,11 +41,7 @@ pub trait Replication: Copy + Sync + 'static {
 
     /// The protocol features to check in combination: see
     /// [`Family::FEATURES`](quorate_checker::entry::Family::FEATURES).
-    const FEATURES: &'static str;
-
-    /// The generated instances that check combinations of features: see
-    /// [`Family::COMBINATIONS`](quorate_checker::entry::Family::COMBINATIONS).
-    const COMBINATIONS: &'static str;
+    const FEATURES: FeatureFiles;
 
     /// True if the protocol holds elections. The model then bounds the number of terms.
     const CAMPAIGNS: bool = false;

@@ -13,6 +13,7 @@ use super::{
     write_once,
 };
 use crate::entry::{find, right_or_wrong, summaries};
+use crate::features::FeatureFiles;
 use crate::instances::Instances;
 use crate::mutant::Mutant;
 use crate::presentation::{Group, Titles};
@@ -50,13 +51,15 @@ macro_rules! replication {
         impl Replication for $type {
             type Parameters = $module::parameters::Parameters;
             $($constant)*
-            const FEATURES: &'static str = concat!(
-                include_str!("../environment.txt"),
-                include_str!("environment.txt"),
-                include_str!(concat!(stringify!($module), "/features.txt"))
-            );
-            const COMBINATIONS: &'static str =
-                include_str!(concat!(stringify!($module), "/combinations.txt"));
+            const FEATURES: FeatureFiles = FeatureFiles {
+                declaration: concat!(
+                    include_str!("../environment.txt"),
+                    include_str!("environment.txt"),
+                    include_str!(concat!(stringify!($module), "/features.txt"))
+                ),
+                combinations: include_str!(concat!(stringify!($module), "/combinations.txt")),
+                swarm: "",
+            };
 
             fn instances() -> &'static Instances<Self::Parameters> {
                 static INSTANCES: Instances<$module::parameters::Parameters> =

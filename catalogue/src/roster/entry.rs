@@ -5,7 +5,7 @@ use quorate::roster::{Rules, Standard};
 use quorate_checker::check::{AnyModel, shown_model};
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
-use quorate_checker::instances::{Instance, Placement};
+use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use serde_json::{Value, json};
 
@@ -30,10 +30,6 @@ impl Family for RosterEntry {
 
     fn instances() -> Vec<Instance<Parameters>> {
         INSTANCES.all()
-    }
-
-    fn placements() -> Vec<Placement> {
-        INSTANCES.placements()
     }
 
     fn validate(parameters: &Parameters) -> Result<(), String> {

@@ -6,7 +6,8 @@ use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
-use quorate_checker::instances::{Instance, Placement};
+use quorate_checker::features::Features;
+use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_checker::report::{AddedTable, Report};
 use quorate_system::cost;
@@ -46,15 +47,10 @@ impl Family for ThreePhaseCommitEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "three-phase-commit";
     const SUMMARY: &'static str = "non-blocking atomic commit, given accurate timeouts";
-    const FEATURES: &'static str = features!();
-    const COMBINATIONS: &'static str = include_str!("combinations.txt");
+    const FEATURES: Option<&'static dyn Features> = features!();
 
     fn instances() -> Vec<Instance<Parameters>> {
         INSTANCES.all()
-    }
-
-    fn placements() -> Vec<Placement> {
-        INSTANCES.placements()
     }
 
     fn validate(parameters: &Parameters) -> Result<(), String> {

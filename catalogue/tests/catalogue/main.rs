@@ -1,12 +1,20 @@
 //! Quick tests of the models. They use only the catalogue, so they compile no model again.
 
 mod expectations;
-mod features;
 mod flags;
 mod main_protocols;
+mod predicates;
 mod recorded_histories;
+mod shards;
+mod static_reports;
 mod tiers;
 mod titles;
+
+// The library builds no unit tests, so this suite compiles the modules that have some.
+#[path = "../../src/command_line/mod.rs"]
+pub mod command_line;
+#[path = "../../src/features/mod.rs"]
+pub mod features;
 
 use quorate_checker::Settings;
 use quorate_checker::entry::no_flags;

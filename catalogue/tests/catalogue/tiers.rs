@@ -12,15 +12,13 @@ fn exactly_the_instances_outside_all_tiers_are_listed_as_not_run_regularly() {
     assert!(PARTS.contains("\n    optimised catalogue --deep "));
     let mut outside = Vec::new();
     for model in MODELS {
-        let (mutants, placements) = (model.mutants(), model.placements());
+        let mutants = model.mutants();
         for listed in model.instances().iter().filter(|it| !it.by_default) {
             let name = listed.instance;
-            let is_deep = placements
-                .iter()
-                .any(|it| it.instance == name && it.is_deep);
+
             let is_tested = model.name() == "sketches" && TESTED_SKETCHES.contains(name);
             // catalogue/tests/models/mutants.rs checks the instance of each mutant without the mutant.
-            if !is_deep && !is_tested && mutants.iter().all(|it| it.instance != name) {
+            if !listed.is_deep && !is_tested && mutants.iter().all(|it| it.instance != name) {
                 outside.push(format!("{} --instance {name}", model.name()));
             }
         }

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use clap::Command;
 use quorate_checker::entry::Entry;
-use quorate_checker::features::{uncovered, unexercised};
 use quorate_models::catalogue::{self, MODELS};
+use quorate_models::features::{FeatureFiles, uncovered, unexercised};
 
 /// Whether an instance or a mutant's instance is generated.
 pub fn is_generated(instance: &str) -> bool {
@@ -26,8 +26,8 @@ fn every_flag_of_every_model_is_in_its_declaration_of_features() {
     for model in models() {
         let command = model.flags(Command::new("flags"));
         let flags = command.get_arguments().filter_map(|flag| flag.get_long());
-        let lines = model
-            .features()
+        let lines = FeatureFiles::of(model)
+            .declaration
             .lines()
             .filter(|line| !line.starts_with('#'));
         let words = lines.flat_map(|line| line.split([' ', ':']));

@@ -83,14 +83,10 @@ fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
     for model in MODELS {
         let flags = model.flags(Command::new("flags"));
         let flags = flags.get_matches_from(["flags"]);
-        let (mutants, placements) = (model.mutants(), model.placements());
+        let mutants = model.mutants();
         for listed in model.instances().iter().filter(|it| !it.by_default) {
             let name = listed.instance;
-            if mutants.iter().any(|it| it.instance == name)
-                && !placements
-                    .iter()
-                    .any(|it| it.instance == name && it.is_deep)
-            {
+            if mutants.iter().any(|it| it.instance == name) && !listed.is_deep {
                 let check = model.check(name, &flags, &Settings::default());
                 let report = check.expect("a listed instance");
                 assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");

@@ -176,9 +176,7 @@ fn subsumption_reaches_the_tuples_of_every_default_instance_that_allows_it() {
             let mut all = $protocol::parameters::INSTANCES.all();
             all.retain(|it| it.by_default && allows_subsumption(&it.summary("").parameters));
             // An instance that names a reduced search is too large for the full one.
-            for placed in $protocol::parameters::INSTANCES.placements() {
-                all.retain(|it| it.name != placed.instance || placed.search.is_none());
-            }
+            all.retain(|it| it.search.is_none());
             for listed in &all {
                 assert_same_tuples!($protocol, $name, listed.name, "", false);
             }

@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use clap::Command;
 use quorate_checker::entry::Entry;
 use quorate_models::catalogue::MODELS;
+use quorate_models::features::FeatureFiles;
 
 fn with_swarms() -> Vec<&'static dyn Entry> {
     let models: Vec<_> = MODELS
         .iter()
         .copied()
-        .filter(|model| !model.swarm().is_empty())
+        .filter(|model| !FeatureFiles::of(*model).swarm.is_empty())
         .collect();
     assert!(models.iter().any(|model| model.name() == "raft"));
     models
@@ -24,8 +25,8 @@ fn a_swarm_uses_each_flag_of_its_model_or_says_that_it_does_not() {
             .get_arguments()
             .filter_map(|flag| flag.get_long())
             .collect();
-        let lines = model
-            .swarm()
+        let lines = FeatureFiles::of(model)
+            .swarm
             .lines()
             .filter(|line| !line.is_empty() && !line.starts_with('#'));
         let mut declared = BTreeSet::new();

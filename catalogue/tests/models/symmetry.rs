@@ -152,12 +152,12 @@ fn in_each_default_instance_the_orbits_have_as_many_states_as_there_are_without_
 
 /// Looks for each mutant without symmetry and with it, where it can be had with symmetry. Returns how many were compared.
 fn assert_mutants_are_found<F: Family>(with_symmetry: fn(&mut F::Parameters)) -> usize {
-    let placements = F::placements();
+    let instances = F::instances();
     // An instance that names a reduced search is too large for the full one.
     let is_large = |name| {
-        placements
+        instances
             .iter()
-            .any(|it| it.instance == name && it.search.is_some())
+            .any(|it| it.name == name && it.search.is_some())
     };
     let mut found = 0;
     for mutant in F::mutants()

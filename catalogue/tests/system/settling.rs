@@ -3,7 +3,7 @@
 
 use quorate::protocol::ProcessId;
 use quorate_checker::report::{Outcome, PropertyReport, Report, RunReport, Stop};
-use quorate_checker::{Condition, Search};
+use quorate_checker::{Condition, Search, Settings};
 use quorate_system::scoped::{All, pairs, processes, running_eventually_always};
 use quorate_system::{
     Disk, Environment, FullLinks, NetworkKind, ProtocolCheck, ProtocolState, Settling,

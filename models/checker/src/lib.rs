@@ -146,7 +146,10 @@ pub use search::stateright_engine::check_with_stateright;
 pub use search::{Engine, FingerprintBits, Options, Search, Settings, Walks, quotient};
 pub use search::{explore::explore_with, panics::panic_message};
 #[doc(hidden)]
-pub use {cli::program, families::features, families::request, reports::sequence, search::stepper};
+pub use {
+    cli::program, families::features, families::request, families::selection, reports::sequence,
+    search::stepper,
+};
 #[doc(hidden)]
 pub use {
     reports::facts, search::actors::Host, search::memory_limit::MemoryLimit, search::subsumption,

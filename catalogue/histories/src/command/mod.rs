@@ -172,7 +172,7 @@ impl AddedCommand for HistoryCommand {
             )
     }
 
-    fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
+    fn run(&self, _: &str, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
         let initial = matches.get_one::<String>("initial");
         let workload = matches.get_one::<Workload>("workload").copied();
         let object = matches.get_one("object").copied();

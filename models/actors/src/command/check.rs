@@ -9,10 +9,11 @@ use clap::Args;
 use console::style;
 use itertools::Itertools;
 use quorate_actors::selection::{INSTANCE, Method, Model, Row};
-use quorate_checker::cli::{
-    CONFIRM_LIVENESS_HELP, Format, Watch, interrupt, json, named_by, paragraph,
-    refusal_of_confirm_liveness,
-};
+use quorate_checker::cli::arguments::refusal_of_confirm_liveness;
+use quorate_checker::cli::plan::named_by;
+use quorate_checker::cli::progress::Watch;
+use quorate_checker::cli::syntax::CONFIRM_LIVENESS_HELP;
+use quorate_checker::cli::{Format, interrupt, json, paragraph};
 use quorate_checker::report::{Outcome, Report};
 use quorate_checker::{Engine, Progress, Settings};
 

@@ -3,8 +3,10 @@
 use console::style;
 use itertools::Itertools;
 use quorate_actors::selection::Model;
+use quorate_checker::cli::layout::wrap;
+use quorate_checker::cli::output::search_line;
 use quorate_checker::cli::printed_runs::PrintedRuns;
-use quorate_checker::cli::{paragraph, print, search_line, wrap};
+use quorate_checker::cli::{paragraph, print};
 use quorate_checker::panics::with_place;
 use quorate_checker::report::{
     Outcome, PropertyReport, Report, RunReport, SAME_STATES, SAME_WORST_CASES, WorstCase,

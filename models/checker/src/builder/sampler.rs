@@ -7,7 +7,8 @@ use quorate_engine::check::Check;
 
 use super::choices::Choices;
 use super::collector::Collector;
-use crate::cli::{interrupt, named_by};
+use crate::cli::interrupt;
+use crate::cli::plan::named_by;
 use crate::reports::actors::ActorView;
 use crate::reports::listed::UsageError;
 use crate::reports::samples::{Observation, SampleReport, Sampling};

@@ -11,7 +11,7 @@ use super::line::CommandLine;
 use super::plan::Planned;
 use crate::families::assumptions::FlagList;
 use crate::families::entry::{Subject, no_flags};
-use crate::families::features::Declaration;
+use crate::families::features::Features;
 use crate::families::instances::DEFAULT;
 use crate::properties::{End, Progress};
 use crate::reports::report::{PropertyReport, Report, Stop, is_liveness};
@@ -157,7 +157,9 @@ impl Undecided<'_> {
 
     fn reduced(&self) -> Vec<String> {
         let (entry, report) = (self.planned.entry, self.report);
-        let symmetry = Declaration::of(entry).symmetry_flags().collect_vec();
+        let symmetry = entry
+            .features()
+            .map_or_else(Vec::new, Features::symmetry_flags);
         let is_on = |(flag, value): &(&str, &str)| {
             let own = &report.parameters[flag.trim_start_matches('-')];
             value.parse::<Value>().is_ok_and(|it| it == *own)

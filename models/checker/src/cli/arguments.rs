@@ -6,24 +6,18 @@ use std::time::Duration;
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
-use itertools::Itertools;
 
 use super::interrupt;
 use super::line::{CommandLine, Format};
-use super::shard::Shard;
 use super::syntax::{
-    ALLOWED_HOSTS, CONFIRM_LIVENESS, DEEP, FAIL_FAST, LIVENESS, SEARCH, SHARD, STATERIGHT,
-    STATES_MAX, STATES_MAX_FLAG, SWARM, command, has_flag, is_refused, search_flags,
+    ALLOWED_HOSTS, CONFIRM_LIVENESS, FAIL_FAST, LIVENESS, SEARCH, STATERIGHT, STATES_MAX,
+    STATES_MAX_FLAG, is_refused,
 };
 use crate::families::assumptions::{FlagList, for_liveness};
 use crate::families::entry::{Entry, Subject, find};
 use crate::families::instances::DEFAULT;
 use crate::reports::listed::UsageError;
 use crate::search::{Engine, FingerprintBits, Search, Settings, Walks};
-
-pub fn wants_swarm(flags: &ArgMatches) -> bool {
-    given(flags, SWARM) == Some(&true)
-}
 
 /// Returns the number and length of the random walks, and the seed of the first walk.
 pub fn walks(flags: &ArgMatches) -> Result<(Walks, u64), UsageError> {
@@ -54,27 +48,27 @@ pub fn wants_stateright(explore: &ArgMatches) -> bool {
 
 /// Rejects a search flag, such as `--threads`, on a command that does not search. A command may
 /// still define its own flag of that name.
-pub fn refuse_search_flags(
-    line: &CommandLine,
-    matches: &ArgMatches,
-    command: &str,
-) -> Result<(), UsageError> {
-    let is_declared = |flag: &Arg| {
-        let mut added = line.commands.iter().map(|added| added.command());
-        added.any(|added| added.get_name() == command && has_flag(&added, flag))
+fn refuse_search_flags(syntax: &Command, matches: &ArgMatches) -> Result<(), UsageError> {
+    let Some(command) = matches
+        .subcommand_name()
+        .and_then(|it| syntax.find_subcommand(it))
+    else {
+        return Ok(());
     };
     let is_given = |flag: &Arg| {
         let id = flag.get_id().as_str();
         matches.ids().any(|known| known == id)
             && matches.value_source(id) == Some(ValueSource::CommandLine)
     };
-    let mut flags = search_flags().into_iter();
-    match flags.find(|flag| is_given(flag) && is_refused(line, flag, command) && !is_declared(flag))
+    match command
+        .get_arguments()
+        .find(|flag| is_refused(flag) && is_given(flag))
     {
         None => Ok(()),
         Some(flag) => Err(UsageError(format!(
-            "--{} applies only to check, mutants and simulate, not to '{command}'",
-            flag.get_long().expect("every search flag has a long name")
+            "--{} applies only to check, mutants and simulate, not to '{}'",
+            flag.get_long().expect("every search flag has a long name"),
+            command.get_name(),
         ))),
     }
 }
@@ -118,19 +112,8 @@ pub fn wants_only_safety(check: &ArgMatches) -> bool {
     is_set(check, "only-safety")
 }
 
-pub fn is_deep(matches: &ArgMatches) -> bool {
-    given(matches, DEEP) == Some(&true)
-}
-
-/// Whether searches must run one at a time. `--deep`, `--memory` and `--time` each assume that a
-/// search has the whole machine.
-pub fn searches_alone(matches: &ArgMatches) -> bool {
-    let is_given = |flag| matches.value_source(flag) == Some(ValueSource::CommandLine);
-    is_deep(matches) || is_given("memory") || is_given("time")
-}
-
-/// Rejects `--deep`, `--search` and the state limit if the command or engine does not support them.
-pub fn refuse_misplaced(matches: &ArgMatches) -> Result<(), UsageError> {
+/// Rejects each flag that the command or the engine does not support.
+pub fn refuse_misplaced(syntax: &Command, matches: &ArgMatches) -> Result<(), UsageError> {
     if let Some(("check", check)) = matches.subcommand()
         && confirms_liveness(check)
         && let Some(why) = refusal_of_confirm_liveness(engine(check), wants_only_safety(check))
@@ -146,23 +129,19 @@ pub fn refuse_misplaced(matches: &ArgMatches) -> Result<(), UsageError> {
         let why = "--search applies only to check and mutants with the default engine: omit it";
         return Err(UsageError(why.to_owned()));
     }
-    let flag = match (is_deep(matches), states_max(matches)) {
-        (true, _) => "deep",
-        (false, usize::MAX) => return Ok(()),
-        (false, _) => STATES_MAX_FLAG,
-    };
+    if states_max(matches) != usize::MAX {
+        require_own_check(matches, STATES_MAX_FLAG)?;
+    }
+    refuse_search_flags(syntax, matches)
+}
+
+/// Rejects `flag` unless the command is `check`, with the default engine.
+pub fn require_own_check(matches: &ArgMatches, flag: &str) -> Result<(), UsageError> {
     let why = match matches.subcommand() {
-        None => return Ok(()),
         Some(("check", check)) if engine(check) != Engine::Quorate => {
             "needs the default engine: omit --engine".to_owned()
         }
-        Some(("check", check)) if is_deep(matches) && !properties(check).is_empty() => {
-            "checks all properties: omit --property".to_owned()
-        }
-        Some(("check", check)) if is_deep(matches) && wants_only_safety(check) => {
-            "checks all properties: omit --safety".to_owned()
-        }
-        Some(("check", _)) => return Ok(()),
+        None | Some(("check", _)) => return Ok(()),
         Some((command, _)) => format!("applies only to check, not to '{command}'"),
     };
     Err(UsageError(format!("--{flag} {why}")))
@@ -182,43 +161,6 @@ pub fn refusal_of_confirm_liveness(engine: Engine, is_only_safety: bool) -> Opti
 /// The maximum number of states in a search, or `usize::MAX` if no limit is given.
 pub fn states_max(matches: &ArgMatches) -> usize {
     given::<NonZeroUsize>(matches, STATES_MAX).map_or(usize::MAX, |limit| limit.get())
-}
-
-pub fn shard(matches: &ArgMatches) -> Option<Shard> {
-    given(matches, SHARD).copied()
-}
-
-/// Lists the subcommands and arguments of this run in a canonical order. All shards of a run must
-/// have the same list. Resource limits and output flags are omitted, because they may differ
-/// between shards.
-pub fn of_run(line: &CommandLine, matches: &ArgMatches) -> Vec<String> {
-    const LOCAL: [&str; 6] = [SHARD, "format", "verbose", "threads", "memory", "time"];
-    let root = command(line);
-    let (mut names, mut arguments) = (Vec::new(), Vec::new());
-    let mut level = Some((&root, matches));
-    while let Some((command, flags)) = level {
-        for argument in command.get_arguments() {
-            let id = argument.get_id().as_str();
-            let is_local = names.is_empty() && LOCAL.contains(&id);
-            if is_local || flags.value_source(id) != Some(ValueSource::CommandLine) {
-                continue;
-            }
-            let values = flags.get_raw(id).into_iter().flatten();
-            let values = values.map(|value| value.to_string_lossy()).join(",");
-            arguments.push(match argument.get_long() {
-                Some(long) => format!("--{long}={values}"),
-                None => values,
-            });
-        }
-        level = flags.subcommand().and_then(|(name, flags)| {
-            names.push(name.to_owned());
-            Some((command.find_subcommand(name)?, flags))
-        });
-    }
-    if names.is_empty() {
-        names.push("check".to_owned());
-    }
-    [names, arguments].concat()
 }
 
 /// Returns the value of `flag`. A value after the model's name overrides a value before the name.
@@ -334,7 +276,7 @@ pub fn refuse_without_model(line: &CommandLine, explore: &ArgMatches) -> Result<
 }
 
 /// Replaces clap's misleading suggestions for an unknown flag. For example, clap would suggest
-/// `--deep` for `--depth`, but `--deep` takes hours.
+/// the catalogue's `--deep` for `--depth`, but `--deep` takes hours.
 pub fn with_better_tip(mut error: clap::Error) -> clap::Error {
     let is = |kind, flag: &str| error.get(kind) == Some(&ContextValue::String(flag.to_owned()));
     let tip = match () {

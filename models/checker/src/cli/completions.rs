@@ -6,33 +6,29 @@ use std::path::Path;
 use clap::{ArgMatches, Command};
 use clap_complete::Shell;
 
-use super::arguments;
 use super::layout::print;
 use super::line::CommandLine;
-use super::syntax::{self, COMPLETIONS};
+use super::session::Session;
 use crate::families::entry::find;
 use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
 
-/// Runs `completions`. `matches` must be the top-level matches, not the subcommand's.
-pub fn run(
-    line: &CommandLine,
-    program: &Path,
-    matches: &ArgMatches,
-) -> Result<Outcome, UsageError> {
-    arguments::refuse_search_flags(line, matches, COMPLETIONS)?;
-    let flags = matches
-        .subcommand_matches(COMPLETIONS)
-        .expect("it is the command");
+/// Runs `completions`, whose arguments are `flags`.
+pub fn run(session: &Session<'_>, flags: &ArgMatches) -> Result<Outcome, UsageError> {
     let shell = *flags.get_one("shell").expect("it is required");
-    print(script(line, program, shell)?.trim_end());
+    print(script(session.line, &session.syntax, &session.program, shell)?.trim_end());
     Ok(Outcome::AsExpected)
 }
 
 /// Generates the completion script. The script is registered under the file name of `program`,
 /// because a shell looks up completions by that name. [`CommandLine::name`] is unsuitable, because
 /// it may be a path or several words.
-fn script(line: &CommandLine, program: &Path, shell: Shell) -> Result<String, UsageError> {
+fn script(
+    line: &CommandLine,
+    syntax: &Command,
+    program: &Path,
+    shell: Shell,
+) -> Result<String, UsageError> {
     let file = program.file_name().unwrap_or_default().to_string_lossy();
     let file = file.strip_suffix(EXE_SUFFIX).unwrap_or(&file);
     let models = line.models.iter().map(|model| model.name());
@@ -40,7 +36,7 @@ fn script(line: &CommandLine, program: &Path, shell: Shell) -> Result<String, Us
     let generate = |name: &str| {
         // The generator panics if a write fails, so give it an in-memory buffer.
         let mut script = Vec::new();
-        let mut command = with_names(line).name(&*name.to_owned().leak());
+        let mut command = with_names(line, syntax.clone()).name(&*name.to_owned().leak());
         clap_complete::generate(shell, &mut command, name, &mut script);
         String::from_utf8(script).expect("the script is made of strings")
     };
@@ -71,7 +67,7 @@ fn require_plain_word(name: &str) -> Result<(), UsageError> {
 
 /// Builds a `Command` that offers the names of models, instances and mutants for completion. The
 /// real parser accepts any name instead, so that its errors can suggest the closest match.
-fn with_names(line: &CommandLine) -> Command {
+fn with_names(line: &CommandLine, syntax: Command) -> Command {
     let of_model = |command: Command| {
         let Ok(model) = find(line.models, command.get_name()) else {
             return command;
@@ -81,15 +77,12 @@ fn with_names(line: &CommandLine) -> Command {
         let command = suggest(command, "instance", instances.collect());
         suggest(command, "mutant", mutants.collect())
     };
-    syntax::command(line).mut_subcommands(|command| match command.get_name() {
+    syntax.mut_subcommands(|command| match command.get_name() {
         "list" | "mutants" => {
             let models = line.models.iter().map(|model| model.name());
             suggest(command, "model", models.collect())
         }
-        "check" | "simulate" | "explore" | "draw" | "export" | "report" => {
-            command.mut_subcommands(of_model)
-        }
-        _ => command,
+        _ => command.mut_subcommands(of_model),
     })
 }
 
@@ -110,6 +103,7 @@ mod tests {
 
     use super::*;
     use crate::cli::line::{AddedCommand, Format};
+    use crate::cli::syntax::{COMPLETIONS, command};
 
     const LINE: CommandLine = CommandLine {
         name: "cargo catalogue",
@@ -119,10 +113,19 @@ mod tests {
         commands: &[],
     };
 
+    fn script_of(program: &Path, shell: Shell) -> Result<String, UsageError> {
+        script(
+            &LINE,
+            &command(&LINE, Vec::new(), Vec::new()),
+            program,
+            shell,
+        )
+    }
+
     #[test]
     fn every_script_names_the_file_of_the_program_and_neither_its_directory_nor_its_alias() {
         for &shell in Shell::value_variants() {
-            let script = script(&LINE, Path::new("/elsewhere/my-checker"), shell).unwrap();
+            let script = script_of(Path::new("/elsewhere/my-checker"), shell).unwrap();
             assert!(script.contains("my-checker"), "{script}");
             assert!(!script.contains("elsewhere"), "{script}");
             assert!(!script.contains("cargo"), "{script}");
@@ -131,7 +134,7 @@ mod tests {
 
     #[test]
     fn a_file_name_that_needs_quotes_is_refused() {
-        let UsageError(message) = script(&LINE, Path::new("my checker"), Shell::Bash).unwrap_err();
+        let UsageError(message) = script_of(Path::new("my checker"), Shell::Bash).unwrap_err();
         assert!(message.contains("'my checker'"), "{message}");
     }
 
@@ -143,7 +146,7 @@ mod tests {
                 Command::new(COMPLETIONS).arg(Arg::new("shell"))
             }
 
-            fn run(&self, _: &ArgMatches, _: Format) -> Result<Outcome, UsageError> {
+            fn run(&self, _: &str, _: &ArgMatches, _: Format) -> Result<Outcome, UsageError> {
                 Ok(Outcome::NotExhausted)
             }
         }

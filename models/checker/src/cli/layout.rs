@@ -92,7 +92,7 @@ pub fn count(number: usize) -> String {
 }
 
 /// Formats a count with its noun, such as "1 state" or "2 properties". The noun must be regular.
-pub(crate) fn counted(number: usize, noun: &str) -> String {
+pub fn counted(number: usize, noun: &str) -> String {
     match (number, noun.strip_suffix('y')) {
         (1, _) => format!("1 {noun}"),
         (_, Some(stem)) => format!("{} {stem}ies", count(number)),

@@ -28,8 +28,8 @@ pub struct CommandLine {
     pub version: &'static str,
     /// The models, in the order in which they are checked.
     pub models: &'static [&'static dyn Entry],
-    /// The program's additional commands. A command named `completions`, `coverage`, `export`,
-    /// `merge` or `report` replaces the checker's command of that name.
+    /// The program's additional commands. A command named `completions` or `export` replaces
+    /// the checker's command of that name.
     pub commands: &'static [&'static dyn AddedCommand],
 }
 
@@ -38,28 +38,18 @@ pub trait AddedCommand: Sync {
     /// Defines the command's name and arguments. The global flags are added automatically.
     fn command(&self) -> Command;
 
-    /// Runs the command.
+    /// Runs the command. `program` is the program's [name](CommandLine::name), so that a message
+    /// can suggest a command for the user to type.
     ///
     /// # Errors
     ///
     /// If the arguments are invalid. The program then exits with status 2.
-    fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError>;
-
-    /// Like [`run`](Self::run), but also receives the program's [name](CommandLine::name), so that
-    /// a message can suggest a command for the user to type. The checker always calls this method.
-    /// The default implementation calls `run`.
-    ///
-    /// # Errors
-    ///
-    /// If the arguments are invalid. The program then exits with status 2.
-    fn run_as(
+    fn run(
         &self,
-        _program: &str,
+        program: &str,
         matches: &ArgMatches,
         format: Format,
-    ) -> Result<Outcome, UsageError> {
-        self.run(matches, format)
-    }
+    ) -> Result<Outcome, UsageError>;
 }
 
 impl Debug for CommandLine {

@@ -3,6 +3,9 @@
 //! The status is 0 if all verdicts are expected, 1 if any verdict is unexpected, 2 after a usage
 //! error, and 3 if a search or a property is left undecided.
 
+// The hidden modules are public for Quorate's other packages.
+#![allow(missing_debug_implementations)]
+
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -14,116 +17,95 @@ use crate::reports::address::RunNumbers;
 use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
 use crate::reports::shown::Colours;
-use crate::search::Engine;
 
 mod advice;
-mod arguments;
-mod cells;
-mod child;
+#[doc(hidden)]
+pub mod arguments;
 mod completions;
-mod coverage;
 mod explore;
 mod export;
 #[doc(hidden)]
 pub mod interrupt;
-mod lanes;
-pub(crate) mod layout;
+#[doc(hidden)]
+pub mod lanes;
+#[doc(hidden)]
+pub mod layout;
 mod line;
 mod list;
-mod liveness;
-mod merge;
+#[doc(hidden)]
+pub mod liveness;
 mod model_help;
-mod output;
-mod part;
-mod plan;
+#[doc(hidden)]
+pub mod output;
+#[doc(hidden)]
+pub mod plan;
 #[doc(hidden)]
 pub mod printed_runs;
 #[doc(hidden)]
 pub mod program;
-mod progress;
+#[doc(hidden)]
+pub mod progress;
 #[doc(hidden)]
 pub mod sample;
-mod session;
-mod shard;
-mod site;
-mod summary;
-mod swarm;
-mod syntax;
+#[doc(hidden)]
+pub mod session;
+#[doc(hidden)]
+pub mod summary;
+#[doc(hidden)]
+pub mod syntax;
 #[cfg(test)]
 mod tests;
-mod verdict;
+#[doc(hidden)]
+pub mod verdict;
 mod violations;
 mod walked;
 
+#[doc(inline)]
 pub use layout::{Table, json, paragraph, print};
 pub use line::{AddedCommand, CommandLine, Format};
 pub(crate) use output::failure;
-pub use output::tables;
 use plan::Plan;
-use session::Session;
-#[doc(hidden)]
-pub use {
-    arguments::refusal_of_confirm_liveness,
-    lanes::as_finished,
-    layout::{count, wrap},
-    output::search_line,
-    plan::named_by,
-    progress::{Watch, print_between},
-    syntax::CONFIRM_LIVENESS_HELP,
-};
+use session::{Session, worst};
 
 const WRONG_USAGE: u8 = 2;
 
 impl CommandLine {
     /// Runs the command line. The first argument is the program's name.
     pub fn run(&self, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-        let arguments: Vec<OsString> = arguments.into_iter().collect();
-        let program = PathBuf::from(arguments.first().cloned().unwrap_or_default());
-        // Usage errors that clap detects exit here with status 2.
-        let matches = syntax::command(self).try_get_matches_from(arguments);
-        let matches = matches.unwrap_or_else(|error| arguments::with_better_tip(error).exit());
-        let outcome = match matches.subcommand_name() {
-            Some(syntax::COMPLETIONS) if !self.adds(syntax::COMPLETIONS) => {
-                completions::run(self, &program, &matches)
-            }
-            _ => dispatch(self, &matches),
-        };
-        match outcome {
-            Ok(outcome) => ExitCode::from(outcome.exit_code()),
-            Err(error) => {
-                eprintln!("error: {error}");
-                ExitCode::from(WRONG_USAGE)
-            }
+        exit_code(self.outcome(arguments.into_iter().collect()))
+    }
+
+    fn outcome(&self, arguments: Vec<OsString>) -> Result<Outcome, UsageError> {
+        let syntax = syntax::command(self, Vec::new(), Vec::new());
+        let session = Session::parse(self, syntax, arguments);
+        arguments::refuse_misplaced(&session.syntax, &session.matches)?;
+        dispatch(&session)
+    }
+}
+
+/// Prints a usage error, if there is one.
+#[doc(hidden)]
+pub fn exit_code(outcome: Result<Outcome, UsageError>) -> ExitCode {
+    match outcome {
+        Ok(outcome) => ExitCode::from(outcome.exit_code()),
+        Err(error) => {
+            eprintln!("error: {error}");
+            ExitCode::from(WRONG_USAGE)
         }
     }
 }
 
-fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageError> {
-    let (session, format) = (Session::new(line, matches), arguments::format(matches));
-    arguments::refuse_misplaced(matches)?;
-    match matches.subcommand() {
-        None | Some(("check" | "mutants" | "simulate", _)) => interrupt::listen(),
-        Some((command, _)) => arguments::refuse_search_flags(line, matches, command)?,
+/// Runs the command that the user has given.
+#[doc(hidden)]
+pub fn dispatch(session: &Session<'_>) -> Result<Outcome, UsageError> {
+    let (line, matches, format) = (session.line, &session.matches, session.format);
+    if let None | Some("check" | "mutants" | "simulate") = matches.subcommand_name() {
+        interrupt::listen();
     }
     match matches.subcommand() {
-        None => {
-            let plan = Plan::of_models(line.models, None)?;
-            session.check(&plan.in_tier(matches)?)
-        }
-        Some(("check", check)) => {
-            let engine = arguments::engine(check);
-            if arguments::wants_liveness(check) && engine != Engine::Quorate {
-                let why = "--liveness needs the default engine: omit --engine";
-                return Err(UsageError(why.to_owned()));
-            }
-            let only_safety = arguments::wants_only_safety(check);
-            if only_safety && arguments::wants_liveness(check) {
-                return Err(UsageError("--safety excludes --liveness".to_owned()));
-            }
-            let plan = Plan::of_command(line, check)?.in_tier(matches)?;
-            let wanted = arguments::properties(check);
-            let plan = plan.with_properties(&wanted, only_safety, &session.settings)?;
-            session.check(&plan)
+        None | Some(("check", _)) => {
+            let check = matches.subcommand_matches("check");
+            session.check(&Plan::of_check(line, check, &session.settings)?)
         }
         Some(("list", list)) => {
             let model = list.get_one::<String>("model");
@@ -136,27 +118,26 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
             }
             Ok(Outcome::AsExpected)
         }
-        Some(("mutants", mutants)) => session.mutants(mutants),
+        Some(("mutants", flags)) => {
+            let outcomes = session.check_mutants(session.select_mutants(flags)?)?;
+            Ok(outcomes.map_or_else(|| session.interrupted(), worst))
+        }
         Some(("simulate", simulate)) => {
             let (entry, subject, flags) = arguments::opened(line, simulate)?;
-            session.simulate(entry, subject, flags)
+            let (walks, first_seed) = arguments::walks(flags)?;
+            session.simulate(entry, subject, flags, walks, first_seed)
         }
         Some(("explore", flags)) => explore::run(line, flags, arguments::limits(matches)),
         Some(("draw", matches)) => draw(line, matches).map(|()| Outcome::AsExpected),
-        Some((syntax::MERGE, flags)) if !line.adds(syntax::MERGE) => merge::run(flags, format),
         Some((syntax::EXPORT, _)) if !line.adds(syntax::EXPORT) => export::run(line, matches),
-        Some((syntax::REPORT, _)) if !line.adds(syntax::REPORT) => {
-            interrupt::listen();
-            site::run(line, matches)
-        }
-        Some((syntax::COVERAGE, flags)) if syntax::offers_coverage(line) => {
-            coverage::run(line, flags, format)
+        Some((syntax::COMPLETIONS, flags)) if !line.adds(syntax::COMPLETIONS) => {
+            completions::run(session, flags)
         }
         Some((name, matches)) => {
             let mut added = line.commands.iter();
             let command = added.find(|command| command.command().get_name() == name);
             let command = command.expect("the parser knows the command");
-            command.run_as(line.name, matches, format)
+            command.run(line.name, matches, format)
         }
     }
 }

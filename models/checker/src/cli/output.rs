@@ -9,7 +9,6 @@ use super::verdict::{NOTHING_CHECKED, Shown, kind, rank};
 use super::walked;
 use crate::families::entry::Entry;
 use crate::families::selection::Selection;
-use crate::families::swarm;
 use crate::properties::Strength;
 use crate::reports::facts;
 use crate::reports::presentation::Presentation;
@@ -67,7 +66,7 @@ impl<'a> Printer<'a> {
         }
     }
 
-    fn bounds(&self, report: &Report) {
+    pub fn bounds(&self, report: &Report) {
         let bounds = (self.presentation.bounds)(&report.parameters);
         paragraph(&format!("{} {}: {bounds}.", report.model, report.instance));
     }
@@ -269,15 +268,8 @@ impl<'a> Printer<'a> {
     }
 
     /// Prints the result of random walks.
-    pub fn simulated(&self, report: &Report) {
+    pub fn walks(&self, report: &Report) {
         let steps = report.states.generated;
-        match report.instance == swarm::NAME && report.parameters == serde_json::json!({}) {
-            true => paragraph(&format!(
-                "{}: each walk has a random subset of the features.",
-                report.model
-            )),
-            false => self.bounds(report),
-        }
         paragraph(&format!(
             "Random walks: {} steps ({} per second), about {}, longest run {}.",
             count(steps),

@@ -1,7 +1,5 @@
 //! The instances and properties that a `check` command selects.
 
-use std::iter::repeat;
-
 use clap::ArgMatches;
 use itertools::Itertools;
 
@@ -9,7 +7,6 @@ use super::arguments;
 use super::line::CommandLine;
 use crate::families::assumptions::{Assumed, FlagList, for_liveness};
 use crate::families::entry::{Entry, Subject, find, no_flags};
-use crate::families::features::{Matrix, declared};
 use crate::families::instances::DEFAULT;
 use crate::reports::listed::UsageError;
 use crate::reports::report::Report;
@@ -22,9 +19,6 @@ pub struct Planned<'a> {
     pub flags: ArgMatches,
     /// The names of the properties to check; `None` for all.
     pub properties: Option<Vec<&'static str>>,
-    /// True if the instance was generated to test one combination of protocol features. `--deep`
-    /// adds these instances at the end of the plan.
-    pub is_cell: bool,
 }
 
 /// The instances to check, in order.
@@ -40,7 +34,7 @@ pub struct Plan<'a> {
 impl<'a> Plan<'a> {
     /// Plans the default instances of `models`. If `name` is given, plans only the instances with
     /// that name.
-    pub fn of_models(models: &[&'a dyn Entry], name: Option<&str>) -> Result<Self, UsageError> {
+    fn of_models(models: &[&'a dyn Entry], name: Option<&str>) -> Result<Self, UsageError> {
         let (mut instances, mut others) = (Vec::new(), Vec::new());
         for &entry in models {
             let flags = no_flags(entry);
@@ -54,7 +48,6 @@ impl<'a> Plan<'a> {
                     instance: listed.instance.to_owned(),
                     flags: flags.clone(),
                     properties: None,
-                    is_cell: false,
                 });
             }
         }
@@ -70,8 +63,29 @@ impl<'a> Plan<'a> {
         }
     }
 
-    /// Plans a `check` command. The command's flags may come before or after the model's name.
-    pub fn of_command(line: &CommandLine, check: &'a ArgMatches) -> Result<Self, UsageError> {
+    /// Plans `check`, or the default run if `check` is `None`.
+    pub fn of_check(
+        line: &CommandLine,
+        check: Option<&ArgMatches>,
+        settings: &Settings<'_>,
+    ) -> Result<Self, UsageError> {
+        let Some(check) = check else {
+            return Self::of_models(line.models, None);
+        };
+        let only_safety = arguments::wants_only_safety(check);
+        if arguments::wants_liveness(check) && settings.engine != Engine::Quorate {
+            let why = "--liveness needs the default engine: omit --engine";
+            return Err(UsageError(why.to_owned()));
+        }
+        if arguments::wants_liveness(check) && only_safety {
+            return Err(UsageError("--safety excludes --liveness".to_owned()));
+        }
+        let wanted = arguments::properties(check);
+        Self::of_command(line, check)?.with_properties(&wanted, only_safety, settings)
+    }
+
+    /// Plans the instances that a command names. Its flags may come before or after the model's name.
+    pub fn of_command(line: &CommandLine, check: &ArgMatches) -> Result<Self, UsageError> {
         let name = arguments::last_given::<String>(check, "instance").map(String::as_str);
         let wants_liveness = arguments::wants_liveness(check);
         Ok(match check.subcommand() {
@@ -118,7 +132,6 @@ impl<'a> Plan<'a> {
             instance: instance.to_owned(),
             flags,
             properties: None,
-            is_cell: false,
         };
         Ok(Self {
             instances: vec![planned],
@@ -127,54 +140,7 @@ impl<'a> Plan<'a> {
         })
     }
 
-    /// If `--deep` is given, adds each model's larger instances. Also adds the generated instances
-    /// that test combinations of the model's features and faults.
-    pub fn in_tier(mut self, matches: &ArgMatches) -> Result<Self, UsageError> {
-        if !arguments::is_deep(matches) {
-            return Ok(self);
-        }
-        if !self.is_whole {
-            let why =
-                "--deep chooses the instances: omit --instance, --liveness and all parameters";
-            return Err(UsageError(why.to_owned()));
-        }
-        let by_model = self
-            .instances
-            .into_iter()
-            .chunk_by(|planned| planned.entry.name());
-        self.instances = Vec::new();
-        for (_, own) in &by_model {
-            self.instances.extend(own);
-            let entry = self.instances.last().expect("a chunk has an item").entry;
-            let (declaration, array) = declared(entry);
-            let matrix = Matrix {
-                entry,
-                declaration: &declaration,
-                array: &array,
-            };
-            let larger = declaration
-                .deep_instances
-                .iter()
-                .map(|name| (*name).to_owned());
-            let flags = no_flags(entry);
-            let cells = matrix.deep_instances().into_iter().map(|name| (name, true));
-            let added = larger
-                .zip(repeat(false))
-                .chain(cells)
-                .map(|(instance, is_cell)| Planned {
-                    entry,
-                    instance,
-                    flags: flags.clone(),
-                    properties: None,
-                    is_cell,
-                });
-            self.instances.extend(added);
-        }
-        self.instances.sort_by_key(|planned| planned.is_cell);
-        Ok(self)
-    }
-
-    pub fn with_properties(
+    fn with_properties(
         mut self,
         wanted: &[&str],
         only_safety: bool,

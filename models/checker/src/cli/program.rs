@@ -162,21 +162,12 @@ fn passed(report: Report) -> Report {
 /// Lets the user omit the model's name. If the subcommand expects that name and it is missing, this
 /// function inserts `name`.
 fn insert_model_name(arguments: &mut Vec<OsString>, name: &str) {
-    let commands = [
-        "check", "simulate", "explore", "draw", "list", "export", "report",
-    ];
+    let commands = ["check", "simulate", "explore", "draw", "list", "export"];
     let is_command = |argument: &OsString| commands.iter().any(|command| argument == command);
     let Some(command) = arguments.iter().skip(1).position(is_command) else {
         return;
     };
-    let mut after = command + 2;
-    if arguments[command + 1] == "report" {
-        // The syntax is `report DIRECTORY MODEL`, so skip the directory.
-        match arguments.get(after) {
-            Some(next) if !next.as_encoded_bytes().starts_with(b"-") => after += 1,
-            _ => return,
-        }
-    }
+    let after = command + 2;
     if arguments.get(after).is_none_or(|next| next != name) {
         arguments.insert(after, name.into());
     }
@@ -268,8 +259,6 @@ mod tests {
             arguments.join(" ".as_ref())
         };
         assert_eq!(completed("check"), "check");
-        assert_eq!(completed("p report out --n 3"), "p report out lock --n 3");
-        assert_eq!(completed("p report --help"), "p report --help");
         assert_eq!(completed("p check lock -v"), "p check lock -v");
         assert_eq!(
             completed("p check --property lock"),

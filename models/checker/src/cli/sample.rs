@@ -266,7 +266,7 @@ impl<F: Fn(&Sampling) -> Result<SampleReport, UsageError> + Sync> AddedCommand
             .about("Sample timed runs in which messages have delays")
     }
 
-    fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
+    fn run(&self, _: &str, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
         SampleFlags::from_arg_matches(matches)
             .map_err(|it| UsageError(it.to_string()))?
             .given_in(matches)

@@ -5,10 +5,8 @@ use std::time::Duration;
 use console::{measure_text_width, style};
 use itertools::Itertools;
 
-use super::cells::Cells;
 use super::layout::{self, counted, paragraph, print};
 use super::line::CommandLine;
-use super::shard::Shard;
 use super::verdict::{NOTHING_CHECKED, Shown, kind};
 use crate::families::entry::Entry;
 use crate::reports::presentation::{Headline, Presentation};
@@ -247,14 +245,22 @@ pub fn collision_risk(chance: f64) -> String {
     }
 }
 
-/// Prints the totals and the overall result. `walked` is the outcome of the random walks.
-pub fn totals(
-    reports: &[Report],
-    walked: Outcome,
-    cells: &Cells,
-    elapsed: Duration,
-    shard: Option<Shard>,
-) {
+/// The conclusion of a run in which every instance has passed. `passed` begins the sentence, and
+/// `searches` names the searches of `reports`.
+pub fn passed(reports: &[Report], passed: &str, searches: &str) -> String {
+    let mut unfinished = reports.iter().filter(|report| !report.exhausted);
+    let text = match unfinished.find_map(|report| report.stopped) {
+        Some(why @ Stop::Decided) => format!("{passed}: the search stopped {why}"),
+        Some(why) => {
+            format!("{passed} within a bound: the search stopped {why}, and checked no longer run")
+        }
+        None => format!("{passed}: {searches} was exhaustive, and no verdict was unexpected"),
+    };
+    style(text).green().to_string()
+}
+
+/// Prints the totals and the overall result, which is `conclusion` if every instance has passed.
+pub fn totals(reports: &[Report], elapsed: Duration, conclusion: &str) {
     let chance: f64 = reports.iter().map(|report| report.collision_chance).sum();
     let verdicts = reports.iter().map(|report| report.properties.len()).sum();
     // Omit the tenths of a second for a long run, so that the line fits in 80 columns.
@@ -267,44 +273,10 @@ pub fn totals(
         counted(states(reports), "state"),
         elapsed.as_secs_f64(),
     ));
-    let passed = || {
-        match cells.outcome() {
-            Outcome::AsExpected => {}
-            Outcome::NotExhausted => {
-                return style("Some cells are UNDECIDED")
-                    .yellow()
-                    .bold()
-                    .to_string();
-            }
-            Outcome::NotAsExpected => return style("Some cells FAILED").red().bold().to_string(),
-        }
-        match walked {
-            Outcome::AsExpected => {}
-            Outcome::NotExhausted => {
-                return style("The random walks are UNFINISHED")
-                    .yellow()
-                    .bold()
-                    .to_string();
-            }
-            Outcome::NotAsExpected => {
-                return style("A random walk FAILED").red().bold().to_string();
-            }
-        }
-        let passed = shard.map_or("Passed".to_owned(), |shard| format!("Shard {shard} passed"));
-        let other = if cells.cut_short > 0 { " other" } else { "" };
-        let stopped = reports.iter().filter(|report| !report.exhausted);
-        let text = match { stopped }.find_map(|report| report.stopped) {
-            Some(why @ Stop::Decided) => format!("{passed}: the search stopped {why}"),
-            Some(why) => format!(
-                "{passed} within a bound: the search stopped {why}, and checked no longer run"
-            ),
-            None => format!(
-                "{passed}: every{other} search was exhaustive, and no verdict was unexpected"
-            ),
-        };
-        style(text).green().to_string()
-    };
-    paragraph(&format!("{}.", trouble(reports).unwrap_or_else(passed)));
+    paragraph(&format!(
+        "{}.",
+        trouble(reports).as_deref().unwrap_or(conclusion)
+    ));
     if reports.iter().any(|report| report.properties.is_empty()) {
         paragraph(NOTHING_CHECKED);
     }

@@ -9,27 +9,20 @@ use clap_complete::Shell;
 
 use super::line::{CommandLine, Format};
 use super::model_help::with_parameters;
-use super::shard::Shard;
 use crate::explorer::hosts::host_name;
 use crate::families::entry::Entry;
 use crate::reports::address::{DEFAULT_ADDRESS, RunNumbers};
 use crate::search::{Engine, Search};
 
 pub const COMPLETIONS: &str = "completions";
-pub const COVERAGE: &str = "coverage";
 pub const EXPORT: &str = "export";
-pub const MERGE: &str = "merge";
-pub const REPORT: &str = "report";
 
-pub const SWARM: &str = "swarm-of-walks";
 pub const FAIL_FAST: &str = "fail-fast";
-pub const DEEP: &str = "deep-tier";
 pub const STATES_MAX: &str = "states-of-search";
 pub const STATES_MAX_FLAG: &str = "stop-at-states";
 pub const SEARCH: &str = "kind-of-search";
 pub const LIVENESS: &str = "with-liveness";
 pub const CONFIRM_LIVENESS: &str = "stateright-on-liveness";
-pub const SHARD: &str = "shard-of-run";
 pub const ALLOWED_HOSTS: &str = "allowed-hosts";
 pub const STATERIGHT: &str = "stateright-page";
 
@@ -37,13 +30,25 @@ pub const STATERIGHT: &str = "stateright-page";
 pub const CONFIRM_LIVENESS_HELP: &str =
     "With --engine stateright, also confirm the worst case of each liveness property";
 
-pub fn command(line: &CommandLine) -> Command {
-    let mut flags = Vec::from(search_flags());
+/// The heading under which the help lists the flags that control a search.
+const SEARCH_OPTIONS: &str = "Search options";
+
+/// The commands of `line`. The catalogue also has `own_flags`, which control a search, and
+/// `own_commands`.
+pub fn command(line: &CommandLine, own_flags: Vec<Arg>, own_commands: Vec<Command>) -> Command {
+    let mut flags = Vec::from(limit_flags());
+    flags.extend(search_flags());
     flags.retain(|flag| {
-        ![FAIL_FAST, SHARD, DEEP, STATES_MAX, SEARCH].contains(&flag.get_id().as_str())
-            || !is_taken(line, flag)
+        ![FAIL_FAST, STATES_MAX, SEARCH].contains(&flag.get_id().as_str()) || !is_taken(line, flag)
     });
-    let without_search_flags = |command| without_flags(line, command, &flags);
+    flags.extend(own_flags);
+    flags.push(
+        search_flag("verbose")
+            .short('v')
+            .help("Print all instances, properties, counterexamples and tables")
+            .action(ArgAction::SetTrue),
+    );
+    let without_search_flags = |command| without_flags(command, &flags);
     let unless_replaced =
         |command: Command| (!line.adds(command.get_name())).then(|| without_search_flags(command));
     Command::new(line.name)
@@ -73,9 +78,7 @@ pub fn command(line: &CommandLine) -> Command {
         .subcommand(check(line))
         .subcommand(mutants(line))
         .subcommand(simulate(line))
-        .subcommands(unless_replaced(report(line)))
-        .subcommands(unless_replaced(merge()))
-        .subcommands(offers_coverage(line).then(|| without_search_flags(coverage())))
+        .subcommands(own_commands.into_iter().map(without_search_flags))
         .subcommand(without_search_flags(explore(line)))
         .subcommand(without_search_flags(draw(line)))
         .subcommands(unless_replaced(export(line)))
@@ -83,20 +86,22 @@ pub fn command(line: &CommandLine) -> Command {
         .subcommands(unless_replaced(completions()))
 }
 
-/// The flags that control a search. They are global, so they may precede the subcommand.
-pub fn search_flags() -> [Arg; 11] {
-    let flag = |name: &'static str| {
-        Arg::new(name)
-            .long(name)
-            .global(true)
-            .help_heading("Search options")
-    };
+/// A flag that controls a search. It is global, so it may precede the subcommand.
+pub fn search_flag(name: &'static str) -> Arg {
+    Arg::new(name)
+        .long(name)
+        .global(true)
+        .help_heading(SEARCH_OPTIONS)
+}
+
+/// The search flags that `explore` and `export` accept too.
+pub fn limit_flags() -> [Arg; 3] {
     [
-        flag("threads")
+        search_flag("threads")
             .help("Worker threads [default: the number of processors]")
             .value_name("COUNT")
             .value_parser(value_parser!(NonZeroU16)),
-        flag("memory")
+        search_flag("memory")
             .help("Stop a search when resident memory has grown by this many MiB")
             .long_help(
                 "Stop a search when resident memory has grown by this many MiB. On Linux, a \
@@ -105,50 +110,42 @@ pub fn search_flags() -> [Arg; 11] {
             .value_name("MIB")
             .value_parser(value_parser!(NonZeroU64))
             .default_value("8192"),
-        flag("time")
+        search_flag("time")
             .help("Stop each search after this many seconds")
             .value_name("SECONDS")
             .value_parser(value_parser!(NonZeroU64)),
-        flag(STATES_MAX)
+    ]
+}
+
+fn search_flags() -> [Arg; 5] {
+    [
+        search_flag(STATES_MAX)
             .long(STATES_MAX_FLAG)
-            .help("Stop each search beyond this many states; with --deep, each cell's search")
+            .help("Stop each search beyond this many states")
             .value_name("COUNT")
             .value_parser(value_parser!(NonZeroUsize)),
-        flag(SEARCH)
+        search_flag(SEARCH)
             .long("search")
             .help("Kind of search; a model that subsumption does not apply to gets the full one")
             .value_name("KIND")
             .value_parser(EnumValueParser::<Search>::new())
             .default_value("auto"),
-        flag("fingerprint")
+        search_flag("fingerprint")
             .help("Size of a state's fingerprint; more bits make collisions less likely")
             .value_name("BITS")
             .value_parser(["64", "128"])
             .default_value("64"),
-        flag("no-property-cache")
+        search_flag("no-property-cache")
             .help("Evaluate every property on every state, without caching results")
             .action(ArgAction::SetTrue),
-        flag(FAIL_FAST)
+        search_flag(FAIL_FAST)
             .help("Stop at the first unexpected violation")
-            .action(ArgAction::SetTrue),
-        flag(DEEP)
-            .long("deep")
-            .help("Also check every combination of features, and larger bounds; takes hours")
-            .action(ArgAction::SetTrue),
-        flag(SHARD)
-            .long("shard")
-            .help("Run only part I of N of the instances, mutants or seeds; see `merge`")
-            .value_name("I/N")
-            .value_parser(value_parser!(Shard)),
-        flag("verbose")
-            .short('v')
-            .help("Print all instances, properties, counterexamples and tables")
             .action(ArgAction::SetTrue),
     ]
 }
 
 /// Whether `command` or one of its subcommands has a flag with the same long name as `flag`.
-pub fn has_flag(command: &Command, flag: &Arg) -> bool {
+fn has_flag(command: &Command, flag: &Arg) -> bool {
     (command.get_arguments()).any(|own| own.get_long() == flag.get_long())
         || (command.get_subcommands()).any(|command| has_flag(command, flag))
 }
@@ -170,29 +167,20 @@ fn with_flags(model: Command, flags: impl IntoIterator<Item = Arg>) -> Command {
         })
 }
 
-/// Hides the search flags from the help of a command that refuses them.
-fn without_flags(line: &CommandLine, command: Command, search_flags: &[Arg]) -> Command {
-    let is_refused = |flag: &Arg| is_refused(line, flag, command.get_name());
-    let flags = search_flags.iter().cloned();
-    let hidden = flags.filter(|flag| is_refused(flag) && !has_flag(&command, flag));
-    let hidden: Vec<Arg> = hidden.map(|flag| flag.hide(true)).collect();
+/// Makes `command` refuse each search flag that it does not define itself. Its help omits them.
+fn without_flags(command: Command, search_flags: &[Arg]) -> Command {
+    let refused = search_flags.iter().filter(|flag| !has_flag(&command, flag));
+    let hidden: Vec<Arg> = refused.map(|flag| flag.clone().hide(true)).collect();
     command.args(hidden)
 }
 
-/// Whether `command` rejects `flag`, a search option such as `--threads`.
-///
-/// `command` must not be `check`, `mutants` or `simulate`. Those commands accept the search
-/// options, and this function has no case for them.
-pub fn is_refused(line: &CommandLine, flag: &Arg, command: &str) -> bool {
-    match (command, flag.get_id().as_str()) {
-        ("list", "verbose") => false,
-        ("explore" | EXPORT | REPORT, "threads" | "memory" | "time") => line.adds(command),
-        _ => true,
-    }
+/// Whether `without_flags` has added this flag to its command.
+pub fn is_refused(flag: &Arg) -> bool {
+    flag.is_hide_set() && flag.get_help_heading() == Some(SEARCH_OPTIONS)
 }
 
 /// A flag that takes a value. Its id is its long name.
-fn option(name: &'static str, value_name: &'static str) -> Arg {
+pub fn option(name: &'static str, value_name: &'static str) -> Arg {
     Arg::new(name).long(name).value_name(value_name)
 }
 
@@ -259,7 +247,7 @@ fn check(line: &CommandLine) -> Command {
 
 /// Adds a subcommand for each model to `command`. Each subcommand accepts `arguments`. If the user
 /// names no model, `command` checks all models.
-fn with_checked_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Command {
+pub fn with_checked_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Command {
     let check = command
         .subcommand_value_name("MODEL")
         .subcommand_help_heading("Models")
@@ -313,11 +301,6 @@ fn simulate(line: &CommandLine) -> Command {
             .help("Maximum number of steps in a walk, over all its branches or until it stabilises")
             .value_parser(value_parser!(NonZeroU32))
             .default_value("10000"),
-        Arg::new(SWARM)
-            .long("swarm")
-            .help("Give each walk a random subset of the model's features")
-            .action(ArgAction::SetTrue)
-            .hide(line.models.iter().all(|model| model.swarm().is_empty())),
     ];
     with_models(line, simulate, &arguments)
 }
@@ -348,7 +331,11 @@ fn explore(line: &CommandLine) -> Command {
     // Accept the flags of `check`, so that a user can replace `check` with `explore` in a command.
     let unused = [property_argument(), engine_argument()].map(|flag| flag.hide(true));
     let flags = [&[liveness_argument()][..], &unused].concat();
-    let explore = explore.arg(address).args(added).arg(instance_argument());
+    let explore = explore
+        .arg(address)
+        .args(added)
+        .arg(instance_argument())
+        .args(limit_flags());
     with_models(line, explore.args(&flags), &flags)
 }
 
@@ -434,27 +421,6 @@ fn completions() -> Command {
         .arg(shell)
 }
 
-fn coverage() -> Command {
-    Command::new(COVERAGE)
-        .about("Show which combinations of features and faults are checked")
-        .arg(
-            Arg::new("model")
-                .value_name("MODEL")
-                .help("Print this model's matrix [default: the totals of each model]"),
-        )
-        .arg(
-            option("generate", "FILE")
-                .help("Extend the covering array in this file, after a feature was added")
-                .value_parser(value_parser!(PathBuf))
-                .requires("model"),
-        )
-}
-
-pub fn offers_coverage(line: &CommandLine) -> bool {
-    (line.models.iter()).any(|model| !model.features().is_empty())
-        && !(line.commands.iter()).any(|added| added.command().get_name() == COVERAGE)
-}
-
 fn export(line: &CommandLine) -> Command {
     let export = Command::new(EXPORT)
         .about("Export a counterexample in the Informal Trace Format of Apalache and Quint")
@@ -477,38 +443,5 @@ fn export(line: &CommandLine) -> Command {
             .value_parser(value_parser!(PathBuf)),
         liveness_argument(),
     ];
-    with_models(line, export, &arguments)
-}
-
-fn merge() -> Command {
-    let files = Arg::new("files")
-        .value_name("FILE")
-        .help("Output of one or more runs with --shard and --format json; - is standard input")
-        .value_parser(value_parser!(PathBuf))
-        .num_args(1..)
-        .required(true);
-    Command::new(MERGE)
-        .about("Combine the JSON reports of all shards of a run")
-        .long_about(
-            "Combine the JSON reports of all shards of a run.\n\n\
-             The exit status is that of the whole run. It is 2 if a shard is missing, duplicated, \
-             truncated or from another run.",
-        )
-        .arg(files)
-}
-
-fn report(line: &CommandLine) -> Command {
-    let directory = Arg::new("report-directory")
-        .value_name("DIRECTORY")
-        .help("A new or empty directory, or that of an earlier report")
-        .value_parser(value_parser!(PathBuf))
-        .required(true);
-    let mutants = Arg::new("report-mutants")
-        .long("mutants")
-        .help("Also include each mutant's counterexample")
-        .action(ArgAction::SetTrue);
-    let report = Command::new(REPORT)
-        .about("Check models, and write the results as a static website")
-        .args([directory, mutants.clone()]);
-    with_checked_models(line, report, &[mutants])
+    with_models(line, export.args(limit_flags()), &arguments)
 }

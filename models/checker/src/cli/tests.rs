@@ -1,14 +1,14 @@
 use std::cell::RefCell;
 use std::marker::PhantomData;
 
-use clap::{Args, Command};
+use clap::Args;
 use serde::Serialize;
 use serde_json::Value;
 use stateright::Model;
 
 use super::*;
 use crate::families::check::{AnyModel, any_model};
-use crate::families::entry::{ActorMutant, Entry};
+use crate::families::entry::Entry;
 use crate::families::family::Family;
 use crate::families::instances::{DEFAULT, Instance};
 use crate::families::request::Request;
@@ -86,14 +86,6 @@ impl Family for Recorder {
         }]
     }
 
-    fn actor_mutants() -> Vec<ActorMutant> {
-        let same = <Self as Family>::mutants().remove(0);
-        vec![
-            ActorMutant::Needs("other", "a disk"),
-            ActorMutant::Exposed(same, String::new()),
-        ]
-    }
-
     fn mutant(_: &NoParameters, _: &str) -> Result<Box<dyn AnyModel>, UsageError> {
         Ok(Box::new(Recorder))
     }
@@ -109,8 +101,7 @@ fn run(words: &str) -> Result<Vec<bool>, UsageError> {
         commands: &[],
     };
     let words = ["test"].into_iter().chain(words.split_whitespace());
-    let matches = syntax::command(&line).try_get_matches_from(words);
-    dispatch(&line, &matches.expect("the flags exist"))?;
+    line.outcome(words.map(Into::into).collect())?;
     Ok(RECEIVED.take())
 }
 
@@ -207,8 +198,7 @@ fn checked(models: &'static [&'static dyn Entry], words: &str) -> Vec<Value> {
     // Use one thread. Otherwise worker threads would build the instances, and the thread-local
     // `BUILT` would miss them.
     let words = words.split(' ').chain(["--threads", "1"]);
-    let matches = syntax::command(&line).try_get_matches_from(words);
-    let outcome = dispatch(&line, &matches.expect("the flags exist"));
+    let outcome = line.outcome(words.map(Into::into).collect());
     assert_eq!(outcome, Ok(Outcome::NotAsExpected));
     BUILT.take()
 }
@@ -323,89 +313,5 @@ fn a_models_own_parameters_take_precedence_over_added_flags_of_the_same_name() {
     for command in ["check", "simulate"] {
         let words = format!("test {command} counter --seed 1 --property 2 --fail-fast 3");
         assert_eq!(checked(MODELS, &words), std::slice::from_ref(&expected));
-    }
-}
-
-#[test]
-fn shards_split_only_the_mutants_that_the_framework_can_run() {
-    for command in ["mutants", "mutants --mutant same"] {
-        let searches = ["1/2", "2/2"].map(|shard| {
-            let words = format!("{command} --framework actor-model --shard {shard}");
-            run(&words).expect(command).len()
-        });
-        assert_eq!(searches, [1, 0], "{command}");
-    }
-}
-
-#[test]
-fn shards_check_each_instance_once_in_turn() {
-    #[derive(Args, Clone, Default, Serialize)]
-    struct Number {
-        #[arg(long)]
-        number: usize,
-    }
-    struct Five;
-    impl Family for Five {
-        type Parameters = Number;
-        const NAME: &'static str = "five";
-        const SUMMARY: &'static str = "has five instances";
-
-        fn instances() -> Vec<Instance<Number>> {
-            let names = [DEFAULT, "b", "c", "d", "e"].into_iter().enumerate();
-            (names.map(|(number, name)| Instance::new(name, "", Number { number }))).collect()
-        }
-
-        fn model(parameters: &Number) -> Box<dyn AnyModel> {
-            Counter::model(parameters)
-        }
-
-        fn tables(_: &[Report], _: &Settings<'_>) -> Vec<crate::reports::report::AddedTable> {
-            panic!("a table was computed from a part of the instances")
-        }
-    }
-    for (words, expected) in [
-        ("test --shard 1/2 --verbose", &[0, 2, 4][..]),
-        ("test check five --shard 2/2 --format json", &[1, 3]),
-        ("test --shard 3/3 check", &[2]),
-        ("test --shard 2/2 --fail-fast", &[1]),
-    ] {
-        let checked = checked(&[&Five], words);
-        let numbers: Vec<Value> = checked.iter().map(|it| it["number"].clone()).collect();
-        assert_eq!(numbers, expected, "{words}");
-    }
-}
-
-#[test]
-fn a_programs_own_shard_flag_and_merge_command_take_precedence() {
-    #[derive(Args, Clone, Default, Serialize)]
-    struct Clashing {
-        #[arg(long)]
-        shard: u8,
-    }
-    struct Own;
-    impl AddedCommand for Own {
-        fn command(&self) -> Command {
-            Command::new("merge").subcommand(Clashing::augment_args(Command::new("inner")))
-        }
-
-        fn run(&self, _: &ArgMatches, _: Format) -> Result<Outcome, UsageError> {
-            Ok(Outcome::NotExhausted)
-        }
-    }
-    const MODELS: &[&dyn Entry] = &[&Counter::<Clashing>(PhantomData)];
-    let parameters = checked(MODELS, "test check counter --shard 7");
-    assert_eq!(parameters, [serde_json::json!({ "shard": 7 })]);
-    for models in [MODELS, &[&Recorder]] {
-        let line = CommandLine {
-            name: "test",
-            about: "A test",
-            version: "0",
-            models,
-            commands: &[&Own],
-        };
-        // `debug_assert` builds every subcommand, and panics if two flags have the same name.
-        syntax::command(&line).debug_assert();
-        let status = line.run(["test", "merge", "inner", "--shard", "7"].map(Into::into));
-        assert_eq!(status, ExitCode::from(3));
     }
 }

@@ -75,7 +75,7 @@ fn of_property(report: &Report, property: &PropertyReport, walks: u64) -> Option
         return match (property.holds, share, &property.reason[..]) {
             (None, ..) => Some("Not reached".to_owned()),
             (_, Some(share), _) => Some(format!("Reached in {share}")),
-            // A swarm has counted its own walks.
+            // A report that sums up several simulations has its count in the reason.
             (Some(true), None, [reached]) => Some(reached.clone()),
             _ => None,
         };

@@ -22,7 +22,8 @@ pub(crate) const CYCLE_DESCRIPTION: &str = "cycle-description";
 type Variables = Map<String, Json>;
 
 impl Opened {
-    pub(crate) fn itf(&self, numbers: &RunNumbers) -> Result<Json, NoSuchRun> {
+    #[doc(hidden)]
+    pub fn itf(&self, numbers: &RunNumbers) -> Result<Json, NoSuchRun> {
         let about = &self.about;
         let mut states = self.itf_states(numbers)?;
         let names: Vec<String> = states

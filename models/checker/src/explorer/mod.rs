@@ -16,7 +16,8 @@ mod http;
 pub(crate) mod itf;
 mod listing;
 mod parameters;
-pub(crate) mod recording;
+#[doc(hidden)]
+pub mod recording;
 mod scheduler;
 mod searches;
 pub(crate) mod server;

@@ -14,7 +14,7 @@ use crate::reports::svg::escaped;
 const DIAGRAM_WIDTH: u16 = 420;
 
 /// A static Explorer page. It embeds the responses that a live page would fetch from the server.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub struct RecordedPage {
     runs: Vec<Value>,
     tour: Option<Value>,

@@ -6,8 +6,9 @@ use clap::{ArgMatches, Command};
 use serde_json::Value;
 
 use super::check::AnyModel;
+use super::features::Features;
 use super::fixed::FixedInstance;
-use super::instances::{DEFAULT, Placement};
+use super::instances::DEFAULT;
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::Opened;
 use crate::reports::presentation::Presentation;
@@ -50,20 +51,13 @@ pub trait Entry: Sync {
         Presentation::default()
     }
 
-    /// Lists the named instances. Those defined in the model's source come first, followed by those
-    /// that `coverage --generate` has produced.
+    /// Lists the named instances. The generated ones come last.
     fn instances(&self) -> Vec<InstanceSummary>;
 
     /// See [`Family::fixed_instance`](crate::entry::Family::fixed_instance).
     #[doc(hidden)]
     fn fixed_instance(&self) -> Option<FixedInstance> {
         None
-    }
-
-    /// See [`Family::placements`](crate::entry::Family::placements).
-    #[doc(hidden)]
-    fn placements(&self) -> Vec<Placement> {
-        Vec::new()
     }
 
     /// The mutants.
@@ -76,19 +70,10 @@ pub trait Entry: Sync {
         Vec::new()
     }
 
-    /// See [`Family::SWARM`](crate::entry::Family::SWARM).
-    fn swarm(&self) -> &'static str {
-        ""
-    }
-
     /// See [`Family::FEATURES`](crate::entry::Family::FEATURES).
-    fn features(&self) -> &'static str {
-        ""
-    }
-
-    /// See [`Family::COMBINATIONS`](crate::entry::Family::COMBINATIONS).
-    fn combinations(&self) -> &'static str {
-        ""
+    #[doc(hidden)]
+    fn features(&self) -> Option<&'static dyn Features> {
+        None
     }
 
     /// Builds the default instance's model with `_flags`, which are in command-line syntax.

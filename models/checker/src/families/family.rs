@@ -8,11 +8,9 @@ use serde_json::Value;
 use super::assumptions::{FlagList, conflict};
 use super::check::AnyModel;
 use super::entry::{ActorMutant, Entry, Subject, find_mutant, parsed_flags};
-use super::features::{Declaration, Generated};
+use super::features::{Check, Features};
 use super::fixed::FixedInstance;
-use super::instances::{
-    DEFAULT, Instance, Placement, instance, json, named, parameter_flags, with_flags,
-};
+use super::instances::{DEFAULT, Instance, instance, json, named, parameter_flags, with_flags};
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::{About, Opened};
 use crate::reports::presentation::Presentation;
@@ -35,13 +33,6 @@ pub trait Family: Sync {
     /// The named instances. If the user names no instance, command-line flags apply to the instance
     /// called `default`. Without a `default` instance, the flags apply to the first in the list.
     fn instances() -> Vec<Instance<Self::Parameters>>;
-
-    /// Says which search algorithm each instance uses, and whether `--deep` checks the instance.
-    /// See [`read_placements`](crate::instances::read_placements).
-    #[doc(hidden)]
-    fn placements() -> Vec<Placement> {
-        Vec::new()
-    }
 
     /// An optional extra instance that is built from a separate model, and so ignores the family's
     /// parameters. `explore --stateright` opens this instance by default.
@@ -102,78 +93,9 @@ pub trait Family: Sync {
     /// Guided tours through runs of the model, in the format of [`read_tours`].
     const TOURS: &'static str = "";
 
-    /// Configures swarm testing: random walks, each with a random subset of the model's features.
-    /// A default check takes a few walks, and `simulate --swarm` takes more. Empty to disable.
-    ///
-    /// Each walk adds flags from this text to the default instance, so every combination of the
-    /// flags must be valid. Each added flag needs a value. If a flag is repeated, the last value
-    /// applies. Lines that begin with `#` are comments.
-    ///
-    /// ```text
-    /// # Every walk gets these flags.
-    /// always: --servers 5 --terms 8
-    /// # Half of the walks get one of these alternatives.
-    /// sometimes: --crashes 3 | --crashes 3 --disk buffered
-    /// # Flags that are left out on purpose.
-    /// never: --symmetry
-    /// # A reachability property. A default check fails unless some walk satisfies it.
-    /// reaches: a log entry is overwritten
-    /// ```
-    const SWARM: &'static str = "";
-
-    /// The model's features and faults, from which instances are generated. Empty for none.
-    ///
-    /// The checker generates instances that test *combinations* of one or two features with at most
-    /// one fault, such as leases and batching with a crash. `docs/catalogue/combinations.md` has the
-    /// details. Quorate's models keep this text in `features.txt`.
-    ///
-    /// ```text
-    /// base: --servers 2
-    /// feature leases: --leases true => renewal
-    /// feature batching: --batch-max 2 => batch
-    /// fault crash: --crashes 1 => crash recovery
-    /// deep: --servers 3
-    /// states per instance: 100,000
-    /// ```
-    ///
-    /// Every flag needs a value, and lines that begin with `#` are comments. The other lines are:
-    ///
-    /// * `base: FLAGS`: The smallest instance. These flags override those of the default instance.
-    /// * `feature NAME: FLAGS`, `fault NAME: FLAGS`: A feature or a fault. Its flags override the
-    ///   base. If two features set a numeric flag, the larger value applies. If they disagree on
-    ///   another flag, they exclude each other.
-    /// * `… => PREDICATE PREDICATE`: An optional suffix of a `feature` or `fault` line. A run
-    ///   exercises the feature if each predicate accepts some step of the run. Predicates for
-    ///   faults are built in, and `Application::recognises` defines the rest. If no predicate is
-    ///   given, `Application::exercises` detects the feature from a process's states before and
-    ///   after a step.
-    /// * `… | TEXT | TEXT`: The corresponding suffix for a plain Stateright model. A run exercises
-    ///   the feature if each text is in the description of some step.
-    /// * `size NAME: FLAGS`: Larger bounds. The generator uses the first size at which one run can
-    ///   exercise all the features of a combination.
-    /// * `liveness: FLAGS`: The assumptions under which liveness is guaranteed.
-    /// * `when NAME,NAME: FLAGS`: If a combination includes all the named features and faults,
-    ///   these flags override its other flags.
-    /// * `never NAME,NAME: REASON`: Skips each combination that includes all these names.
-    /// * `symmetry: FLAGS`, `deep: FLAGS`: The flags for symmetry reduction, and the bounds of
-    ///   `--deep`.
-    /// * `deep instances: NAME NAME`: The `instances()` that `--deep` adds. Quorate's own
-    ///   models mark them in `instances.txt` instead.
-    /// * `subsumption instances: NAME`, `merging instances: NAME`: The `instances()` that use
-    ///   `Search::Subsumption` and `Search::Merging`, respectively.
-    /// * `search: subsumption`: The algorithm for generated instances (default: the full search).
-    /// * `states per instance: COUNT`: The state limit of a generated default instance. The limit
-    ///   triples for *required* combinations, which must be tested even if they are expensive.
-    ///   Every combination with a single feature is required. So is a safety check of each pair of
-    ///   features without faults.
-    /// * `states per column: COUNT`: The total state budget for combinations that are not required.
-    ///   Each fault has one such budget for safety and one for liveness.
-    /// * `unused FLAGS: REASON`: Flags that are not features.
-    const FEATURES: &'static str = "";
-
-    /// The output of `coverage --generate`, which derives instances from `FEATURES`. A default
-    /// check includes these instances.
-    const COMBINATIONS: &'static str = "";
+    /// The model's optional features and its faults, from which further instances are generated.
+    /// `quorate_models::features::FeatureFiles` reads them from text, and documents the syntax.
+    const FEATURES: Option<&'static dyn Features> = None;
 
     /// Additional tables for the report, such as the cost of a decision or a comparison with other
     /// protocols. `checked` has the reports of the default instances. `settings` apply to any
@@ -196,7 +118,8 @@ pub trait Family: Sync {
 struct ChosenInstance<P> {
     instance: Instance<P>,
     parameters: P,
-    generated: Option<Generated>,
+    /// Replaces the usual check, if the instance is generated.
+    check: Option<Check>,
 }
 
 fn choose<F: Family>(
@@ -227,18 +150,18 @@ fn choose_unvalidated<F: Family>(
     name: &str,
     flags: &ArgMatches,
 ) -> Result<ChosenInstance<F::Parameters>, UsageError> {
-    let (instance, generated) = match instance(F::NAME, name, F::instances()) {
+    let (instance, check) = match instance(F::NAME, name, F::instances()) {
         Ok(written) => (written, None),
         Err(unknown) => {
-            let generated = Generated::named(family, name)?.ok_or(unknown)?;
-            (instance_of(family, &generated)?, Some(generated))
+            let (instance, check) = generated(family, name)?.ok_or(unknown)?;
+            (instance, Some(check))
         }
     };
     let parameters = with_flags(instance.parameters.clone(), flags)?;
     Ok(ChosenInstance {
         instance,
         parameters,
-        generated,
+        check,
     })
 }
 
@@ -246,26 +169,18 @@ impl<P: Serialize> ChosenInstance<P> {
     fn is_changed(&self) -> bool {
         json(&self.parameters) != json(&self.instance.parameters)
     }
-}
 
-/// Selects the search algorithm: the user's choice, or else the one declared for the instance.
-///
-/// If neither exists and the user has changed no parameter, the result is `Search::Full`. That
-/// algorithm reproduces the state count that is recorded for the instance.
-fn search_of<F: Family>(
-    family: &F,
-    chosen: &ChosenInstance<F::Parameters>,
-    wanted: Search,
-) -> Search {
-    let (declaration, name) = (Declaration::of(family), chosen.instance.name);
-    let declared = declaration.searches.iter().find(|it| it.0 == name);
-    let is_generated = |_: &Search| F::instances().iter().all(|it| it.name != name);
-    let generated = declaration.generated_search.filter(is_generated);
-    match (wanted, declared.map(|it| it.1).or(generated)) {
-        (Search::Declared | Search::Automatic, Some(declared)) => declared,
-        (Search::Automatic, None) if chosen.is_changed() => Search::Subsumption,
-        (Search::Declared | Search::Automatic, None) => Search::Full,
-        (wanted, _) => wanted,
+    /// Selects the search algorithm: the user's choice, or else the one declared for the instance.
+    ///
+    /// If neither exists and the user has changed no parameter, the result is `Search::Full`. That
+    /// algorithm reproduces the state count that is recorded for the instance.
+    fn search(&self, wanted: Search) -> Search {
+        match (wanted, self.instance.search) {
+            (Search::Declared | Search::Automatic, Some(declared)) => declared,
+            (Search::Automatic, None) if self.is_changed() => Search::Subsumption,
+            (Search::Declared | Search::Automatic, None) => Search::Full,
+            (wanted, _) => wanted,
+        }
     }
 }
 
@@ -280,21 +195,22 @@ fn add_symmetry<F: Family>(
     flags: &ArgMatches,
     settings: &Settings<'_>,
 ) {
-    let (declaration, command) = (Declaration::of(family), family.flags(Command::new(F::NAME)));
-    let is_given = |(flag, _): (&str, _)| {
+    let symmetry = F::FEATURES.map_or_else(Vec::new, Features::symmetry_flags);
+    let command = family.flags(Command::new(F::NAME));
+    let is_given = |(flag, _): &(&str, _)| {
         let mut arguments = command.get_arguments();
         let argument = arguments.find(|argument| argument.get_long() == flag.strip_prefix("--"));
         argument.is_none_or(|argument| flags.contains_id(argument.get_id().as_str()))
     };
-    if !declaration.has_symmetry()
+    if symmetry.is_empty()
         || !chosen.is_changed()
-        || declaration.symmetry_flags().any(is_given)
+        || symmetry.iter().any(is_given)
         || !F::model(&chosen.parameters).allows_subsumption(settings)
     {
         return;
     }
-    let symmetry = declaration.symmetry_flags();
     let symmetry = symmetry
+        .iter()
         .map(|(flag, value)| format!("{flag} {value}"))
         .join(" ");
     let symmetric = parsed_flags(family, &symmetry)
@@ -308,15 +224,26 @@ fn default_with<F: Family>(family: &F, flags: &str) -> Result<F::Parameters, Usa
     Ok(choose(family, DEFAULT, &parsed_flags(family, flags)?)?.parameters)
 }
 
-fn instance_of<F: Family>(
+type Generated<P> = (Instance<P>, Check);
+
+fn generated<F: Family>(
     family: &F,
-    generated: &Generated,
-) -> Result<Instance<F::Parameters>, UsageError> {
-    let parameters = default_with(family, &generated.flags)?;
-    Ok(Instance {
-        flags: generated.flags.clone(),
-        ..Instance::new(generated.name, generated.summary, parameters)
-    })
+    name: &str,
+) -> Result<Option<Generated<F::Parameters>>, UsageError> {
+    let Some(features) = F::FEATURES else {
+        return Ok(None);
+    };
+    let mut parse = |flags: &str| Ok(json(&default_with(family, flags)?));
+    let Some((found, check)) = features.instance(name, &mut parse)? else {
+        return Ok(None);
+    };
+    let parameters = default_with(family, &found.flags)?;
+    let instance = Instance {
+        flags: found.flags,
+        search: found.search,
+        ..Instance::new(found.name, found.summary, parameters)
+    };
+    Ok(Some((instance, check)))
 }
 
 fn instance_and_mutant<'a>(
@@ -349,10 +276,13 @@ impl<F: Family> Entry for F {
         let written = F::instances();
         let mut instances: Vec<_> = written.iter().map(|it| it.summary(F::NAME)).collect();
         instances.extend(F::fixed_instance().map(|it| it.listed));
+        let Some(features) = F::FEATURES else {
+            return instances;
+        };
         let default = instance(F::NAME, DEFAULT, written);
         // Building a parser costs much more than using it, so all instances share one.
         let mut parser = self.flags(Command::new(F::NAME).no_binary_name(true));
-        instances.extend(Generated::by_default(self, &mut |flags| {
+        instances.extend(features.instances(F::NAME, &mut |flags| {
             let flags = parser.try_get_matches_from_mut(flags.split_whitespace());
             let flags = flags.map_err(|error| UsageError(error.to_string()))?;
             let parameters = with_flags(default.clone()?.parameters, &flags)?;
@@ -360,10 +290,6 @@ impl<F: Family> Entry for F {
             Ok(json(&parameters))
         }));
         instances
-    }
-
-    fn placements(&self) -> Vec<Placement> {
-        F::placements()
     }
 
     fn fixed_instance(&self) -> Option<FixedInstance> {
@@ -378,16 +304,8 @@ impl<F: Family> Entry for F {
         read_tours(F::TOURS)
     }
 
-    fn swarm(&self) -> &'static str {
-        F::SWARM
-    }
-
-    fn features(&self) -> &'static str {
+    fn features(&self) -> Option<&'static dyn Features> {
         F::FEATURES
-    }
-
-    fn combinations(&self) -> &'static str {
-        F::COMBINATIONS
     }
 
     fn model_with(&self, flags: &str) -> Result<Box<dyn AnyModel>, UsageError> {
@@ -415,15 +333,15 @@ impl<F: Family> Entry for F {
         let mut chosen = choose_for_user(self, instance, flags)?;
         let mut settings = settings.clone();
         let is_automatic = settings.search == Search::Automatic;
-        settings.search = search_of(self, &chosen, settings.search);
+        settings.search = chosen.search(settings.search);
         if is_automatic && settings.engine == Engine::Quorate && settings.walks.is_none() {
             add_symmetry(self, &mut chosen, flags, &settings);
         }
         let named = named(F::NAME, &chosen.instance, &chosen.parameters);
         let model = F::model(&chosen.parameters);
-        let mut report = match chosen.generated {
+        let mut report = match chosen.check {
             None => model.check_instance(named, &settings),
-            Some(generated) => generated.check(&*model, named, &settings),
+            Some(check) => check(&*model, named, &settings),
         };
         report.present(&F::presentation());
         Ok(report)
@@ -450,7 +368,7 @@ impl<F: Family> Entry for F {
         let name = find_mutant(self, moved.mutant)?.mutant;
         let chosen = choose(self, moved.instance, &parsed_flags(self, flags)?)?;
         let mut settings = settings.clone();
-        settings.search = search_of(self, &chosen, settings.search);
+        settings.search = chosen.search(settings.search);
         let mut report = F::mutant(&chosen.parameters, name)?.check_mutant(moved, &settings);
         report.breaks_title = F::presentation().title(moved.breaks);
         Ok(report)

@@ -1,9 +1,8 @@
 //! Named instances of a model: parameters, and the flags that set them.
 
 use std::any::TypeId;
-use std::ops::Deref;
 
-use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
+use clap::{Arg, ArgAction, ArgMatches, Args, Command};
 use itertools::Itertools;
 use serde::Serialize;
 
@@ -22,6 +21,10 @@ pub struct Instance<P> {
     pub flags: String,
     /// Whether this instance is checked when the user names no instance.
     pub by_default: bool,
+    /// Whether the catalogue's `--deep` checks this instance in addition to the default ones.
+    pub is_deep: bool,
+    /// The search that the instance uses unless the user chooses one. `None` is the full search.
+    pub search: Option<Search>,
     /// The instance's parameters.
     pub parameters: P,
 }
@@ -34,6 +37,8 @@ impl<P> Instance<P> {
             summary,
             flags: String::new(),
             by_default: true,
+            is_deep: false,
+            search: None,
             parameters,
         }
     }
@@ -48,72 +53,10 @@ impl<P: Serialize> Instance<P> {
             summary: self.summary,
             flags: self.flags.clone(),
             by_default: self.by_default,
+            is_deep: self.is_deep,
+            is_generated: false,
             parameters: json(&self.parameters),
         }
-    }
-}
-
-/// Adds new parameters `X` to a parameter struct `P` that is already part of the public API.
-///
-/// Adding a field to a struct with only public fields is a breaking change. Instead, declare new
-/// parameters in a `#[non_exhaustive]` struct `X`, and use `Extended<P, X>` as the family's
-/// [`Parameters`](crate::entry::Family::Parameters). The flags of both structs form one list, and
-/// their fields form one JSON object. `X::default()` should preserve the existing behaviour.
-///
-/// The two structs must not share a flag or a field name. Their own names must differ too, because
-/// clap derives an argument group from each name.
-#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
-#[non_exhaustive]
-pub struct Extended<P, X> {
-    /// The parameters that are already part of the public API.
-    #[serde(flatten)]
-    pub released: P,
-    /// The parameters that were added later.
-    #[serde(flatten)]
-    pub added: X,
-}
-
-impl<P, X> Extended<P, X> {
-    /// Combines the original parameters (`released`) with the new ones (`added`). To leave the new
-    /// parameters at their defaults, use `From<P>` instead.
-    pub fn new(released: P, added: X) -> Self {
-        Self { released, added }
-    }
-}
-
-impl<P, X> Deref for Extended<P, X> {
-    type Target = P;
-
-    fn deref(&self) -> &P {
-        &self.released
-    }
-}
-
-impl<P, X: Default> From<P> for Extended<P, X> {
-    fn from(released: P) -> Self {
-        Self::new(released, X::default())
-    }
-}
-
-impl<P: FromArgMatches, X: FromArgMatches> FromArgMatches for Extended<P, X> {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let released = P::from_arg_matches(matches)?;
-        Ok(Self::new(released, X::from_arg_matches(matches)?))
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        self.released.update_from_arg_matches(matches)?;
-        self.added.update_from_arg_matches(matches)
-    }
-}
-
-impl<P: Args, X: Args> Args for Extended<P, X> {
-    fn augment_args(command: Command) -> Command {
-        X::augment_args(P::augment_args(command))
-    }
-
-    fn augment_args_for_update(command: Command) -> Command {
-        X::augment_args_for_update(P::augment_args_for_update(command))
     }
 }
 
@@ -138,7 +81,8 @@ fn with_optional_true(flag: Arg) -> Arg {
 /// * An instance begins with a line `NAME: PURPOSE`.
 /// * The indented lines below it hold flags that override the default parameters.
 /// * An instance with `*` after its name is checked only on request.
-/// * A name may be followed by words in parentheses, such as `(deep)`. This function ignores them.
+/// * A name may be followed by markers in parentheses, as in `large* (deep, merging)`. `deep` sets
+///   [`Instance::is_deep`], and `subsumption` or `merging` sets [`Instance::search`].
 /// * A line that begins with `#` is a comment.
 ///
 /// ```text
@@ -154,19 +98,15 @@ fn with_optional_true(flag: Arg) -> Arg {
 /// If a line is malformed.
 pub fn read_instances<P: Args + Clone + Default>(text: &'static str) -> Vec<Instance<P>> {
     let mut instances: Vec<Instance<P>> = Vec::new();
-    for line in lines(text) {
+    let is_content = |line: &&str| !line.starts_with('#') && !line.trim().is_empty();
+    for line in text.lines().filter(is_content) {
         if line.starts_with(' ') {
             let instance = instances.last_mut().expect("flags stand below a name");
             let space = if instance.flags.is_empty() { "" } else { " " };
             instance.flags = format!("{}{space}{}", instance.flags, line.trim());
             continue;
         }
-        let (name, _, summary) = heading(line);
-        let by_default = !name.ends_with('*');
-        instances.push(Instance {
-            by_default,
-            ..Instance::new(name.trim_end_matches('*'), summary, P::default())
-        });
+        instances.push(of_heading(line));
     }
     let mut parser = parameter_flags::<P>(Command::new("instance").no_binary_name(true));
     for instance in &mut instances {
@@ -179,56 +119,22 @@ pub fn read_instances<P: Args + Clone + Default>(text: &'static str) -> Vec<Inst
     instances
 }
 
-fn lines(text: &'static str) -> impl Iterator<Item = &'static str> {
-    (text.lines()).filter(|line| !line.starts_with('#') && !line.trim().is_empty())
-}
-
-/// Splits a line of the form `NAME (WORDS): PURPOSE` into its three parts. `(WORDS)` is optional.
-fn heading(line: &'static str) -> (&'static str, &'static str, &'static str) {
+/// Reads a line of the form `NAME (MARKERS): PURPOSE`, in which `(MARKERS)` is optional.
+fn of_heading<P: Default>(line: &'static str) -> Instance<P> {
     let (head, summary) = line.split_once(": ").expect("a name, a colon, the purpose");
     let marked = head.strip_suffix(')').and_then(|it| it.split_once(" ("));
-    let (name, words) = marked.unwrap_or((head, ""));
-    (name, words, summary)
-}
-
-/// An instance's search algorithm, and whether `--deep` includes the instance.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
-pub struct Placement {
-    pub instance: &'static str,
-    /// Whether `--deep` checks this instance in addition to the default ones.
-    pub is_deep: bool,
-    /// The search algorithm, or `None` for the plain exhaustive search.
-    pub search: Option<Search>,
-}
-
-/// Parses the markers `deep`, `subsumption` and `merging` in a list of instances (see
-/// [`read_instances`]). Markers follow the name, as in `large* (deep, merging): five servers`.
-///
-/// # Panics
-///
-/// If a marker is unknown. The text is compiled into the program, so this is a bug.
-#[doc(hidden)]
-pub fn read_placements(text: &'static str) -> Vec<Placement> {
-    let placement = |(name, words, _): (&'static str, &str, _)| {
-        let mut placed = Placement {
-            instance: name.trim_end_matches('*'),
-            is_deep: false,
-            search: None,
-        };
-        for word in words.split_terminator(", ") {
-            match word {
-                "deep" => placed.is_deep = true,
-                "subsumption" => placed.search = Some(Search::Subsumption),
-                "merging" => placed.search = Some(Search::Merging),
-                _ => panic!("instance {name}: '{word}' is not deep, subsumption or merging"),
-            }
+    let (name, markers) = marked.unwrap_or((head, ""));
+    let mut instance = Instance::new(name.trim_end_matches('*'), summary, P::default());
+    instance.by_default = !name.ends_with('*');
+    for marker in markers.split_terminator(", ") {
+        match marker {
+            "deep" => instance.is_deep = true,
+            "subsumption" => instance.search = Some(Search::Subsumption),
+            "merging" => instance.search = Some(Search::Merging),
+            _ => panic!("instance {name}: '{marker}' is not deep, subsumption or merging"),
         }
-        placed
-    };
-    let headings = lines(text).filter(|line| !line.starts_with(' '));
-    headings.map(heading).map(placement).collect()
+    }
+    instance
 }
 
 /// The name of the default instance. If no instance has this name, the first instance is used.
@@ -301,94 +207,22 @@ mod tests {
 
     use super::*;
 
-    #[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
-    struct Released {
-        /// Servers
-        #[arg(long, value_name = "COUNT")]
+    #[derive(Args, Clone, Default, Serialize)]
+    struct Cluster {
+        #[arg(long)]
         servers: u8,
-        /// Whether messages are lost
         #[arg(long, action = ArgAction::Set)]
         lossy: bool,
     }
 
-    #[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
-    #[non_exhaustive]
-    struct Added {
-        /// Learners
-        #[arg(long)]
-        learners: u8,
-    }
-
-    type Both = Extended<Released, Added>;
-
-    fn parser<P: Args>() -> Command {
-        P::augment_args_for_update(Command::new("model").no_binary_name(true))
-    }
-
     #[test]
-    fn extended_parameters_keep_the_released_flags_and_append_the_added_ones() {
-        let flags = |command: Command| {
-            let flags = command.get_arguments();
-            flags.map(|flag| format!("{flag:?}")).collect_vec()
-        };
-        let mut both = flags(parser::<Both>());
-        let added = both.pop().expect("there are flags");
-        assert_eq!(both, flags(parser::<Released>()));
-        assert!(added.contains("learners"), "{added}");
-    }
-
-    #[test]
-    fn extended_parameters_keep_the_released_json_fields_in_one_flat_object() {
-        let released = Released {
-            servers: 3,
-            lossy: true,
-        };
-        let mut expected = json(&released);
-        expected["learners"] = json!(0);
-        assert_eq!(json(&Both::from(released)), expected);
-    }
-
-    #[test]
-    fn a_released_instance_has_the_same_values_and_the_added_defaults() {
-        let text = "small: few servers\n    --servers 2 --lossy true";
-        let released = read_instances::<Released>(text).remove(0).parameters;
-        assert_eq!(read_instances::<Both>(text)[0].parameters, released.into());
-    }
-
-    #[test]
-    fn a_flag_of_either_part_changes_only_its_parameter_and_appears_in_the_name() {
-        let text = "small: few servers\n    --servers 2 --lossy true --learners 1";
-        let instance = read_instances::<Both>(text).remove(0);
-        let changed = |flags: [&str; 2]| {
-            let flags = parser::<Both>().get_matches_from(flags);
-            let parameters = with_flags(instance.parameters.clone(), &flags).expect("valid flags");
-            let (_, name, json) = named("model", &instance, &parameters);
-            (name, json)
-        };
-        let added = json!({ "servers": 2, "lossy": true, "learners": 4 });
-        assert_eq!(
-            changed(["--learners", "4"]),
-            ("small learners=4".into(), added)
-        );
-        let released = json!({ "servers": 5, "lossy": true, "learners": 1 });
-        assert_eq!(
-            changed(["--servers", "5"]),
-            ("small servers=5".into(), released)
-        );
-    }
-
-    #[test]
-    fn extended_parameters_are_parsed_from_a_complete_command_line() {
-        let parser = Both::augment_args(Command::new("model").no_binary_name(true));
-        let flags = parser.get_matches_from("--learners 1 --servers 3 --lossy true".split(' '));
-        let released = Released {
-            servers: 3,
-            lossy: true,
-        };
-        let expected = Both::new(released, Added { learners: 1 });
-        assert_eq!(
-            Both::from_arg_matches(&flags).expect("valid flags"),
-            expected
-        );
+    fn a_flag_changes_only_its_parameter_and_appears_in_the_name() {
+        let instance = read_instances::<Cluster>("small: few\n    --servers 2 --lossy").remove(0);
+        let parser = parameter_flags::<Cluster>(Command::new("model"));
+        let flags = parser.get_matches_from(["model", "--servers", "5"]);
+        let parameters = with_flags(instance.parameters.clone(), &flags).expect("valid flags");
+        let (_, name, all) = named("model", &instance, &parameters);
+        assert_eq!(name, "small servers=5");
+        assert_eq!(all, json!({ "servers": 5, "lossy": true }));
     }
 }

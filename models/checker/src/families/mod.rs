@@ -9,8 +9,8 @@ pub(crate) mod fixed;
 pub mod instances;
 pub mod request;
 pub(crate) mod sections;
-pub(crate) mod selection;
-pub(crate) mod swarm;
+#[doc(hidden)]
+pub mod selection;
 
 #[cfg(test)]
 mod tests;

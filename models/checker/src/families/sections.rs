@@ -1,7 +1,6 @@
 //! Groups a model's instances into sections for display.
 
 use super::entry::Entry;
-use super::features::declared;
 use crate::reports::listed::InstanceSummary;
 
 /// A model's instances, grouped by importance. Each instance is in exactly one section.
@@ -17,16 +16,12 @@ pub struct Sections {
 impl Sections {
     /// Groups `instances`, which must belong to `entry`.
     pub fn of(entry: &dyn Entry, instances: Vec<InstanceSummary>) -> Self {
-        let (names, rows) = (
-            entry.presentation().headline_instances,
-            declared(entry).1.rows,
-        );
+        let names = entry.presentation().headline_instances;
         let rank = |it: &InstanceSummary| names.iter().position(|name| *name == it.instance);
         let (mut headline, rest): (Vec<_>, Vec<_>) =
             instances.into_iter().partition(|it| rank(it).is_some());
         headline.sort_by_key(rank);
-        let is_generated = |it: &InstanceSummary| rows.iter().any(|row| row.name == it.instance);
-        let (generated, other) = rest.into_iter().partition(is_generated);
+        let (generated, other) = rest.into_iter().partition(|it| it.is_generated);
         Self {
             headline,
             other,

@@ -76,7 +76,8 @@ impl RunNumbers {
     }
 
     /// Parses the encoded run from a URL that [`address_of_run`] returned.
-    pub(crate) fn of_address(address: &str) -> Option<Self> {
+    #[doc(hidden)]
+    pub fn of_address(address: &str) -> Option<Self> {
         address.split_once("#/steps/")?.1.parse().ok()
     }
 

@@ -17,6 +17,12 @@ pub struct InstanceSummary {
     pub flags: String,
     /// Whether this instance is checked when the user names no instance.
     pub by_default: bool,
+    /// See [`Instance::is_deep`](crate::instances::Instance::is_deep).
+    #[serde(skip)]
+    pub is_deep: bool,
+    /// Whether the instance is generated from the model's features.
+    #[serde(skip)]
+    pub is_generated: bool,
     /// The instance's parameters.
     pub parameters: serde_json::Value,
 }

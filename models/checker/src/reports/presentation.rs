@@ -164,8 +164,10 @@ fn all_parameters(parameters: &Value) -> String {
 #[derive(Clone, Copy, Debug)]
 pub struct Headline {
     pub(crate) property: &'static str,
-    pub(crate) text: &'static str,
-    pub(crate) instance: Option<&'static str>,
+    #[doc(hidden)]
+    pub text: &'static str,
+    #[doc(hidden)]
+    pub instance: Option<&'static str>,
     pub(crate) expected: bool,
     pub(crate) bounds_of: Option<&'static str>,
 }

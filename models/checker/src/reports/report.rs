@@ -35,7 +35,8 @@ const SUBSUMES: &str = "no guard or invariant depends on a message's absence";
 const MERGES: &str = "merged states only prove invariants";
 
 /// Whether a [`PropertyReport::kind`] denotes a liveness property.
-pub(crate) fn is_liveness(kind: &str) -> bool {
+#[doc(hidden)]
+pub fn is_liveness(kind: &str) -> bool {
     [
         "eventually",
         "leads to",
@@ -512,7 +513,8 @@ impl Report {
         self.panic.is_some() || self.properties.iter().any(is_bug)
     }
 
-    pub(crate) fn has_liveness(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_liveness(&self) -> bool {
         self.properties.iter().any(|it| is_liveness(it.kind))
     }
 

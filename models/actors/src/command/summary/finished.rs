@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use quorate_actors::selection::{INSTANCE, Model, Row, Tally};
 use quorate_checker::SampleReport;
-use quorate_checker::cli::count;
+use quorate_checker::cli::layout::count;
 use quorate_checker::cli::sample::print_sample;
 use quorate_checker::report::{Outcome, Report, Stop};
 

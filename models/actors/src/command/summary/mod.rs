@@ -5,7 +5,9 @@ use std::ops::ControlFlow;
 use console::style;
 use quorate_actors::selection::summary::ASSUMPTIONS;
 use quorate_actors::selection::{Model, Pace, Row};
-use quorate_checker::cli::{Format, as_finished, interrupt, paragraph, print, print_between};
+use quorate_checker::cli::lanes::as_finished;
+use quorate_checker::cli::progress::print_between;
+use quorate_checker::cli::{Format, interrupt, paragraph, print};
 use quorate_checker::report::Outcome;
 
 use super::check::{self, Search};

@@ -1,168 +1,199 @@
 //! Implements `check` and the default run, which checks every model.
 
-use std::io::{IsTerminal, stderr};
-use std::ops::ControlFlow;
 use std::time::Instant;
 
 use itertools::Itertools;
 
 use super::{Session, worst};
 use crate::cli::advice::Undecided;
-use crate::cli::cells::Cells;
 use crate::cli::layout::{paragraph, print};
 use crate::cli::line::Format;
 use crate::cli::output::{self, Printer};
 use crate::cli::plan::{Plan, Planned};
-use crate::cli::progress::{self, Watch};
-use crate::cli::shard::Work;
-use crate::cli::swarm::{self, ShortSwarm};
-use crate::cli::violations::Violations;
-use crate::cli::{arguments, interrupt, json, lanes, liveness, summary};
+use crate::cli::progress::Watch;
+use crate::cli::{interrupt, liveness, summary};
 use crate::families::entry::Entry;
 use crate::properties::Progress;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{AddedTable, Outcome, Report, Stop};
-use crate::search::{Engine, Settings};
+use crate::reports::report::{AddedTable, Outcome, Report};
+use crate::search::Settings;
 
-/// The maximum number of instances that are searched at a time. Each needs its own memory.
-const LANES_MAX: usize = 4;
+/// The results of a `check` command. Its methods print the parts of the output, so that the
+/// catalogue can put its own between them.
+pub struct Checks<'a> {
+    session: &'a Session<'a>,
+    plan: &'a Plan<'a>,
+    instances: &'a [&'a Planned<'a>],
+    pub models: Vec<&'a dyn Entry>,
+    pub reports: Vec<Report>,
+    /// The number of instances that were not checked, because of `--fail-fast` or Ctrl-C.
+    pub skipped: usize,
+    tables: Vec<AddedTable>,
+    /// The number of models whose results were printed while later models were being checked.
+    printed: usize,
+    /// The first search that ended without a verdict: its index among the reports, and its progress
+    /// samples.
+    undecided: Option<(usize, Vec<Progress>)>,
+    start: Instant,
+}
 
-impl Session<'_> {
-    /// Checks the instances in `plan`, and prints their reports.
-    pub fn check(&self, plan: &Plan<'_>) -> Result<Outcome, UsageError> {
+impl<'a> Checks<'a> {
+    /// Checks `instances`, which belong to `plan`.
+    pub fn run(
+        session: &'a Session<'a>,
+        plan: &'a Plan<'a>,
+        instances: &'a [&'a Planned<'a>],
+    ) -> Result<Self, UsageError> {
         let start = Instant::now();
-        let part = self.begin(Work::Instances, plan.instances.len() as u64);
-        let instances = part.deal(&plan.instances);
-        interrupt::begin("instance", instances.len());
-        self.print_assumed(plan);
-        let (written, cells) = instances.split_at(instances.partition_point(|it| !it.is_cell));
-        let models = written.iter().map(|planned| planned.entry);
+        session.print_assumed(plan);
+        let models = instances.iter().map(|planned| planned.entry);
         let models = models
             .dedup_by(|one, next| one.name() == next.name())
             .collect_vec();
         // When checking several models, print each model's summary as soon as that model is done.
         let prints_early = plan.is_whole
-            && part.shard().is_none()
             && models.len() > 1
-            && self.format == Format::Table
-            && !self.is_verbose;
-        let mut printed = 0;
-        let reports = self.check_instances(written, &mut |reports| {
-            let next = written
-                .get(reports.len())
-                .map(|planned| planned.entry.name());
-            if prints_early
-                && !interrupt::is_set()
-                && next != reports.last().map(|report| report.model)
-            {
+            && session.format == Format::Table
+            && !session.is_verbose;
+        let (mut printed, mut undecided) = (0, None);
+        let reports = session.check_instances(instances, &mut |reports, samples| {
+            let last = reports.last().expect("a search has ended");
+            if last.outcome() == Outcome::NotExhausted && !last.properties.is_empty() {
+                undecided.get_or_insert((reports.len() - 1, samples));
+            }
+            let next = instances.get(reports.len()).map(|it| it.entry.name());
+            if prints_early && !interrupt::is_set() && next != Some(last.model) {
                 let checked = by_model(&models, reports);
                 let (entry, reports) = checked[printed];
-                self.print_model(entry, reports, true, false);
-                summary::model(self.line, &models, &checked);
+                session.print_model(entry, reports, true, false);
+                summary::model(session.line, &models, &checked);
                 printed += 1;
             }
         })?;
-        let mut outcomes: Vec<Outcome> = reports.iter().map(Report::outcome).collect();
-        let has_bug = reports.iter().any(Report::shows_bug);
-        let cells = match self.settings.fails_fast && has_bug || interrupt::is_set() {
-            true => Cells::default(),
-            false => Cells::check(self.line, cells, &self.settings, self.format)?,
-        };
-        outcomes.extend(&cells.outcomes);
-        let skipped = instances.len() - outcomes.len();
-        let checked = by_model(&models, &reports);
-        // The summary and the model-specific tables describe a model as a whole. They are valid
-        // only if this process checked all default instances and properties.
-        let is_whole = plan.is_whole && skipped == 0 && part.shard().is_none();
-        let mut tables = Vec::new();
-        let goes_on = |_: &&(&dyn Entry, _)| is_whole && !interrupt::is_set();
-        for &(entry, reports) in checked.iter().filter(goes_on) {
+        Ok(Self {
+            session,
+            plan,
+            instances,
+            models,
+            skipped: instances.len() - reports.len(),
+            reports,
+            tables: Vec::new(),
+            printed,
+            undecided,
+            start,
+        })
+    }
+
+    /// Whether all default instances and properties were checked. The summary and the
+    /// model-specific tables describe a model as a whole, so they are valid only then.
+    pub fn is_whole(&self) -> bool {
+        self.plan.is_whole && self.skipped == 0
+    }
+
+    fn by_model(&self) -> Vec<(&dyn Entry, &[Report])> {
+        by_model(&self.models, &self.reports)
+    }
+
+    /// Computes the model-specific tables that the output needs.
+    pub fn add_tables(&mut self) {
+        let (session, checked) = (self.session, by_model(&self.models, &self.reports));
+        for &(entry, reports) in &checked {
             let replaces_properties = checked.len() == 1 && entry.tabulates_refuted();
-            if self.format == Format::Json || self.is_verbose || replaces_properties {
-                tables.extend(self.tables(entry, reports));
+            let is_shown =
+                session.format == Format::Json || session.is_verbose || replaces_properties;
+            if is_shown && self.is_whole() && !interrupt::is_set() {
+                self.tables.extend(session.tables(entry, reports));
             }
         }
-        // After the exhaustive searches, run random walks (`swarms`). Skip the walks if the user
-        // narrowed the check, for example to one instance or one property.
-        let is_default_run = is_whole && (checked.len() > 1 || self.line.models.len() == 1);
-        let swarms = match is_default_run && self.settings.engine == Engine::Quorate {
-            true => self.swarms(&models)?,
-            false => Vec::new(),
-        };
-        if interrupt::is_set() && instances.len() > 1 {
-            self.print_failures(&checked[printed..]);
-            return Ok(self.interrupted());
+    }
+
+    /// After Ctrl-C, prints only the failures, and says how far the command has come.
+    pub fn interrupted(&self) -> Outcome {
+        if self.session.format == Format::Table {
+            for &(entry, reports) in &self.by_model()[self.printed..] {
+                let printer = Printer::new(self.session.line, entry);
+                let failed = (reports.iter()).filter(|it| it.outcome() == Outcome::NotAsExpected);
+                failed.for_each(|report| printer.violations(report));
+            }
         }
-        if self.format == Format::Json {
-            swarms.iter().for_each(ShortSwarm::print_json);
+        self.session.interrupted()
+    }
+
+    /// Prints the verdicts, the counterexamples and the tables.
+    pub fn print_reports(&self) {
+        let checked = self.by_model();
+        for &(entry, reports) in &checked[self.printed..] {
+            self.session
+                .print_model(entry, reports, self.is_whole(), checked.len() == 1);
+        }
+        output::tables(&self.tables);
+    }
+
+    pub fn print_summary(&self) {
+        let checked = self.by_model();
+        // If only one instance was checked, its report has already listed every verdict. A summary
+        // is then useful only if the model highlights some properties (`headlines`).
+        let has_headlines = |entry: &&dyn Entry| !entry.presentation().headlines.is_empty();
+        if self.is_whole() && (self.reports.len() != 1 || self.models.iter().any(has_headlines)) {
+            for count in self.printed + 1..=checked.len() {
+                summary::model(self.session.line, &self.models, &checked[..count]);
+            }
+            summary::legend(&self.models);
+        }
+    }
+
+    /// Prints the totals, and advice on the first undecided search. `conclusion` is the overall
+    /// result if every instance has passed.
+    pub fn print_totals(&self, conclusion: &str) {
+        if self.skipped > 0 {
+            print(&format!(
+                "Instances skipped by --fail-fast: {}.",
+                self.skipped
+            ));
+        }
+        summary::totals(&self.reports, self.start.elapsed(), conclusion);
+        if !(self.is_whole() && summary::shows_liveness(&self.by_model())) {
+            paragraph(&liveness::of_run(self.plan, &self.reports));
+        }
+        if let Some((index, samples)) = &self.undecided {
+            let undecided = Undecided {
+                line: self.session.line,
+                settings: &self.session.settings,
+                planned: self.instances[*index],
+                report: &self.reports[*index],
+                is_alone: self.instances.len() == 1,
+                samples,
+            };
+            undecided.print();
+        }
+    }
+
+    pub fn outcome(&self) -> Outcome {
+        let outcome = worst(self.reports.iter().map(Report::outcome));
+        if self.tables.iter().all(|table| table.is_complete) {
+            outcome
+        } else {
+            outcome.max(Outcome::NotExhausted)
+        }
+    }
+}
+
+impl Session<'_> {
+    /// Checks the instances in `plan`, and prints their reports.
+    pub(crate) fn check(&self, plan: &Plan<'_>) -> Result<Outcome, UsageError> {
+        let instances = plan.instances.iter().collect_vec();
+        interrupt::begin("instance", instances.len());
+        let mut checks = Checks::run(self, plan, &instances)?;
+        checks.add_tables();
+        if interrupt::is_set() && instances.len() > 1 {
+            return Ok(checks.interrupted());
         }
         if self.format == Format::Table {
-            for &(entry, reports) in &checked[printed..] {
-                self.print_model(entry, reports, is_whole, checked.len() == 1);
-            }
-            output::tables(&tables);
-            swarms
-                .iter()
-                .for_each(|swarm| swarm.print_violation(self.line));
-            // If only one instance was checked, its report has already listed every verdict. A
-            // summary is then useful only if the model highlights some properties (`headlines`).
-            let has_headlines =
-                |(entry, _): &(&dyn Entry, _)| !entry.presentation().headlines.is_empty();
-            if is_whole && (reports.len() != 1 || checked.iter().any(has_headlines)) {
-                for count in printed + 1..=checked.len() {
-                    summary::model(self.line, &models, &checked[..count]);
-                }
-                summary::legend(&models);
-            }
-            swarm::print_summary(&swarms);
-            cells.print_summary();
-            if skipped > 0 {
-                print(&format!("Instances skipped by --fail-fast: {skipped}."));
-            }
-            if !outcomes.is_empty() || part.shard().is_none() {
-                let walked = worst(swarms.iter().map(ShortSwarm::outcome));
-                summary::totals(&reports, walked, &cells, start.elapsed(), part.shard());
-                if !(is_whole && summary::shows_liveness(&checked)) {
-                    paragraph(&liveness::of_run(plan, &reports));
-                }
-            }
-            if let Some((index, samples)) = self.undecided.get() {
-                let undecided = Undecided {
-                    line: self.line,
-                    settings: &self.settings,
-                    planned: written[*index],
-                    report: &reports[*index],
-                    is_alone: instances.len() == 1,
-                    samples,
-                };
-                undecided.print();
-            }
+            checks.print_reports();
+            checks.print_summary();
+            checks.print_totals(&summary::passed(&checks.reports, "Passed", "every search"));
         }
-        part.end(outcomes.iter().copied());
-        let is_complete = tables.iter().all(|table| table.is_complete);
-        let incomplete = (!is_complete).then_some(Outcome::NotExhausted);
-        let outcomes = outcomes.into_iter();
-        let walked = swarms.iter().map(ShortSwarm::outcome);
-        Ok(worst(outcomes.chain(incomplete).chain(walked)))
-    }
-
-    fn swarms<'b>(&self, models: &[&'b dyn Entry]) -> Result<Vec<ShortSwarm<'b>>, UsageError> {
-        let is_due = |entry: &&&dyn Entry| !entry.swarm().is_empty() && !interrupt::is_set();
-        let run = |entry: &&'b dyn Entry| {
-            let watch = Watch::start(format!("swarm of {}", entry.name()));
-            let is_deep = arguments::is_deep(self.matches);
-            let swarm = ShortSwarm::run(*entry, is_deep, &self.settings);
-            watch.finish();
-            swarm
-        };
-        models.iter().filter(is_due).map(run).collect()
-    }
-
-    fn print_failures(&self, checked: &[(&dyn Entry, &[Report])]) {
-        for &(entry, reports) in checked.iter().filter(|_| self.format == Format::Table) {
-            let failed = (reports.iter()).filter(|it| it.outcome() == Outcome::NotAsExpected);
-            failed.for_each(|report| Printer::new(self.line, entry).violations(report));
-        }
+        Ok(checks.outcome())
     }
 
     fn print_assumed(&self, plan: &Plan<'_>) {
@@ -213,107 +244,6 @@ impl Session<'_> {
         }
         tables
     }
-
-    /// Checks `instances` in parallel, and returns their reports in the same order. After each new
-    /// report, calls `so_far` with all the reports collected up to then.
-    pub fn check_instances(
-        &self,
-        instances: &[&Planned<'_>],
-        so_far: &mut dyn FnMut(&[Report]),
-    ) -> Result<Vec<Report>, UsageError> {
-        let count = instances.len();
-        let lanes = match arguments::searches_alone(self.matches) {
-            true => 1,
-            false => self.settings.threads.min(count).clamp(1, LANES_MAX),
-        };
-        // If several models are checked and stderr is a terminal, log only the instances that do
-        // not pass. The passing instances are covered by each model's summary.
-        let has_one_model = instances.iter().map(|it| it.entry.name()).all_equal();
-        let logs_all = self.is_verbose || has_one_model || !stderr().is_terminal();
-        let check = |index: usize| {
-            let planned = instances[index];
-            let place = (count > 1).then(|| format!("{}/{count} ", index + 1));
-            let (model, place) = (planned.entry.name(), place.unwrap_or_default());
-            let what = format!("{place}{model} {}", planned.instance);
-            let watch = Watch::start(what.clone());
-            let news = Violations::of(planned.entry, &what, count == 1);
-            let progress = |progress: &Progress| {
-                watch.report(progress);
-                news.on_progress(progress);
-            };
-            let announce = |property, expected| news.on_violation(property, expected);
-            let mut settings = Settings {
-                threads: self.settings.threads.div_ceil(lanes),
-                progress: Some(&progress),
-                phases: Some(&|phase| watch.note_phase(phase)),
-                violations: Some(&announce),
-                ..self.settings.clone()
-            };
-            if arguments::is_deep(self.matches) {
-                // `--deep` generates extra instances by combining protocol features. The state
-                // limit is meant only for those instances, which `Cells::check` checks later.
-                settings.states_max = usize::MAX;
-            }
-            let report = check_with_diagnosis(planned, settings, &what);
-            let samples = watch.finish();
-            if let Ok(report) = &report
-                && count > 1
-                && !interrupt::is_set()
-                && (logs_all || report.outcome() != Outcome::AsExpected)
-            {
-                let (result, search) = (output::result(report), output::search_line(report));
-                progress::print_between(|| eprintln!("{what}: {result}, {search}"));
-            }
-            (report, samples)
-        };
-        let (mut reports, mut error) = (Vec::new(), None);
-        lanes::in_order(count, lanes, check, |(report, samples)| {
-            let Ok(report) = report.map_err(|why| error = Some(why)) else {
-                return ControlFlow::Break(());
-            };
-            let stops = self.stops_after(report.outcome(), report.shows_bug());
-            if report.outcome() == Outcome::NotExhausted && !report.properties.is_empty() {
-                self.undecided.get_or_init(|| (reports.len(), samples));
-            }
-            progress::print_between(|| {
-                if self.format == Format::Json {
-                    json(&report);
-                }
-                reports.push(report);
-                so_far(&reports);
-            });
-            match stops {
-                true => ControlFlow::Break(()),
-                false => ControlFlow::Continue(()),
-            }
-        });
-        error.map_or(Ok(reports), Err)
-    }
-}
-
-/// Checks an instance, and warns the user if its state space looks infinite.
-///
-/// The state space looks infinite if the search keeps getting deeper while its frontier does not
-/// grow. This function then stops the search and prints a diagnosis. The diagnosis may be wrong, so
-/// if no bug was found, the function searches again without that stopping rule.
-fn check_with_diagnosis(
-    planned: &Planned<'_>,
-    settings: Settings<'_>,
-    what: &str,
-) -> Result<Report, UsageError> {
-    let report = planned.check(Settings {
-        stops_at_growth: true,
-        ..settings.clone()
-    })?;
-    if report.stopped != Some(Stop::Growth) {
-        return Ok(report);
-    }
-    progress::print_between(|| eprintln!("{what}: {}", report.growth.join("\n")));
-    if report.shows_bug() {
-        return Ok(report);
-    }
-    progress::print_between(|| eprintln!("{what}: searching again, until a limit or Ctrl-C."));
-    planned.check(settings)
 }
 
 /// Pairs each model with its reports. The reports must be in the order of `models`, and only models

@@ -1,50 +1,61 @@
 //! The commands that search: `check`, `mutants` and `simulate`.
 
-use std::sync::OnceLock;
+use std::ffi::OsString;
+use std::path::PathBuf;
 
-use clap::ArgMatches;
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Command};
 
 use super::layout::paragraph;
 use super::line::{CommandLine, Format};
-use super::part::Part;
-use super::shard::Work;
 use super::{arguments, interrupt};
-use crate::properties::Progress;
 use crate::reports::report::Outcome;
 use crate::search::Settings;
 
 mod check;
 mod mutants;
+mod searches;
 mod simulate;
 
-/// The search and output settings of one invocation of the program.
+pub use check::Checks;
+pub use simulate::outcome_of_walks;
+
+/// One invocation of the program: its arguments, and the settings that follow from them.
 pub struct Session<'a> {
-    line: &'a CommandLine,
-    matches: &'a ArgMatches,
-    format: Format,
+    pub line: &'a CommandLine,
+    pub syntax: Command,
+    /// The program's path, as it was started.
+    pub(super) program: PathBuf,
+    pub matches: ArgMatches,
+    pub format: Format,
     pub settings: Settings<'static>,
+    /// Whether searches must run one at a time. `--memory` and `--time` each assume that a search
+    /// has the whole machine.
+    pub searches_alone: bool,
     is_verbose: bool,
-    /// The first search that ended without a verdict: its index among the reports, and its progress
-    /// samples. After all searches, the program uses them to advise the user on what to try next.
-    undecided: OnceLock<(usize, Vec<Progress>)>,
 }
 
 impl<'a> Session<'a> {
-    pub fn new(line: &'a CommandLine, matches: &'a ArgMatches) -> Self {
+    /// Parses `arguments`, of which the first is the program's name. If clap detects a usage error,
+    /// the process exits with status 2.
+    pub fn parse(line: &'a CommandLine, syntax: Command, arguments: Vec<OsString>) -> Self {
+        let program = PathBuf::from(arguments.first().cloned().unwrap_or_default());
+        let matches = syntax.clone().try_get_matches_from(arguments);
+        let matches = matches.unwrap_or_else(|error| arguments::with_better_tip(error).exit());
+        let is_given = |flag| matches.value_source(flag) == Some(ValueSource::CommandLine);
         Self {
             line,
-            matches,
-            format: arguments::format(matches),
-            settings: arguments::settings(matches),
+            syntax,
+            program,
+            format: arguments::format(&matches),
+            settings: arguments::settings(&matches),
+            searches_alone: is_given("memory") || is_given("time"),
             is_verbose: matches.get_flag("verbose"),
-            undecided: OnceLock::new(),
+            matches,
         }
     }
 
     /// Reports that Ctrl-C interrupted a series of searches.
-    ///
-    /// The caller should then return without calling `Part::end`. That leaves the JSON report of a
-    /// `--shard` run unterminated, so the `merge` command rejects the incomplete results.
     pub fn interrupted(&self) -> Outcome {
         self.remark(&interrupt::sentence());
         interrupt::outcome()
@@ -59,10 +70,6 @@ impl<'a> Session<'a> {
         }
     }
 
-    fn begin(&self, work: Work, total: u64) -> Part {
-        Part::begin(self.line, self.matches, work, total)
-    }
-
     /// Returns true if the remaining searches should be skipped. Also counts `outcome`, so that the
     /// message after Ctrl-C can say how many searches finished and how many failed.
     pub fn stops_after(&self, outcome: Outcome, is_fatal: bool) -> bool {
@@ -71,6 +78,6 @@ impl<'a> Session<'a> {
     }
 }
 
-fn worst(outcomes: impl Iterator<Item = Outcome>) -> Outcome {
-    outcomes.max().unwrap_or(Outcome::AsExpected)
+pub fn worst(outcomes: impl IntoIterator<Item = Outcome>) -> Outcome {
+    outcomes.into_iter().max().unwrap_or(Outcome::AsExpected)
 }

@@ -2,16 +2,31 @@
 
 use clap::ArgMatches;
 
-use super::{Session, worst};
+use super::Session;
 use crate::cli::line::Format;
 use crate::cli::output::{self, Printer};
 use crate::cli::progress::Watch;
-use crate::cli::shard::Work;
 use crate::cli::{interrupt, json};
 use crate::families::entry::{ActorMutant, Entry, find};
-use crate::reports::listed::UsageError;
+use crate::reports::listed::{MutantSummary, UsageError};
 use crate::reports::report::{MutantReport, Outcome};
 use crate::search::Settings;
+
+/// The mutants that a command selects.
+pub struct Mutants {
+    pub runnable: Vec<Mutant>,
+    /// Says of each other mutant what it needs.
+    skipped: Vec<String>,
+    /// Whether the user has named one mutant.
+    is_named: bool,
+}
+
+pub struct Mutant {
+    entry: &'static dyn Entry,
+    name: &'static str,
+    /// With `--framework actor-model`, the instance and the flags that expose the mutant there.
+    moved: Option<(MutantSummary, String)>,
+}
 
 impl Session<'_> {
     pub fn check_mutant(&self, entry: &dyn Entry, name: &str) -> Result<MutantReport, UsageError> {
@@ -36,7 +51,8 @@ impl Session<'_> {
         report
     }
 
-    pub fn mutants(&self, matches: &ArgMatches) -> Result<Outcome, UsageError> {
+    /// The mutants that the arguments of `mutants` select.
+    pub fn select_mutants(&self, matches: &ArgMatches) -> Result<Mutants, UsageError> {
         let mutant = matches.get_one::<String>("mutant").map(String::as_str);
         let models = match matches.get_one::<String>("model") {
             Some(name) => vec![find(self.line.models, name)?],
@@ -75,17 +91,30 @@ impl Session<'_> {
                     continue;
                 }
             };
-            runnable.push((entry, name, moved));
+            runnable.push(Mutant { entry, name, moved });
         }
         if mutant.is_some() && runnable.is_empty() {
             let why = format!("{}, which ActorModel lacks", skipped.join("; "));
             return Err(UsageError(why));
         }
-        let part = self.begin(Work::Mutants, runnable.len() as u64);
+        Ok(Mutants {
+            runnable,
+            skipped,
+            is_named: mutant.is_some(),
+        })
+    }
+
+    /// Checks the mutants, and prints their reports. Returns the outcome of each, or `None` if
+    /// Ctrl-C has interrupted a series of them.
+    pub fn check_mutants(&self, mutants: Mutants) -> Result<Option<Vec<Outcome>>, UsageError> {
+        let Mutants {
+            runnable,
+            skipped,
+            is_named,
+        } = mutants;
         let mut reports = Vec::new();
-        let runnable = part.deal(runnable);
         interrupt::begin("mutant", runnable.len());
-        for (entry, name, moved) in runnable {
+        for Mutant { entry, name, moved } in runnable {
             let report = match &moved {
                 None => self.check_mutant(entry, name)?,
                 Some((moved, flags)) => self.watch_mutant(entry, name, &|settings| {
@@ -104,16 +133,15 @@ impl Session<'_> {
                 break;
             }
         }
-        if interrupt::is_set() && mutant.is_none() {
-            return Ok(self.interrupted());
+        if interrupt::is_set() && !is_named {
+            return Ok(None);
         }
-        if self.format == Format::Table && mutant.is_none() {
+        if self.format == Format::Table && !is_named {
             output::mutants(&reports);
         }
         if !skipped.is_empty() {
             eprintln!("Skipped in ActorModel:\n  {}", skipped.join("\n  "));
         }
-        part.end(reports.iter().map(MutantReport::outcome));
-        Ok(worst(reports.iter().map(MutantReport::outcome)))
+        Ok(Some(reports.iter().map(MutantReport::outcome).collect()))
     }
 }
