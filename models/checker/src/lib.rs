@@ -98,15 +98,15 @@
 //! | [`check`](mod@check), [`instances`] | the models and instances of a family |
 //! | [`presentation`] | titles, bounds and headline properties |
 //! | [`report`] | the results of a check, as data |
-//! | [`explorer`], [`shown`], [`tours`] | the browser page, its view of states, and guided tours |
-//! | [`quotient`] | merges states that are equal up to renaming |
-//! | [`words`], [`svg`] | human-readable text and diagrams |
+//! | [`shown`], [`tours`] | the Explorer's view of states, and guided tours |
+//! | [`words`] | values as human-readable text |
 //! | [`stateright`] | the version of Stateright that this crate uses |
 
 // The layers above `quorate-engine`, from the bottom up, are `reports`, `families`, `explorer`,
 // `cli` and `builder`. Each imports only from those below it. `keyed` is independent of them.
 mod builder;
 pub mod cli;
+#[doc(hidden)]
 pub mod explorer;
 mod families;
 mod keyed;
@@ -129,39 +129,40 @@ pub use properties::{
 #[doc(inline)]
 pub use quorate_engine::{Quorate, QuorateBuilder, QuorateChecker};
 pub use reports::samples::{Distribution, Observation, SampleReport, Sampling};
-pub use reports::{presentation, report, shown, svg, tours, words};
+pub use reports::{presentation, report, shown, tours, words};
 #[doc(inline)]
 pub use search::actors::{
     AnyRounds, Beginning, CheckableActor, IdPermutation, Invariant, Liveness, LivenessOf,
     PartialSynchrony, PerRound, Phased, PhasedAction, Renaming, RoundMap, Running, Witness,
 };
 #[doc(inline)]
-pub use search::as_stateright::{AsStateright, PROPERTIES_MAX};
+pub use search::as_stateright::AsStateright;
 #[doc(inline)]
 pub use search::model_stepper::explore;
-pub use search::simulate::simulate;
 #[doc(inline)]
-pub use search::stateright_engine::check_with_stateright;
-#[doc(inline)]
-pub use search::{Engine, FingerprintBits, Options, Search, Settings, Walks, quotient};
-pub use search::{explore::explore_with, panics::panic_message};
+pub use search::{Engine, FingerprintBits, Options, Search, Settings, Walks};
+
+// Only Quorate's other packages and its tests use the hidden items, so any release may change them.
 #[doc(hidden)]
 pub use {
-    cli::program, families::features, families::request, families::selection, reports::sequence,
-    search::stepper,
-};
-#[doc(hidden)]
-pub use {
-    reports::facts, search::actors::Host, search::memory_limit::MemoryLimit, search::subsumption,
-};
-#[doc(hidden)]
-pub use {
-    reports::settled, search::growth::Growth, search::panics, search::short, search::synchronous,
+    cli::program,
+    families::{features, request, selection},
+    reports::{facts, sequence, settled, svg},
+    search::actors::Host,
+    search::explore::explore_with,
+    search::growth::Growth,
+    search::memory_limit::MemoryLimit,
+    search::panics::{self, panic_message},
+    search::simulate::simulate,
+    search::stateright_engine::check_with_stateright,
+    search::{quotient, short, stepper, subsumption, synchronous},
 };
 
 /// Models as the command line sees them: named instances and mutants.
 pub mod entry {
-    pub use crate::families::entry::{ActorMutant, Entry, Subject, find, no_flags, parsed_flags};
+    #[doc(hidden)]
+    pub use crate::families::entry::{ActorMutant, Subject, find};
+    pub use crate::families::entry::{Entry, no_flags, parsed_flags};
     pub use crate::families::family::Family;
     #[doc(hidden)]
     pub use crate::families::fixed::FixedInstance;

@@ -669,6 +669,6 @@ where
             model, properties, ..
         } = PartialSynchrony::clone(&self.check.model).claimed();
         let hides_network = self.check.scopes.hide_network(&properties, false);
-        AsStateright::to_search(model.narrowed(false, hides_network), &properties)
+        AsStateright::new(model.narrowed(false, hides_network), &properties)
     }
 }

@@ -37,12 +37,12 @@ pub fn walks(flags: &ArgMatches) -> Result<(Walks, u64), UsageError> {
     Ok((walks, seed))
 }
 
-pub fn allowed_hosts(explore: &ArgMatches) -> Vec<String> {
+pub(crate) fn allowed_hosts(explore: &ArgMatches) -> Vec<String> {
     let hosts = explore.try_get_many(ALLOWED_HOSTS).ok().flatten();
     hosts.into_iter().flatten().cloned().collect()
 }
 
-pub fn wants_stateright(explore: &ArgMatches) -> bool {
+pub(crate) fn wants_stateright(explore: &ArgMatches) -> bool {
     given(explore, STATERIGHT) == Some(&true)
 }
 
@@ -73,24 +73,24 @@ fn refuse_search_flags(syntax: &Command, matches: &ArgMatches) -> Result<(), Usa
     }
 }
 
-pub fn format(matches: &ArgMatches) -> Format {
+pub(crate) fn format(matches: &ArgMatches) -> Format {
     *matches.get_one("format").expect("has a default")
 }
 
 /// Returns the value of the flag `id`, or `None` if it is unset or the command has no such flag.
-pub fn given<'a, T: Clone + Send + Sync + 'static>(
+pub(crate) fn given<'a, T: Clone + Send + Sync + 'static>(
     flags: &'a ArgMatches,
     id: &str,
 ) -> Option<&'a T> {
     flags.try_get_one(id).ok()?
 }
 
-pub fn search(matches: &ArgMatches) -> Search {
+pub(crate) fn search(matches: &ArgMatches) -> Search {
     given(matches, SEARCH).copied().unwrap_or(Search::Automatic)
 }
 
 /// The value of `--engine`, before or after the model's name.
-pub fn engine(command: &ArgMatches) -> Engine {
+pub(crate) fn engine(command: &ArgMatches) -> Engine {
     last_given(command, "engine").copied().unwrap_or_default()
 }
 
@@ -100,11 +100,11 @@ fn is_set(check: &ArgMatches, id: &str) -> bool {
     (std::iter::once(check).chain(after)).any(|flags| given(flags, id) == Some(&true))
 }
 
-pub fn wants_liveness(check: &ArgMatches) -> bool {
+pub(crate) fn wants_liveness(check: &ArgMatches) -> bool {
     is_set(check, LIVENESS)
 }
 
-pub fn confirms_liveness(check: &ArgMatches) -> bool {
+pub(crate) fn confirms_liveness(check: &ArgMatches) -> bool {
     is_set(check, CONFIRM_LIVENESS)
 }
 
@@ -159,7 +159,7 @@ pub fn refusal_of_confirm_liveness(engine: Engine, is_only_safety: bool) -> Opti
 }
 
 /// The maximum number of states in a search, or `usize::MAX` if no limit is given.
-pub fn states_max(matches: &ArgMatches) -> usize {
+pub(crate) fn states_max(matches: &ArgMatches) -> usize {
     given::<NonZeroUsize>(matches, STATES_MAX).map_or(usize::MAX, |limit| limit.get())
 }
 
@@ -182,7 +182,7 @@ pub fn properties(check: &ArgMatches) -> Vec<&str> {
 }
 
 /// The values of `--threads`, `--memory` and `--time`.
-pub fn limits(matches: &ArgMatches) -> Settings<'static> {
+pub(crate) fn limits(matches: &ArgMatches) -> Settings<'static> {
     let defaults = Settings::default();
     let threads: Option<&NonZeroU16> = matches.get_one("threads");
     let mebibytes: &NonZeroU64 = matches.get_one("memory").expect("has a default");
@@ -197,7 +197,7 @@ pub fn limits(matches: &ArgMatches) -> Settings<'static> {
 }
 
 /// The values of all flags that control a search.
-pub fn settings(matches: &ArgMatches) -> Settings<'static> {
+pub(crate) fn settings(matches: &ArgMatches) -> Settings<'static> {
     let check = matches.subcommand_matches("check");
     Settings {
         engine: check.map(engine).unwrap_or_default(),
@@ -237,7 +237,7 @@ pub fn opened<'a>(
 }
 
 /// Returns the user's `flags` for the model, plus any flags that `--liveness` adds.
-pub fn parameters(
+pub(crate) fn parameters(
     command: &ArgMatches,
     entry: &dyn Entry,
     subject: Subject<'_>,
@@ -262,7 +262,10 @@ pub fn parameters(
 
 /// Validates an `explore` command that names no model. If the program has several models,
 /// `--liveness`, `--instance` and `--property` are ambiguous and cause an error.
-pub fn refuse_without_model(line: &CommandLine, explore: &ArgMatches) -> Result<(), UsageError> {
+pub(crate) fn refuse_without_model(
+    line: &CommandLine,
+    explore: &ArgMatches,
+) -> Result<(), UsageError> {
     let flag = match () {
         () if line.models.len() == 1 => return Ok(()),
         () if wants_liveness(explore) => "liveness",
@@ -277,7 +280,7 @@ pub fn refuse_without_model(line: &CommandLine, explore: &ArgMatches) -> Result<
 
 /// Replaces clap's misleading suggestions for an unknown flag. For example, clap would suggest
 /// the catalogue's `--deep` for `--depth`, but `--deep` takes hours.
-pub fn with_better_tip(mut error: clap::Error) -> clap::Error {
+pub(crate) fn with_better_tip(mut error: clap::Error) -> clap::Error {
     let is = |kind, flag: &str| error.get(kind) == Some(&ContextValue::String(flag.to_owned()));
     let tip = match () {
         () if is(ContextKind::InvalidArg, "--depth") => Some(

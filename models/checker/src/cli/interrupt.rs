@@ -63,7 +63,7 @@ pub fn begin(noun: &'static str, total: usize) {
 
 /// Saves the latest progress line. The Ctrl-C handler prints it if the search does not stop in
 /// time.
-pub fn note_progress(line: String) {
+pub(crate) fn note_progress(line: String) {
     tally().progress = line;
 }
 

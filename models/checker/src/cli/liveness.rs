@@ -45,7 +45,7 @@ pub fn line<'a>(reports: impl IntoIterator<Item = &'a Report>) -> String {
 }
 
 /// Like [`line()`], but adds a hint, such as "Add --liveness", if liveness was not checked.
-pub fn of_run(plan: &Plan<'_>, reports: &[Report]) -> String {
+pub(crate) fn of_run(plan: &Plan<'_>, reports: &[Report]) -> String {
     let next = match (&plan.instances[..], reports) {
         (_, [report, ..]) if report.engine != Engine::Quorate => "",
         _ if reports.iter().any(|it| it.has_liveness()) => "",

@@ -42,7 +42,7 @@ pub fn search_line(report: &Report) -> String {
 }
 
 /// The verdict on an instance, in a word.
-pub fn result(report: &Report) -> &'static str {
+pub(crate) fn result(report: &Report) -> &'static str {
     match report.outcome() {
         Outcome::AsExpected => "passed",
         Outcome::NotExhausted => "UNDECIDED",
@@ -118,7 +118,7 @@ impl<'a> Printer<'a> {
         self.findings(report, |_| true);
     }
 
-    pub fn searches(&self, reports: &[Report]) {
+    pub(crate) fn searches(&self, reports: &[Report]) {
         let mut table = Table::new(["instance", "states", "generated", "verdicts", "s", "result"]);
         for report in reports {
             table.row([
@@ -134,7 +134,7 @@ impl<'a> Printer<'a> {
     }
 
     /// Prints one table row per `(property, verdict)`, with the instances that gave that verdict.
-    pub fn properties(&self, reports: &[Report]) {
+    pub(crate) fn properties(&self, reports: &[Report]) {
         let all = || {
             let reports = reports.iter();
             reports.flat_map(|r| r.properties.iter().map(move |p| (r, p, Shown::of(r, p))))
@@ -164,7 +164,7 @@ impl<'a> Printer<'a> {
     }
 
     /// Prints the fairness assumptions of the liveness properties.
-    pub fn fairness(&self, reports: &[Report]) {
+    pub(crate) fn fairness(&self, reports: &[Report]) {
         let live = || reports.iter().filter(|report| report.has_liveness());
         let sets = live().map(|report| &report.fairness).unique();
         for set in sets.filter(|set| !set.is_empty()) {
@@ -188,7 +188,7 @@ impl<'a> Printer<'a> {
 
     /// Prints every unexpected verdict. If `with_expected` is true, also prints the shortest
     /// counterexample of each expected violation.
-    pub fn counterexamples(&self, reports: &[Report], with_expected: bool) {
+    pub(crate) fn counterexamples(&self, reports: &[Report], with_expected: bool) {
         for report in reports {
             let is_wanted = |property: &PropertyReport| {
                 property.holds.is_none()
@@ -309,7 +309,7 @@ impl<'a> Printer<'a> {
 
     /// Prints a mutant and its shortest counterexample. `flags` holds the user's parameter
     /// overrides, which are repeated in the printed `explore` command.
-    pub fn mutant(&self, report: &MutantReport, flags: Option<&str>) {
+    pub(crate) fn mutant(&self, report: &MutantReport, flags: Option<&str>) {
         paragraph(&format!("{}: {}", report.mutant, report.summary));
         let (title, instance) = (report.breaks_title, report.instance);
         let result = match (report.steps, &report.panic) {
@@ -345,7 +345,7 @@ impl<'a> Printer<'a> {
 
 /// Prints the range of seeds that the random walks used. If `is_found`, the last walk found a
 /// violation, so this also prints how to repeat that walk.
-pub fn print_seeds(seeds: Option<Seeds>, is_found: bool) {
+pub(crate) fn print_seeds(seeds: Option<Seeds>, is_found: bool) {
     let Some(Seeds {
         first_seed,
         last_seed,
@@ -388,7 +388,7 @@ pub fn evidence(property: &PropertyReport) -> Vec<String> {
 }
 
 /// Why a check did not pass, with its counterexamples. `None` if it passed.
-pub fn failure(report: &Report) -> Option<String> {
+pub(crate) fn failure(report: &Report) -> Option<String> {
     let skipped = report
         .unchecked
         .iter()
@@ -481,7 +481,7 @@ pub fn tables(added: &[AddedTable]) {
 }
 
 /// Prints a row for each mutant, and the number of mutants that were detected.
-pub fn mutants(reports: &[MutantReport]) {
+pub(crate) fn mutants(reports: &[MutantReport]) {
     for reports in reports.chunk_by(|one, next| one.model == next.model) {
         let mut table = Table::new(["mutant", "instance", "steps", "s", "found"]);
         for report in reports {

@@ -232,7 +232,10 @@ pub fn named_by(text: &str, known: &[NameAndTitle]) -> Option<Vec<&'static str>>
 }
 
 /// Like [`named_by`], with an error that lists the choices.
-pub fn matching(text: &str, known: &[NameAndTitle]) -> Result<Vec<&'static str>, UsageError> {
+pub(crate) fn matching(
+    text: &str,
+    known: &[NameAndTitle],
+) -> Result<Vec<&'static str>, UsageError> {
     named_by(text, known).ok_or_else(|| {
         let hint = match known.len() {
             ..=LISTED_MAX => {

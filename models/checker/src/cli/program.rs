@@ -56,7 +56,7 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     }
 
     /// Runs the command line with these arguments. The first one is the program's name.
-    pub fn main_with_args(self, arguments: Vec<OsString>) -> ExitCode {
+    pub(crate) fn main_with_args(self, arguments: Vec<OsString>) -> ExitCode {
         self.main_with_commands(arguments, &[])
     }
 

@@ -106,7 +106,7 @@ fn is_brief(entry: &dyn Entry) -> bool {
 
 /// Prints the summary of the last model in `checked`. `all` lists every model of the run, and
 /// `checked` lists the models that have finished so far.
-pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
+pub(crate) fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     let &(entry, reports) = checked.last().expect("a model was checked");
     let brief = all.iter().filter(|entry| is_brief(**entry));
     let name_width = brief.map(|entry| measure_text_width(entry.name())).max();
@@ -130,7 +130,7 @@ pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     }
 }
 
-pub fn shows_liveness(checked: &[Checked<'_>]) -> bool {
+pub(crate) fn shows_liveness(checked: &[Checked<'_>]) -> bool {
     let has_line = |&(entry, reports): &Checked<'_>| {
         let headlines = entry.presentation().headlines.into_iter();
         let mut judged = headlines.filter_map(|it| Judged::of(it, reports));
@@ -140,7 +140,7 @@ pub fn shows_liveness(checked: &[Checked<'_>]) -> bool {
 }
 
 /// Prints the legend for ✓ and ✗.
-pub fn legend(all: &[&dyn Entry]) {
+pub(crate) fn legend(all: &[&dyn Entry]) {
     match (all.iter()).any(|entry| entry.presentation().largest_bounds.is_some()) {
         true => paragraph(
             "✓ holds, ✗ violated. Each ✓ names the main bounds of one exhausted instance.",
@@ -260,7 +260,7 @@ pub fn passed(reports: &[Report], passed: &str, searches: &str) -> String {
 }
 
 /// Prints the totals and the overall result, which is `conclusion` if every instance has passed.
-pub fn totals(reports: &[Report], elapsed: Duration, conclusion: &str) {
+pub(crate) fn totals(reports: &[Report], elapsed: Duration, conclusion: &str) {
     let chance: f64 = reports.iter().map(|report| report.collision_chance).sum();
     let verdicts = reports.iter().map(|report| report.properties.len()).sum();
     // Omit the tenths of a second for a long run, so that the line fits in 80 columns.

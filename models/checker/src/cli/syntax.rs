@@ -14,17 +14,17 @@ use crate::families::entry::Entry;
 use crate::reports::address::{DEFAULT_ADDRESS, RunNumbers};
 use crate::search::{Engine, Search};
 
-pub const COMPLETIONS: &str = "completions";
-pub const EXPORT: &str = "export";
+pub(crate) const COMPLETIONS: &str = "completions";
+pub(crate) const EXPORT: &str = "export";
 
-pub const FAIL_FAST: &str = "fail-fast";
+pub(crate) const FAIL_FAST: &str = "fail-fast";
 pub const STATES_MAX: &str = "states-of-search";
 pub const STATES_MAX_FLAG: &str = "stop-at-states";
-pub const SEARCH: &str = "kind-of-search";
-pub const LIVENESS: &str = "with-liveness";
-pub const CONFIRM_LIVENESS: &str = "stateright-on-liveness";
-pub const ALLOWED_HOSTS: &str = "allowed-hosts";
-pub const STATERIGHT: &str = "stateright-page";
+pub(crate) const SEARCH: &str = "kind-of-search";
+pub(crate) const LIVENESS: &str = "with-liveness";
+pub(crate) const CONFIRM_LIVENESS: &str = "stateright-on-liveness";
+pub(crate) const ALLOWED_HOSTS: &str = "allowed-hosts";
+pub(crate) const STATERIGHT: &str = "stateright-page";
 
 /// The help of `--confirm-liveness`.
 pub const CONFIRM_LIVENESS_HELP: &str =
@@ -175,7 +175,7 @@ fn without_flags(command: Command, search_flags: &[Arg]) -> Command {
 }
 
 /// Whether `without_flags` has added this flag to its command.
-pub fn is_refused(flag: &Arg) -> bool {
+pub(crate) fn is_refused(flag: &Arg) -> bool {
     flag.is_hide_set() && flag.get_help_heading() == Some(SEARCH_OPTIONS)
 }
 

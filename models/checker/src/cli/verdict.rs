@@ -5,7 +5,7 @@ use console::{Style, StyledObject};
 use crate::properties::SAME_STEPS;
 use crate::reports::report::{PropertyReport, Report};
 
-pub const NOTHING_CHECKED: &str =
+pub(crate) const NOTHING_CHECKED: &str =
     "No property was checked. Add one to the model; a wrapper must forward `Model::properties`.";
 
 pub fn kind(property: &PropertyReport) -> &'static str {
@@ -67,7 +67,7 @@ impl Shown {
         })
     }
 
-    pub fn mark(self) -> StyledObject<&'static str> {
+    pub(crate) fn mark(self) -> StyledObject<&'static str> {
         self.style().apply_to(match self {
             Self::Holds | Self::HoldsUnexpectedly => "✓",
             Self::Violated | Self::ViolatedAsExpected => "✗",

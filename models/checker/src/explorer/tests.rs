@@ -43,17 +43,9 @@ fn claims() -> [Property<Counter>; 3] {
 }
 
 #[test]
-fn only_actions_that_lead_to_another_state_are_offered() {
-    let explorable = AsStateright::to_explore(Counter, &claims());
-    let mut actions = Vec::new();
-    explorable.actions(&2, &mut actions);
-    assert_eq!(actions, [("add", 1)]);
-}
-
-#[test]
 fn stateright_gets_the_claims_about_states() {
-    let explorable = AsStateright::to_explore(Counter, &claims());
-    let [small, three] = &explorable.properties()[..] else {
+    let explorable = AsStateright::new(Counter, &claims());
+    let [small, three, _] = &explorable.properties()[..] else {
         panic!("two of the claims are about states");
     };
     assert_eq!(
@@ -72,7 +64,7 @@ fn stateright_gets_the_claims_about_states() {
 
 #[test]
 fn a_search_to_the_end_has_a_claim_more_that_nothing_decides() {
-    let searched = AsStateright::to_search(Counter, &claims());
+    let searched = AsStateright::new(Counter, &claims());
     let properties = searched.properties();
     let last = properties.last().expect("a claim");
     assert_eq!(
@@ -103,17 +95,36 @@ fn the_address_of_a_run_leads_to_its_end() {
     let mut indices = path
         .split('/')
         .map(|index| index.parse::<usize>().expect("an index"));
-    let explorable = AsStateright::to_explore(Counter, &claims());
-    let mut state = explorable.init_states()[indices.next().expect("an initial state")];
+    let mut state = Counter.init_states()[indices.next().expect("an initial state")];
     for index in indices {
-        state = explorable.next_steps(&state)[index].1;
+        state = Counter.next_steps(&state)[index].1;
     }
     assert_eq!(state, 3);
 }
 
 #[test]
 fn stateright_encodes_a_path_as_the_address_of_a_run_does() {
-    let explorable = AsStateright::to_explore(Counter, &claims());
+    /// A `Counter` that lists only the actions which lead to another state, as the Explorer does.
+    struct Enabled;
+
+    impl Model for Enabled {
+        type State = u8;
+        type Action = (&'static str, u8);
+
+        fn init_states(&self) -> Vec<u8> {
+            Counter.init_states()
+        }
+
+        fn actions(&self, state: &u8, actions: &mut Vec<Self::Action>) {
+            actions.extend(Counter.next_steps(state).into_iter().map(|step| step.0));
+        }
+
+        fn next_state(&self, state: &u8, action: Self::Action) -> Option<u8> {
+            Counter.next_state(state, action)
+        }
+    }
+
+    let explorable = Enabled;
     let actions = [("add", 2), ("add", 1)];
     let path = stateright::Path::from_actions(&explorable, 0, &actions).expect("a path");
     let steps = vec![(actions[0], 2), (actions[1], 3)];

@@ -15,7 +15,7 @@ pub struct FlagList(pub Vec<(String, Option<String>)>);
 
 impl FlagList {
     /// Collects the model's flags that the user gave on the command line.
-    pub fn given(entry: &dyn Entry, flags: &ArgMatches) -> Self {
+    pub(crate) fn given(entry: &dyn Entry, flags: &ArgMatches) -> Self {
         let mut list = Vec::new();
         for flag in entry.flags(Command::new(entry.name())).get_arguments() {
             let id = flag.get_id().as_str();
@@ -34,7 +34,7 @@ impl FlagList {
     }
 
     /// Reads text such as `--crashes 1 --disk buffered`, in which every flag has a value.
-    pub fn of_text(text: &str) -> Self {
+    pub(crate) fn of_text(text: &str) -> Self {
         let pairs = text.split_whitespace().tuples();
         let flag = |(name, value): (&str, &str)| {
             let name = name.trim_start_matches('-');
@@ -48,23 +48,23 @@ impl FlagList {
     }
 
     /// Returns the flags of `self` whose names are not in `other`.
-    pub fn without(&self, other: &Self) -> Self {
+    pub(crate) fn without(&self, other: &Self) -> Self {
         let kept = self.0.iter().filter(|(name, _)| !other.has(name));
         Self(kept.cloned().collect())
     }
 
     /// Returns the flags of both lists. If both have a flag, the value in `other` applies.
-    pub fn with(&self, other: &Self) -> Self {
+    pub(crate) fn with(&self, other: &Self) -> Self {
         Self([self.without(other).0, other.0.clone()].concat())
     }
 
-    pub fn words(&self) -> Vec<String> {
+    pub(crate) fn words(&self) -> Vec<String> {
         let words = self.0.iter().cloned();
         let words = words.flat_map(|(name, value)| [Some(format!("--{name}")), value]);
         words.flatten().collect()
     }
 
-    pub fn parsed(&self, entry: &dyn Entry) -> Result<ArgMatches, UsageError> {
+    pub(crate) fn parsed(&self, entry: &dyn Entry) -> Result<ArgMatches, UsageError> {
         let parser = entry.flags(Command::new(entry.name()).no_binary_name(true));
         let parsed = parser.try_get_matches_from(self.words());
         parsed.map_err(|error| UsageError(error.to_string()))

@@ -44,6 +44,7 @@ pub trait AnyModel {
 
     /// Prepares the model for the Explorer. For a mutant, the result includes the property that the
     /// mutant must violate.
+    #[doc(hidden)]
     fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit;
 }
 

@@ -30,7 +30,7 @@ pub enum ActorMutant {
 
 impl ActorMutant {
     /// The mutant's name.
-    pub fn name(&self) -> &'static str {
+    pub(crate) fn name(&self) -> &'static str {
         match self {
             Self::Exposed(summary, _) => summary.mutant,
             Self::Needs(name, _) => name,
@@ -81,6 +81,7 @@ pub trait Entry: Sync {
     /// # Errors
     ///
     /// If the flags are invalid. The default implementation always fails.
+    #[doc(hidden)]
     fn model_with(&self, _flags: &str) -> Result<Box<dyn AnyModel>, UsageError> {
         Err(UsageError(format!(
             "{} takes no flags as text",
@@ -89,11 +90,13 @@ pub trait Entry: Sync {
     }
 
     /// See [`Family::liveness_assumptions`](crate::entry::Family::liveness_assumptions).
+    #[doc(hidden)]
     fn liveness_assumptions(&self, _instance: &str, _flags: &ArgMatches) -> Vec<String> {
         Vec::new()
     }
 
     /// Extends `command` with one flag per model parameter.
+    #[doc(hidden)]
     fn flags(&self, command: Command) -> Command;
 
     /// Checks an instance. The given flags override its parameters.
@@ -109,11 +112,13 @@ pub trait Entry: Sync {
     ) -> Result<Report, UsageError>;
 
     /// See [`Family::tables`](crate::entry::Family::tables).
+    #[doc(hidden)]
     fn tables(&self, _checked: &[Report], _settings: &Settings<'_>) -> Vec<AddedTable> {
         Vec::new()
     }
 
     /// See [`Family::TABULATES_REFUTED`](crate::entry::Family::TABULATES_REFUTED).
+    #[doc(hidden)]
     fn tabulates_refuted(&self) -> bool {
         false
     }
@@ -132,6 +137,7 @@ pub trait Entry: Sync {
     }
 
     /// See [`Family::actor_mutants`](crate::entry::Family::actor_mutants).
+    #[doc(hidden)]
     fn actor_mutants(&self) -> Vec<ActorMutant> {
         Vec::new()
     }
@@ -152,6 +158,7 @@ pub trait Entry: Sync {
 
     /// Returns the model parameters that [`open`](Self::open) would use, as a JSON object. If the
     /// result is `None`, the user cannot edit parameters in the Explorer.
+    #[doc(hidden)]
     fn parameters(&self, _subject: Subject<'_>, _flags: &ArgMatches) -> Option<Value> {
         None
     }
@@ -161,6 +168,7 @@ pub trait Entry: Sync {
     /// # Errors
     ///
     /// If there is no such instance or mutant, or the parameters are invalid.
+    #[doc(hidden)]
     fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError>;
 }
 
@@ -225,7 +233,7 @@ pub enum Subject<'a> {
 
 impl<'a> Subject<'a> {
     /// Selects an instance or a mutant by name. With no names, selects the default instance.
-    pub fn named(instance: Option<&'a str>, mutant: Option<&'a str>) -> Self {
+    pub(crate) fn named(instance: Option<&'a str>, mutant: Option<&'a str>) -> Self {
         match mutant {
             Some(name) => Self::Mutant { name, instance },
             None => Self::Instance(instance.unwrap_or(DEFAULT)),

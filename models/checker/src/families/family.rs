@@ -86,6 +86,7 @@ pub trait Family: Sync {
 
     /// Says how to check each mutant with Stateright's `ActorModel`. The command
     /// `mutants --framework actor-model` uses this list.
+    #[doc(hidden)]
     fn actor_mutants() -> Vec<ActorMutant> {
         Vec::new()
     }

@@ -46,6 +46,7 @@ impl<P> Instance<P> {
 
 impl<P: Serialize> Instance<P> {
     /// Summarises the instance for listings.
+    #[doc(hidden)]
     pub fn summary(&self, model: &'static str) -> InstanceSummary {
         InstanceSummary {
             model,
@@ -145,6 +146,7 @@ pub const DEFAULT: &str = "default";
 /// # Errors
 ///
 /// If `instances` has no such instance.
+#[doc(hidden)]
 pub fn instance<P>(
     model: &str,
     name: &str,
@@ -165,6 +167,7 @@ pub fn instance<P>(
 }
 
 /// Serialises parameters as a JSON object.
+#[doc(hidden)]
 pub fn json<P: Serialize>(parameters: &P) -> serde_json::Value {
     serde_json::to_value(parameters).expect("parameters are plain data")
 }
@@ -174,6 +177,7 @@ pub fn json<P: Serialize>(parameters: &P) -> serde_json::Value {
 /// # Errors
 ///
 /// If a flag is invalid.
+#[doc(hidden)]
 pub fn with_flags<P: Args>(mut parameters: P, flags: &ArgMatches) -> Result<P, UsageError> {
     match parameters.update_from_arg_matches(flags) {
         Ok(()) => Ok(parameters),
@@ -193,7 +197,11 @@ fn name_with_changes<P: Serialize>(instance: &Instance<P>, parameters: &P) -> St
 
 /// Identifies an instance for a report. Each overridden parameter is appended to the instance's
 /// name as `name=value`.
-pub fn named<P: Serialize>(model: &'static str, instance: &Instance<P>, parameters: &P) -> Named {
+pub(crate) fn named<P: Serialize>(
+    model: &'static str,
+    instance: &Instance<P>,
+    parameters: &P,
+) -> Named {
     (
         model,
         name_with_changes(instance, parameters),

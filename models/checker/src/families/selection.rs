@@ -36,7 +36,7 @@ fn pairs(query: &str) -> impl Iterator<Item = (String, String)> {
 }
 
 /// The first value of a key in a URL's query.
-pub fn query_value(query: &str, key: &str) -> Option<String> {
+pub(crate) fn query_value(query: &str, key: &str) -> Option<String> {
     pairs(query).find_map(|(other, value)| (other == key).then_some(value))
 }
 
@@ -70,7 +70,11 @@ impl Selection {
     }
 
     /// Builds a selection from a parsed command line.
-    pub fn of_matches(entry: &dyn Entry, subject: Subject<'_>, matches: &ArgMatches) -> Self {
+    pub(crate) fn of_matches(
+        entry: &dyn Entry,
+        subject: Subject<'_>,
+        matches: &ArgMatches,
+    ) -> Self {
         let (instance, mutant) = match subject {
             Subject::Instance(name) => (Some(name), None),
             Subject::Mutant { name, instance } => (instance, Some(name)),
@@ -114,17 +118,17 @@ impl Selection {
 
     /// Returns the selection with `flag` set to `value`.
     #[must_use]
-    pub fn with(mut self, flag: &str, value: &str) -> Self {
+    pub(crate) fn with(mut self, flag: &str, value: &str) -> Self {
         self.flags.retain(|(other, _)| other != flag);
         self.flags.push((flag.to_owned(), value.to_owned()));
         self
     }
 
-    pub fn subject(&self) -> Subject<'_> {
+    pub(crate) fn subject(&self) -> Subject<'_> {
         Subject::named(self.instance.as_deref(), self.mutant.as_deref())
     }
 
-    pub fn matches(&self, entry: &dyn Entry) -> Result<ArgMatches, UsageError> {
+    pub(crate) fn matches(&self, entry: &dyn Entry) -> Result<ArgMatches, UsageError> {
         let arguments = self.flags.iter().map(|(flag, value)| match value.as_str() {
             "" => flag.clone(),
             value => format!("{flag}={value}"),
@@ -145,7 +149,7 @@ impl Selection {
 }
 
 /// The parser of a model's parameters.
-pub fn parser(entry: &dyn Entry) -> Command {
+pub(crate) fn parser(entry: &dyn Entry) -> Command {
     let command = Command::new(entry.name()).no_binary_name(true);
     entry.flags(command.disable_help_flag(true))
 }

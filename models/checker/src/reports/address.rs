@@ -49,7 +49,7 @@ impl RunNumbers {
     /// # Panics
     ///
     /// If `run` is not a run of `model`.
-    pub fn of<M>(model: &M, run: &Run<M>) -> Self
+    pub(crate) fn of<M>(model: &M, run: &Run<M>) -> Self
     where
         M: Model<State: PartialEq, Action: Clone + PartialEq>,
     {

@@ -394,7 +394,11 @@ impl Exhibit {
     /// # Errors
     ///
     /// If there is no such run.
-    pub fn numbers_of(&self, initial: usize, actions: &[&str]) -> Result<RunNumbers, NoSuchRun> {
+    pub(crate) fn numbers_of(
+        &self,
+        initial: usize,
+        actions: &[&str],
+    ) -> Result<RunNumbers, NoSuchRun> {
         let run = self.replay(initial, actions)?;
         Ok(RunNumbers::of(&self.claimed.model, &run))
     }

@@ -14,8 +14,10 @@ use super::address::{DEFAULT_ADDRESS, address_of_run};
 use super::facts;
 use super::listed::{MutantSummary, Named};
 use super::presentation::Presentation;
-pub use super::run::{LINK_IS_FULL, RunReport, StepReport};
-use super::settled::Settled;
+#[doc(hidden)]
+pub use super::run::LINK_IS_FULL;
+pub use super::run::{RunReport, StepReport};
+pub use super::settled::Settled;
 pub use super::times::WorstCase;
 use crate::properties::{Answer, End, Exploration, Panic, Parts, Run, Strength, Verdict};
 use crate::search::actors::Walked;
@@ -25,9 +27,11 @@ const DECLARED: &str = "The model declares that this property fails.";
 const TO_BOUND: &str = "This run uses up a bound of the model before it reaches the goal:";
 
 /// The name of the verdict that `--engine stateright` adds to a report, of the kind "reduction".
+#[doc(hidden)]
 pub const SAME_STATES: &str = "Stateright and Quorate reach the same states";
 
 /// The name of the verdict that `--confirm-liveness` adds.
+#[doc(hidden)]
 pub const SAME_WORST_CASES: &str = "Stateright and Quorate find the same worst cases";
 
 /// The verdicts on the assumptions of a search with subsumption, and of one that also merges states.
@@ -442,6 +446,7 @@ impl std::fmt::Display for Cell {
 }
 
 /// Serialises `data` as one line of JSON.
+#[doc(hidden)]
 pub fn json_line(data: &impl Serialize) -> String {
     serde_json::to_string(data).expect("reports are plain data")
 }

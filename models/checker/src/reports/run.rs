@@ -50,7 +50,7 @@ pub struct StepReport {
 impl RunReport {
     /// Describes a run of any model: each action as the model formats it, the fields that the
     /// action changes, and the resulting state.
-    pub fn of<M: Model<State: Debug, Action: Debug>>(model: &M, run: &Run<M>) -> Self {
+    pub(crate) fn of<M: Model<State: Debug, Action: Debug>>(model: &M, run: &Run<M>) -> Self {
         let steps = steps(run).map(|(before, action, state)| StepReport {
             action: model.format_action(action),
             events: changed_fields(before, state).unwrap_or_default(),

@@ -94,17 +94,17 @@ impl Svg {
     }
 
     /// Text, vertically centred.
-    pub fn words(&mut self, class: &str, (x, y): (i32, i32), words: &str) {
+    pub(crate) fn words(&mut self, class: &str, (x, y): (i32, i32), words: &str) {
         self.text("text", &[("class", &class), ("x", &x), ("y", &y)], words);
     }
 
     /// A path.
-    pub fn path(&mut self, class: &str, way: &str) {
+    pub(crate) fn path(&mut self, class: &str, way: &str) {
         self.leaf("path", &[("class", &class), ("d", &way)]);
     }
 
     /// An arrowhead at `tip`, for a line that starts at `from`.
-    pub fn head(&mut self, class: &str, from: (i32, i32), tip: (i32, i32)) {
+    pub(crate) fn head(&mut self, class: &str, from: (i32, i32), tip: (i32, i32)) {
         let (x, y) = (f64::from(tip.0), f64::from(tip.1));
         let angle = (y - f64::from(from.1)).atan2(x - f64::from(from.0));
         let corner = |turn: f64| {
@@ -116,7 +116,7 @@ impl Svg {
     }
 
     /// A ✕.
-    pub fn cross(&mut self, class: &str, (x, y): (i32, i32), radius: i32) {
+    pub(crate) fn cross(&mut self, class: &str, (x, y): (i32, i32), radius: i32) {
         let (left, top, size) = (x - radius, y - radius, 2 * radius);
         let way = format!(
             "M{left} {top}l{size} {size}M{left} {}l{size} -{size}",
@@ -126,21 +126,21 @@ impl Svg {
     }
 
     /// A circle.
-    pub fn ring(&mut self, class: &str, (x, y): (i32, i32), radius: i32) {
+    pub(crate) fn ring(&mut self, class: &str, (x, y): (i32, i32), radius: i32) {
         let attributes: &[(&str, &dyn std::fmt::Display)] =
             &[("class", &class), ("cx", &x), ("cy", &y), ("r", &radius)];
         self.leaf("circle", attributes);
     }
 
     /// A clock.
-    pub fn clock(&mut self, class: &str, (x, y): (i32, i32)) {
+    pub(crate) fn clock(&mut self, class: &str, (x, y): (i32, i32)) {
         let (left, top) = (x - 8, y - 4);
         let way = format!("M{left} {y}a8 8 0 1 1 16 0a8 8 0 1 1 -16 0M{x} {top}V{y}h4");
         self.path(class, &way);
     }
 
     /// A disk symbol: a cylinder whose width is twice `half`.
-    pub fn disk(&mut self, class: &str, (x, y): (i32, i32), half: i32) {
+    pub(crate) fn disk(&mut self, class: &str, (x, y): (i32, i32), half: i32) {
         let (left, top, width, depth) = (x - half, y - half + 1, 2 * half, half / 2);
         let height = 2 * half - 2;
         let way = format!(
@@ -151,7 +151,7 @@ impl Svg {
     }
 
     /// A triangle that points left. In a sequence diagram, it marks an output to a client.
-    pub fn told(&mut self, class: &str, (x, y): (i32, i32)) {
+    pub(crate) fn told(&mut self, class: &str, (x, y): (i32, i32)) {
         let points = format!("{},{y} {},{} {},{}", x - 5, x + 4, y - 5, x + 4, y + 5);
         self.leaf("polygon", &[("class", &class), ("points", &points)]);
     }

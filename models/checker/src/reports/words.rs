@@ -81,7 +81,7 @@ pub fn words(value: &(impl Debug + ?Sized)) -> String {
 
 /// Splits text at its semicolons, or at its commas if it has no semicolon. Separators inside
 /// brackets are ignored.
-pub fn clauses(text: &str) -> Vec<String> {
+pub(crate) fn clauses(text: &str) -> Vec<String> {
     let separator = if split(text, ';').count() > 1 {
         ';'
     } else {
@@ -93,12 +93,12 @@ pub fn clauses(text: &str) -> Vec<String> {
 
 impl Tree {
     /// Whether the value has no parts.
-    pub fn is_leaf(&self) -> bool {
+    pub(crate) fn is_leaf(&self) -> bool {
         matches!(self, Self::Leaf(_))
     }
 
     /// Removes newtype wrappers around a compound value. Any other value is unchanged.
-    pub fn unwrapped(self) -> Self {
+    pub(crate) fn unwrapped(self) -> Self {
         match self {
             Self::Node {
                 brackets: Brackets::Round,
@@ -115,7 +115,7 @@ impl Tree {
     /// Simplifies the tree. A wrapper such as `Variant(Struct { a, b })` becomes
     /// `Variant { a, b }`. A node whose text is short becomes a leaf.
     #[must_use]
-    pub fn condensed(self) -> Self {
+    pub(crate) fn condensed(self) -> Self {
         let Self::Node {
             name,
             mut brackets,
@@ -198,7 +198,7 @@ impl Tree {
 impl Part {
     /// [Condenses](Tree::condensed) the part's value.
     #[must_use]
-    pub fn condensed(self) -> Self {
+    pub(crate) fn condensed(self) -> Self {
         Self {
             value: self.value.condensed(),
             ..self

@@ -40,7 +40,7 @@ pub struct Actors<M: Model> {
 impl<M: Checkable> Actors<M> {
     /// The constructor for callers that do not know the `ActorModel`'s type parameters. States and
     /// actions are then inspected through their `Debug` output.
-    pub fn untyped() -> Self {
+    pub(crate) fn untyped() -> Self {
         Self {
             state: Arc::new(|state| state),
             hash: |action| hash_of_characters(action),
@@ -60,7 +60,7 @@ impl<M: Checkable> Actors<M> {
     }
 
     /// Returns the default fairness assumptions, which are documented at `ModelCheck`.
-    pub fn fairness(&self, model: &M) -> Vec<Fairness<M>> {
+    pub(crate) fn fairness(&self, model: &M) -> Vec<Fairness<M>> {
         let mut deliveries = match probed(|| self.has_network(model, "Ordered")) {
             true => Fairness::weak("delivery on each link", |_, action: &M::Action| {
                 link(action)

@@ -266,7 +266,7 @@ pub enum Treated {
 
 /// Classifies `cycle`, repeated forever, as fair or unfair under each assumption in `fairness`. The
 /// first and last states of `cycle` must be equal.
-pub fn treated<M>(model: &M, fairness: &[Fairness<M>], cycle: &[&M::State]) -> Vec<Treated>
+pub(crate) fn treated<M>(model: &M, fairness: &[Fairness<M>], cycle: &[&M::State]) -> Vec<Treated>
 where
     M: Model,
     M::State: PartialEq,

@@ -1,7 +1,6 @@
-//! Passes Quorate's state properties to Stateright's checkers and Explorer.
+//! Passes Quorate's state properties to Stateright's checkers.
 
 use std::fmt::{self, Debug};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use stateright::{Model, Path, Property as TheirProperty};
@@ -11,7 +10,7 @@ use crate::properties::{Condition, Property};
 /// The maximum number of state properties. Stateright takes function pointers instead of closures,
 /// so a fixed number of functions is generated at compile time, one for each property. A model with
 /// more is refused.
-pub const PROPERTIES_MAX: usize = 32;
+pub(crate) const PROPERTIES_MAX: usize = 32;
 
 /// The name of an invariant that is always true. Without it, Stateright would stop searching once
 /// every property had an example or a counterexample.
@@ -23,20 +22,10 @@ const TO_THE_END: &str = "every state is visited";
 pub struct AsStateright<M: Model> {
     model: M,
     state_properties: Vec<Property<M>>,
-    purpose: Purpose,
     /// Set this flag to end a search. The model then reports no actions in any state.
-    pub(super) is_stopped: Arc<AtomicBool>,
+    pub(super) is_stopped: AtomicBool,
     /// The number of times that `within_boundary` has returned `false`.
     pub(super) excluded: AtomicUsize,
-}
-
-#[derive(Clone, Copy, Eq, PartialEq)]
-enum Purpose {
-    /// An exhaustive search. Stateright stops once every property has an example or a
-    /// counterexample, so `AsStateright` adds an always-true invariant to keep it going.
-    Search,
-    /// Browsing in Stateright's Explorer. The model hides the actions that have no next state.
-    Explore,
 }
 
 macro_rules! holds {
@@ -48,21 +37,9 @@ impl<M: Model> AsStateright<M> {
     ///
     /// # Panics
     ///
-    /// If there are more than [`PROPERTIES_MAX`] state properties.
-    pub fn to_search(model: M, properties: &[Property<M>]) -> Self {
-        Self::new(model, properties, Purpose::Search)
-    }
-
-    /// Wraps the model for Stateright's Explorer.
-    ///
-    /// # Panics
-    ///
-    /// If there are more than [`PROPERTIES_MAX`] state properties.
-    pub fn to_explore(model: M, properties: &[Property<M>]) -> Self {
-        Self::new(model, properties, Purpose::Explore)
-    }
-
-    fn new(model: M, properties: &[Property<M>], purpose: Purpose) -> Self {
+    /// If there are more than `PROPERTIES_MAX` state properties.
+    #[doc(hidden)]
+    pub fn new(model: M, properties: &[Property<M>]) -> Self {
         let mut state_properties = properties.to_vec();
         state_properties.retain(|property| property.condition.is_of_states());
         assert!(
@@ -73,8 +50,7 @@ impl<M: Model> AsStateright<M> {
         Self {
             model,
             state_properties,
-            purpose,
-            is_stopped: Arc::default(),
+            is_stopped: AtomicBool::new(false),
             excluded: AtomicUsize::new(0),
         }
     }
@@ -103,15 +79,6 @@ impl<M: Model> Debug for AsStateright<M> {
     }
 }
 
-/// Collects the actions for which `next_state` returns `Some`, keeping their order.
-pub(crate) fn offered<M: Model>(model: &M, state: &M::State, actions: &mut Vec<M::Action>)
-where
-    M::Action: Clone,
-{
-    model.actions(state, actions);
-    actions.retain(|action| model.next_state(state, action.clone()).is_some());
-}
-
 impl<M: Model> Model for AsStateright<M>
 where
     M::Action: Clone,
@@ -124,10 +91,8 @@ where
     }
 
     fn actions(&self, state: &M::State, actions: &mut Vec<M::Action>) {
-        match self.purpose {
-            Purpose::Search if self.is_stopped.load(Ordering::Relaxed) => {}
-            Purpose::Search => self.model.actions(state, actions),
-            Purpose::Explore => offered(&self.model, state, actions),
+        if !self.is_stopped.load(Ordering::Relaxed) {
+            self.model.actions(state, actions);
         }
     }
 
@@ -159,9 +124,8 @@ where
             Condition::Sometimes(_) => TheirProperty::sometimes(property.name, holds),
             _ => TheirProperty::always(property.name, holds),
         });
-        let to_the_end = (self.purpose == Purpose::Search)
-            .then(|| TheirProperty::always(TO_THE_END, |_: &Self, _: &M::State| true));
-        state_properties.chain(to_the_end).collect()
+        let to_the_end = TheirProperty::always(TO_THE_END, |_: &Self, _: &M::State| true);
+        state_properties.chain([to_the_end]).collect()
     }
 
     fn within_boundary(&self, state: &M::State) -> bool {

@@ -34,14 +34,14 @@ pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl<T: Clone + PartialEq> Distinct<T> {
-    pub fn new(bits: FingerprintBits) -> Self {
+    pub(crate) fn new(bits: FingerprintBits) -> Self {
         let shards = (0..1 << SHARD_BITS).map(|_| Mutex::default()).collect();
         Self { shards, bits }
     }
 
     /// Returns a fingerprint that is unique to `value`. Tries `hash` first, and rehashes until no
     /// other value has that fingerprint. Equal values must have equal hashes.
-    pub fn identify(&self, value: &T, hash: Fingerprint) -> Identity {
+    pub(crate) fn identify(&self, value: &T, hash: Fingerprint) -> Identity {
         let (mut key, mut rank) = (hash, 0);
         let is_new = loop {
             match lock(&self.shards[(key >> (128 - SHARD_BITS)) as usize]).entry(key) {
@@ -64,7 +64,7 @@ impl<T: Clone + PartialEq> Distinct<T> {
         }
     }
 
-    pub fn retain(&self, keeps: fn(Fingerprint) -> bool) {
+    pub(crate) fn retain(&self, keeps: fn(Fingerprint) -> bool) {
         for shard in &self.shards {
             let mut values = lock(shard);
             values.retain(|key, _| keeps(*key));
@@ -72,7 +72,7 @@ impl<T: Clone + PartialEq> Distinct<T> {
         }
     }
 
-    pub fn clear(&self) {
+    pub(crate) fn clear(&self) {
         for shard in &self.shards {
             *lock(shard) = HashMap::default();
         }

@@ -82,7 +82,7 @@ impl<T: StateValue + Ord> KeyValue for T {
 }
 
 impl Key {
-    pub fn of(value: impl KeyValue) -> Self {
+    pub(crate) fn of(value: impl KeyValue) -> Self {
         Self(Arc::new(value))
     }
 }
@@ -138,7 +138,7 @@ impl StateValue for WithHidden {
 
 impl ErasedState {
     /// Like [`revealed`](Self::revealed), but shares the value.
-    pub fn shared<T: Any + Send + Sync>(&self) -> Arc<T> {
+    pub(crate) fn shared<T: Any + Send + Sync>(&self) -> Arc<T> {
         Arc::downcast(self.split().0.0 as _).expect(OTHER_MODEL)
     }
 
@@ -163,7 +163,7 @@ impl ErasedState {
 }
 
 impl<V: Value + ?Sized> Erased<V> {
-    pub fn as_any(&self) -> &dyn Any {
+    pub(crate) fn as_any(&self) -> &dyn Any {
         V::as_any(&self.0)
     }
 
@@ -172,12 +172,12 @@ impl<V: Value + ?Sized> Erased<V> {
     }
 
     /// The number of the value's enum variant, or 0 for any other type.
-    pub fn kind(&self) -> isize {
+    pub(crate) fn kind(&self) -> isize {
         V::variant(&self.0)
     }
 
     /// Whether both are clones of one value. This is much cheaper than `==`.
-    pub fn is(&self, other: &Self) -> bool {
+    pub(crate) fn is(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
 
@@ -365,7 +365,7 @@ pub fn check_erased(
 
 /// Runs [`take_walks`] on the erased model.
 #[inline]
-pub fn walk_erased(
+pub(crate) fn walk_erased(
     model: &ErasedModel,
     properties: &[Property<ErasedModel>],
     walks: Walks,
@@ -388,7 +388,7 @@ pub(crate) fn erased_run<M: Checkable>(run: &Run<M>) -> Run<ErasedModel> {
     }
 }
 
-pub fn erased_exploration<M: Checkable>(found: Exploration<M>) -> Exploration<ErasedModel> {
+pub(crate) fn erased_exploration<M: Checkable>(found: Exploration<M>) -> Exploration<ErasedModel> {
     found.map(&erased_property, &erased_run, &|it| {
         Some(erased_action::<M>(it))
     })

@@ -62,7 +62,7 @@ pub struct Identities<'a, S> {
 }
 
 impl<'a, S: Clone + Hash + PartialEq> Identities<'a, S> {
-    pub fn new(settings: &Settings<'a>) -> Self {
+    pub(crate) fn new(settings: &Settings<'a>) -> Self {
         let bits = settings.fingerprint_bits;
         Self {
             states: Distinct::new(bits),
@@ -85,7 +85,7 @@ impl<'a, S: Clone + Hash + PartialEq> Identities<'a, S> {
     }
 
     #[inline]
-    pub fn of(&self, state: &S) -> Fingerprint {
+    pub(crate) fn of(&self, state: &S) -> Fingerprint {
         let hash = fingerprint(state, self.bits);
         match self.trusts_hash.get() {
             Some(true) if matches!(self.comparison, Comparison::Sampled) => {

@@ -46,7 +46,7 @@ where
     M::Action: Clone + Debug + PartialEq + Send + Sync,
 {
     let start = Instant::now();
-    let model = AsStateright::to_search(model, properties);
+    let model = AsStateright::new(model, properties);
     panics::watch();
     let builder = model.checker().threads(settings.threads);
     if settings.engine == Engine::StaterightDfs {

@@ -154,7 +154,7 @@ pub fn is_witness_step<M: Model>(
 }
 
 /// The fairness class of an action, if it has one.
-pub fn class_of<M: Model>(
+pub(crate) fn class_of<M: Model>(
     fairness: &[Fairness<M>],
     model: &M,
     action: &M::Action,
@@ -245,7 +245,7 @@ impl<'a> Successors<'a> {
     }
 
     /// Notes a step that leaves the model's boundary.
-    pub fn outside(&mut self, class: impl FnOnce() -> Option<ClassName>) {
+    pub(crate) fn outside(&mut self, class: impl FnOnce() -> Option<ClassName>) {
         self.push(None, 0, class);
     }
 

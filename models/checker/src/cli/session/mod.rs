@@ -72,7 +72,7 @@ impl<'a> Session<'a> {
 
     /// Returns true if the remaining searches should be skipped. Also counts `outcome`, so that the
     /// message after Ctrl-C can say how many searches finished and how many failed.
-    pub fn stops_after(&self, outcome: Outcome, is_fatal: bool) -> bool {
+    pub(crate) fn stops_after(&self, outcome: Outcome, is_fatal: bool) -> bool {
         interrupt::note(outcome);
         interrupt::is_set() || self.settings.fails_fast && is_fatal
     }

@@ -197,7 +197,7 @@ impl Distribution {
     }
 
     /// The required quantile as text, such as "99% within 2,000 ms".
-    pub fn demand(&self) -> Option<String> {
+    pub(crate) fn demand(&self) -> Option<String> {
         Some(format!(
             "{}% within {}",
             self.percent?,
@@ -232,7 +232,7 @@ impl SampleReport {
     }
 
     /// Describes the sampling settings: the number of runs, the seed, the horizon and the delays.
-    pub fn method(&self) -> String {
+    pub(crate) fn method(&self) -> String {
         let delays = match self.delay_milliseconds {
             [least, most] if least == most => least.to_string(),
             [least, most] => format!("{least} to {most}"),

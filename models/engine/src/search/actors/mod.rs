@@ -51,9 +51,10 @@ mod stable;
 mod verdicts;
 mod walks;
 
-pub use confirmation::{Agreement, Comparison, Opinion, confirm};
+pub(crate) use confirmation::confirm;
+pub use confirmation::{Agreement, Comparison, Opinion};
 pub use erased::{Renumbering, RoundHints, Scopes};
-pub use full::{explore_actors, explore_timed};
+pub(crate) use full::{explore_actors, explore_timed};
 pub use model::per_round::PerRound;
 pub use model::renaming::{IdPermutation, Renaming};
 pub use model::renumbering::{AnyRounds, RoundMap};
@@ -63,7 +64,7 @@ pub use model::{
     BrokenLink, DELIVERIES_END, Durations, Liveness, LivenessOf, PartialSynchrony, Phased,
     PhasedAction, Restrictions, Running, kind,
 };
-pub use reduced::{Early, explore_tuples};
+pub(crate) use reduced::explore_tuples;
 pub(crate) use rounds::without_search;
 pub use sampling::confidence::meets;
 pub use sampling::course::{Beginning, Moment, Trial};

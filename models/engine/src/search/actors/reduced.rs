@@ -156,7 +156,7 @@ fn search(
 ///
 /// If the model needs a full search instead. For example, if the model panics, this search cannot
 /// report the run that leads to the panic.
-pub fn explore_tuples(
+pub(crate) fn explore_tuples(
     parts @ (model, properties, fairness): Parts<'_, Synchrony>,
     scopes: &Scopes,
     settings: (&Settings<'_>, Early<'_, Synchrony>),

@@ -131,12 +131,14 @@ impl Antichains {
     }
 
     /// Whether some stored state, ignoring its messages, hashes to `key`.
-    pub fn has(&self, key: Key) -> bool {
+    #[cfg(test)]
+    pub(crate) fn has(&self, key: Key) -> bool {
         !self.of(key).is_empty()
     }
 
     /// The state whose expansion found state `number`.
-    pub fn parent(&self, number: Number) -> Number {
+    #[cfg(test)]
+    pub(crate) fn parent(&self, number: Number) -> Number {
         self.nodes[number as usize].parent
     }
 

@@ -53,7 +53,7 @@ struct Confirmation<'a> {
 /// # Errors
 ///
 /// If the reductions do not apply to the model.
-pub fn confirm(
+pub(crate) fn confirm(
     (model, all, fairness): Parts<'_, Synchrony>,
     scopes: &Scopes,
     settings: &Settings<'_>,

@@ -222,7 +222,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> PartialS
     }
 }
 
-pub fn erased_fairness<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
+pub(crate) fn erased_fairness<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     model: &Arc<PartialSynchrony<A, C, H>>,
     it: &Fairness<PartialSynchrony<A, C, H>>,
 ) -> Fairness<Synchrony> {
@@ -234,14 +234,14 @@ pub fn erased_fairness<A: CheckableActor, C: Send + Sync + 'static, H: History +
     }
 }
 
-pub fn erased_representative<A: CheckableActor, H: History + 'static>(
+pub(crate) fn erased_representative<A: CheckableActor, H: History + 'static>(
     typed: Representative<ActorModelState<A, H>>,
 ) -> Representative<ActorsState> {
     Arc::new(move |state| erased_state(&typed(&Revealed::new(state).typed)))
 }
 
 /// The user's function can change only `Phased::actors`, because the other fields are private.
-pub fn phased_representative<A: CheckableActor, H: History + 'static>(
+pub(crate) fn phased_representative<A: CheckableActor, H: History + 'static>(
     typed: Representative<model::State<A, H>>,
 ) -> Representative<State> {
     Arc::new(move |state| {

@@ -19,7 +19,7 @@ mod renaming;
 mod scopes;
 mod values;
 
-pub use declarations::{erased_fairness, erased_representative, phased_representative};
+pub(crate) use declarations::{erased_fairness, erased_representative, phased_representative};
 pub use renaming::Renumbering;
 pub use scopes::{RoundHints, Scopes, Split};
 use values::{erased_commands, map_network, stepped, with_revealed};
@@ -122,7 +122,7 @@ pub struct ErasedActor {
 
 impl ErasedActor {
     /// Whether a wrapper, such as a disk that loses writes, takes the actor's steps.
-    pub fn is_wrapped(&self) -> bool {
+    pub(crate) fn is_wrapped(&self) -> bool {
         self.wrapper.is_some()
     }
 
@@ -185,7 +185,7 @@ impl Actor for ErasedActor {
 }
 
 /// The actors' states and the history.
-pub fn split(state: &ActorsState) -> (Vec<&dyn Any>, &dyn Any) {
+pub(crate) fn split(state: &ActorsState) -> (Vec<&dyn Any>, &dyn Any) {
     let states = state.actor_states.iter().map(|it| it.as_any());
     (states.collect(), state.history.as_any())
 }
@@ -216,7 +216,7 @@ fn erased_model<A: CheckableActor, C: Send + Sync + 'static, H: History + 'stati
 }
 
 /// A copy of `model` in which a wrapper takes the steps of every actor.
-pub fn wrapped(
+pub(crate) fn wrapped(
     model: &ErasedActors,
     wrapper: &Wrapper<ErasedActor>,
     starter: &Starter<ErasedActor>,

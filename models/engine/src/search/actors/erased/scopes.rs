@@ -61,7 +61,7 @@ pub type Split<'a> = (Vec<&'a dyn Any>, &'a dyn Any);
 
 impl Scopes {
     /// Says which conditions of the invariant `name` are false in a state, and for which actors.
-    pub fn blame(
+    pub(crate) fn blame(
         &self,
         name: &str,
         (states, history): Split<'_>,
@@ -113,7 +113,7 @@ impl Scopes {
             .is_some_and(|hints| hints.renumbering.is_some())
     }
 
-    pub fn ignores_network(&self, name: &'static str) -> bool {
+    pub(crate) fn ignores_network(&self, name: &'static str) -> bool {
         self.typed.contains(&name) || self.has_ignore_network && !self.reads_network.contains(&name)
     }
 }

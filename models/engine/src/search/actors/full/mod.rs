@@ -17,11 +17,11 @@ mod stepper;
 mod timed;
 
 use stepper::ActorStepper;
-pub use timed::explore_timed;
+pub(crate) use timed::explore_timed;
 
 /// Searches an `ActorModel`, using interned states where possible. The counts and verdicts equal
 /// those of [`explore_model`].
-pub fn explore_actors<A: CheckableActor, C: Sync, H: History>(
+pub(crate) fn explore_actors<A: CheckableActor, C: Sync, H: History>(
     parts @ (model, properties, fairness): Parts<'_, ActorModel<A, C, H>>,
     settings: &Settings<'_>,
 ) -> Exploration<ActorModel<A, C, H>> {

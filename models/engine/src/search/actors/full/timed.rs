@@ -180,7 +180,7 @@ fn search(
 ///
 /// This module's `search` checks the `Liveness` properties, with their deadlines
 /// and worst-case times. `explore_model` checks the other properties.
-pub fn explore_timed(
+pub(crate) fn explore_timed(
     parts @ (model, properties, fairness): Parts<'_, Synchrony>,
     scopes: &Scopes,
     settings: &Settings<'_>,

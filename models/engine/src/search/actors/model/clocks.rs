@@ -28,27 +28,27 @@ impl Durations {
         }
     }
 
-    pub fn refusal(&self) -> Option<&String> {
+    pub(crate) fn refusal(&self) -> Option<&String> {
         self.refusal.get()
     }
 
-    pub fn refuse(&self, why: impl FnOnce() -> String) {
+    pub(crate) fn refuse(&self, why: impl FnOnce() -> String) {
         self.refusal.get_or_init(why);
     }
 
     /// Converts a duration to ticks, rounding down.
-    pub fn ticks(&self, duration: Duration) -> u64 {
+    pub(crate) fn ticks(&self, duration: Duration) -> u64 {
         u64::try_from(duration.as_nanos() / self.resolution.as_nanos()).unwrap_or(u64::MAX)
     }
 
-    pub fn duration(&self, ticks: u64) -> Duration {
+    pub(crate) fn duration(&self, ticks: u64) -> Duration {
         let [high, low] = [ticks >> 32, ticks].map(|it| self.resolution.saturating_mul(it as u32));
         let high = high.saturating_mul(1 << 16).saturating_mul(1 << 16);
         high.saturating_add(low)
     }
 
     /// The clock of a timer that has just been set.
-    pub fn clock(&self, span: Span) -> Clock {
+    pub(crate) fn clock(&self, span: Span) -> Clock {
         let left = [span.least, span.most].map(|it| self.duration(it.into()));
         Clock { span, left }
     }
@@ -58,7 +58,7 @@ impl Durations {
     ///
     /// An unsupported duration is recorded as an error in `refusal`. It is then rounded to a
     /// supported one, so that the step can still be taken.
-    pub fn span(&self, range: &Range<Duration>, timer: impl Fn() -> String) -> Span {
+    pub(crate) fn span(&self, range: &Range<Duration>, timer: impl Fn() -> String) -> Span {
         let resolution = self.resolution;
         let [least, most] = [range.start, range.end.max(range.start)].map(|duration| {
             let ticks = self.ticks(duration).clamp(1, Ticks::MAX.into());

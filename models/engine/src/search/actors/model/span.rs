@@ -12,7 +12,7 @@ pub struct Span {
 
 impl Span {
     /// The remaining time of a timer that was set an unknown time ago: 0 to `most` ticks.
-    pub fn begun(self) -> Self {
+    pub(crate) fn begun(self) -> Self {
         Self { least: 0, ..self }
     }
 }

@@ -112,7 +112,7 @@ pub struct Settled {
 }
 
 impl Facts {
-    pub fn refuse(&mut self, name: &'static str, why: String, is_of_tuples: bool) {
+    pub(crate) fn refuse(&mut self, name: &'static str, why: String, is_of_tuples: bool) {
         self.refused.push(Refusal {
             name,
             why,
