@@ -6,7 +6,8 @@ use quorate_checker::Claimed;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, FixedInstance, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
-use quorate_checker::instances::{Instance, Placement};
+use quorate_checker::features::Features;
+use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_system::System;
 use quorate_system::entry::in_system;
@@ -19,13 +20,12 @@ use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
 use super::properties::{self, AGREEMENT};
 use super::{promises, protocol, situations};
-use crate::actors;
 use crate::entry::{features, right_or_wrong, summaries};
 use crate::keep_alives::announce;
-use crate::logs;
 use crate::logs::goals::SETTLES;
 use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, Titles};
 use crate::refinable::settles;
+use crate::{actors, logs};
 
 /// Returns a small keep-alive message that stands in for `message`, or `None` if `message` has no
 /// payload that could be large. A large message may take a long time to arrive, and the keep-alive
@@ -47,16 +47,10 @@ impl Family for MultiPaxosEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "multi-paxos";
     const SUMMARY: &'static str = "a replicated log on Paxos, with snapshots, reads and sessions";
-    const FEATURES: &'static str = features!();
-    const COMBINATIONS: &'static str = include_str!("combinations.txt");
-    const SWARM: &'static str = include_str!("swarm.txt");
+    const FEATURES: Option<&'static dyn Features> = features!(swarm: include_str!("swarm.txt"));
 
     fn instances() -> Vec<Instance<Parameters>> {
         INSTANCES.all()
-    }
-
-    fn placements() -> Vec<Placement> {
-        INSTANCES.placements()
     }
 
     fn fixed_instance() -> Option<FixedInstance> {

@@ -1,12 +1,13 @@
 //! Declares how the Paxos model is built, checked and presented.
 
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, FixedInstance, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
-use quorate_checker::instances::{Instance, Placement};
+use quorate_checker::features::Features;
+use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
-use quorate_checker::report::{AddedTable, CheckReport};
+use quorate_checker::report::{AddedTable, Report};
 use quorate_system::cost;
 use quorate_system::entry::{in_actor_system, in_quotient, in_system_or_orbits};
 use quorate_system::framework::Framework;
@@ -49,16 +50,11 @@ impl Family for PaxosEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "paxos";
     const SUMMARY: &'static str = "single-decree consensus";
-    const FEATURES: &'static str = features!();
-    const COMBINATIONS: &'static str = include_str!("combinations.txt");
+    const FEATURES: Option<&'static dyn Features> = features!();
     const TOURS: &'static str = include_str!("tours.txt");
 
     fn instances() -> Vec<Instance<Parameters>> {
         INSTANCES.all()
-    }
-
-    fn placements() -> Vec<Placement> {
-        INSTANCES.placements()
     }
 
     fn fixed_instance() -> Option<FixedInstance> {
@@ -119,7 +115,7 @@ impl Family for PaxosEntry {
         all
     }
 
-    fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
+    fn tables(_: &[Report], _: &Settings<'_>) -> Vec<AddedTable> {
         vec![cost::table(&costs(Self::NAME, ACCEPTORS))]
     }
 

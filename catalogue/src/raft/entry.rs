@@ -4,7 +4,8 @@ use quorate::raft::{Message, Register};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{ActorMutant, Family, FixedInstance, MutantSummary, UsageError};
 use quorate_checker::explorer::About;
-use quorate_checker::instances::{Instance, Placement};
+use quorate_checker::features::Features;
+use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_system::entry::{in_actor_system, in_quotient, in_system_or_orbits};
 use quorate_system::framework::Framework;
@@ -24,15 +25,14 @@ use super::sole_candidate::ELECTED;
 use super::transfers::SUCCEEDS;
 use super::{batches, model, settling, ties, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants, moved};
-use crate::actors;
 use crate::entry::{features, find, liveness_choices, summaries};
 use crate::keep_alives::announce;
-use crate::logs;
 use crate::logs::goals::SETTLES;
 use crate::presentation::{
     self, Bounds, Described, Group, OPERATIONS, Play, REQUESTS, Sizes, TERMS, Titles,
 };
 use crate::refinable::settles::symmetric_choices;
+use crate::{actors, logs};
 
 /// Returns the keep-alive that the model sends ahead of a large `message`, or `None` if `message`
 /// is small. The keep-alive stops the receiver from timing out during the slow transfer.
@@ -85,17 +85,11 @@ impl Family for RaftEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "raft";
     const SUMMARY: &'static str = "a replicated log, with snapshots, reads and sessions";
-    const FEATURES: &'static str = features!();
-    const COMBINATIONS: &'static str = include_str!("combinations.txt");
+    const FEATURES: Option<&'static dyn Features> = features!(swarm: include_str!("swarm.txt"));
     const TOURS: &'static str = include_str!("tours.txt");
-    const SWARM: &'static str = include_str!("swarm.txt");
 
     fn instances() -> Vec<Instance<Parameters>> {
         INSTANCES.all()
-    }
-
-    fn placements() -> Vec<Placement> {
-        INSTANCES.placements()
     }
 
     fn fixed_instance() -> Option<FixedInstance> {

@@ -1,12 +1,13 @@
 //! Connects the models of replicated objects to the command line.
 
 use itertools::Itertools;
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Entry, Family, MutantSummary, UsageError, parsed_flags};
-use quorate_checker::instances::{DEFAULT, Instance, Placement, instance, with_flags};
+use quorate_checker::features::Features;
+use quorate_checker::instances::{DEFAULT, Instance, instance, with_flags};
 use quorate_checker::presentation::Presentation;
-use quorate_checker::report::{AddedTable, CheckReport};
+use quorate_checker::report::{AddedTable, Report};
 use quorate_system::adversary::Attack;
 use quorate_system::entry::in_system;
 
@@ -92,8 +93,7 @@ impl<R: Replication> Family for ReplicationEntry<R> {
     const NAME: &'static str = R::NAME;
     const SUMMARY: &'static str = R::SUMMARY;
     const TOURS: &'static str = R::TOURS;
-    const FEATURES: &'static str = R::FEATURES;
-    const COMBINATIONS: &'static str = R::COMBINATIONS;
+    const FEATURES: Option<&'static dyn Features> = Some(&R::FEATURES);
 
     fn presentation() -> Presentation {
         R::presentation()
@@ -101,10 +101,6 @@ impl<R: Replication> Family for ReplicationEntry<R> {
 
     fn instances() -> Vec<Instance<R::Parameters>> {
         R::instances().all()
-    }
-
-    fn placements() -> Vec<Placement> {
-        R::instances().placements()
     }
 
     fn validate(parameters: &R::Parameters) -> Result<(), String> {
@@ -133,7 +129,7 @@ impl<R: Replication> Family for ReplicationEntry<R> {
 
     const TABULATES_REFUTED: bool = true;
 
-    fn tables(checked: &[CheckReport], _: &Options<'_>) -> Vec<AddedTable> {
+    fn tables(checked: &[Report], _: &Settings<'_>) -> Vec<AddedTable> {
         atlas_table::of_model(R::NAME, checked, &delays_of::<R>)
     }
 

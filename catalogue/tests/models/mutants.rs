@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Command;
 use quorate::protocol::Protocol;
-use quorate_checker::Options;
+use quorate_checker::Settings;
 use quorate_checker::instances::instance;
-use quorate_checker::report::{Engine, Outcome};
+use quorate_checker::report::Outcome;
 use quorate_models::catalogue::MODELS;
 use quorate_models::entry::find;
 use quorate_models::museum::EXHIBITS;
@@ -54,7 +54,7 @@ fn every_mutant_is_found_in_the_instance_that_it_names_and_in_the_museum_if_othe
         assert_eq!(model.mutants().is_empty(), model.name() == "sketches");
         for mutant in model.mutants() {
             let report = model
-                .check_mutant(mutant.mutant, &Options::default())
+                .check_mutant(mutant.mutant, &Settings::default())
                 .expect("a listed mutant");
             assert!(report.found, "{} survives", mutant.mutant);
             // That something never happens has no run to show it.
@@ -83,15 +83,11 @@ fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
     for model in MODELS {
         let flags = model.flags(Command::new("flags"));
         let flags = flags.get_matches_from(["flags"]);
-        let (mutants, placements) = (model.mutants(), model.placements());
+        let mutants = model.mutants();
         for listed in model.instances().iter().filter(|it| !it.by_default) {
             let name = listed.instance;
-            if mutants.iter().any(|it| it.instance == name)
-                && !placements
-                    .iter()
-                    .any(|it| it.instance == name && it.is_deep)
-            {
-                let check = model.check(name, &flags, Engine::Quorate, &Options::default());
+            if mutants.iter().any(|it| it.instance == name) && !listed.is_deep {
+                let check = model.check(name, &flags, &Settings::default());
                 let report = check.expect("a listed instance");
                 assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");
             }
@@ -108,7 +104,7 @@ macro_rules! broken_in {
         let parameters = parameters.parameters;
         let checked = $protocol::model(&parameters, mutant.protocol(&parameters));
         let (model, properties, fairness) = checked.parts();
-        let found = explore(model, properties, fairness, &Options::default());
+        let found = explore(model, properties, fairness, &Settings::default());
         assert!(found.exhausted());
         let broken = found.verdicts.into_iter();
         let broken = broken.filter(|verdict| !verdict.as_expected());

@@ -6,25 +6,18 @@ use std::time::Duration;
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
-use itertools::Itertools;
 
-use super::engine::EngineFlag;
+use super::interrupt;
 use super::line::{CommandLine, Format};
-use super::shard::Shard;
 use super::syntax::{
-    ALLOWED_HOSTS, CONFIRM_LIVENESS, DEEP, FAIL_FAST, LIVENESS, SEARCH, SHARD, STATERIGHT,
-    STATES_MAX, STATES_MAX_FLAG, SWARM, command, has_flag, is_refused, search_flags,
+    ALLOWED_HOSTS, CONFIRM_LIVENESS, FAIL_FAST, LIVENESS, SEARCH, STATERIGHT, STATES_MAX,
+    STATES_MAX_FLAG, is_refused,
 };
 use crate::families::assumptions::{FlagList, for_liveness};
 use crate::families::entry::{Entry, Subject, find};
 use crate::families::instances::DEFAULT;
 use crate::reports::listed::UsageError;
-use crate::search::limits::Limits;
-use crate::search::{FingerprintBits, Search, Walks};
-
-pub fn wants_swarm(flags: &ArgMatches) -> bool {
-    given(flags, SWARM) == Some(&true)
-}
+use crate::search::{Engine, FingerprintBits, Search, Settings, Walks};
 
 /// Returns the number and length of the random walks, and the seed of the first walk.
 pub fn walks(flags: &ArgMatches) -> Result<(Walks, u64), UsageError> {
@@ -44,64 +37,60 @@ pub fn walks(flags: &ArgMatches) -> Result<(Walks, u64), UsageError> {
     Ok((walks, seed))
 }
 
-pub fn allowed_hosts(explore: &ArgMatches) -> Vec<String> {
+pub(crate) fn allowed_hosts(explore: &ArgMatches) -> Vec<String> {
     let hosts = explore.try_get_many(ALLOWED_HOSTS).ok().flatten();
     hosts.into_iter().flatten().cloned().collect()
 }
 
-pub fn wants_stateright(explore: &ArgMatches) -> bool {
+pub(crate) fn wants_stateright(explore: &ArgMatches) -> bool {
     given(explore, STATERIGHT) == Some(&true)
 }
 
 /// Rejects a search flag, such as `--threads`, on a command that does not search. A command may
 /// still define its own flag of that name.
-pub fn refuse_search_flags(
-    line: &CommandLine,
-    matches: &ArgMatches,
-    command: &str,
-) -> Result<(), UsageError> {
-    let is_declared = |flag: &Arg| {
-        let mut added = line.commands.iter().map(|added| added.command());
-        added.any(|added| added.get_name() == command && has_flag(&added, flag))
+fn refuse_search_flags(syntax: &Command, matches: &ArgMatches) -> Result<(), UsageError> {
+    let Some(command) = matches
+        .subcommand_name()
+        .and_then(|it| syntax.find_subcommand(it))
+    else {
+        return Ok(());
     };
     let is_given = |flag: &Arg| {
         let id = flag.get_id().as_str();
         matches.ids().any(|known| known == id)
             && matches.value_source(id) == Some(ValueSource::CommandLine)
     };
-    let mut flags = search_flags().into_iter();
-    match flags.find(|flag| is_given(flag) && is_refused(line, flag, command) && !is_declared(flag))
+    match command
+        .get_arguments()
+        .find(|flag| is_refused(flag) && is_given(flag))
     {
         None => Ok(()),
         Some(flag) => Err(UsageError(format!(
-            "--{} applies only to check, mutants and simulate, not to '{command}'",
-            flag.get_long().expect("every search flag has a long name")
+            "--{} applies only to check, mutants and simulate, not to '{}'",
+            flag.get_long().expect("every search flag has a long name"),
+            command.get_name(),
         ))),
     }
 }
 
-pub fn format(matches: &ArgMatches) -> Format {
+pub(crate) fn format(matches: &ArgMatches) -> Format {
     *matches.get_one("format").expect("has a default")
 }
 
 /// Returns the value of the flag `id`, or `None` if it is unset or the command has no such flag.
-pub fn given<'a, T: Clone + Send + Sync + 'static>(
+pub(crate) fn given<'a, T: Clone + Send + Sync + 'static>(
     flags: &'a ArgMatches,
     id: &str,
 ) -> Option<&'a T> {
     flags.try_get_one(id).ok()?
 }
 
-pub fn fails_fast(matches: &ArgMatches) -> bool {
-    given(matches, FAIL_FAST) == Some(&true)
-}
-
-pub fn search(matches: &ArgMatches) -> Search {
+pub(crate) fn search(matches: &ArgMatches) -> Search {
     given(matches, SEARCH).copied().unwrap_or(Search::Automatic)
 }
 
 /// The value of `--engine`, before or after the model's name.
-pub fn engine(command: &ArgMatches) -> EngineFlag {
+pub(crate) fn engine(command: &ArgMatches) -> Engine {
     last_given(command, "engine").copied().unwrap_or_default()
 }
 
@@ -111,11 +100,11 @@ fn is_set(check: &ArgMatches, id: &str) -> bool {
     (std::iter::once(check).chain(after)).any(|flags| given(flags, id) == Some(&true))
 }
 
-pub fn wants_liveness(check: &ArgMatches) -> bool {
+pub(crate) fn wants_liveness(check: &ArgMatches) -> bool {
     is_set(check, LIVENESS)
 }
 
-pub fn confirms_liveness(check: &ArgMatches) -> bool {
+pub(crate) fn confirms_liveness(check: &ArgMatches) -> bool {
     is_set(check, CONFIRM_LIVENESS)
 }
 
@@ -123,96 +112,55 @@ pub fn wants_only_safety(check: &ArgMatches) -> bool {
     is_set(check, "only-safety")
 }
 
-pub fn is_deep(matches: &ArgMatches) -> bool {
-    given(matches, DEEP) == Some(&true)
-}
-
-/// Whether searches must run one at a time. `--deep`, `--memory` and `--time` each assume that a
-/// search has the whole machine.
-pub fn searches_alone(matches: &ArgMatches) -> bool {
-    let is_given = |flag| matches.value_source(flag) == Some(ValueSource::CommandLine);
-    is_deep(matches) || is_given("memory") || is_given("time")
-}
-
-/// Rejects `--deep`, `--search` and the state limit if the command or engine does not support them.
-pub fn refuse_misplaced(matches: &ArgMatches) -> Result<(), UsageError> {
+/// Rejects each flag that the command or the engine does not support.
+pub fn refuse_misplaced(syntax: &Command, matches: &ArgMatches) -> Result<(), UsageError> {
     if let Some(("check", check)) = matches.subcommand()
         && confirms_liveness(check)
-        && let Some(why) = engine(check).refusal_of_liveness(wants_only_safety(check))
+        && let Some(why) = refusal_of_confirm_liveness(engine(check), wants_only_safety(check))
     {
         return Err(UsageError(why.to_owned()));
     }
     let has_own_search = match matches.subcommand() {
         Some(("simulate", _)) => true,
-        Some(("check", check)) => engine(check) != EngineFlag::Quorate,
+        Some(("check", check)) => engine(check) != Engine::Quorate,
         _ => false,
     };
     if has_own_search && matches!(search(matches), Search::Subsumption | Search::Merging) {
         let why = "--search applies only to check and mutants with the default engine: omit it";
         return Err(UsageError(why.to_owned()));
     }
-    let flag = match (is_deep(matches), states_max(matches)) {
-        (true, _) => "deep",
-        (false, usize::MAX) => return Ok(()),
-        (false, _) => STATES_MAX_FLAG,
-    };
+    if states_max(matches) != usize::MAX {
+        require_own_check(matches, STATES_MAX_FLAG)?;
+    }
+    refuse_search_flags(syntax, matches)
+}
+
+/// Rejects `flag` unless the command is `check`, with the default engine.
+pub fn require_own_check(matches: &ArgMatches, flag: &str) -> Result<(), UsageError> {
     let why = match matches.subcommand() {
-        None => return Ok(()),
-        Some(("check", check)) if engine(check) != EngineFlag::Quorate => {
+        Some(("check", check)) if engine(check) != Engine::Quorate => {
             "needs the default engine: omit --engine".to_owned()
         }
-        Some(("check", check)) if is_deep(matches) && !properties(check).is_empty() => {
-            "checks all properties: omit --property".to_owned()
-        }
-        Some(("check", check)) if is_deep(matches) && wants_only_safety(check) => {
-            "checks all properties: omit --safety".to_owned()
-        }
-        Some(("check", _)) => return Ok(()),
+        None | Some(("check", _)) => return Ok(()),
         Some((command, _)) => format!("applies only to check, not to '{command}'"),
     };
     Err(UsageError(format!("--{flag} {why}")))
 }
 
+/// Why `--confirm-liveness` does not go with this engine or with `--safety`, if it does not.
+pub fn refusal_of_confirm_liveness(engine: Engine, is_only_safety: bool) -> Option<&'static str> {
+    if engine != Engine::Stateright {
+        Some("--confirm-liveness needs --engine stateright")
+    } else if is_only_safety {
+        Some("--confirm-liveness checks liveness: omit --safety")
+    } else {
+        None
+    }
+}
+
 /// The maximum number of states in a search, or `usize::MAX` if no limit is given.
-pub fn states_max(matches: &ArgMatches) -> usize {
+pub(crate) fn states_max(matches: &ArgMatches) -> usize {
     given::<NonZeroUsize>(matches, STATES_MAX).map_or(usize::MAX, |limit| limit.get())
-}
-
-pub fn shard(matches: &ArgMatches) -> Option<Shard> {
-    given(matches, SHARD).copied()
-}
-
-/// Lists the subcommands and arguments of this run in a canonical order. All shards of a run must
-/// have the same list. Resource limits and output flags are omitted, because they may differ
-/// between shards.
-pub fn of_run(line: &CommandLine, matches: &ArgMatches) -> Vec<String> {
-    const LOCAL: [&str; 6] = [SHARD, "format", "verbose", "threads", "memory", "time"];
-    let root = command(line);
-    let (mut names, mut arguments) = (Vec::new(), Vec::new());
-    let mut level = Some((&root, matches));
-    while let Some((command, flags)) = level {
-        for argument in command.get_arguments() {
-            let id = argument.get_id().as_str();
-            let is_local = names.is_empty() && LOCAL.contains(&id);
-            if is_local || flags.value_source(id) != Some(ValueSource::CommandLine) {
-                continue;
-            }
-            let values = flags.get_raw(id).into_iter().flatten();
-            let values = values.map(|value| value.to_string_lossy()).join(",");
-            arguments.push(match argument.get_long() {
-                Some(long) => format!("--{long}={values}"),
-                None => values,
-            });
-        }
-        level = flags.subcommand().and_then(|(name, flags)| {
-            names.push(name.to_owned());
-            Some((command.find_subcommand(name)?, flags))
-        });
-    }
-    if names.is_empty() {
-        names.push("check".to_owned());
-    }
-    [names, arguments].concat()
 }
 
 /// Returns the value of `flag`. A value after the model's name overrides a value before the name.
@@ -233,38 +181,38 @@ pub fn properties(check: &ArgMatches) -> Vec<&str> {
     values.flatten().map(String::as_str).collect()
 }
 
-pub fn limits(matches: &ArgMatches) -> Limits {
-    Limits {
-        threads: threads(matches),
-        memory_max: memory_max(matches),
-        has_memory_flag: matches.value_source("memory") == Some(ValueSource::CommandLine),
-        time_max: time_max(matches),
-    }
-}
-
-pub fn threads(matches: &ArgMatches) -> usize {
-    match matches.get_one::<NonZeroU16>("threads") {
-        Some(threads) => usize::from(threads.get()),
-        None => std::thread::available_parallelism().map_or(1, usize::from),
-    }
-}
-
-/// The memory limit in bytes.
-pub fn memory_max(matches: &ArgMatches) -> usize {
-    let mebibytes: NonZeroU64 = *matches.get_one("memory").expect("has a default");
-    usize::try_from(mebibytes.get())
-        .map_or(usize::MAX, |mebibytes| mebibytes.saturating_mul(1 << 20))
-}
-
-pub fn time_max(matches: &ArgMatches) -> Option<Duration> {
+/// The values of `--threads`, `--memory` and `--time`.
+pub(crate) fn limits(matches: &ArgMatches) -> Settings<'static> {
+    let defaults = Settings::default();
+    let threads: Option<&NonZeroU16> = matches.get_one("threads");
+    let mebibytes: &NonZeroU64 = matches.get_one("memory").expect("has a default");
     let seconds: Option<&NonZeroU64> = matches.get_one("time");
-    seconds.map(|seconds| Duration::from_secs(seconds.get()))
+    Settings {
+        threads: threads.map_or(defaults.threads, |it| it.get().into()),
+        memory_max: usize::try_from(mebibytes.get().saturating_mul(1 << 20)).unwrap_or(usize::MAX),
+        has_memory_flag: matches.value_source("memory") == Some(ValueSource::CommandLine),
+        time_max: seconds.map(|it| Duration::from_secs(it.get())),
+        ..defaults
+    }
 }
 
-pub fn fingerprint_bits(matches: &ArgMatches) -> FingerprintBits {
-    match matches.get_one::<String>("fingerprint").map(String::as_str) {
-        Some("128") => FingerprintBits::Bits128,
-        _ => FingerprintBits::Bits64,
+/// The values of all flags that control a search.
+pub(crate) fn settings(matches: &ArgMatches) -> Settings<'static> {
+    let check = matches.subcommand_matches("check");
+    Settings {
+        engine: check.map(engine).unwrap_or_default(),
+        confirms_liveness: check.is_some_and(confirms_liveness),
+        search: search(matches),
+        explains_search: search(matches) != Search::Automatic,
+        fails_fast: given(matches, FAIL_FAST) == Some(&true),
+        states_max: states_max(matches),
+        caches_properties: !matches.get_flag("no-property-cache"),
+        fingerprint_bits: match matches.get_one::<String>("fingerprint").map(String::as_str) {
+            Some("128") => FingerprintBits::Bits128,
+            _ => FingerprintBits::Bits64,
+        },
+        interrupt: Some(&interrupt::FLAG),
+        ..limits(matches)
     }
 }
 
@@ -289,7 +237,7 @@ pub fn opened<'a>(
 }
 
 /// Returns the user's `flags` for the model, plus any flags that `--liveness` adds.
-pub fn parameters(
+pub(crate) fn parameters(
     command: &ArgMatches,
     entry: &dyn Entry,
     subject: Subject<'_>,
@@ -314,7 +262,10 @@ pub fn parameters(
 
 /// Validates an `explore` command that names no model. If the program has several models,
 /// `--liveness`, `--instance` and `--property` are ambiguous and cause an error.
-pub fn refuse_without_model(line: &CommandLine, explore: &ArgMatches) -> Result<(), UsageError> {
+pub(crate) fn refuse_without_model(
+    line: &CommandLine,
+    explore: &ArgMatches,
+) -> Result<(), UsageError> {
     let flag = match () {
         () if line.models.len() == 1 => return Ok(()),
         () if wants_liveness(explore) => "liveness",
@@ -328,8 +279,8 @@ pub fn refuse_without_model(line: &CommandLine, explore: &ArgMatches) -> Result<
 }
 
 /// Replaces clap's misleading suggestions for an unknown flag. For example, clap would suggest
-/// `--deep` for `--depth`, but `--deep` takes hours.
-pub fn with_better_tip(mut error: clap::Error) -> clap::Error {
+/// the catalogue's `--deep` for `--depth`, but `--deep` takes hours.
+pub(crate) fn with_better_tip(mut error: clap::Error) -> clap::Error {
     let is = |kind, flag: &str| error.get(kind) == Some(&ContextValue::String(flag.to_owned()));
     let tip = match () {
         () if is(ContextKind::InvalidArg, "--depth") => Some(

@@ -5,16 +5,12 @@ use std::time::Duration;
 use console::{measure_text_width, style};
 use itertools::Itertools;
 
-use super::cells::Cells;
 use super::layout::{self, counted, paragraph, print};
 use super::line::CommandLine;
-use super::shard::Shard;
 use super::verdict::{NOTHING_CHECKED, Shown, kind};
 use crate::families::entry::Entry;
-use crate::families::request::Report;
-use crate::reports::ending::Stop;
 use crate::reports::presentation::{Headline, Presentation};
-use crate::reports::report::Outcome;
+use crate::reports::report::{Outcome, Report, Stop};
 
 /// The summary is laid out for this many columns, even on a wider terminal.
 const WIDTH_MAX: usize = 80;
@@ -110,7 +106,7 @@ fn is_brief(entry: &dyn Entry) -> bool {
 
 /// Prints the summary of the last model in `checked`. `all` lists every model of the run, and
 /// `checked` lists the models that have finished so far.
-pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
+pub(crate) fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     let &(entry, reports) = checked.last().expect("a model was checked");
     let brief = all.iter().filter(|entry| is_brief(**entry));
     let name_width = brief.map(|entry| measure_text_width(entry.name())).max();
@@ -134,7 +130,7 @@ pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     }
 }
 
-pub fn shows_liveness(checked: &[Checked<'_>]) -> bool {
+pub(crate) fn shows_liveness(checked: &[Checked<'_>]) -> bool {
     let has_line = |&(entry, reports): &Checked<'_>| {
         let headlines = entry.presentation().headlines.into_iter();
         let mut judged = headlines.filter_map(|it| Judged::of(it, reports));
@@ -144,7 +140,7 @@ pub fn shows_liveness(checked: &[Checked<'_>]) -> bool {
 }
 
 /// Prints the legend for ✓ and ✗.
-pub fn legend(all: &[&dyn Entry]) {
+pub(crate) fn legend(all: &[&dyn Entry]) {
     match (all.iter()).any(|entry| entry.presentation().largest_bounds.is_some()) {
         true => paragraph(
             "✓ holds, ✗ violated. Each ✓ names the main bounds of one exhausted instance.",
@@ -249,14 +245,22 @@ pub fn collision_risk(chance: f64) -> String {
     }
 }
 
-/// Prints the totals and the overall result. `walked` is the outcome of the random walks.
-pub fn totals(
-    reports: &[Report],
-    walked: Outcome,
-    cells: &Cells,
-    elapsed: Duration,
-    shard: Option<Shard>,
-) {
+/// The conclusion of a run in which every instance has passed. `passed` begins the sentence, and
+/// `searches` names the searches of `reports`.
+pub fn passed(reports: &[Report], passed: &str, searches: &str) -> String {
+    let mut unfinished = reports.iter().filter(|report| !report.exhausted);
+    let text = match unfinished.find_map(|report| report.stopped) {
+        Some(why @ Stop::Decided) => format!("{passed}: the search stopped {why}"),
+        Some(why) => {
+            format!("{passed} within a bound: the search stopped {why}, and checked no longer run")
+        }
+        None => format!("{passed}: {searches} was exhaustive, and no verdict was unexpected"),
+    };
+    style(text).green().to_string()
+}
+
+/// Prints the totals and the overall result, which is `conclusion` if every instance has passed.
+pub(crate) fn totals(reports: &[Report], elapsed: Duration, conclusion: &str) {
     let chance: f64 = reports.iter().map(|report| report.collision_chance).sum();
     let verdicts = reports.iter().map(|report| report.properties.len()).sum();
     // Omit the tenths of a second for a long run, so that the line fits in 80 columns.
@@ -269,44 +273,10 @@ pub fn totals(
         counted(states(reports), "state"),
         elapsed.as_secs_f64(),
     ));
-    let passed = || {
-        match cells.outcome() {
-            Outcome::AsExpected => {}
-            Outcome::NotExhausted => {
-                return style("Some cells are UNDECIDED")
-                    .yellow()
-                    .bold()
-                    .to_string();
-            }
-            Outcome::NotAsExpected => return style("Some cells FAILED").red().bold().to_string(),
-        }
-        match walked {
-            Outcome::AsExpected => {}
-            Outcome::NotExhausted => {
-                return style("The random walks are UNFINISHED")
-                    .yellow()
-                    .bold()
-                    .to_string();
-            }
-            Outcome::NotAsExpected => {
-                return style("A random walk FAILED").red().bold().to_string();
-            }
-        }
-        let passed = shard.map_or("Passed".to_owned(), |shard| format!("Shard {shard} passed"));
-        let other = if cells.cut_short > 0 { " other" } else { "" };
-        let stopped = reports.iter().filter(|report| !report.exhausted);
-        let text = match { stopped }.find_map(|report| report.stop) {
-            Some(why @ Stop::Decided) => format!("{passed}: the search stopped {why}"),
-            Some(why) => format!(
-                "{passed} within a bound: the search stopped {why}, and checked no longer run"
-            ),
-            None => format!(
-                "{passed}: every{other} search was exhaustive, and no verdict was unexpected"
-            ),
-        };
-        style(text).green().to_string()
-    };
-    paragraph(&format!("{}.", trouble(reports).unwrap_or_else(passed)));
+    paragraph(&format!(
+        "{}.",
+        trouble(reports).as_deref().unwrap_or(conclusion)
+    ));
     if reports.iter().any(|report| report.properties.is_empty()) {
         paragraph(NOTHING_CHECKED);
     }
@@ -318,39 +288,18 @@ pub fn totals(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::reports::report::{CheckReport, Engine, PropertyReport, States};
+    use crate::reports::report::PropertyReport;
 
     fn report(instance: &str, verdicts: &[(&'static str, bool, Option<bool>)]) -> Report {
         let property = |&(name, expected, holds)| PropertyReport {
-            name,
-            kind: "always",
             expected,
-            holds,
-            vacuous: false,
-            counterexample: None,
-            reason: Vec::new(),
-            address: None,
+            ..PropertyReport::new(name, "always", holds)
         };
-        Report::from(CheckReport {
-            model: "model",
-            instance: instance.to_owned(),
-            parameters: serde_json::Value::Null,
-            engine: Engine::Quorate,
-            exhausted: verdicts.iter().all(|(_, _, holds)| holds.is_some()),
-            stopped: None,
-            panic: None,
-            states: States {
-                unique: 1,
-                generated: 1,
-                depth: 1,
-                in_orbits: None,
-            },
-            collision_chance: 0.0,
-            fairness: Vec::new(),
-            seconds: 0.0,
-            properties: verdicts.iter().map(property).collect(),
-            unchecked: Vec::new(),
-        })
+        let mut report = Report::default();
+        report.instance = instance.to_owned();
+        report.exhausted = verdicts.iter().all(|(_, _, holds)| holds.is_some());
+        report.properties = verdicts.iter().map(property).collect();
+        report
     }
 
     #[test]

@@ -1,21 +1,22 @@
 use std::cell::RefCell;
 use std::marker::PhantomData;
 
-use clap::{Args, Command};
+use clap::Args;
 use serde::Serialize;
 use serde_json::Value;
 use stateright::Model;
 
 use super::*;
 use crate::families::check::{AnyModel, any_model};
-use crate::families::entry::{ActorMutant, Entry};
+use crate::families::entry::Entry;
 use crate::families::family::Family;
 use crate::families::instances::{DEFAULT, Instance};
+use crate::families::request::Request;
 use crate::properties::{Claimed, Condition, Property};
 use crate::reports::exhibit::Exhibit;
-use crate::reports::listed::{MutantSummary, Named};
-use crate::reports::report::{CheckReport, MutantReport};
-use crate::search::{Options, Settings};
+use crate::reports::listed::MutantSummary;
+use crate::reports::report::Report;
+use crate::search::Settings;
 
 thread_local! {
     /// The value of `caches_properties` in each search that this thread has started.
@@ -49,22 +50,9 @@ fn plain() -> Box<dyn AnyModel> {
 }
 
 impl AnyModel for Recorder {
-    fn check(&self, _: Named, _: Engine, _: &Options<'_>) -> CheckReport {
-        panic!("the settings were dropped")
-    }
-
-    fn check_mutant(&self, _: &MutantSummary, _: &Options<'_>) -> MutantReport {
-        panic!("the settings were dropped")
-    }
-
-    fn check_with(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> CheckReport {
-        RECEIVED.with_borrow_mut(|received| received.push(settings.caches_properties));
-        plain().check_with(named, engine, settings)
-    }
-
-    fn check_mutant_with(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
-        RECEIVED.with_borrow_mut(|received| received.push(settings.caches_properties));
-        plain().check_mutant_with(mutant, settings)
+    fn run(&self, request: &Request<'_>) -> Report {
+        RECEIVED.with_borrow_mut(|received| received.push(request.settings.caches_properties));
+        plain().run(request)
     }
 
     fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit {
@@ -98,14 +86,6 @@ impl Family for Recorder {
         }]
     }
 
-    fn actor_mutants() -> Vec<ActorMutant> {
-        let same = <Self as Family>::mutants().remove(0);
-        vec![
-            ActorMutant::Needs("other", "a disk"),
-            ActorMutant::Exposed(same, String::new()),
-        ]
-    }
-
     fn mutant(_: &NoParameters, _: &str) -> Result<Box<dyn AnyModel>, UsageError> {
         Ok(Box::new(Recorder))
     }
@@ -121,8 +101,7 @@ fn run(words: &str) -> Result<Vec<bool>, UsageError> {
         commands: &[],
     };
     let words = ["test"].into_iter().chain(words.split_whitespace());
-    let matches = syntax::command(&line).try_get_matches_from(words);
-    dispatch(&line, &matches.expect("the flags exist"))?;
+    line.outcome(words.map(Into::into).collect())?;
     Ok(RECEIVED.take())
 }
 
@@ -219,8 +198,7 @@ fn checked(models: &'static [&'static dyn Entry], words: &str) -> Vec<Value> {
     // Use one thread. Otherwise worker threads would build the instances, and the thread-local
     // `BUILT` would miss them.
     let words = words.split(' ').chain(["--threads", "1"]);
-    let matches = syntax::command(&line).try_get_matches_from(words);
-    let outcome = dispatch(&line, &matches.expect("the flags exist"));
+    let outcome = line.outcome(words.map(Into::into).collect());
     assert_eq!(outcome, Ok(Outcome::NotAsExpected));
     BUILT.take()
 }
@@ -306,10 +284,12 @@ fn a_search_that_keeps_growing_ends_if_it_has_found_a_bug_and_otherwise_begins_a
 #[test]
 fn fail_fast_stops_a_search_only_at_an_unexpected_violation() {
     let states = |expected, fails_fast| {
-        let mut settings = Settings::default();
-        settings.fails_fast = fails_fast;
+        let settings = Settings {
+            fails_fast,
+            ..Settings::default()
+        };
         let named = ("counter", String::new(), Value::Null);
-        let report = counter(expected).check_with(named, Engine::Quorate, &settings);
+        let report = counter(expected).check_instance(named, &settings);
         report.states.unique
     };
     assert_eq!(states(true, false), 101);
@@ -333,89 +313,5 @@ fn a_models_own_parameters_take_precedence_over_added_flags_of_the_same_name() {
     for command in ["check", "simulate"] {
         let words = format!("test {command} counter --seed 1 --property 2 --fail-fast 3");
         assert_eq!(checked(MODELS, &words), std::slice::from_ref(&expected));
-    }
-}
-
-#[test]
-fn shards_split_only_the_mutants_that_the_framework_can_run() {
-    for command in ["mutants", "mutants --mutant same"] {
-        let searches = ["1/2", "2/2"].map(|shard| {
-            let words = format!("{command} --framework actor-model --shard {shard}");
-            run(&words).expect(command).len()
-        });
-        assert_eq!(searches, [1, 0], "{command}");
-    }
-}
-
-#[test]
-fn shards_check_each_instance_once_in_turn() {
-    #[derive(Args, Clone, Default, Serialize)]
-    struct Number {
-        #[arg(long)]
-        number: usize,
-    }
-    struct Five;
-    impl Family for Five {
-        type Parameters = Number;
-        const NAME: &'static str = "five";
-        const SUMMARY: &'static str = "has five instances";
-
-        fn instances() -> Vec<Instance<Number>> {
-            let names = [DEFAULT, "b", "c", "d", "e"].into_iter().enumerate();
-            (names.map(|(number, name)| Instance::new(name, "", Number { number }))).collect()
-        }
-
-        fn model(parameters: &Number) -> Box<dyn AnyModel> {
-            Counter::model(parameters)
-        }
-
-        fn tables(_: &[CheckReport], _: &Options<'_>) -> Vec<crate::reports::report::AddedTable> {
-            panic!("a table was computed from a part of the instances")
-        }
-    }
-    for (words, expected) in [
-        ("test --shard 1/2 --verbose", &[0, 2, 4][..]),
-        ("test check five --shard 2/2 --format json", &[1, 3]),
-        ("test --shard 3/3 check", &[2]),
-        ("test --shard 2/2 --fail-fast", &[1]),
-    ] {
-        let checked = checked(&[&Five], words);
-        let numbers: Vec<Value> = checked.iter().map(|it| it["number"].clone()).collect();
-        assert_eq!(numbers, expected, "{words}");
-    }
-}
-
-#[test]
-fn a_programs_own_shard_flag_and_merge_command_take_precedence() {
-    #[derive(Args, Clone, Default, Serialize)]
-    struct Clashing {
-        #[arg(long)]
-        shard: u8,
-    }
-    struct Own;
-    impl AddedCommand for Own {
-        fn command(&self) -> Command {
-            Command::new("merge").subcommand(Clashing::augment_args(Command::new("inner")))
-        }
-
-        fn run(&self, _: &ArgMatches, _: Format) -> Result<Outcome, UsageError> {
-            Ok(Outcome::NotExhausted)
-        }
-    }
-    const MODELS: &[&dyn Entry] = &[&Counter::<Clashing>(PhantomData)];
-    let parameters = checked(MODELS, "test check counter --shard 7");
-    assert_eq!(parameters, [serde_json::json!({ "shard": 7 })]);
-    for models in [MODELS, &[&Recorder]] {
-        let line = CommandLine {
-            name: "test",
-            about: "A test",
-            version: "0",
-            models,
-            commands: &[&Own],
-        };
-        // `debug_assert` builds every subcommand, and panics if two flags have the same name.
-        syntax::command(&line).debug_assert();
-        let status = line.run(["test", "merge", "inner", "--shard", "7"].map(Into::into));
-        assert_eq!(status, ExitCode::from(3));
     }
 }

@@ -6,15 +6,15 @@ use clap::{ArgMatches, Command};
 use serde_json::Value;
 
 use super::check::AnyModel;
+use super::features::Features;
 use super::fixed::FixedInstance;
-use super::instances::{DEFAULT, Placement};
-use super::request::Report;
+use super::instances::DEFAULT;
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::Opened;
 use crate::reports::presentation::Presentation;
-use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport};
+use crate::reports::report::{AddedTable, MutantReport, Report};
 use crate::reports::tours::Tour;
-use crate::search::{Options, Settings};
+use crate::search::Settings;
 
 /// Describes whether and how a mutant can be checked with Stateright's `ActorModel`.
 #[derive(Clone, Debug)]
@@ -30,7 +30,7 @@ pub enum ActorMutant {
 
 impl ActorMutant {
     /// The mutant's name.
-    pub fn name(&self) -> &'static str {
+    pub(crate) fn name(&self) -> &'static str {
         match self {
             Self::Exposed(summary, _) => summary.mutant,
             Self::Needs(name, _) => name,
@@ -51,8 +51,7 @@ pub trait Entry: Sync {
         Presentation::default()
     }
 
-    /// Lists the named instances. Those defined in the model's source come first, followed by those
-    /// that `coverage --generate` has produced.
+    /// Lists the named instances. The generated ones come last.
     fn instances(&self) -> Vec<InstanceSummary>;
 
     /// See [`Family::fixed_instance`](crate::entry::Family::fixed_instance).
@@ -61,31 +60,20 @@ pub trait Entry: Sync {
         None
     }
 
-    /// See [`Family::placements`](crate::entry::Family::placements).
-    #[doc(hidden)]
-    fn placements(&self) -> Vec<Placement> {
+    /// The mutants.
+    fn mutants(&self) -> Vec<MutantSummary> {
         Vec::new()
     }
 
-    /// The mutants.
-    fn mutants(&self) -> Vec<MutantSummary>;
-
     /// The Explorer's guided tours: sequences of runs with commentary.
-    fn tours(&self) -> Vec<Tour>;
-
-    /// See [`Family::SWARM`](crate::entry::Family::SWARM).
-    fn swarm(&self) -> &'static str {
-        ""
+    fn tours(&self) -> Vec<Tour> {
+        Vec::new()
     }
 
     /// See [`Family::FEATURES`](crate::entry::Family::FEATURES).
-    fn features(&self) -> &'static str {
-        ""
-    }
-
-    /// See [`Family::COMBINATIONS`](crate::entry::Family::COMBINATIONS).
-    fn combinations(&self) -> &'static str {
-        ""
+    #[doc(hidden)]
+    fn features(&self) -> Option<&'static dyn Features> {
+        None
     }
 
     /// Builds the default instance's model with `_flags`, which are in command-line syntax.
@@ -93,6 +81,7 @@ pub trait Entry: Sync {
     /// # Errors
     ///
     /// If the flags are invalid. The default implementation always fails.
+    #[doc(hidden)]
     fn model_with(&self, _flags: &str) -> Result<Box<dyn AnyModel>, UsageError> {
         Err(UsageError(format!(
             "{} takes no flags as text",
@@ -101,11 +90,13 @@ pub trait Entry: Sync {
     }
 
     /// See [`Family::liveness_assumptions`](crate::entry::Family::liveness_assumptions).
+    #[doc(hidden)]
     fn liveness_assumptions(&self, _instance: &str, _flags: &ArgMatches) -> Vec<String> {
         Vec::new()
     }
 
     /// Extends `command` with one flag per model parameter.
+    #[doc(hidden)]
     fn flags(&self, command: Command) -> Command;
 
     /// Checks an instance. The given flags override its parameters.
@@ -117,67 +108,36 @@ pub trait Entry: Sync {
         &self,
         instance: &str,
         flags: &ArgMatches,
-        engine: Engine,
-        options: &Options<'_>,
-    ) -> Result<CheckReport, UsageError>;
-
-    /// Like [`check`](Self::check), but takes `Settings` instead of `Options`. The default
-    /// implementation uses only `settings.options`.
-    ///
-    /// # Errors
-    ///
-    /// If there is no such instance, or the parameters are invalid.
-    fn check_with(
-        &self,
-        instance: &str,
-        flags: &ArgMatches,
-        engine: Engine,
         settings: &Settings<'_>,
-    ) -> Result<CheckReport, UsageError> {
-        self.check(instance, flags, engine, &settings.options)
-    }
-
-    /// Like [`check_with`](Self::check_with), but returns the more detailed `Report`.
-    #[doc(hidden)]
-    fn report(
-        &self,
-        instance: &str,
-        flags: &ArgMatches,
-        engine: Engine,
-        settings: &Settings<'_>,
-    ) -> Result<Report, UsageError> {
-        Ok(self.check_with(instance, flags, engine, settings)?.into())
-    }
+    ) -> Result<Report, UsageError>;
 
     /// See [`Family::tables`](crate::entry::Family::tables).
-    fn tables(&self, checked: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable>;
+    #[doc(hidden)]
+    fn tables(&self, _checked: &[Report], _settings: &Settings<'_>) -> Vec<AddedTable> {
+        Vec::new()
+    }
 
     /// See [`Family::TABULATES_REFUTED`](crate::entry::Family::TABULATES_REFUTED).
-    fn tabulates_refuted(&self) -> bool;
+    #[doc(hidden)]
+    fn tabulates_refuted(&self) -> bool {
+        false
+    }
 
-    /// Searches for the violation that exposes a mutant.
+    /// Searches for the violation that exposes the mutant `name`, in the mutant's own instance.
     ///
     /// # Errors
     ///
     /// If there is no such mutant.
-    fn check_mutant(&self, mutant: &str, options: &Options<'_>)
-    -> Result<MutantReport, UsageError>;
-
-    /// Like [`check_mutant`](Self::check_mutant), but takes `Settings`. The default implementation
-    /// uses only `settings.options`.
-    ///
-    /// # Errors
-    ///
-    /// If there is no such mutant.
-    fn check_mutant_with(
+    fn check_mutant(
         &self,
-        mutant: &str,
+        name: &str,
         settings: &Settings<'_>,
     ) -> Result<MutantReport, UsageError> {
-        self.check_mutant(mutant, &settings.options)
+        self.check_mutant_in(&find_mutant(self, name)?, "", settings)
     }
 
     /// See [`Family::actor_mutants`](crate::entry::Family::actor_mutants).
+    #[doc(hidden)]
     fn actor_mutants(&self) -> Vec<ActorMutant> {
         Vec::new()
     }
@@ -188,21 +148,17 @@ pub trait Entry: Sync {
     ///
     /// # Errors
     ///
-    /// If there is no such mutant or instance, or the flags are invalid. The default implementation
-    /// always fails.
+    /// If there is no such mutant or instance, or the flags are invalid.
     fn check_mutant_in(
         &self,
         mutant: &MutantSummary,
         flags: &str,
         settings: &Settings<'_>,
-    ) -> Result<MutantReport, UsageError> {
-        let _ = (flags, settings);
-        let why = format!("mutant {} runs only in its own instance", mutant.mutant);
-        Err(UsageError(why))
-    }
+    ) -> Result<MutantReport, UsageError>;
 
     /// Returns the model parameters that [`open`](Self::open) would use, as a JSON object. If the
     /// result is `None`, the user cannot edit parameters in the Explorer.
+    #[doc(hidden)]
     fn parameters(&self, _subject: Subject<'_>, _flags: &ArgMatches) -> Option<Value> {
         None
     }
@@ -212,6 +168,7 @@ pub trait Entry: Sync {
     /// # Errors
     ///
     /// If there is no such instance or mutant, or the parameters are invalid.
+    #[doc(hidden)]
     fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError>;
 }
 
@@ -248,6 +205,18 @@ pub fn find(models: &[&'static dyn Entry], name: &str) -> Result<&'static dyn En
         .ok_or_else(|| UsageError::unknown("model", name, known()))
 }
 
+pub(super) fn find_mutant(
+    entry: &(impl Entry + ?Sized),
+    name: &str,
+) -> Result<MutantSummary, UsageError> {
+    let mutants = entry.mutants();
+    let found = mutants.iter().find(|mutant| mutant.mutant == name);
+    found.cloned().ok_or_else(|| {
+        let known = mutants.iter().map(|mutant| mutant.mutant);
+        UsageError::unknown(&format!("mutant of {}", entry.name()), name, known)
+    })
+}
+
 /// The model that the Explorer serves.
 #[derive(Clone, Copy, Debug)]
 pub enum Subject<'a> {
@@ -264,7 +233,7 @@ pub enum Subject<'a> {
 
 impl<'a> Subject<'a> {
     /// Selects an instance or a mutant by name. With no names, selects the default instance.
-    pub fn named(instance: Option<&'a str>, mutant: Option<&'a str>) -> Self {
+    pub(crate) fn named(instance: Option<&'a str>, mutant: Option<&'a str>) -> Self {
         match mutant {
             Some(name) => Self::Mutant { name, instance },
             None => Self::Instance(instance.unwrap_or(DEFAULT)),

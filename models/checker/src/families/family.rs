@@ -7,19 +7,16 @@ use serde_json::Value;
 
 use super::assumptions::{FlagList, conflict};
 use super::check::AnyModel;
-use super::entry::{ActorMutant, Entry, Subject, parsed_flags};
-use super::features::{Declaration, Generated};
+use super::entry::{ActorMutant, Entry, Subject, find_mutant, parsed_flags};
+use super::features::{Check, Features};
 use super::fixed::FixedInstance;
-use super::instances::{
-    DEFAULT, Instance, Placement, instance, json, named, parameter_flags, with_flags,
-};
-use super::request::Report;
+use super::instances::{DEFAULT, Instance, instance, json, named, parameter_flags, with_flags};
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::{About, Opened};
 use crate::reports::presentation::Presentation;
-use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport};
+use crate::reports::report::{AddedTable, MutantReport, Report};
 use crate::reports::tours::{Tour, read_tours};
-use crate::search::{Options, Search, Settings};
+use crate::search::{Engine, Search, Settings};
 
 /// A family of models that differ in their parameters. Every `Family` implements [`Entry`].
 pub trait Family: Sync {
@@ -36,13 +33,6 @@ pub trait Family: Sync {
     /// The named instances. If the user names no instance, command-line flags apply to the instance
     /// called `default`. Without a `default` instance, the flags apply to the first in the list.
     fn instances() -> Vec<Instance<Self::Parameters>>;
-
-    /// Says which search algorithm each instance uses, and whether `--deep` checks the instance.
-    /// See [`read_placements`](crate::instances::read_placements).
-    #[doc(hidden)]
-    fn placements() -> Vec<Placement> {
-        Vec::new()
-    }
 
     /// An optional extra instance that is built from a separate model, and so ignores the family's
     /// parameters. `explore --stateright` opens this instance by default.
@@ -96,6 +86,7 @@ pub trait Family: Sync {
 
     /// Says how to check each mutant with Stateright's `ActorModel`. The command
     /// `mutants --framework actor-model` uses this list.
+    #[doc(hidden)]
     fn actor_mutants() -> Vec<ActorMutant> {
         Vec::new()
     }
@@ -103,83 +94,14 @@ pub trait Family: Sync {
     /// Guided tours through runs of the model, in the format of [`read_tours`].
     const TOURS: &'static str = "";
 
-    /// Configures swarm testing: random walks, each with a random subset of the model's features.
-    /// A default check takes a few walks, and `simulate --swarm` takes more. Empty to disable.
-    ///
-    /// Each walk adds flags from this text to the default instance, so every combination of the
-    /// flags must be valid. Each added flag needs a value. If a flag is repeated, the last value
-    /// applies. Lines that begin with `#` are comments.
-    ///
-    /// ```text
-    /// # Every walk gets these flags.
-    /// always: --servers 5 --terms 8
-    /// # Half of the walks get one of these alternatives.
-    /// sometimes: --crashes 3 | --crashes 3 --disk buffered
-    /// # Flags that are left out on purpose.
-    /// never: --symmetry
-    /// # A reachability property. A default check fails unless some walk satisfies it.
-    /// reaches: a log entry is overwritten
-    /// ```
-    const SWARM: &'static str = "";
-
-    /// The model's features and faults, from which instances are generated. Empty for none.
-    ///
-    /// The checker generates instances that test *combinations* of one or two features with at most
-    /// one fault, such as leases and batching with a crash. `docs/catalogue/combinations.md` has the
-    /// details. Quorate's models keep this text in `features.txt`.
-    ///
-    /// ```text
-    /// base: --servers 2
-    /// feature leases: --leases true => renewal
-    /// feature batching: --batch-max 2 => batch
-    /// fault crash: --crashes 1 => crash recovery
-    /// deep: --servers 3
-    /// states per instance: 100,000
-    /// ```
-    ///
-    /// Every flag needs a value, and lines that begin with `#` are comments. The other lines are:
-    ///
-    /// * `base: FLAGS`: The smallest instance. These flags override those of the default instance.
-    /// * `feature NAME: FLAGS`, `fault NAME: FLAGS`: A feature or a fault. Its flags override the
-    ///   base. If two features set a numeric flag, the larger value applies. If they disagree on
-    ///   another flag, they exclude each other.
-    /// * `… => PREDICATE PREDICATE`: An optional suffix of a `feature` or `fault` line. A run
-    ///   exercises the feature if each predicate accepts some step of the run. Predicates for
-    ///   faults are built in, and `Application::recognises` defines the rest. If no predicate is
-    ///   given, `Application::exercises` detects the feature from a process's states before and
-    ///   after a step.
-    /// * `… | TEXT | TEXT`: The corresponding suffix for a plain Stateright model. A run exercises
-    ///   the feature if each text is in the description of some step.
-    /// * `size NAME: FLAGS`: Larger bounds. The generator uses the first size at which one run can
-    ///   exercise all the features of a combination.
-    /// * `liveness: FLAGS`: The assumptions under which liveness is guaranteed.
-    /// * `when NAME,NAME: FLAGS`: If a combination includes all the named features and faults,
-    ///   these flags override its other flags.
-    /// * `never NAME,NAME: REASON`: Skips each combination that includes all these names.
-    /// * `symmetry: FLAGS`, `deep: FLAGS`: The flags for symmetry reduction, and the bounds of
-    ///   `--deep`.
-    /// * `deep instances: NAME NAME`: The `instances()` that `--deep` adds. Quorate's own
-    ///   models mark them in `instances.txt` instead.
-    /// * `subsumption instances: NAME`, `merging instances: NAME`: The `instances()` that use
-    ///   `Search::Subsumption` and `Search::Merging`, respectively.
-    /// * `search: subsumption`: The algorithm for generated instances (default: the full search).
-    /// * `states per instance: COUNT`: The state limit of a generated default instance. The limit
-    ///   triples for *required* combinations, which must be tested even if they are expensive.
-    ///   Every combination with a single feature is required. So is a safety check of each pair of
-    ///   features without faults.
-    /// * `states per column: COUNT`: The total state budget for combinations that are not required.
-    ///   Each fault has one such budget for safety and one for liveness.
-    /// * `unused FLAGS: REASON`: Flags that are not features.
-    const FEATURES: &'static str = "";
-
-    /// The output of `coverage --generate`, which derives instances from `FEATURES`. A default
-    /// check includes these instances.
-    const COMBINATIONS: &'static str = "";
+    /// The model's optional features and its faults, from which further instances are generated.
+    /// `quorate_models::features::FeatureFiles` reads them from text, and documents the syntax.
+    const FEATURES: Option<&'static dyn Features> = None;
 
     /// Additional tables for the report, such as the cost of a decision or a comparison with other
-    /// protocols. `checked` has the reports of the default instances. `options` apply to any
+    /// protocols. `checked` has the reports of the default instances. `settings` apply to any
     /// further search that a table needs.
-    fn tables(_checked: &[CheckReport], _options: &Options<'_>) -> Vec<AddedTable> {
+    fn tables(_checked: &[Report], _settings: &Settings<'_>) -> Vec<AddedTable> {
         Vec::new()
     }
 
@@ -197,7 +119,8 @@ pub trait Family: Sync {
 struct ChosenInstance<P> {
     instance: Instance<P>,
     parameters: P,
-    generated: Option<Generated>,
+    /// Replaces the usual check, if the instance is generated.
+    check: Option<Check>,
 }
 
 fn choose<F: Family>(
@@ -228,18 +151,18 @@ fn choose_unvalidated<F: Family>(
     name: &str,
     flags: &ArgMatches,
 ) -> Result<ChosenInstance<F::Parameters>, UsageError> {
-    let (instance, generated) = match instance(F::NAME, name, F::instances()) {
+    let (instance, check) = match instance(F::NAME, name, F::instances()) {
         Ok(written) => (written, None),
         Err(unknown) => {
-            let generated = Generated::named(family, name)?.ok_or(unknown)?;
-            (instance_of(family, &generated)?, Some(generated))
+            let (instance, check) = generated(family, name)?.ok_or(unknown)?;
+            (instance, Some(check))
         }
     };
     let parameters = with_flags(instance.parameters.clone(), flags)?;
     Ok(ChosenInstance {
         instance,
         parameters,
-        generated,
+        check,
     })
 }
 
@@ -247,26 +170,18 @@ impl<P: Serialize> ChosenInstance<P> {
     fn is_changed(&self) -> bool {
         json(&self.parameters) != json(&self.instance.parameters)
     }
-}
 
-/// Selects the search algorithm: the user's choice, or else the one declared for the instance.
-///
-/// If neither exists and the user has changed no parameter, the result is `Search::Full`. That
-/// algorithm reproduces the state count that is recorded for the instance.
-fn search_of<F: Family>(
-    family: &F,
-    chosen: &ChosenInstance<F::Parameters>,
-    wanted: Search,
-) -> Search {
-    let (declaration, name) = (Declaration::of(family), chosen.instance.name);
-    let declared = declaration.searches.iter().find(|it| it.0 == name);
-    let is_generated = |_: &Search| F::instances().iter().all(|it| it.name != name);
-    let generated = declaration.generated_search.filter(is_generated);
-    match (wanted, declared.map(|it| it.1).or(generated)) {
-        (Search::Declared | Search::Automatic, Some(declared)) => declared,
-        (Search::Automatic, None) if chosen.is_changed() => Search::Subsumption,
-        (Search::Declared | Search::Automatic, None) => Search::Full,
-        (wanted, _) => wanted,
+    /// Selects the search algorithm: the user's choice, or else the one declared for the instance.
+    ///
+    /// If neither exists and the user has changed no parameter, the result is `Search::Full`. That
+    /// algorithm reproduces the state count that is recorded for the instance.
+    fn search(&self, wanted: Search) -> Search {
+        match (wanted, self.instance.search) {
+            (Search::Declared | Search::Automatic, Some(declared)) => declared,
+            (Search::Automatic, None) if self.is_changed() => Search::Subsumption,
+            (Search::Declared | Search::Automatic, None) => Search::Full,
+            (wanted, _) => wanted,
+        }
     }
 }
 
@@ -281,21 +196,22 @@ fn add_symmetry<F: Family>(
     flags: &ArgMatches,
     settings: &Settings<'_>,
 ) {
-    let (declaration, command) = (Declaration::of(family), family.flags(Command::new(F::NAME)));
-    let is_given = |(flag, _): (&str, _)| {
+    let symmetry = F::FEATURES.map_or_else(Vec::new, Features::symmetry_flags);
+    let command = family.flags(Command::new(F::NAME));
+    let is_given = |(flag, _): &(&str, _)| {
         let mut arguments = command.get_arguments();
         let argument = arguments.find(|argument| argument.get_long() == flag.strip_prefix("--"));
         argument.is_none_or(|argument| flags.contains_id(argument.get_id().as_str()))
     };
-    if !declaration.has_symmetry()
+    if symmetry.is_empty()
         || !chosen.is_changed()
-        || declaration.symmetry_flags().any(is_given)
+        || symmetry.iter().any(is_given)
         || !F::model(&chosen.parameters).allows_subsumption(settings)
     {
         return;
     }
-    let symmetry = declaration.symmetry_flags();
     let symmetry = symmetry
+        .iter()
         .map(|(flag, value)| format!("{flag} {value}"))
         .join(" ");
     let symmetric = parsed_flags(family, &symmetry)
@@ -309,33 +225,36 @@ fn default_with<F: Family>(family: &F, flags: &str) -> Result<F::Parameters, Usa
     Ok(choose(family, DEFAULT, &parsed_flags(family, flags)?)?.parameters)
 }
 
-fn instance_of<F: Family>(
+type Generated<P> = (Instance<P>, Check);
+
+fn generated<F: Family>(
     family: &F,
-    generated: &Generated,
-) -> Result<Instance<F::Parameters>, UsageError> {
-    let parameters = default_with(family, &generated.flags)?;
-    Ok(Instance {
-        flags: generated.flags.clone(),
-        ..Instance::new(generated.name, generated.summary, parameters)
-    })
+    name: &str,
+) -> Result<Option<Generated<F::Parameters>>, UsageError> {
+    let Some(features) = F::FEATURES else {
+        return Ok(None);
+    };
+    let mut parse = |flags: &str| Ok(json(&default_with(family, flags)?));
+    let Some((found, check)) = features.instance(name, &mut parse)? else {
+        return Ok(None);
+    };
+    let parameters = default_with(family, &found.flags)?;
+    let instance = Instance {
+        flags: found.flags,
+        search: found.search,
+        ..Instance::new(found.name, found.summary, parameters)
+    };
+    Ok(Some((instance, check)))
 }
 
-fn mutant<F: Family>(name: &str) -> Result<MutantSummary, UsageError> {
-    let mutants = F::mutants();
-    let found = mutants.iter().find(|mutant| mutant.mutant == name);
-    found.cloned().ok_or_else(|| {
-        let known = mutants.iter().map(|mutant| mutant.mutant);
-        UsageError::unknown(&format!("mutant of {}", F::NAME), name, known)
-    })
-}
-
-fn instance_and_mutant<F: Family>(
-    subject: Subject<'_>,
-) -> Result<(&str, Option<MutantSummary>), UsageError> {
+fn instance_and_mutant<'a>(
+    entry: &dyn Entry,
+    subject: Subject<'a>,
+) -> Result<(&'a str, Option<MutantSummary>), UsageError> {
     Ok(match subject {
         Subject::Instance(name) => (name, None),
         Subject::Mutant { name, instance } => {
-            let mutant = mutant::<F>(name)?;
+            let mutant = find_mutant(entry, name)?;
             (instance.unwrap_or(mutant.instance), Some(mutant))
         }
     })
@@ -358,10 +277,13 @@ impl<F: Family> Entry for F {
         let written = F::instances();
         let mut instances: Vec<_> = written.iter().map(|it| it.summary(F::NAME)).collect();
         instances.extend(F::fixed_instance().map(|it| it.listed));
+        let Some(features) = F::FEATURES else {
+            return instances;
+        };
         let default = instance(F::NAME, DEFAULT, written);
         // Building a parser costs much more than using it, so all instances share one.
         let mut parser = self.flags(Command::new(F::NAME).no_binary_name(true));
-        instances.extend(Generated::by_default(self, &mut |flags| {
+        instances.extend(features.instances(F::NAME, &mut |flags| {
             let flags = parser.try_get_matches_from_mut(flags.split_whitespace());
             let flags = flags.map_err(|error| UsageError(error.to_string()))?;
             let parameters = with_flags(default.clone()?.parameters, &flags)?;
@@ -369,10 +291,6 @@ impl<F: Family> Entry for F {
             Ok(json(&parameters))
         }));
         instances
-    }
-
-    fn placements(&self) -> Vec<Placement> {
-        F::placements()
     }
 
     fn fixed_instance(&self) -> Option<FixedInstance> {
@@ -387,16 +305,8 @@ impl<F: Family> Entry for F {
         read_tours(F::TOURS)
     }
 
-    fn swarm(&self) -> &'static str {
-        F::SWARM
-    }
-
-    fn features(&self) -> &'static str {
+    fn features(&self) -> Option<&'static dyn Features> {
         F::FEATURES
-    }
-
-    fn combinations(&self) -> &'static str {
-        F::COMBINATIONS
     }
 
     fn model_with(&self, flags: &str) -> Result<Box<dyn AnyModel>, UsageError> {
@@ -416,68 +326,34 @@ impl<F: Family> Entry for F {
         &self,
         instance: &str,
         flags: &ArgMatches,
-        engine: Engine,
-        options: &Options<'_>,
-    ) -> Result<CheckReport, UsageError> {
-        self.check_with(instance, flags, engine, &options.clone().into())
-    }
-
-    fn check_with(
-        &self,
-        instance: &str,
-        flags: &ArgMatches,
-        engine: Engine,
-        settings: &Settings<'_>,
-    ) -> Result<CheckReport, UsageError> {
-        Ok(self.report(instance, flags, engine, settings)?.check)
-    }
-
-    fn report(
-        &self,
-        instance: &str,
-        flags: &ArgMatches,
-        engine: Engine,
         settings: &Settings<'_>,
     ) -> Result<Report, UsageError> {
         if let Some(fixed) = fixed_named(self, instance, flags)? {
-            return Ok(fixed.check(engine, settings));
+            return Ok(fixed.check(settings, &F::presentation()));
         }
         let mut chosen = choose_for_user(self, instance, flags)?;
         let mut settings = settings.clone();
         let is_automatic = settings.search == Search::Automatic;
-        settings.search = search_of(self, &chosen, settings.search);
-        if is_automatic && engine == Engine::Quorate && settings.options.walks.is_none() {
+        settings.search = chosen.search(settings.search);
+        if is_automatic && settings.engine == Engine::Quorate && settings.walks.is_none() {
             add_symmetry(self, &mut chosen, flags, &settings);
         }
-        let (named, settings) = (
-            named(F::NAME, &chosen.instance, &chosen.parameters),
-            &settings,
-        );
+        let named = named(F::NAME, &chosen.instance, &chosen.parameters);
         let model = F::model(&chosen.parameters);
-        Ok(match chosen.generated {
-            None => model.report(named, engine, settings),
-            Some(generated) => generated.check(&*model, named, engine, settings),
-        })
+        let mut report = match chosen.check {
+            None => model.check_instance(named, &settings),
+            Some(check) => check(&*model, named, &settings),
+        };
+        report.present(&F::presentation());
+        Ok(report)
     }
 
-    fn tables(&self, checked: &[CheckReport], options: &Options<'_>) -> Vec<AddedTable> {
-        F::tables(checked, options)
+    fn tables(&self, checked: &[Report], settings: &Settings<'_>) -> Vec<AddedTable> {
+        F::tables(checked, settings)
     }
 
     fn tabulates_refuted(&self) -> bool {
         F::TABULATES_REFUTED
-    }
-
-    fn check_mutant(&self, name: &str, options: &Options<'_>) -> Result<MutantReport, UsageError> {
-        self.check_mutant_with(name, &options.clone().into())
-    }
-
-    fn check_mutant_with(
-        &self,
-        name: &str,
-        settings: &Settings<'_>,
-    ) -> Result<MutantReport, UsageError> {
-        self.check_mutant_in(&mutant::<F>(name)?, "", settings)
     }
 
     fn actor_mutants(&self) -> Vec<ActorMutant> {
@@ -490,22 +366,24 @@ impl<F: Family> Entry for F {
         flags: &str,
         settings: &Settings<'_>,
     ) -> Result<MutantReport, UsageError> {
-        let name = mutant::<F>(moved.mutant)?.mutant;
+        let name = find_mutant(self, moved.mutant)?.mutant;
         let chosen = choose(self, moved.instance, &parsed_flags(self, flags)?)?;
         let mut settings = settings.clone();
-        settings.search = search_of(self, &chosen, settings.search);
-        Ok(F::mutant(&chosen.parameters, name)?.check_mutant_with(moved, &settings))
+        settings.search = chosen.search(settings.search);
+        let mut report = F::mutant(&chosen.parameters, name)?.check_mutant(moved, &settings);
+        report.breaks_title = F::presentation().title(moved.breaks);
+        Ok(report)
     }
 
     fn parameters(&self, subject: Subject<'_>, flags: &ArgMatches) -> Option<Value> {
-        let (name, _) = instance_and_mutant::<F>(subject).ok()?;
+        let (name, _) = instance_and_mutant(self, subject).ok()?;
         Some(json(&choose(self, name, flags).ok()?.parameters))
     }
 
     fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {
-        let (name, mutant) = instance_and_mutant::<F>(subject)?;
+        let (name, mutant) = instance_and_mutant(self, subject)?;
         if let Some(fixed) = fixed_named(self, name, flags)? {
-            return fixed.open(mutant.is_some());
+            return fixed.open(mutant.is_some(), F::presentation());
         }
         let ChosenInstance {
             instance,
@@ -516,7 +394,7 @@ impl<F: Family> Entry for F {
             None => F::model(&parameters),
             Some(mutant) => F::mutant(&parameters, mutant.mutant)?,
         };
-        let exhibit = model.exhibit(mutant.as_ref());
+        let exhibit = model.exhibit(mutant.as_ref()).presented(F::presentation());
         let (model, name, _) = named(F::NAME, &instance, &parameters);
         let about = About {
             model,

@@ -17,6 +17,12 @@ pub struct InstanceSummary {
     pub flags: String,
     /// Whether this instance is checked when the user names no instance.
     pub by_default: bool,
+    /// See [`Instance::is_deep`](crate::instances::Instance::is_deep).
+    #[serde(skip)]
+    pub is_deep: bool,
+    /// Whether the instance is generated from the model's features.
+    #[serde(skip)]
+    pub is_generated: bool,
     /// The instance's parameters.
     pub parameters: serde_json::Value,
 }
@@ -34,6 +40,15 @@ pub struct MutantSummary {
     pub breaks: &'static str,
     /// The instance in which the violation must be found.
     pub instance: &'static str,
+}
+
+impl MutantSummary {
+    /// The summary as a JSON object, with the title of the property that the mutant must violate.
+    pub(crate) fn with_title(&self, breaks_title: &str) -> serde_json::Value {
+        let mut object = serde_json::json!(self);
+        object["breaks_title"] = breaks_title.into();
+        object
+    }
 }
 
 /// A usage error. The message says what is wrong and how to correct it.

@@ -1,6 +1,9 @@
 //! A minimal SVG writer, with escaping and a few shapes.
 
+use std::borrow::Cow;
 use std::fmt::{Display, Write};
+
+use textwrap::WordSplitter;
 
 /// An attribute: its name and value.
 pub type Attribute<'a> = (&'a str, &'a dyn Display);
@@ -50,35 +53,13 @@ impl Svg {
 
 /// Wraps text to `characters_max` characters per line, at spaces if possible.
 pub(crate) fn wrapped(text: &str, characters_max: usize) -> Vec<String> {
-    let mut lines = vec![String::new()];
-    let mut length = 0;
-    for word in text.split_inclusive(' ') {
-        let word: Vec<char> = word.chars().collect();
-        let needed = word
-            .iter()
-            .rposition(|c| *c != ' ')
-            .map_or(0, |last| last + 1);
-        if length > 0 && length + needed > characters_max {
-            lines.push(String::new());
-            length = 0;
-        }
-        for character in word {
-            if length >= characters_max && character != ' ' {
-                lines.push(String::new());
-                length = 0;
-            }
-            lines.last_mut().expect("there is one").push(character);
-            length += 1;
-        }
-    }
-    lines
-        .iter()
-        .map(|line| line.trim_end().to_owned())
-        .collect()
+    let options = textwrap::Options::new(characters_max).word_splitter(WordSplitter::NoHyphenation);
+    let lines = textwrap::wrap(text, options);
+    lines.into_iter().map(Cow::into_owned).collect()
 }
 
 /// Escapes text for XML and HTML.
-pub(crate) fn escaped(text: &str) -> String {
+pub fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for character in text.chars() {
         match character {
@@ -113,17 +94,17 @@ impl Svg {
     }
 
     /// Text, vertically centred.
-    pub fn words(&mut self, class: &str, (x, y): (i32, i32), words: &str) {
+    pub(crate) fn words(&mut self, class: &str, (x, y): (i32, i32), words: &str) {
         self.text("text", &[("class", &class), ("x", &x), ("y", &y)], words);
     }
 
     /// A path.
-    pub fn path(&mut self, class: &str, way: &str) {
+    pub(crate) fn path(&mut self, class: &str, way: &str) {
         self.leaf("path", &[("class", &class), ("d", &way)]);
     }
 
     /// An arrowhead at `tip`, for a line that starts at `from`.
-    pub fn head(&mut self, class: &str, from: (i32, i32), tip: (i32, i32)) {
+    pub(crate) fn head(&mut self, class: &str, from: (i32, i32), tip: (i32, i32)) {
         let (x, y) = (f64::from(tip.0), f64::from(tip.1));
         let angle = (y - f64::from(from.1)).atan2(x - f64::from(from.0));
         let corner = |turn: f64| {
@@ -135,7 +116,7 @@ impl Svg {
     }
 
     /// A ✕.
-    pub fn cross(&mut self, class: &str, (x, y): (i32, i32), radius: i32) {
+    pub(crate) fn cross(&mut self, class: &str, (x, y): (i32, i32), radius: i32) {
         let (left, top, size) = (x - radius, y - radius, 2 * radius);
         let way = format!(
             "M{left} {top}l{size} {size}M{left} {}l{size} -{size}",
@@ -145,21 +126,21 @@ impl Svg {
     }
 
     /// A circle.
-    pub fn ring(&mut self, class: &str, (x, y): (i32, i32), radius: i32) {
+    pub(crate) fn ring(&mut self, class: &str, (x, y): (i32, i32), radius: i32) {
         let attributes: &[(&str, &dyn std::fmt::Display)] =
             &[("class", &class), ("cx", &x), ("cy", &y), ("r", &radius)];
         self.leaf("circle", attributes);
     }
 
     /// A clock.
-    pub fn clock(&mut self, class: &str, (x, y): (i32, i32)) {
+    pub(crate) fn clock(&mut self, class: &str, (x, y): (i32, i32)) {
         let (left, top) = (x - 8, y - 4);
         let way = format!("M{left} {y}a8 8 0 1 1 16 0a8 8 0 1 1 -16 0M{x} {top}V{y}h4");
         self.path(class, &way);
     }
 
     /// A disk symbol: a cylinder whose width is twice `half`.
-    pub fn disk(&mut self, class: &str, (x, y): (i32, i32), half: i32) {
+    pub(crate) fn disk(&mut self, class: &str, (x, y): (i32, i32), half: i32) {
         let (left, top, width, depth) = (x - half, y - half + 1, 2 * half, half / 2);
         let height = 2 * half - 2;
         let way = format!(
@@ -170,7 +151,7 @@ impl Svg {
     }
 
     /// A triangle that points left. In a sequence diagram, it marks an output to a client.
-    pub fn told(&mut self, class: &str, (x, y): (i32, i32)) {
+    pub(crate) fn told(&mut self, class: &str, (x, y): (i32, i32)) {
         let points = format!("{},{y} {},{} {},{}", x - 5, x + 4, y - 5, x + 4, y + 5);
         self.leaf("polygon", &[("class", &class), ("points", &points)]);
     }

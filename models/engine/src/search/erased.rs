@@ -9,10 +9,9 @@ use std::sync::Arc;
 
 use stateright::{Model, Path};
 
-use super::Settings;
-use super::Walks;
 use super::simulate::{take_walks, variant};
-use super::stateright_engine::{StaterightSearch, check_with_stateright};
+use super::stateright_engine::check_with_stateright;
+use super::{Settings, Walks};
 use crate::properties::{
     Checkable, Condition, End, Exploration, Fairness, OnCase, OnState, OnStep, Property, Run,
     Verdict,
@@ -83,7 +82,7 @@ impl<T: StateValue + Ord> KeyValue for T {
 }
 
 impl Key {
-    pub fn of(value: impl KeyValue) -> Self {
+    pub(crate) fn of(value: impl KeyValue) -> Self {
         Self(Arc::new(value))
     }
 }
@@ -139,7 +138,7 @@ impl StateValue for WithHidden {
 
 impl ErasedState {
     /// Like [`revealed`](Self::revealed), but shares the value.
-    pub fn shared<T: Any + Send + Sync>(&self) -> Arc<T> {
+    pub(crate) fn shared<T: Any + Send + Sync>(&self) -> Arc<T> {
         Arc::downcast(self.split().0.0 as _).expect(OTHER_MODEL)
     }
 
@@ -164,7 +163,7 @@ impl ErasedState {
 }
 
 impl<V: Value + ?Sized> Erased<V> {
-    pub fn as_any(&self) -> &dyn Any {
+    pub(crate) fn as_any(&self) -> &dyn Any {
         V::as_any(&self.0)
     }
 
@@ -173,12 +172,12 @@ impl<V: Value + ?Sized> Erased<V> {
     }
 
     /// The number of the value's enum variant, or 0 for any other type.
-    pub fn kind(&self) -> isize {
+    pub(crate) fn kind(&self) -> isize {
         V::variant(&self.0)
     }
 
     /// Whether both are clones of one value. This is much cheaper than `==`.
-    pub fn is(&self, other: &Self) -> bool {
+    pub(crate) fn is(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
 
@@ -351,10 +350,9 @@ fn on_case<M: Checkable>(holds: &OnCase<M>) -> OnCase<ErasedModel> {
 pub fn check_erased(
     model: &ErasedModel,
     properties: &[Property<ErasedModel>],
-    search: StaterightSearch,
     settings: &Settings<'_>,
 ) -> Exploration<ErasedModel> {
-    let mut found = check_with_stateright(model.clone(), properties, search, &settings.options);
+    let mut found = check_with_stateright(model.clone(), properties, settings);
     if matches!(found.end, End::Boundary(_)) && settings.decides_within_boundary {
         for it in &mut found.verdicts {
             *it = Verdict::new(it.property.clone(), it.witness.take(), true);
@@ -367,7 +365,7 @@ pub fn check_erased(
 
 /// Runs [`take_walks`] on the erased model.
 #[inline]
-pub fn walk_erased(
+pub(crate) fn walk_erased(
     model: &ErasedModel,
     properties: &[Property<ErasedModel>],
     walks: Walks,
@@ -390,7 +388,7 @@ pub(crate) fn erased_run<M: Checkable>(run: &Run<M>) -> Run<ErasedModel> {
     }
 }
 
-pub fn erased_exploration<M: Checkable>(found: Exploration<M>) -> Exploration<ErasedModel> {
+pub(crate) fn erased_exploration<M: Checkable>(found: Exploration<M>) -> Exploration<ErasedModel> {
     found.map(&erased_property, &erased_run, &|it| {
         Some(erased_action::<M>(it))
     })

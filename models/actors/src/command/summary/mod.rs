@@ -5,7 +5,9 @@ use std::ops::ControlFlow;
 use console::style;
 use quorate_actors::selection::summary::ASSUMPTIONS;
 use quorate_actors::selection::{Model, Pace, Row};
-use quorate_checker::cli::{Format, as_finished, interrupt, paragraph, print, print_between};
+use quorate_checker::cli::lanes::as_finished;
+use quorate_checker::cli::progress::print_between;
+use quorate_checker::cli::{Format, interrupt, paragraph, print};
 use quorate_checker::report::Outcome;
 
 use super::check::{self, Search};
@@ -47,7 +49,7 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     let lanes = if search.has_limits() {
         1
     } else {
-        search.options().threads.min(LANES_MAX)
+        search.limits().threads.min(LANES_MAX)
     };
     let watchdog = Watchdog::new(Pace::new(&usual, lanes));
     watchdog.during(|| {

@@ -53,7 +53,7 @@ struct Confirmation<'a> {
 /// # Errors
 ///
 /// If the reductions do not apply to the model.
-pub fn confirm(
+pub(crate) fn confirm(
     (model, all, fairness): Parts<'_, Synchrony>,
     scopes: &Scopes,
     settings: &Settings<'_>,
@@ -216,7 +216,7 @@ impl Confirmation<'_> {
         (scopes.rounds, scopes.merges) = (None, false);
         let mut settings = self.settings.clone();
         (settings.fails_fast, settings.stops_when_decided) = (false, false);
-        (settings.options.stop_at, settings.states_max) = (None, usize::MAX);
+        (settings.stop_at, settings.states_max) = (None, usize::MAX);
         reduce((model, &self.properties, &[]), &scopes, (&settings, None))
     }
 }
