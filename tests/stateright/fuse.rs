@@ -63,9 +63,8 @@ impl Fuse {
 }
 
 pub fn searching(search: Search) -> Settings<'static> {
-    let settings = Settings {
+    Settings {
         search,
         ..Settings::default()
-    };
-    settings
+    }
 }

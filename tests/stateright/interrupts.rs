@@ -55,11 +55,10 @@ impl Actor for Fuse {
 }
 
 fn walking(steps: usize) -> Settings<'static> {
-    let settings = Settings {
+    Settings {
         walks: Some(Walks { count: 1000, steps }),
         ..Settings::default()
-    };
-    settings
+    }
 }
 
 #[test]

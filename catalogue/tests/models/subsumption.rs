@@ -28,11 +28,10 @@ use quorate_system::{
 use crate::setters::MutantSummarySetters;
 
 fn settings(search: Search) -> Settings<'static> {
-    let settings = Settings {
+    Settings {
         search,
         ..Settings::default()
-    };
-    settings
+    }
 }
 
 fn run(model: &dyn AnyModel, settings: &Settings<'_>) -> Report {

@@ -7,7 +7,6 @@ use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, Property, Settings};
 use quorate_system::scoped::{self, All, on_classes, without_network};
 use quorate_system::{Searchable, explore};
-use quorate_test_support::{Text, output_of_test, with_captured_output};
 
 use super::stuttering::{Model, claimed};
 
@@ -41,21 +40,12 @@ fn the_wrappers_of_the_library_keep_a_scope() {
 
 #[test]
 fn a_wrapper_that_reads_more_is_evaluated_on_every_state() {
-    with_captured_output(|| {
-        let Condition::Always(inner) = counted().0.condition else {
-            unreachable!()
-        };
-        let wrapper = Condition::always(move |model: &Model, state| {
-            inner(model, state) && state.processes[0].state() != Some(&2)
-        });
-        assert!(!holds(&model(), Property::holds("wrapper", wrapper)));
-        assert!(holds(&model(), counted().0));
+    let Condition::Always(inner) = counted().0.condition else {
+        unreachable!()
+    };
+    let wrapper = Condition::always(move |model: &Model, state| {
+        inner(model, state) && state.processes[0].state() != Some(&2)
     });
-}
-
-#[test]
-fn only_a_wrapper_that_loses_a_scope_gets_a_note() {
-    let output = output_of_test("scopes::a_wrapper_that_reads_more_is_evaluated_on_every_state");
-    output.assert_contains("note: 'wrapper' wraps a scoped condition");
-    assert_eq!(output.matches("note:").count(), 1, "{output}");
+    assert!(!holds(&model(), Property::holds("wrapper", wrapper)));
+    assert!(holds(&model(), counted().0));
 }

@@ -262,7 +262,7 @@ fn counting(roles: &[u8], invariant: Condition<Model>) -> Case {
 /// The number of steps after stabilisation in the counterexample of the invariant.
 #[track_caller]
 fn steps_to_violation(report: &Report) -> usize {
-    let verdict = property(&report, INVARIANT);
+    let verdict = property(report, INVARIANT);
     assert_eq!(verdict.holds, Some(false), "{verdict:?}");
     let steps = &verdict.counterexample.as_ref().unwrap().steps;
     let stabilises = (steps.iter().rev()).position(|it| it.action.contains("stabilis"));

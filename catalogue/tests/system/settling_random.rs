@@ -193,7 +193,7 @@ fn check(case: &Case, search: Search) -> Option<Report> {
 }
 
 fn holds(report: &Report, name: &str) -> Option<bool> {
-    property(&report, name).holds
+    property(report, name).holds
 }
 
 fn is_endless(report: &Report) -> bool {
@@ -270,7 +270,7 @@ type Counts = BTreeMap<(&'static str, Option<bool>), usize>;
 
 /// Compares a verdict from tuples with that of another search, and returns it if both have one.
 fn compare_verdicts(report: &Report, (what, other): (&str, &Report), name: &str) -> Option<bool> {
-    let [own, theirs] = [report, other].map(|it| property(&it, name));
+    let [own, theirs] = [report, other].map(|it| property(it, name));
     for reason in [own, theirs].iter().flat_map(|it| it.reason.first()) {
         assert!(!reason.contains("does not confirm"), "{what}, {name}");
     }

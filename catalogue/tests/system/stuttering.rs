@@ -123,11 +123,10 @@ fn verdict(model: &dyn AnyModel, settings: &Settings<'_>) -> (PropertyReport, Op
 }
 
 fn with(search: Search) -> Settings<'static> {
-    let settings = Settings {
+    Settings {
         search,
         ..Settings::default()
-    };
-    settings
+    }
 }
 
 #[track_caller]

@@ -324,10 +324,9 @@ impl Case {
 }
 
 pub fn settings(search: Search) -> Settings<'static> {
-    let settings = Settings {
+    Settings {
         search,
         threads: 1,
         ..Settings::default()
-    };
-    settings
+    }
 }

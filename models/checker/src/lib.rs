@@ -124,7 +124,7 @@ pub use properties::validate::validate;
 #[doc(inline)]
 pub use properties::{
     Answer, Checkable, Claimed, ClassOf, Condition, End, Exploration, Fairness, Memory, OnCase,
-    OnState, OnStep, Panic, Progress, Property, Run, Strength, Verdict,
+    OnState, OnStep, Panic, Predicate, Progress, Property, Run, Strength, Verdict,
 };
 #[doc(inline)]
 pub use quorate_engine::{Quorate, QuorateBuilder, QuorateChecker};

@@ -61,7 +61,7 @@ pub use {
     properties::validate::validate,
     properties::{
         Answer, Checkable, Claimed, ClassOf, Condition, End, Exploration, Fairness, Memory, OnCase,
-        OnState, OnStep, Panic, Progress, Property, Run, Strength, Verdict,
+        OnState, OnStep, Panic, Predicate, Progress, Property, Run, Strength, Verdict,
     },
     search::model_stepper::explore,
     search::{Engine, FingerprintBits, Options, Search, Settings, Walks},

@@ -8,13 +8,12 @@ use quorate::protocol::{ProcessId, Protocol};
 use quorate_checker::presentation::Presentation;
 use quorate_checker::program::Program;
 use quorate_checker::report::Report;
-use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
+use quorate_checker::{Claimed, Condition, Fairness, Predicate, Property, Strength};
 use serde::Serialize;
 
 use super::TITLES;
 use super::entry::in_system;
 use crate::environment::{Disk, Environment, FullLinks, Timers};
-use crate::ids::scope::{Reads, scoped};
 use crate::model::script::Script;
 use crate::model::{Application, Settling, System, SystemState, scoped, settle};
 use crate::processes::Action;
@@ -240,11 +239,9 @@ where
         for property in &mut self.properties {
             if is_bounded && property.condition.is_liveness() {
                 let own = property.bound.take();
-                property.bound = Some(scoped!(
-                    |system: &Model<P>, state: &ProtocolState<P>| is_at_bound(system, state)
-                        || own.as_ref().is_some_and(|own| own(system, state)),
-                    Reads::Everything.into()
-                ));
+                property.bound = Some(Predicate::new(Arc::new(move |system, state| {
+                    is_at_bound(system, state) || own.as_ref().is_some_and(|own| own(system, state))
+                })));
             }
         }
         if self.properties.iter().any(|p| p.condition.is_liveness()) {

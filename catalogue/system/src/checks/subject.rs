@@ -9,7 +9,7 @@ use quorate_checker::report::RunReport;
 use quorate_checker::stepper::{is_witness, is_witness_step};
 use quorate_checker::{Exploration, Fairness, Panic, Property, Run, Settings, Verdict};
 
-use super::outlines::outlines;
+use super::outlines::outline;
 use super::subsumed;
 use crate::ids::model::{
     Assumption, Class, ClassStep, IdModel, IdRun, Network, Outline, Predicate, Reduction, Subject,
@@ -142,17 +142,12 @@ pub(crate) struct Typed<'a, M: Searchable> {
 
 impl<'a, M: Searchable> Typed<'a, M> {
     pub fn new(model: &'a M, properties: &'a [Property<M>], fairness: &'a [Fairness<M>]) -> Self {
-        let mut typed = Self {
+        Self {
             model,
             properties,
             fairness,
-            outlines: Vec::new(),
-        };
-        typed.outlines = outlines(model, properties, &|state| {
-            let canonical = state;
-            typed.state(Class { state, canonical }, Network::Shown)
-        });
-        typed
+            outlines: properties.iter().map(outline).collect(),
+        }
     }
 
     fn state(&self, class: Class<'_>, network: Network) -> M::State {

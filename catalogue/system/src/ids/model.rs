@@ -400,11 +400,13 @@ pub fn can_see_stuttering(system: &IdSystem<'_>, reads: &Reads) -> bool {
 
 fn property<'a>(index: usize, outline: &Outline) -> Property<IdModel<'a>> {
     let on_state = |predicate, wanted: bool| -> OnState<IdModel<'a>> {
-        Arc::new(move |model, state| holds(model, state, predicate) == wanted)
+        OnState::<IdModel<'a>>::new(Arc::new(move |model, state| {
+            holds(model, state, predicate) == wanted
+        }))
     };
     let on_step = |wanted: bool| -> OnStep<IdModel<'a>> {
         let reads = outline.goal.reads.clone();
-        Arc::new(move |model, from, action, to| {
+        OnStep::<IdModel<'a>>::new(Arc::new(move |model, from, action, to| {
             let (subject, step) = (model.model.0, (Class::of(from), *action, Class::of(to)));
             // If the state is unchanged, the action either stuttered or was blocked by a full link.
             // A blocked action is not a step.
@@ -413,10 +415,12 @@ fn property<'a>(index: usize, outline: &Outline) -> Property<IdModel<'a>> {
                 can_see_stuttering(&system, &reads) && system.stutters(&from.ids, *action)
             };
             (is_step && subject.evaluate_step(step, Network::Shown, &[index]) != 0) == wanted
-        })
+        }))
     };
     let on_case = |plane: fn(usize, usize) -> Plane| -> OnCase<IdModel<'a>> {
-        Arc::new(move |model, state, case| holds(model, state, Predicate::In(plane(index, case))))
+        OnCase::<IdModel<'a>>::new(Arc::new(move |model, state, case| {
+            holds(model, state, Predicate::In(plane(index, case)))
+        }))
     };
     let goal = || on_state(Predicate::In(Plane::Goal(index, 0)), true);
     Property {

@@ -1,15 +1,11 @@
 //! A *scope* declares which parts of a state a predicate reads.
 //!
-//! A `Condition` holds its predicates as plain functions, so the predicate itself stores its
-//! [`Scope`]. To get the scope, [`ask`] sets a thread-local flag and calls the predicate. The
-//! predicate sees the flag, reports its scope and returns early.
-//!
 //! A wrapper around a scoped predicate does not inherit the scope, because the wrapper may read
 //! more of the state or negate the result.
 
-use std::cell::Cell;
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
+
+use quorate_checker::Predicate;
 
 /// The parts of a state that a predicate reads. The search may skip the predicate in a state if it
 /// has already checked another state in which those parts were the same.
@@ -49,8 +45,11 @@ pub enum Reads {
 }
 
 impl Reads {
-    pub fn only_for(self, purpose: Purpose) -> Reply {
-        Reply::Scoped(Scope::of(self), Some(purpose))
+    pub fn only_for(self, purpose: Purpose) -> Declared {
+        Declared {
+            scope: Scope::of(self),
+            purpose: Some(purpose),
+        }
     }
 
     /// True if the predicate reads only one process, or one pair of processes, at a time.
@@ -87,89 +86,48 @@ pub enum Purpose {
     EventuallyAlways,
 }
 
-/// What [`ask`] found out about the parts of a state that a predicate reads.
-#[derive(Clone, Default)]
-pub enum Reply {
-    #[default]
-    Opaque,
-    /// The predicate does not declare what it reads, but calls a predicate that does.
-    Wrapper,
-    /// The predicate declares what it reads. If a `Purpose` is given, the declaration is valid only
-    /// in that kind of property.
-    Scoped(Scope, Option<Purpose>),
-}
-
-impl Reply {
-    /// A predicate's declaration of what it reads may be valid for only one kind of property. If
-    /// `purpose` is another kind, this function discards the declaration.
+/// A predicate's declaration of its scope.
+#[derive(Clone)]
+pub struct Declared {
+    pub scope: Scope,
+    /// If set, the declaration is valid only in this kind of property.
     ///
     /// Take "some process leads". As a reachability goal, it can be checked one process at a time.
     /// As an invariant it cannot, because a violation depends on all processes together.
-    pub fn used_for(self, purpose: Option<Purpose>) -> Self {
-        match self {
-            Self::Scoped(_, built @ Some(_)) if built != purpose => Self::Opaque,
-            other => other,
+    pub purpose: Option<Purpose>,
+}
+
+impl From<Reads> for Declared {
+    fn from(reads: Reads) -> Self {
+        Self {
+            scope: Scope::of(reads),
+            purpose: None,
         }
     }
 }
 
-thread_local! {
-    /// During a call of `ask`, the address of the predicate that should reply.
-    static ASKED: Cell<Option<usize>> = const { Cell::new(None) };
-    static REPLY: Cell<Reply> = const { Cell::new(Reply::Opaque) };
+/// Builds a predicate with the given declaration, if there is one.
+pub fn scoped<F: ?Sized>(declared: impl Into<Option<Declared>>, function: Arc<F>) -> Predicate<F> {
+    let mut predicate = Predicate::new(function);
+    if let Some(declared) = declared.into() {
+        predicate.scope = Some(Arc::new(declared));
+    }
+    predicate
 }
 
+pub fn declared<F: ?Sized>(predicate: &Predicate<F>) -> Option<Declared> {
+    predicate.scope.as_deref()?.downcast_ref().cloned()
+}
+
+/// The scope of a predicate in a property with the given `purpose`.
+pub fn scope_of<F: ?Sized>(predicate: &Predicate<F>, purpose: Option<Purpose>) -> Scope {
+    match declared(predicate) {
+        Some(it) if it.purpose.is_none() || it.purpose == purpose => it.scope,
+        _ => Scope::UNKNOWN,
+    }
+}
+
+/// Identifies a shared function, such as that of a fairness assumption.
 pub fn address<F: ?Sized>(function: &Arc<F>) -> usize {
     Arc::as_ptr(function).addr()
-}
-
-/// Asks the predicate at this [`address`] which parts of a state it reads.
-///
-/// `call` is a closure that calls the predicate. It must pass valid arguments, because an ordinary
-/// predicate ignores the question and runs normally.
-pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
-    let outer = (ASKED.replace(Some(predicate)), REPLY.take());
-    let called = catch_unwind(AssertUnwindSafe(call));
-    ASKED.set(outer.0);
-    let reply = REPLY.replace(outer.1);
-    called.map_or_else(|panic| resume_unwind(panic), |_| reply)
-}
-
-/// Lets a predicate tell [`ask`] which parts of a state it reads.
-///
-/// A predicate calls `replies` before its own body, and passes its own address. If the predicate is
-/// the one that `ask` is querying, `replies` stores `reply()` for `ask` and returns true. The
-/// predicate then skips its body.
-pub fn replies(predicate: usize, reply: &dyn Fn() -> Reply) -> bool {
-    let Some(asked) = ASKED.get() else {
-        return false;
-    };
-    REPLY.set(match asked == predicate {
-        true => reply(),
-        false => Reply::Wrapper,
-    });
-    asked == predicate
-}
-
-/// Builds a closure that knows its own [`address`]. `function` receives the address at which the
-/// closure will be stored, and returns the closure.
-pub fn with_address<F>(function: impl FnOnce(usize) -> F) -> Arc<F> {
-    Arc::new_cyclic(|this: &Weak<F>| function(this.as_ptr().addr()))
-}
-
-/// Builds a predicate with the body `$holds`. `$reply` declares which parts of a state the body
-/// reads. The search retrieves that declaration with [`ask`].
-macro_rules! scoped {
-    (|$($argument:ident: $type:ty),*| $holds:expr, $reply:expr) => {
-        $crate::ids::scope::with_address(|this| {
-            move |$($argument: $type),*| $crate::ids::scope::replies(this, &|| $reply) || $holds
-        })
-    };
-}
-pub(crate) use scoped;
-
-impl From<Reads> for Reply {
-    fn from(reads: Reads) -> Self {
-        Self::Scoped(Scope::of(reads), None)
-    }
 }

@@ -140,7 +140,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
         self.view_id_with(
             A::View::clone(&view),
             view.memo().history.clone(),
-            Stage(stage),
+            Stage::at(stage),
         )
     }
 

@@ -59,10 +59,12 @@ impl<P: Protocol> NewWork<P> {
         self
     }
 
-    /// The client's progress once every request has a response. `Stage` counts each request and
-    /// each response, hence the factor of 2.
+    /// The client's progress once every request has a response.
     pub(crate) fn last(&self) -> Stage {
-        Stage(2 * self.calls.len() as u8)
+        Stage {
+            responses: self.calls.len() as u8,
+            waits: false,
+        }
     }
 
     pub(super) fn requests(
@@ -70,43 +72,64 @@ impl<P: Protocol> NewWork<P> {
         stage: Stage,
         running: &[&Process<P>],
     ) -> Vec<(ProcessId, P::Request)> {
-        let call = self.calls.get(stage.responses()).filter(|_| !stage.waits());
+        let call = self
+            .calls
+            .get(usize::from(stage.responses))
+            .filter(|_| !stage.waits);
         call.map_or_else(Vec::new, |(choices, _)| choices(running))
     }
 
     pub(super) fn after(&self, stage: Stage, by: ProcessId, output: &P::Output) -> Stage {
-        match self.calls.get(stage.responses()).filter(|_| stage.waits()) {
-            Some((_, is_response)) if is_response(by, output) => Stage(stage.0 + 1),
-            Some(_) if (self.asks_again)(by, output) => Stage(stage.0 - 1),
+        match self
+            .calls
+            .get(usize::from(stage.responses))
+            .filter(|_| stage.waits)
+        {
+            Some((_, is_response)) if is_response(by, output) => Stage {
+                responses: stage.responses + 1,
+                waits: false,
+            },
+            Some(_) if (self.asks_again)(by, output) => Stage {
+                waits: false,
+                ..stage
+            },
             _ => stage,
         }
     }
 
     pub(super) fn words(&self, stage: Stage) -> Option<String> {
-        let (responses, all) = (stage.responses(), self.calls.len());
-        let waits = if stage.waits() { ", and waits" } else { "" };
+        let (responses, all) = (stage.responses, self.calls.len());
+        let waits = if stage.waits { ", and waits" } else { "" };
         (stage.has_begun())
             .then(|| format!("the new client has {responses} of {all} responses{waits}"))
     }
 }
 
-/// The client's progress: twice the number of responses, plus one if a request is outstanding.
+/// The client's progress.
 ///
 /// The value is stored with the application's state, in `SystemState::view`, so that it does not
 /// make the states of a search longer.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
-pub(crate) struct Stage(pub u8);
+pub(crate) struct Stage {
+    responses: u8,
+    /// Whether a request is outstanding.
+    waits: bool,
+}
 
 impl Stage {
+    /// The stage after `position` requests and responses.
+    pub fn at(position: u8) -> Self {
+        Self {
+            responses: position / 2,
+            waits: position % 2 == 1,
+        }
+    }
+
+    pub fn position(self) -> u8 {
+        2 * self.responses + u8::from(self.waits)
+    }
+
     pub fn has_begun(self) -> bool {
-        self.0 > 0
-    }
-
-    fn responses(self) -> usize {
-        usize::from(self.0 / 2)
-    }
-
-    fn waits(self) -> bool {
-        self.0 % 2 == 1
+        self != Self::default()
     }
 }

@@ -6,6 +6,7 @@
 //! It therefore adds almost no cost to a search.
 
 use std::cell::Cell;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -109,12 +110,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         let at = self.promises.all.len();
         assert!(at < 64, "a system has at most 64 promises");
         self.promises.all.push(holds);
-        let is_kept: OnStep<Self> = scoped!(
-            |system: &Self,
-             state: &SystemState<P, A>,
-             action: &Action<P>,
-             _next: &SystemState<P, A>| system.keeps_promise(at, state, *action),
-            Reads::Promise.only_for(Purpose::Invariant)
+        let is_kept: OnStep<Self> = scoped(
+            Reads::Promise.only_for(Purpose::Invariant),
+            Arc::new(move |system, state, action, _| system.keeps_promise(at, state, *action)),
         );
         Property::holds(name, Condition::EveryStep(is_kept))
     }

@@ -11,20 +11,19 @@
 //!
 //! This module builds ordinary [`Condition`]s, which every other checker accepts too. Use them
 //! unchanged. If you wrap a scoped predicate in a closure, the scope is lost: the search evaluates
-//! the closure on every state, and prints a note. The scope is also lost if you move the predicate
-//! into another variant of `Condition`.
+//! the closure on every state. The scope is also lost if you move the predicate into another
+//! variant of `Condition`.
 
-use std::sync::OnceLock;
+use std::sync::Arc;
 
 use quorate::protocol::{Effect, EffectList, Input, Protocol};
-use quorate_checker::quotient::{Quotient, Representative};
+use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, OnCase, OnState, OnStep, Property};
-use stateright::Model;
 
 use super::{Application, System, SystemState};
 use crate::ids::interned::Interned;
-use crate::ids::scope::{Purpose, Reads, Reply, Scope, address, ask, scoped};
-use crate::processes::{Action, Envelope, Process};
+use crate::ids::scope::{Declared, Purpose, Reads, Scope, declared, scoped};
+use crate::processes::{Envelope, Process};
 
 /// Whether a predicate must hold everywhere (an invariant) or at least once (reachability).
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -63,10 +62,9 @@ pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     has_witness: predicate!(&System<P, A>, &SystemState<P, A>, bool),
 ) -> Condition<System<P, A>> {
     let wanted = quantifier == Any;
-    let holds: OnState<System<P, A>> = scoped!(
-        |system: &System<P, A>, state: &SystemState<P, A>| has_witness(system, state, wanted)
-            == wanted,
-        reads.clone().only_for(quantifier.purpose())
+    let holds: OnState<System<P, A>> = scoped(
+        reads.only_for(quantifier.purpose()),
+        Arc::new(move |system, state| has_witness(system, state, wanted) == wanted),
     );
     match quantifier {
         All => Condition::Always(holds),
@@ -195,15 +193,12 @@ pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     holds: predicate!(&Process<P>, &Process<P>),
 ) -> Condition<System<P, A>> {
     let wanted = quantifier == Any;
-    let holds: OnStep<System<P, A>> = scoped!(
-        |_system: &System<P, A>,
-         state: &SystemState<P, A>,
-         _action: &Action<P>,
-         next: &SystemState<P, A>| {
+    let holds: OnStep<System<P, A>> = scoped(
+        Reads::ProcessStep.only_for(quantifier.purpose()),
+        Arc::new(move |_, state, _, next| {
             let mut changed = state.changed(next);
             changed.any(|(before, after)| holds(before, after) == wanted) == wanted
-        },
-        Reads::ProcessStep.only_for(quantifier.purpose())
+        }),
     );
     match quantifier {
         All => Condition::EveryStep(holds),
@@ -219,12 +214,12 @@ pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
 pub fn running_eventually_always<P: Protocol + 'static, A: Application<P> + 'static>(
     holds: predicate!(&[&Process<P>]),
 ) -> Condition<System<P, A>> {
-    Condition::EventuallyAlways(scoped!(
-        |_system: &System<P, A>, state: &SystemState<P, A>| {
+    Condition::EventuallyAlways(scoped(
+        Reads::Running.only_for(Purpose::EventuallyAlways),
+        Arc::new(move |_, state: &SystemState<P, A>| {
             let all = state.processes().map(|(_, process)| process);
             holds(&all.filter(|it| it.is_up()).collect::<Vec<_>>())
-        },
-        Reads::Running.only_for(Purpose::EventuallyAlways)
+        }),
     ))
 }
 
@@ -244,68 +239,24 @@ pub fn recovery_reads_back<P: Protocol + 'static, A: Application<P> + 'static>()
 pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
-    let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
-        let known = OnceLock::new();
-        // `holds` may already declare which parts of a state it reads. The only way to find out is
-        // to call `holds` on a state, so wait for the first state and cache the answer.
-        let own = move |holds: &OnState<System<P, A>>, system: &_, state: &SystemState<P, A>| {
-            let call = || holds(system, &state.without_network());
-            known.get_or_init(|| ask(address(holds), &call)).clone()
-        };
-        scoped!(
-            |system: &System<P, A>, state: &SystemState<P, A>| match own(&holds, system, state) {
-                Reply::Scoped(..) => holds(system, state),
-                _ => holds(system, &state.without_network()),
-            },
-            match own(&holds, system, state) {
-                scoped @ Reply::Scoped(..) => scoped,
-                _ => Reads::AllButNetwork.into(),
-            }
+    let on_state = |holds: &OnState<System<P, A>>| -> OnState<System<P, A>> {
+        let holds = holds.clone();
+        if declared(&holds).is_some() {
+            return holds;
+        }
+        scoped(
+            Declared::from(Reads::AllButNetwork),
+            Arc::new(move |system, state| holds(system, &state.without_network())),
         )
     };
-    let on_case = |holds: OnCase<System<P, A>>| -> OnCase<System<P, A>> {
-        scoped!(
-            |system: &System<P, A>, state: &SystemState<P, A>, case: usize| holds(
-                system,
-                &state.without_network(),
-                case
-            ),
-            Reads::AllButNetwork.into()
+    let on_case = |holds: &OnCase<System<P, A>>| -> OnCase<System<P, A>> {
+        let holds = holds.clone();
+        scoped(
+            Declared::from(Reads::AllButNetwork),
+            Arc::new(move |system, state, case| holds(system, &state.without_network(), case)),
         )
     };
-    map_functions(property, on_state, on_case, |on_step| on_step)
-}
-
-pub(crate) fn map_functions<M: Model, N: Model>(
-    property: Property<M>,
-    on_state: impl Fn(OnState<M>) -> OnState<N>,
-    on_case: impl Fn(OnCase<M>) -> OnCase<N>,
-    on_step: impl Fn(OnStep<M>) -> OnStep<N>,
-) -> Property<N> {
-    Property {
-        name: property.name,
-        expected: property.expected,
-        bound: property.bound.map(&on_state),
-        condition: match property.condition {
-            Condition::Always(holds) => Condition::Always(on_state(holds)),
-            Condition::Sometimes(holds) => Condition::Sometimes(on_state(holds)),
-            Condition::Eventually(goal) => Condition::Eventually(on_state(goal)),
-            Condition::InfinitelyOften(goal) => Condition::InfinitelyOften(on_state(goal)),
-            Condition::EventuallyAlways(goal) => Condition::EventuallyAlways(on_state(goal)),
-            Condition::StaysReachable(goal) => Condition::StaysReachable(on_state(goal)),
-            Condition::LeadsTo {
-                cases,
-                trigger,
-                goal,
-            } => Condition::LeadsTo {
-                cases,
-                trigger: on_case(trigger),
-                goal: on_case(goal),
-            },
-            Condition::EveryStep(holds) => Condition::EveryStep(on_step(holds)),
-            Condition::SomeStep(holds) => Condition::SomeStep(on_step(holds)),
-        },
-    }
+    property.map(&on_state, &Clone::clone, &on_case)
 }
 
 /// Adapts a property of a `System` to the system's `Quotient`, which treats equivalent states as
@@ -315,37 +266,31 @@ pub fn on_classes<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<Quotient<System<P, A>>> {
     type Classes<P, A> = Quotient<System<P, A>>;
-    type Class<P, A> = Representative<SystemState<P, A>>;
-    let on_state = |holds: OnState<System<P, A>>| -> OnState<Classes<P, A>> {
-        scoped!(
-            |classes: &Classes<P, A>, class: &Class<P, A>| holds(&classes.model, class.canonical()),
-            of_canonical(ask(address(&holds), &|| holds(&classes.model, class)))
+    let on_state = |holds: &OnState<System<P, A>>| -> OnState<Classes<P, A>> {
+        let holds = holds.clone();
+        scoped(
+            declared(&holds).map(of_canonical),
+            Arc::new(move |classes, class| holds(&classes.model, class.canonical())),
         )
     };
-    let on_case = |holds: OnCase<System<P, A>>| -> OnCase<Classes<P, A>> {
-        scoped!(
-            |classes: &Classes<P, A>, class: &Class<P, A>, case: usize| holds(
-                &classes.model,
-                class.canonical(),
-                case
-            ),
-            of_canonical(ask(address(&holds), &|| holds(&classes.model, class, case)))
+    let on_step = |holds: &OnStep<System<P, A>>| -> OnStep<Classes<P, A>> {
+        let holds = holds.clone();
+        scoped(
+            declared(&holds),
+            Arc::new(move |classes, from, action, to| holds(&classes.model, from, action, to)),
         )
     };
-    let on_step = |holds: OnStep<System<P, A>>| -> OnStep<Classes<P, A>> {
-        scoped!(
-            |classes: &Classes<P, A>, from: &Class<P, A>, action: &Action<P>, to: &Class<P, A>| {
-                holds(&classes.model, from, action, to)
-            },
-            ask(address(&holds), &|| holds(&classes.model, from, action, to))
+    let on_case = |holds: &OnCase<System<P, A>>| -> OnCase<Classes<P, A>> {
+        let holds = holds.clone();
+        scoped(
+            declared(&holds).map(of_canonical),
+            Arc::new(move |classes, class, case| holds(&classes.model, class.canonical(), case)),
         )
     };
-    map_functions(property, on_state, on_case, on_step)
+    property.map(&on_state, &on_step, &on_case)
 }
 
-fn of_canonical(mut reply: Reply) -> Reply {
-    if let Reply::Scoped(scope, _) = &mut reply {
-        scope.of_canonical = *scope != Scope::UNKNOWN;
-    }
-    reply
+fn of_canonical(mut declared: Declared) -> Declared {
+    declared.scope.of_canonical = declared.scope != Scope::UNKNOWN;
+    declared
 }

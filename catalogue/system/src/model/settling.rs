@@ -1,18 +1,16 @@
 //! Adds partial synchrony to a system with an unreliable network: see [`settle`].
 
-use std::sync::OnceLock;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use derive_where::derive_where;
 use quorate::protocol::{ProcessId, ProcessSet, Protocol};
 use quorate_checker::short::sort_short;
 use quorate_checker::{Claimed, Condition, Fairness, OnState, OnStep, Property, Strength};
-use stateright::Model;
 
-use super::scoped::map_functions;
 use super::{Application, NewWork, System, SystemState};
 use crate::environment::{Disk, Environment, NetworkKind, Timers};
-use crate::ids::scope::{Purpose, Reads, Reply, address, ask, scoped};
+use crate::ids::scope::{Purpose, Reads, declared, scope_of, scoped};
 use crate::ids::tables::PartialSynchrony;
 use crate::processes::Action;
 
@@ -141,16 +139,19 @@ pub fn settle<P: Protocol + 'static, A: Application<P> + 'static>(
     system.tables.settles = Some(PartialSynchrony {
         tolerated: settling.tolerated,
         retries: settling.is_retried.is_some(),
-        last_stage: settling.new_work.as_ref().map_or(0, |it| it.last().0),
+        last_stage: settling
+            .new_work
+            .as_ref()
+            .map_or(0, |it| it.last().position()),
         prefers_merging: settling.prefers_merging,
         is_paused: AtomicBool::new(false),
     });
     checked.fairness = fairness(system.environment(), settling.is_retried);
     if let Some(work) = &settling.new_work {
         let last = work.last();
-        let is_served = Condition::EventuallyAlways(scoped!(
-            |_system: &System<P, A>, state: &SystemState<P, A>| state.view.memo().stage == last,
-            Reads::Running.only_for(Purpose::EventuallyAlways)
+        let is_served = Condition::EventuallyAlways(scoped(
+            Reads::Running.only_for(Purpose::EventuallyAlways),
+            Arc::new(move |_, state: &SystemState<P, A>| state.view.memo().stage == last),
         ));
         (checked.properties).push(Property::holds(work.property, is_served));
         checked.fairness.push(Fairness {
@@ -223,47 +224,34 @@ fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     let is_beyond = |system: &System<P, A>, state: &SystemState<P, A>| {
         (system.tables).has_left_bounds(state.counters(), state.down())
     };
-    let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
-        let known = OnceLock::new();
-        // A predicate can declare which parts of a state it reads. This closure returns true if
-        // `holds` declares that it reads only process states. `ask` needs a valid state on which to
-        // call `holds`, and any state will do.
-        let is_of_processes = move |holds: &OnState<System<P, A>>, system: &System<P, A>| {
-            *known.get_or_init(|| {
-                let call = || {
-                    system
-                        .init_states()
-                        .first()
-                        .is_some_and(|it| holds(system, it))
-                };
-                let reply = ask(address(holds), &call).used_for(Some(Purpose::Invariant));
-                matches!(reply, Reply::Scoped(scope, _) if scope.reads.is_of_processes())
-            })
-        };
-        scoped!(
-            |system: &System<P, A>, state: &SystemState<P, A>| match is_beyond(system, state) {
-                true if neutral && state.stable && is_of_processes(&holds, system) => {
+    let on_state = |holds: &OnState<System<P, A>>| -> OnState<System<P, A>> {
+        let holds = holds.clone();
+        let scope = scope_of(&holds, Some(Purpose::Invariant));
+        let is_of_processes = scope.reads.is_of_processes();
+        scoped(
+            declared(&holds),
+            Arc::new(move |system, state| match is_beyond(system, state) {
+                true if neutral && state.stable && is_of_processes => {
                     let mut running = state.without_network();
                     running.processes.retain(|it| it.is_up());
                     holds(system, &running)
                 }
                 true => neutral,
                 false => holds(system, state),
-            },
-            ask(address(&holds), &|| holds(system, state))
+            }),
         )
     };
-    let on_step = |holds: OnStep<System<P, A>>| -> OnStep<System<P, A>> {
-        scoped!(
-            |system: &System<P, A>,
-             from: &SystemState<P, A>,
-             action: &Action<P>,
-             to: &SystemState<P, A>| match is_beyond(system, to) {
-                true => neutral,
-                false => holds(system, from, action, to),
-            },
-            ask(address(&holds), &|| holds(system, from, action, to))
+    let on_step = |holds: &OnStep<System<P, A>>| -> OnStep<System<P, A>> {
+        let holds = holds.clone();
+        scoped(
+            declared(&holds),
+            Arc::new(
+                move |system, from, action, to| match is_beyond(system, to) {
+                    true => neutral,
+                    false => holds(system, from, action, to),
+                },
+            ),
         )
     };
-    map_functions(property, on_state, |on_case| on_case, on_step)
+    property.map(&on_state, &on_step, &Clone::clone)
 }

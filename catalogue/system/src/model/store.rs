@@ -329,7 +329,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             None => content_hash(&view),
         };
         if stage.has_begun() {
-            hash = content_hash(&(hash, stage));
+            hash = content_hash(&(hash, stage.position()));
         }
         if let Some(id) = self.views.find(NOBODY, hash, &view) {
             return id;
@@ -345,7 +345,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.views.add(NOBODY, hash, view, &mut |id| {
             self.tables
                 .views
-                .push(ViewRecord::new(hash, &requests, stage.0));
+                .push(ViewRecord::new(hash, &requests, stage.position()));
             ViewMemo {
                 identity: self.stores.identity(id),
                 history: history.clone(),

@@ -9,15 +9,16 @@
 
 use std::collections::BTreeSet;
 use std::hash::Hash;
+use std::sync::Arc;
 
 use quorate::protocol::{ProcessId, Protocol};
-use quorate_checker::quotient::{Quotient, Representative};
+use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, Fairness, Property};
 
 use crate::ids::interned::{Interned, Memo, content_hash};
 use crate::ids::renumbering::{Form, NumberCallbacks, Renumberer};
 pub use crate::ids::renumbering::{Number, Renaming};
-use crate::ids::scope::{Purpose, Reads, address, scoped};
+use crate::ids::scope::{Purpose, Reads, address};
 use crate::ids::state::{Counters, parts_mut};
 use crate::ids::{Id, Part};
 pub use crate::model::numbering::{Faults, Numbering, Numbers};
@@ -63,15 +64,10 @@ pub fn same_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     let mut property = Quotient::same_steps(fairness, |system: &System<P, A>, state| {
         system.in_form(state, Form::Raised)
     });
-    if let Condition::Always(holds) = property.condition {
+    if let Condition::Always(holds) = &mut property.condition {
         let addresses = fairness.iter().map(|assumed| address(&assumed.class));
         let reads = Reads::SameSteps(addresses.collect());
-        property.condition = Condition::Always(scoped!(
-            |classes: &Quotient<System<P, A>>, class: &Representative<SystemState<P, A>>| holds(
-                classes, class
-            ),
-            reads.clone().only_for(Purpose::Invariant)
-        ));
+        holds.scope = Some(Arc::new(reads.only_for(Purpose::Invariant)));
     }
     property
 }

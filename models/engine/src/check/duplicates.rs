@@ -17,7 +17,7 @@ use stateright::Model;
 
 use crate::properties::validate::{Treated, steps, treated, validate};
 use crate::properties::{
-    Answer, End, Exploration, Fairness, OnCase, OnState, OnStep, Parts, Property, Run,
+    Answer, End, Exploration, Fairness, OnCase, OnState, OnStep, Parts, Predicate, Property, Run,
 };
 use crate::search::Settings;
 use crate::search::erased::{ErasedAction, ErasedModel, ErasedState};
@@ -211,16 +211,20 @@ impl Model for Tracking {
 
 fn lifted(property: &Property<ErasedModel>) -> Property<Tracking> {
     let on_state = |holds: &OnState<ErasedModel>| -> OnState<Tracking> {
-        let holds = Arc::clone(holds);
-        Arc::new(move |own, it| holds(&own.model, &it.state))
+        let holds = holds.clone();
+        Predicate::new(Arc::new(move |own, it| holds(&own.model, &it.state)))
     };
     let on_step = |holds: &OnStep<ErasedModel>| -> OnStep<Tracking> {
-        let holds = Arc::clone(holds);
-        Arc::new(move |own, from, step, to| holds(&own.model, &from.state, &step.action, &to.state))
+        let holds = holds.clone();
+        Predicate::new(Arc::new(move |own, from, step, to| {
+            holds(&own.model, &from.state, &step.action, &to.state)
+        }))
     };
     let on_case = |holds: &OnCase<ErasedModel>| -> OnCase<Tracking> {
-        let holds = Arc::clone(holds);
-        Arc::new(move |own, it, case| holds(&own.model, &it.state, case))
+        let holds = holds.clone();
+        Predicate::new(Arc::new(move |own, it, case| {
+            holds(&own.model, &it.state, case)
+        }))
     };
     property.map(&on_state, &on_step, &on_case)
 }

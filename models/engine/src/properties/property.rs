@@ -7,6 +7,8 @@ use derive_where::derive_where;
 use serde::Serialize;
 use stateright::Model;
 
+use super::{OnCase, OnState, OnStep, Predicate};
+
 /// The name of the property which checks that equivalent states have equivalent transitions.
 pub const SAME_STEPS: &str =
     "states that are taken for one have the same steps (one class in eight is asked)";
@@ -19,16 +21,6 @@ pub const SYMMETRIC: &str =
 /// result. The checker cannot replay the runs of a model that violates this property.
 pub const DETERMINISTIC: &str = "each step has one result";
 
-/// A predicate over states.
-pub type OnState<M> = Arc<dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync>;
-/// A predicate over steps: state, action, next state.
-pub type OnStep<M> = Arc<
-    dyn Fn(&M, &<M as Model>::State, &<M as Model>::Action, &<M as Model>::State) -> bool
-        + Send
-        + Sync,
->;
-/// A state predicate with an extra index argument, such as a process number.
-pub type OnCase<M> = Arc<dyn Fn(&M, &<M as Model>::State, usize) -> bool + Send + Sync>;
 /// Maps an action to its fairness class, if it has one.
 pub type ClassOf<M> = Arc<dyn Fn(&M, &<M as Model>::Action) -> Option<u64> + Send + Sync>;
 
@@ -81,31 +73,31 @@ impl<M: Model> Debug for Condition<M> {
 impl<M: Model> Condition<M> {
     /// [`Condition::Always`].
     pub fn always(holds: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        Self::Always(Arc::new(holds))
+        Self::Always(Predicate::new(Arc::new(holds)))
     }
 
     /// [`Condition::Sometimes`].
     pub fn sometimes(holds: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        Self::Sometimes(Arc::new(holds))
+        Self::Sometimes(Predicate::new(Arc::new(holds)))
     }
 
     /// [`Condition::EveryStep`].
     pub fn every_step(
         holds: impl Fn(&M, &M::State, &M::Action, &M::State) -> bool + Send + Sync + 'static,
     ) -> Self {
-        Self::EveryStep(Arc::new(holds))
+        Self::EveryStep(Predicate::new(Arc::new(holds)))
     }
 
     /// [`Condition::SomeStep`].
     pub fn some_step(
         holds: impl Fn(&M, &M::State, &M::Action, &M::State) -> bool + Send + Sync + 'static,
     ) -> Self {
-        Self::SomeStep(Arc::new(holds))
+        Self::SomeStep(Predicate::new(Arc::new(holds)))
     }
 
     /// [`Condition::Eventually`].
     pub fn eventually(goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        Self::Eventually(Arc::new(goal))
+        Self::Eventually(Predicate::new(Arc::new(goal)))
     }
 
     /// [`Condition::LeadsTo`].
@@ -116,24 +108,24 @@ impl<M: Model> Condition<M> {
     ) -> Self {
         Self::LeadsTo {
             cases,
-            trigger: Arc::new(trigger),
-            goal: Arc::new(goal),
+            trigger: Predicate::new(Arc::new(trigger)),
+            goal: Predicate::new(Arc::new(goal)),
         }
     }
 
     /// [`Condition::InfinitelyOften`].
     pub fn infinitely_often(goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        Self::InfinitelyOften(Arc::new(goal))
+        Self::InfinitelyOften(Predicate::new(Arc::new(goal)))
     }
 
     /// [`Condition::EventuallyAlways`].
     pub fn eventually_always(goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        Self::EventuallyAlways(Arc::new(goal))
+        Self::EventuallyAlways(Predicate::new(Arc::new(goal)))
     }
 
     /// [`Condition::StaysReachable`].
     pub fn stays_reachable(goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static) -> Self {
-        Self::StaysReachable(Arc::new(goal))
+        Self::StaysReachable(Predicate::new(Arc::new(goal)))
     }
 
     pub(crate) fn is_stays_reachable(&self) -> bool {
@@ -307,7 +299,8 @@ impl<M: Model> Property<M> {
     }
 
     /// The same property for another model. The arguments convert its predicates.
-    pub(crate) fn map<N: Model>(
+    #[doc(hidden)]
+    pub fn map<N: Model>(
         &self,
         on_state: &dyn Fn(&OnState<M>) -> OnState<N>,
         on_step: &dyn Fn(&OnStep<M>) -> OnStep<N>,
@@ -357,7 +350,7 @@ impl<M: Model> Property<M> {
         is_withheld: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
     ) -> Self {
         Self {
-            bound: Some(Arc::new(is_withheld)),
+            bound: Some(Predicate::new(Arc::new(is_withheld))),
             ..self
         }
     }

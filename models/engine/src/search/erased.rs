@@ -13,8 +13,8 @@ use super::simulate::{take_walks, variant};
 use super::stateright_engine::check_with_stateright;
 use super::{Settings, Walks};
 use crate::properties::{
-    Checkable, Condition, End, Exploration, Fairness, OnCase, OnState, OnStep, Property, Run,
-    Verdict,
+    Checkable, Condition, End, Exploration, Fairness, OnCase, OnState, OnStep, Predicate, Property,
+    Run, Verdict,
 };
 
 const OTHER_MODEL: &str = "a value returns only to its own model";
@@ -327,21 +327,25 @@ pub fn erased_fairness<M: Checkable>(fairness: &Fairness<M>) -> Fairness<ErasedM
 }
 
 fn on_state<M: Checkable>(holds: &OnState<M>) -> OnState<ErasedModel> {
-    let holds = Arc::clone(holds);
-    Arc::new(move |model, state| holds(model.revealed::<M>(), state.revealed()))
+    let holds = holds.clone();
+    Predicate::new(Arc::new(move |model, state| {
+        holds(model.revealed::<M>(), state.revealed())
+    }))
 }
 
 fn on_step<M: Checkable>(holds: &OnStep<M>) -> OnStep<ErasedModel> {
-    let holds = Arc::clone(holds);
-    Arc::new(move |model, from, action, to| {
+    let holds = holds.clone();
+    Predicate::new(Arc::new(move |model, from, action, to| {
         let model = model.revealed::<M>();
         holds(model, from.revealed(), action.revealed(), to.revealed())
-    })
+    }))
 }
 
 fn on_case<M: Checkable>(holds: &OnCase<M>) -> OnCase<ErasedModel> {
-    let holds = Arc::clone(holds);
-    Arc::new(move |model, state, case| holds(model.revealed::<M>(), state.revealed(), case))
+    let holds = holds.clone();
+    Predicate::new(Arc::new(move |model, state, case| {
+        holds(model.revealed::<M>(), state.revealed(), case)
+    }))
 }
 
 /// Runs [`check_with_stateright`] on the erased model. Erasure costs a little speed, but the

@@ -25,7 +25,7 @@ use foldhash::quality::FixedState;
 use stateright::{Expectation, Model, Path};
 
 pub use crate::properties::SAME_STEPS;
-use crate::properties::{Condition, Fairness, OnCase, OnState, OnStep, Property, Run};
+use crate::properties::{Condition, Fairness, OnCase, OnState, OnStep, Predicate, Property, Run};
 
 /// `Quotient::has_same_steps` checks that equivalent states have matching transitions. That check
 /// takes several times as long as the search itself, so it samples only one in this many
@@ -233,24 +233,24 @@ impl<M: Comparable> Quotient<M> {
     {
         type Class<M> = Representative<<M as Model>::State>;
         let on_state = |holds: &OnState<M>| -> OnState<Self> {
-            let holds = Arc::clone(holds);
-            Arc::new(move |classes: &Self, state: &Class<M>| {
+            let holds = holds.clone();
+            Predicate::new(Arc::new(move |classes: &Self, state: &Class<M>| {
                 holds(&classes.model, state.canonical())
-            })
+            }))
         };
         let on_step = |holds: &OnStep<M>| -> OnStep<Self> {
-            let holds = Arc::clone(holds);
-            Arc::new(
+            let holds = holds.clone();
+            Predicate::new(Arc::new(
                 move |classes: &Self, from: &Class<M>, action: &M::Action, to: &Class<M>| {
                     holds(&classes.model, from, action, to)
                 },
-            )
+            ))
         };
         let on_case = |holds: &OnCase<M>| -> OnCase<Self> {
-            let holds = Arc::clone(holds);
-            Arc::new(move |classes: &Self, state: &Class<M>, case| {
+            let holds = holds.clone();
+            Predicate::new(Arc::new(move |classes: &Self, state: &Class<M>, case| {
                 holds(&classes.model, state.canonical(), case)
-            })
+            }))
         };
         claim.map(&on_state, &on_step, &on_case)
     }

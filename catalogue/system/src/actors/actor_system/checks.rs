@@ -4,10 +4,9 @@ use std::sync::Arc;
 
 use quorate::protocol::Protocol;
 use quorate_checker::report::RunReport;
-use quorate_checker::{Claimed, Fairness, OnCase, OnState, OnStep, Property, Run};
+use quorate_checker::{Claimed, Fairness, OnCase, OnState, OnStep, Predicate, Property, Run};
 
 use super::ActorSystem;
-use crate::model::scoped::map_functions;
 use crate::model::shown::OfSystem;
 use crate::model::{Application, System};
 
@@ -38,18 +37,25 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
     }
 
     fn property(property: Property<System<P, A>>) -> Property<Self> {
-        let on_state = |holds: OnState<System<P, A>>| -> OnState<Self> {
-            Arc::new(move |model, state| holds(&model.system, &state.history.0))
+        let on_state = |holds: &OnState<System<P, A>>| -> OnState<Self> {
+            let holds = holds.clone();
+            Predicate::new(Arc::new(move |model, state| {
+                holds(&model.system, &state.history.0)
+            }))
         };
-        let on_case = |holds: OnCase<System<P, A>>| -> OnCase<Self> {
-            Arc::new(move |model, state, case| holds(&model.system, &state.history.0, case))
+        let on_case = |holds: &OnCase<System<P, A>>| -> OnCase<Self> {
+            let holds = holds.clone();
+            Predicate::new(Arc::new(move |model, state, case| {
+                holds(&model.system, &state.history.0, case)
+            }))
         };
-        let on_step = |holds: OnStep<System<P, A>>| -> OnStep<Self> {
-            Arc::new(move |model, from, action, to| {
+        let on_step = |holds: &OnStep<System<P, A>>| -> OnStep<Self> {
+            let holds = holds.clone();
+            Predicate::new(Arc::new(move |model, from, action, to| {
                 holds(&model.system, &from.history.0, action, &to.history.0)
-            })
+            }))
         };
-        map_functions(property, on_state, on_case, on_step)
+        property.map(&on_state, &on_step, &on_case)
     }
 
     pub(crate) fn describe(&self, run: &Run<Self>) -> RunReport {

@@ -19,7 +19,6 @@ use quorate_checker::short::sort_short;
 use quorate_checker::{Claimed, Condition, Property};
 
 use crate::ids::permutations::Symmetry;
-use crate::ids::scope::{Reads, scoped};
 use crate::ids::{Id, Part};
 use crate::model::fairness::of_classes;
 use crate::model::scoped::on_classes;
@@ -102,16 +101,15 @@ where
     let claims = properties.clone();
     properties.push(Property::holds(
         SAME_STEPS,
-        Condition::Always(scoped!(
-            |orbits: &Quotient<System<P, A>>, state: &Representative<SystemState<P, A>>| {
+        Condition::always(
+            move |orbits: &Quotient<System<P, A>>, state: &Representative<SystemState<P, A>>| {
                 // A search evaluates this predicate once per orbit, so this is the place to add the
                 // orbit's size to the total number of states.
                 orbits.model.count_orbit(state);
                 orbits.has_same_steps(state, &[], &claims, System::another)
                     && agrees_with_images(orbits, state.canonical(), &claims)
             },
-            Reads::Everything.into()
-        )),
+        ),
     ));
     properties.extend(of_fair_runs.into_iter().map(on_classes));
     Claimed {

@@ -14,7 +14,7 @@ use super::values::{
     Revealed, erased_commands, erased_state, map_envelope, revealed_action, stepped, with_revealed,
 };
 use super::{Action, ActorsState, ErasedActor, ErasedActors, State, Synchrony, erased_model};
-use crate::properties::{Condition, Fairness, Property};
+use crate::properties::{Condition, Fairness, Predicate, Property};
 use crate::search::actors::model::scopes::Clause;
 use crate::search::actors::model::types::{CheckableActor, History, Host, Starter, Wrapper};
 use crate::search::actors::model::{
@@ -125,21 +125,25 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> PartialS
     fn erased_property(&self, property: &Property<ActorModel<A, C, H>>) -> Property<ErasedActors> {
         property.map::<ErasedActors>(
             &|holds| {
-                let (model, holds) = (Arc::clone(&self.model), Arc::clone(holds));
-                Arc::new(move |_, state| with_revealed(state, &|it| holds(&model, it)))
+                let (model, holds) = (Arc::clone(&self.model), holds.clone());
+                Predicate::new(Arc::new(move |_, state| {
+                    with_revealed(state, &|it| holds(&model, it))
+                }))
             },
             &|holds| {
-                let (model, holds) = (Arc::clone(&self.model), Arc::clone(holds));
-                Arc::new(move |_, from, action, to| {
+                let (model, holds) = (Arc::clone(&self.model), holds.clone());
+                Predicate::new(Arc::new(move |_, from, action, to| {
                     let action = revealed_action::<A>(action);
                     with_revealed(from, &|from| {
                         with_revealed(to, &|to| holds(&model, from, &action, to))
                     })
-                })
+                }))
             },
             &|holds| {
-                let (model, holds) = (Arc::clone(&self.model), Arc::clone(holds));
-                Arc::new(move |_, state, case| with_revealed(state, &|it| holds(&model, it, case)))
+                let (model, holds) = (Arc::clone(&self.model), holds.clone());
+                Predicate::new(Arc::new(move |_, state, case| {
+                    with_revealed(state, &|it| holds(&model, it, case))
+                }))
             },
         )
     }

@@ -12,7 +12,7 @@ use derive_where::derive_where;
 use stateright::actor::{ActorModel, ActorModelAction};
 
 use super::{Liveness, PartialSynchrony, PhasedAction, State, is_quiescent, running};
-use crate::properties::{Claimed, Condition, Fairness, OnState, Property};
+use crate::properties::{Claimed, Condition, Fairness, OnState, Predicate, Property};
 use crate::search::FingerprintBits::Bits64;
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 use crate::search::distinct::{Distinct, lock};
@@ -65,7 +65,7 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         let (first, cases) = (self.obligations.len(), added.len());
         self.obligations.extend(added);
         // A crash can end a run's obligation, if the property does not tolerate it.
-        let still_applies = Arc::clone(&applies);
+        let still_applies = applies.clone();
         Condition::leads_to(
             cases,
             move |model: &Self, state, case| applies(model, state) && state.pending[first + case],
@@ -134,8 +134,9 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         } = self.liveness[index].clone();
         (self.obligation_of).push(trigger.is_some().then_some(self.obligations.len()));
         self.stabilises = true;
-        let applies: OnState<Self> = Arc::new(move |model, state| model.applies(state, index));
-        let goal: OnState<Self> = Arc::new(move |_, state| goal(&running(state)));
+        let applies: OnState<Self> =
+            Predicate::new(Arc::new(move |model, state| model.applies(state, index)));
+        let goal: OnState<Self> = Predicate::new(Arc::new(move |_, state| goal(&running(state))));
         let condition = match trigger {
             None => Condition::eventually_always(move |model: &Self, state| {
                 let is_due = applies(model, state) && !goal(model, state);
@@ -145,7 +146,8 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
                 !is_due
             }),
             Some(trigger) => {
-                let trigger: OnState<Self> = Arc::new(move |_, state| trigger(&running(state)));
+                let trigger: OnState<Self> =
+                    Predicate::new(Arc::new(move |_, state| trigger(&running(state))));
                 let trigger = Some(trigger);
                 self.obliged(vec![Obligation { trigger, goal }], applies)
             }
@@ -165,35 +167,39 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
     /// no client added by `Liveness::with_client`.
     fn lift(&mut self, property: &Property<ActorModel<A, C, H>>) -> Property<Self> {
         let on_state = |holds: OnState<ActorModel<A, C, H>>| -> OnState<Self> {
-            Arc::new(move |model, state| holds(&model.model, &state.actors))
+            Predicate::new(Arc::new(move |model, state| {
+                holds(&model.model, &state.actors)
+            }))
         };
-        let applies: OnState<Self> = Arc::new(|_, state| {
+        let applies: OnState<Self> = Predicate::new(Arc::new(|_, state| {
             state.is_stable && state.client.is_none() && !state.actors.crashed.contains(&true)
-        });
+        }));
         let if_it_applies = |goal| -> OnState<Self> {
-            let (goal, applies) = (on_state(goal), Arc::clone(&applies));
-            Arc::new(move |model, state| !applies(model, state) || goal(model, state))
+            let (goal, applies) = (on_state(goal), applies.clone());
+            Predicate::new(Arc::new(move |model, state| {
+                !applies(model, state) || goal(model, state)
+            }))
         };
         self.extends_history |= property.condition.is_liveness();
         self.stabilises |= property.condition.is_liveness();
         let name = property.name;
         let condition = match &property.condition {
             Condition::Always(holds) => {
-                let holds = Arc::clone(holds);
+                let holds = holds.clone();
                 Condition::always(move |model: &Self, state| {
                     state.is_stable && !model.throughout.contains(&name)
                         || holds(&model.model, &state.actors)
                 })
             }
             Condition::Sometimes(holds) => {
-                let holds = Arc::clone(holds);
+                let holds = holds.clone();
                 Condition::sometimes(move |model: &Self, state| {
                     (!state.is_stable || model.throughout.contains(&name))
                         && holds(&model.model, &state.actors)
                 })
             }
             Condition::EveryStep(holds) => {
-                let holds = Arc::clone(holds);
+                let holds = holds.clone();
                 Condition::every_step(move |model: &Self, from, action, to| {
                     let action = match action {
                         PhasedAction::Actors(it) | PhasedAction::Timed { action: it, .. }
@@ -207,24 +213,24 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
                 })
             }
             Condition::SomeStep(holds) => {
-                let holds = Arc::clone(holds);
+                let holds = holds.clone();
                 Condition::some_step(move |model: &Self, from, action, to| {
                     let action = unstable_action(from, action);
                     action.is_some_and(|it| holds(&model.model, &from.actors, it, &to.actors))
                 })
             }
             Condition::InfinitelyOften(goal) => {
-                Condition::InfinitelyOften(if_it_applies(Arc::clone(goal)))
+                Condition::InfinitelyOften(if_it_applies(goal.clone()))
             }
             Condition::EventuallyAlways(goal) => {
-                Condition::EventuallyAlways(if_it_applies(Arc::clone(goal)))
+                Condition::EventuallyAlways(if_it_applies(goal.clone()))
             }
             Condition::Eventually(goal) => {
-                let (trigger, goal) = (None, on_state(Arc::clone(goal)));
+                let (trigger, goal) = (None, on_state(goal.clone()));
                 self.obliged(vec![Obligation { trigger, goal }], applies)
             }
             Condition::StaysReachable(goal) => {
-                let goal = Arc::clone(goal);
+                let goal = goal.clone();
                 Condition::stays_reachable(move |model: &Self, state| {
                     goal(&model.model, &state.actors)
                 })
@@ -235,8 +241,10 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
                 goal,
             } => {
                 let of_case = |case| {
-                    let [trigger, goal] = [trigger, goal].map(Arc::clone).map(|holds| {
-                        on_state(Arc::new(move |model, state| holds(model, state, case)))
+                    let [trigger, goal] = [trigger, goal].map(Clone::clone).map(|holds| {
+                        on_state(Predicate::new(Arc::new(move |model, state| {
+                            holds(model, state, case)
+                        })))
                     });
                     let trigger = Some(trigger);
                     Obligation { trigger, goal }

@@ -132,7 +132,7 @@ pub fn walk_actors(
             panic: None,
         }),
     };
-    let limit = on_all_threads(&settings, &|_| simulation.work());
+    let limit = on_all_threads(settings, &|_| simulation.work());
     simulation.result(limit)
 }
 
