@@ -46,7 +46,7 @@ pub struct Array {
 impl Array {
     pub fn parse(declaration: &Declaration, text: &'static str) -> Result<Self, UsageError> {
         let mut array = Self::default();
-        let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
+        let lines = text.lines().map(str::trim);
         for line in lines.filter(|line| !line.is_empty() && !line.starts_with('#')) {
             let Some((name, summary)) = line.split_once(": ") else {
                 let why = format!("'{line}': expected a name, a colon and a combination");

@@ -141,7 +141,7 @@ fn the_generator_covers_each_pair_that_can_occur_at_the_smallest_size() {
 #[test]
 fn the_generator_keeps_the_instances_that_it_is_given() {
     let declaration = FeatureFiles::of(&Colours::<false>).parse().0;
-    let given = Array::parse(&declaration, "\u{feff}mix-7: green, blue\r\n").expect("valid");
+    let given = Array::parse(&declaration, "mix-7: green, blue\r\n").expect("valid");
     let array = generated(&Colours::<false>, &given, 1).expect("no bug");
     assert_eq!(
         lines(&array)[..2],

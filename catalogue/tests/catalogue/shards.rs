@@ -223,7 +223,10 @@ fn merge_refuses_anything_but_each_shard_of_one_run_once() {
     ] {
         assert_refused(&merge("table", input), cause);
     }
-    assert_refused(&merge("table", b"\xff\xfe{\0"), "UTF-16");
+    assert_refused(
+        &merge("table", format!("{one}\u{feff}{one}")),
+        "byte order mark",
+    );
 }
 
 #[test]
@@ -232,7 +235,12 @@ fn merge_reads_files_from_different_machines_with_byte_order_marks_and_crlf() {
     let write = |index, limits| {
         let report = shard(&format!("mutants {limits}"), &format!("{index}/2"));
         let path = directory.join(format!("shard-{}-{index}.json", std::process::id()));
-        std::fs::write(&path, format!("\u{feff}{}", report.replace('\n', "\r\n"))).unwrap();
+        let marked = format!("\u{feff}{}", report.replace('\n', "\r\n"));
+        let bytes = match index {
+            1 => marked.into_bytes(),
+            _ => marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        };
+        std::fs::write(&path, bytes).unwrap();
         path.into_os_string().into_string().expect("UTF-8")
     };
     let files = [write(1, "--threads 1"), write(2, "--memory 999 --time 999")];

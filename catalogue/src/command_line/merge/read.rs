@@ -2,14 +2,14 @@
 
 use std::fmt::{self, Display};
 use std::fs::File;
-use std::io::{BufRead, BufReader, stdin};
+use std::io::{BufRead, BufReader, Read, stdin};
 use std::path::Path;
+
+use encoding_rs_io::DecodeReaderBytes;
 
 use super::report::Report;
 use crate::command_line::shard::{Frame, Header, Shard, Work};
 use quorate_checker::report::Outcome;
-
-const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// The complete report of one shard.
 pub struct ShardReport {
@@ -36,23 +36,20 @@ impl Display for ShardReport {
 /// Reads the shard reports in the file at `path`. On success, there is at least one report.
 pub fn file(path: &Path) -> Result<Vec<ShardReport>, String> {
     if path == Path::new("-") {
-        return shards("standard input", &mut stdin().lock());
+        return shards("standard input", stdin().lock());
     }
     let name = path.display().to_string();
     let file = File::open(path).map_err(|error| format!("cannot read {name}: {error}"))?;
-    shards(&name, &mut BufReader::new(file))
+    shards(&name, file)
 }
 
-fn shards(name: &str, input: &mut dyn BufRead) -> Result<Vec<ShardReport>, String> {
+fn shards(name: &str, input: impl Read) -> Result<Vec<ShardReport>, String> {
+    let input = BufReader::new(DecodeReaderBytes::new(input));
     let (mut shards, mut open) = (Vec::new(), None::<ShardReport>);
     for (number, bytes) in (1_u64..).zip(input.split(b'\n')) {
         let bytes = bytes.map_err(|error| format!("cannot read {name}: {error}"))?;
-        if bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xfe\xff") {
-            return Err(format!("{name} is in UTF-16: convert it to UTF-8"));
-        }
-        // Concatenated files may have a byte order mark on any line.
         let text = String::from_utf8_lossy(&bytes);
-        let line = text.trim_start_matches(BYTE_ORDER_MARK).trim();
+        let line = text.trim();
         if line.is_empty() {
             continue;
         }
@@ -68,7 +65,7 @@ fn shards(name: &str, input: &mut dyn BufRead) -> Result<Vec<ShardReport>, Strin
             (None, _) => {
                 return Err(format!(
                     "{place} does not begin a shard's report: expected the standard output of a \
-                     run with --shard I/N --format json"
+                     run with --shard I/N --format json, with no byte order mark inside the file"
                 ));
             }
             (Some(report), Ok(Frame::Begin(_))) => return Err(report.truncated()),
