@@ -3,7 +3,7 @@
 use std::sync::OnceLock;
 
 use clap::Args;
-use quorate_checker::instances::{Instance, read_instances};
+use quorate_checker::instances::{Instance, instance, read_instances};
 
 /// A model's instances, which are named sets of parameter values.
 #[derive(Debug)]
@@ -24,5 +24,11 @@ impl<P: Args + Clone + Default> Instances<P> {
     /// The instances, in the order of the file.
     pub fn all(&self) -> Vec<Instance<P>> {
         self.all.get_or_init(|| read_instances(self.text)).clone()
+    }
+
+    /// The parameters of the instance `name`. Panics if there is no such instance.
+    pub fn parameters(&self, name: &str) -> P {
+        let found = instance("this model", name, self.all());
+        found.expect("a named instance").parameters
     }
 }

@@ -185,12 +185,6 @@ fn tlc(group: &mut BenchmarkGroup<'_, WallTime>) {
     });
 }
 
-fn instance(name: &str) -> Parameters {
-    let mut instances = INSTANCES.all().into_iter();
-    let found = instances.find(|listed| listed.name == name);
-    found.expect("a named instance").parameters
-}
-
 fn group<'a>(criterion: &'a mut Criterion, name: &str) -> BenchmarkGroup<'a, WallTime> {
     let mut group = criterion.benchmark_group(name);
     group.sample_size(10);
@@ -202,7 +196,7 @@ fn group<'a>(criterion: &'a mut Criterion, name: &str) -> BenchmarkGroup<'a, Wal
 fn small(criterion: &mut Criterion) {
     let name = "two-phase-commit";
     let mut group = group(criterion, name);
-    let two_crashes = instance("two-crashes");
+    let two_crashes = INSTANCES.parameters("two-crashes");
     searches(
         (&mut group, name),
         "two-crashes",
@@ -239,7 +233,7 @@ fn small(criterion: &mut Criterion) {
 fn large(criterion: &mut Criterion) {
     let name = "large";
     let mut group = group(criterion, name);
-    let large = instance("large");
+    let large = INSTANCES.parameters("large");
     searches(
         (&mut group, name),
         "two-phase-commit large",

@@ -60,7 +60,7 @@ fn main() -> ExitCode {
 
 fn trials(tools: Option<&Tools>) -> Vec<Trial> {
     let trial = |name, parameters, test: Test<_>| trial(tools, name, parameters, claimed, test);
-    let default = || instance("default");
+    let default = || INSTANCES.parameters("default");
     let mut trials = vec![
         trial("the_page_lists_the_properties", default(), |page| {
             Box::pin(lists_properties(page))
@@ -83,12 +83,12 @@ fn trials(tools: Option<&Tools>) -> Vec<Trial> {
         }),
         trial(
             "running_to_completion_finishes",
-            instance("small"),
+            INSTANCES.parameters("small"),
             |page| Box::pin(runs_to_completion(page)),
         ),
         trial(
             "a_mutants_counterexample_opens_under_the_address_that_its_report_prints",
-            instance(mutant().instance),
+            INSTANCES.parameters(mutant().instance),
             |page| Box::pin(opens_a_counterexample(page)),
         ),
         self::trial(
@@ -151,7 +151,7 @@ where
 async fn lists_properties(page: &Page) -> Result {
     let browser = &page.browser;
     page.open("").await?;
-    let Claimed { properties, .. } = claimed(&instance("default"));
+    let Claimed { properties, .. } = claimed(&INSTANCES.parameters("default"));
     let is_of_states = |claim: &&Property<TheModel>| {
         matches!(
             claim.condition,
@@ -269,7 +269,7 @@ async fn opens_a_counterexample(page: &Page) -> Result {
 
 /// A bag, on which inquiries can keep a coordinator from its deadline, if timers are weakly fair only.
 fn stabilising_bag() -> Parameters {
-    let mut parameters = instance("no-crash");
+    let mut parameters = INSTANCES.parameters("no-crash");
     parameters.participants = 1;
     parameters.environment.network = NetworkKind::Bag;
     parameters.environment.crashes = 1;
@@ -295,9 +295,7 @@ async fn opens_a_lasso(page: &Page) -> Result {
 
 /// Three-phase commit whose network parts, for good.
 fn parted() -> Claimed<System<ThreePhaseCommit, Clients>> {
-    let mut instances = three_phase_commit::parameters::INSTANCES.all().into_iter();
-    let found = instances.find(|instance| instance.name == "partition");
-    let parameters = found.expect("a named instance").parameters;
+    let parameters = three_phase_commit::parameters::INSTANCES.parameters("partition");
     let protocol = three_phase_commit::protocol(&parameters, &Published as &dyn Rules);
     three_phase_commit::model(&parameters, Mutated::of(protocol))
 }
@@ -320,15 +318,9 @@ async fn shows_partition_and_suspicion(page: &Page<ThreePhaseCommit>) -> Result 
     Ok(())
 }
 
-fn instance(name: &str) -> Parameters {
-    let mut instances = INSTANCES.all().into_iter();
-    let found = instances.find(|instance| instance.name == name);
-    found.expect("a named instance").parameters
-}
-
 /// Messages are lost, processes crash, disks take their time.
 fn buffered() -> Parameters {
-    let mut parameters = instance("fifo");
+    let mut parameters = INSTANCES.parameters("fifo");
     parameters.participants = 2;
     parameters.environment.disk = Disk::Buffered;
     parameters

@@ -25,13 +25,8 @@ use crate::setters::OptionsSetters;
 type Raft = raft::Model<MutatedRaft>;
 type RaftState = SystemState<MutatedRaft, raft::application::Clients>;
 
-fn raft_parameters(name: &str) -> raft::parameters::Parameters {
-    let listed = instance("raft", name, raft::parameters::INSTANCES.all());
-    listed.unwrap().parameters
-}
-
 fn small_raft() -> Claimed<Raft> {
-    let parameters = raft_parameters("election");
+    let parameters = raft::parameters::INSTANCES.parameters("election");
     raft::model(&parameters, unmutated(&parameters))
 }
 
@@ -90,12 +85,7 @@ where
 
 #[test]
 fn the_engine_finds_the_witnesses_and_lassos_that_a_typed_search_finds() {
-    let listed = instance(
-        "",
-        "gone-for-good",
-        two_phase_commit::parameters::INSTANCES.all(),
-    );
-    let parameters = listed.unwrap().parameters;
+    let parameters = two_phase_commit::parameters::INSTANCES.parameters("gone-for-good");
     assert_both_engines_agree(|| {
         two_phase_commit::model(
             &parameters,
@@ -107,14 +97,14 @@ fn the_engine_finds_the_witnesses_and_lassos_that_a_typed_search_finds() {
 
 #[test]
 fn the_engine_finds_the_orbits_that_a_typed_search_finds() {
-    let interchangeable = raft_parameters("election").interchangeable();
+    let interchangeable = raft::parameters::INSTANCES
+        .parameters("election")
+        .interchangeable();
     assert_both_engines_agree(|| orbits(small_raft(), interchangeable.clone()));
 }
 
 fn livelock() -> Claimed<paxos::liveness::Unbounded<paxos::mutants::MutatedPaxos>> {
-    let parameters = instance("", "duel", paxos::parameters::INSTANCES.all())
-        .unwrap()
-        .parameters;
+    let parameters = paxos::parameters::INSTANCES.parameters("duel");
     paxos::unbounded_model(&parameters, paxos::mutants::unmutated(&parameters))
 }
 

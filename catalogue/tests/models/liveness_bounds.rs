@@ -25,12 +25,7 @@ fn a_property_that_a_bound_leaves_undecided_comes_with_the_run_that_uses_the_bou
 
 #[test]
 fn the_steps_before_stabilisation_are_not_stored_and_the_verdicts_stay() {
-    let named = instance(
-        "",
-        "back-off-asynchronous",
-        paxos::parameters::INSTANCES.all(),
-    );
-    let parameters = named.unwrap().parameters;
+    let parameters = paxos::parameters::INSTANCES.parameters("back-off-asynchronous");
     let mut checked = paxos::unbounded_model(&parameters, paxos::mutants::unmutated(&parameters));
     let options = Settings::default();
     let (model, properties, fairness) = checked.parts();
@@ -54,12 +49,7 @@ fn the_steps_before_stabilisation_are_not_stored_and_the_verdicts_stay() {
 
 #[test]
 fn a_trigger_before_stabilisation_fails_a_search_that_stores_no_steps_there() {
-    let named = instance(
-        "",
-        "stabilising",
-        two_phase_commit::parameters::INSTANCES.all(),
-    );
-    let parameters = named.unwrap().parameters;
+    let parameters = two_phase_commit::parameters::INSTANCES.parameters("stabilising");
     let protocol = two_phase_commit::mutants::unmutated(&parameters);
     let mut checked = two_phase_commit::model(&parameters, protocol);
     checked.model.liveness_begins_at_stabilisation();

@@ -44,9 +44,7 @@ fn step(
 
 /// Whether servers 1, 3 and 4 can complete the replacement of server 3 once server 2 has failed.
 fn survivors_complete_the_replacement(bug: Option<Bug>) -> bool {
-    let mut parameters = instance("", "replace", INSTANCES.all())
-        .expect("an instance")
-        .parameters;
+    let mut parameters = INSTANCES.parameters("replace");
     (parameters.terms, parameters.early) = (3, "all".parse().expect("servers"));
     (
         parameters.environment.crashes,

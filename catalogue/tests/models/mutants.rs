@@ -99,9 +99,7 @@ fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
 macro_rules! broken_in {
     ($protocol:ident, $mutant:expr, $instance:expr) => {{
         let mutant = find($mutant, $protocol::mutants::MUTANTS);
-        let instances = $protocol::parameters::INSTANCES.all();
-        let parameters = instance("", $instance, instances).expect("a named instance");
-        let parameters = parameters.parameters;
+        let parameters = $protocol::parameters::INSTANCES.parameters($instance);
         let checked = $protocol::model(&parameters, mutant.protocol(&parameters));
         let (model, properties, fairness) = checked.parts();
         let found = explore(model, properties, fairness, &Settings::default());

@@ -10,10 +10,7 @@ use crate::nothing_is_lost::assert_nothing_is_lost;
 /// The whole model is that in which nothing is forgotten.
 #[test]
 fn forgetting_spent_messages_loses_no_state_and_no_step() {
-    let mut parameters = (INSTANCES.all().into_iter())
-        .find(|instance| instance.name == "two-ballots")
-        .expect("a named instance")
-        .parameters;
+    let mut parameters = INSTANCES.parameters("two-ballots");
     for crashes in [0, 1] {
         parameters.environment.crashes = crashes;
         // A crash makes the whole model large: one ballot is then enough to repeat.

@@ -24,12 +24,6 @@ use crate::setters::MutantSummarySetters;
 type Protocol = MutatedPaxos;
 type ModelState = SystemState<Protocol, Clients>;
 
-fn parameters(instance: &str) -> Parameters {
-    let mut instances = INSTANCES.all().into_iter();
-    let instance = instances.find(|known| known.name == instance);
-    instance.expect("a named instance").parameters
-}
-
 fn claimed(parameters: &Parameters) -> Claimed<Unbounded<Protocol>> {
     unbounded_model(parameters, unmutated(parameters))
 }
@@ -68,7 +62,7 @@ fn canonical_form_commutes_with_every_step_of_long_walks() {
     for instance in UNBOUNDED {
         let Claimed {
             model, fairness, ..
-        } = claimed(&parameters(instance));
+        } = claimed(&INSTANCES.parameters(instance));
         let states = walks(&model.model, 2_000, 300, is_open);
         assert_commutes(&model, &fairness, &states);
         let highest = states.iter().map(highest_round).max();
@@ -85,7 +79,7 @@ fn canonical_form_commutes_with_every_step_of_each_representative() {
     for instance in ["leader-asynchronous", "back-off-recovering"] {
         let Claimed {
             model, fairness, ..
-        } = claimed(&parameters(instance));
+        } = claimed(&INSTANCES.parameters(instance));
         assert!(assert_commutes_everywhere(&model, &fairness) > 10_000);
     }
 }
@@ -94,7 +88,7 @@ fn canonical_form_commutes_with_every_step_of_each_representative() {
 /// ballot called 1 it would be above.
 #[test]
 fn without_gaps_canonical_form_does_not_commute() {
-    let parameters = parameters("back-off-recovering");
+    let parameters = INSTANCES.parameters("back-off-recovering");
     let commutes = |canonical| {
         let classes = Quotient::new(claimed(&parameters).model.model, canonical);
         let mut seen: HashSet<_> = classes.init_states().into_iter().collect();
@@ -124,7 +118,7 @@ fn more_proposers_than_two_with_any_number_of_ballots_are_refused() {
     };
     let refused = three.validate().expect_err("three proposers");
     assert!(refused.contains("at most 2 proposers"), "{refused}");
-    let mut endless = parameters("duel");
+    let mut endless = INSTANCES.parameters("duel");
     endless.environment.link_max = 0;
     let refused = endless.validate().expect_err("messages without end");
     assert!(refused.contains("--link-max 1"), "{refused}");
@@ -134,7 +128,7 @@ fn more_proposers_than_two_with_any_number_of_ballots_are_refused() {
 #[test]
 fn the_livelock_of_duelling_proposers_goes_on_for_three_turns_of_the_model_itself() {
     const TURNS: usize = 3;
-    let checked = claimed(&parameters("duel"));
+    let checked = claimed(&INSTANCES.parameters("duel"));
     let (model, properties, fairness) = checked.parts();
     let found = explore(model, properties, fairness, &Settings::default());
     assert!(found.exhausted());
@@ -173,7 +167,7 @@ fn each_assumption_of_fairness_is_needed() {
             model,
             properties,
             fairness,
-        } = claimed(&parameters(instance));
+        } = claimed(&INSTANCES.parameters(instance));
         for without in 0..fairness.len() {
             let mut left = fairness.clone();
             let dropped = left.remove(without);

@@ -48,8 +48,8 @@ fn each<P: Protocol>(mut effects: Vec<Effect<P>>, change: fn(&mut Effect<P>)) ->
 /// Rewrites the effects that match a pattern, and expects a promise to be violated.
 macro_rules! assert_broken_if {
     ($protocol:ident, $instance:expr, $breaks:expr, $pattern:pat => $change:expr) => {{
-        let named = instance("", $instance, $protocol::parameters::INSTANCES.all());
-        let (parameters, breaks) = (named.unwrap().parameters, $breaks);
+        let parameters = $protocol::parameters::INSTANCES.parameters($instance);
+        let breaks = $breaks;
         let mut protocol = $protocol::mutants::unmutated(&parameters);
         protocol.effects = Some(|_, _, effects| {
             each(effects, |effect| {

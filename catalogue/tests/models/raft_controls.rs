@@ -5,12 +5,11 @@ use quorate::protocol::{Effect, ProcessSet};
 use quorate::raft::{Configuration, Purpose, Raft, Record, Register, Rules, State};
 use quorate_checker::Settings;
 use quorate_models::raft::mutants::{MUTANTS, unmutated};
-use quorate_models::raft::parameters::Parameters;
+use quorate_models::raft::parameters::{INSTANCES, Parameters};
 use quorate_models::raft::properties::{ANSWERS_ARE_DURABLE, AnyRaft};
 use quorate_models::raft::{model, protocol};
 use quorate_system::explore;
 
-use crate::raft_liveness::parameters;
 use crate::setters::RaftSetters;
 
 /// The claims that do not hold, by name; every state has been looked at.
@@ -55,8 +54,11 @@ impl Rules for CommitsWithHalf {
 /// Each set that elects and each that commits have a server in common: that is all that is needed of them (§5.4.3).
 #[test]
 fn of_an_even_number_of_servers_half_may_commit_if_more_elect() {
-    let two = parameters("snapshot-crash");
-    let four = parameters("commands").with_servers(4).with_commands(0);
+    let two = INSTANCES.parameters("snapshot-crash");
+    let four = INSTANCES
+        .parameters("commands")
+        .with_servers(4)
+        .with_commands(0);
     for parameters in [two, Parameters { terms: 2, ..four }] {
         let name = format!("{} servers", parameters.servers);
         let broken = broken(&parameters, protocol(&parameters, CommitsWithHalf));
@@ -70,7 +72,7 @@ fn two_of_four_servers_may_commit_where_two_of_five_may_not() {
     let mut mutants = MUTANTS.iter();
     let mutant = mutants.find(|mutant| mutant.name == "commits-with-two");
     let mutant = mutant.expect("a listed mutant");
-    let five = parameters(mutant.instance);
+    let five = INSTANCES.parameters(mutant.instance);
     assert_eq!(five.servers, 5);
     for servers in [3, 4] {
         let fewer = five.clone().with_servers(servers);
@@ -113,7 +115,7 @@ fn apart(
 
 /// Term and vote in a record each, in this order: what that breaks in an instance.
 fn broken_apart(instance: &str, is_vote_first: bool) -> Vec<&'static str> {
-    let mut parameters = parameters(instance);
+    let mut parameters = INSTANCES.parameters(instance);
     // Room for one record more than a step writes.
     parameters.environment.pending_max = 4;
     let mut protocol = unmutated(&parameters);

@@ -21,12 +21,6 @@ use crate::setters::RaftSetters;
 type Protocol = MutatedRaft;
 type ModelState = SystemState<Protocol, Clients>;
 
-pub fn parameters(instance: &str) -> Parameters {
-    let mut instances = INSTANCES.all().into_iter();
-    let instance = instances.find(|known| known.name == instance);
-    instance.expect("a named instance").parameters
-}
-
 fn claimed(parameters: &Parameters) -> Claimed<Unbounded<Protocol>> {
     unbounded_model(parameters, unmutated(parameters))
 }
@@ -56,7 +50,7 @@ fn canonical_form_commutes_with_every_step_of_long_walks() {
     for instance in UNBOUNDED {
         let Claimed {
             model, fairness, ..
-        } = claimed(&parameters(instance));
+        } = claimed(&INSTANCES.parameters(instance));
         let states = walks(&model.model, 600, 200, is_open);
         assert_commutes(&model, &fairness, &states);
         let highest = states.iter().map(highest_term).max();
@@ -71,14 +65,16 @@ fn canonical_form_commutes_with_every_step_of_long_walks() {
 fn canonical_form_commutes_with_every_step_of_each_representative() {
     let Claimed {
         model, fairness, ..
-    } = claimed(&parameters("elected-without-one"));
+    } = claimed(&INSTANCES.parameters("elected-without-one"));
     assert!(assert_commutes_everywhere(&model, &fairness) > 5_000);
 }
 
 /// A server that lags by two terms can campaign in vain twice, one that lags by one once.
 #[test]
 fn without_gaps_canonical_form_does_not_commute() {
-    let model = claimed(&parameters("elected-without-one")).model.model;
+    let model = claimed(&INSTANCES.parameters("elected-without-one"))
+        .model
+        .model;
     let states = walks(&model, 100, 100, is_open);
     let classes = Quotient::new(model, |model, state| canonical_with_gaps(model, state, 0));
     assert!(!states.iter().all(|state| classes.commutes(state, &[], &[])));
@@ -88,7 +84,7 @@ fn without_gaps_canonical_form_does_not_commute() {
 #[test]
 fn split_votes_go_on_for_three_turns_of_the_model_itself() {
     const TURNS: usize = 3;
-    let checked = claimed(&parameters("split-votes"));
+    let checked = claimed(&INSTANCES.parameters("split-votes"));
     let (model, properties, fairness) = checked.parts();
     let found = explore(model, properties, fairness, &Settings::default());
     assert!(found.exhausted());
@@ -118,7 +114,7 @@ fn each_assumption_of_fairness_is_needed() {
         );
         needed.insert(dropped);
     };
-    let of_elections = parameters("elected-without-one");
+    let of_elections = INSTANCES.parameters("elected-without-one");
     let Claimed {
         model: elections,
         properties,
@@ -136,7 +132,7 @@ fn each_assumption_of_fairness_is_needed() {
         ("catches-up", CATCHES_UP),
         ("persistent", APPLIES),
     ] {
-        let parameters = parameters(instance);
+        let parameters = INSTANCES.parameters(instance);
         let Claimed {
             model,
             properties,
@@ -206,20 +202,20 @@ fn elections_of_small_size_come_out_as_expected() {
 #[test]
 fn any_number_of_terms_needs_bounded_links_and_elections_alone() {
     let refused = |parameters: Parameters| parameters.validate().expect_err("no sense");
-    let mut endless = parameters("elected");
+    let mut endless = INSTANCES.parameters("elected");
     endless.environment.link_max = 0;
     assert!(refused(endless).contains("--link-max 1"));
-    let replicates = parameters("elected").with_replicates(true);
+    let replicates = INSTANCES.parameters("elected").with_replicates(true);
     assert!(refused(replicates).contains("--replicates false"));
-    let alone = parameters("elected").with_absent(3);
+    let alone = INSTANCES.parameters("elected").with_absent(3);
     assert!(refused(alone).contains("absent 3"));
-    let mut alone_for_long = parameters("elected-recovering");
+    let mut alone_for_long = INSTANCES.parameters("elected-recovering");
     alone_for_long.servers = 2;
     assert!(refused(alone_for_long).contains("give more servers"));
-    let mut cut = parameters("split-votes");
+    let mut cut = INSTANCES.parameters("split-votes");
     cut.environment.partitions = 1;
     assert!(refused(cut).contains("--stabilises"));
-    let replicates_without_one = parameters("catches-up").with_absent(1);
+    let replicates_without_one = INSTANCES.parameters("catches-up").with_absent(1);
     assert!(refused(replicates_without_one).contains("absent 1"));
     let out_of_terms = Parameters {
         terms_left: 0,

@@ -102,9 +102,9 @@ fn permutations(processes: usize, interchangeable: Option<&[ProcessSet]>) -> Vec
 /// Compares subsumption, with or without symmetry, with the full search without it.
 macro_rules! assert_same_tuples {
     ($protocol:ident, $name:expr, $instance:expr, $flags:expr, $is_symmetric:expr) => {{
-        let named = instance("", $instance, $protocol::parameters::INSTANCES.all()).unwrap();
+        let named = $protocol::parameters::INSTANCES.parameters($instance);
         let flags = parsed_flags(model($name).unwrap(), $flags).unwrap();
-        let parameters = with_flags(named.parameters, &flags).unwrap();
+        let parameters = with_flags(named, &flags).unwrap();
         let alike = $is_symmetric.then(|| parameters.interchangeable());
         let [full, subsumed] = [Search::Full, Search::Subsumption].map(|search| {
             let (parameters, tuples) = (parameters.clone(), Tuples::default());
@@ -458,8 +458,7 @@ fn merging_has_the_verdicts_of_subsumption_with_fewer_states() {
 
 #[test]
 fn an_invariant_that_names_a_server_fails_the_check_of_symmetry() {
-    let parameters = instance("", "election", raft::parameters::INSTANCES.all());
-    let parameters = parameters.unwrap().parameters;
+    let parameters = raft::parameters::INSTANCES.parameters("election");
     for server in 0..3 {
         let parameters = parameters.clone();
         let model = in_system_or_orbits(Some(parameters.interchangeable()), move || {

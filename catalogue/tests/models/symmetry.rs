@@ -59,8 +59,7 @@ fn flags(model: &dyn Entry, flags: &[&str]) -> ArgMatches {
 /// that order.
 macro_rules! states_without_order {
     ($protocol:ident, $instance:expr) => {{
-        let named = instance("", $instance, $protocol::parameters::INSTANCES.all());
-        let parameters = named.expect("an instance").parameters;
+        let parameters = $protocol::parameters::INSTANCES.parameters($instance);
         let protocol = $protocol::mutants::unmutated(&parameters);
         let claimed = orbits($protocol::model(&parameters, protocol), Vec::new());
         let found = explore(&claimed.model, &[], &[], &Settings::default());

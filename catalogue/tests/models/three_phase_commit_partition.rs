@@ -20,9 +20,7 @@ const PICTURE: &str = include_str!("../../../docs/guide/partition.svg");
 
 #[test]
 fn the_shortest_run_to_two_outcomes_reads_as_it_always_did_and_its_picture_has_the_cut() {
-    let mut instances = INSTANCES.all().into_iter();
-    let instance = instances.find(|instance| instance.name == "partition");
-    let parameters = instance.expect("a named instance").parameters;
+    let parameters = INSTANCES.parameters("partition");
     let protocol = Mutated::of(protocol(&parameters, &Published as &dyn Rules));
     let claimed = model(&parameters, protocol);
     let system: &TheModel = &claimed.model;

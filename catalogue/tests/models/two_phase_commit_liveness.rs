@@ -17,12 +17,6 @@ use crate::setters::{EnvironmentSetters, TwoPhaseCommitSetters};
 
 type TheModel = Model<MutatedTwoPhaseCommit>;
 
-fn parameters(instance: &str) -> Parameters {
-    let mut instances = INSTANCES.all().into_iter();
-    let found = instances.find(|listed| listed.name == instance);
-    found.expect("a named instance").parameters
-}
-
 fn check(parameters: &Parameters, fairness: &[Fairness<TheModel>]) -> Exploration<TheModel> {
     let Claimed { model, .. } = model(parameters, unmutated(parameters));
     let properties: Vec<Property<TheModel>> = liveness::properties(parameters);
@@ -65,7 +59,7 @@ fn names(fairness: &[Fairness<TheModel>]) -> Vec<&'static str> {
 #[ignore = "slow: .ci/nightly runs it"]
 fn with_real_loss_each_claim_needs_every_assumption() {
     for instance in ["lossy", "lossy-bag", "lossy-cooperative", "stabilising"] {
-        let parameters = parameters(instance);
+        let parameters = INSTANCES.parameters(instance);
         let every = names(&liveness::fairness(&parameters));
         assert_eq!(every.len(), 4);
         let needs = needs(&parameters);
@@ -76,7 +70,7 @@ fn with_real_loss_each_claim_needs_every_assumption() {
 
 #[test]
 fn where_nothing_is_lost_what_is_sent_has_to_arrive_and_what_is_written_to_last() {
-    let parameters = parameters("synchronous");
+    let parameters = INSTANCES.parameters("synchronous");
     let every = names(&liveness::fairness(&parameters));
     assert_eq!(every.len(), 2);
     let needs = needs(&parameters);
@@ -89,14 +83,14 @@ fn where_nothing_is_lost_what_is_sent_has_to_arrive_and_what_is_written_to_last(
 
 #[test]
 fn peers_have_to_be_asked_and_answers_to_arrive() {
-    let parameters = parameters("gone-for-good-cooperative");
+    let parameters = INSTANCES.parameters("gone-for-good-cooperative");
     let every = names(&liveness::fairness(&parameters));
     assert_eq!(needs(&parameters), [(ONE_KNOWS_ALL_LEARN, every)]);
 }
 
 #[test]
 fn where_the_network_parts_it_has_to_heal() {
-    let mut parameters = parameters("small");
+    let mut parameters = INSTANCES.parameters("small");
     parameters.environment.partitions = 1;
     let needs = needs(&parameters);
     let claims: Vec<_> = needs.iter().map(|(claim, _)| *claim).collect();
@@ -108,7 +102,7 @@ fn where_the_network_parts_it_has_to_heal() {
 }
 
 fn counterexample(instance: &str, claim: &str) -> Run<TheModel> {
-    let parameters = parameters(instance);
+    let parameters = INSTANCES.parameters(instance);
     let exploration = check(&parameters, &liveness::fairness(&parameters));
     let verdicts = exploration.verdicts.into_iter();
     let mut of_claim = verdicts.filter(|verdict| verdict.property.name == claim);
@@ -175,7 +169,7 @@ fn without_real_loss_the_mutants_of_timers_are_not_found() {
         let mutant = MUTANTS.iter().find(|mutant| mutant.name == name);
         let mutant = mutant.expect("a listed mutant");
         assert_eq!(mutant.breaks, claim);
-        let lossy = parameters(mutant.instance);
+        let lossy = INSTANCES.parameters(mutant.instance);
         let lossless = lossy
             .clone()
             .with_environment(lossy.environment.clone().with_drops(0).with_crashes(0));
