@@ -12,6 +12,7 @@ use quorate_models::two_phase_commit;
 use quorate_system::entry::in_actor_system;
 use quorate_system::{ActorSystem, Environment, NetworkKind, OfSystem};
 
+use crate::named;
 use crate::setters::{EnvironmentSetters, TwoPhaseCommitSetters};
 
 const PROTOCOLS: [&str; 4] = ["two-phase-commit", "three-phase-commit", "paxos", "raft"];
@@ -25,16 +26,11 @@ fn check(name: &str, instance: &str, flags: &str) -> Report {
 }
 
 fn check_by(engine: Engine, name: &str, instance: &str, flags: &str) -> Report {
-    let flags = parsed_flags(entry(name), flags).expect("valid flags");
-    let report = entry(name).check(
-        instance,
-        &flags,
-        &Settings {
-            engine,
-            ..Settings::default()
-        },
-    );
-    report.expect("valid parameters")
+    let settings = Settings {
+        engine,
+        ..Settings::default()
+    };
+    named::check(name, instance, flags, &settings).expect("valid parameters")
 }
 
 /// The numbers of states and steps, and each verdict with the length of its counterexample. Names are

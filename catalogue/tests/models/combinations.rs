@@ -7,6 +7,8 @@ use quorate_checker::entry::Entry;
 use quorate_models::catalogue::{self, MODELS};
 use quorate_models::features::{FeatureFiles, uncovered, unexercised};
 
+use crate::named;
+
 /// Whether an instance or a mutant's instance is generated.
 pub fn is_generated(instance: &str) -> bool {
     instance.starts_with("mix-")
@@ -76,11 +78,7 @@ fn the_default_run_has_the_instances_of_the_bugs_that_need_a_combination() {
         ("raft", "repeats-first-reply"),
     ] {
         let model = catalogue::model(model).expect("a model");
-        let mutant = model
-            .mutants()
-            .into_iter()
-            .find(|it| it.mutant == name)
-            .expect(name);
+        let mutant = named::mutant(model, name);
         let mut instances = model.instances().into_iter();
         assert!(
             instances.any(|it| it.instance == mutant.instance && it.by_default),

@@ -5,20 +5,14 @@ use quorate_checker::{Engine, Settings};
 use quorate_models::catalogue::{self, MODELS};
 
 use crate::combinations::is_generated;
+use crate::named;
 
 fn check(model: &str, instance: &str, engine: Engine) -> Report {
-    let model = catalogue::model(model).expect("a listed model");
-    let flags = model.flags(clap::Command::new("flags"));
-    let flags = flags.get_matches_from(["flags"]);
-    let check = model.check(
-        instance,
-        &flags,
-        &Settings {
-            engine,
-            ..Settings::default()
-        },
-    );
-    check.expect("a listed instance")
+    let settings = Settings {
+        engine,
+        ..Settings::default()
+    };
+    named::check(model, instance, "", &settings).expect("a listed instance")
 }
 
 /// A row of the table of catalogue/tests/models/counts.md: the counts of Quorate's own search. `tools/checks` compares the table with a run.

@@ -5,6 +5,7 @@
 use quorate_checker::Settings;
 use quorate_models::catalogue::MODELS;
 
+use crate::named;
 use crate::setters::MutantSummarySetters;
 
 /// For each model, a mutant for each of its lines, in their order. Refinement comes last.
@@ -54,8 +55,9 @@ fn a_mutant_violates_each_property_of_the_summary_in_the_instance_whose_bounds_i
             let instance = instance.expect("each line names its instance");
             let mut instances = entry.instances().into_iter();
             assert!(instances.any(|it| it.instance == instance && it.by_default));
-            let listed = entry.mutants().into_iter().find(|it| it.mutant == name);
-            let moved = listed.unwrap().with_instance(instance).with_breaks(breaks);
+            let moved = named::mutant(entry, name)
+                .with_instance(instance)
+                .with_breaks(breaks);
             let report = entry.check_mutant_in(&moved, "", &Settings::default());
             if report.unwrap().counterexample.is_none() {
                 survivors.push((name, instance, breaks));

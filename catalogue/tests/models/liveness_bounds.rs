@@ -8,13 +8,12 @@ use quorate_models::{paxos, two_phase_commit};
 use quorate_system::explore;
 use quorate_test_support::Text;
 
+use crate::named;
+
 #[test]
 fn a_property_that_a_bound_leaves_undecided_comes_with_the_run_that_uses_the_bound_up() {
-    let entry = model("raft").unwrap();
     let flags = "--servers 2 --terms 1 --terms-left 1 --commands 0 --drops 0 --crashes 1";
-    let flags = parsed_flags(entry, flags).unwrap();
-    let report = entry.check("catches-up", &flags, &Settings::default());
-    let report = report.unwrap();
+    let report = named::check("raft", "catches-up", flags, &Settings::default()).unwrap();
     assert!(report.exhausted);
     let open = report.properties.iter().find(|it| it.holds.is_none());
     let open = open.unwrap();

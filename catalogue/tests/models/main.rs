@@ -14,6 +14,7 @@ mod interned;
 mod liveness_bounds;
 mod membership;
 mod mutants;
+mod named;
 mod nothing_is_lost;
 mod parameters;
 mod paxos;

@@ -10,6 +10,8 @@ use quorate_models::membership::{Model, ModelState, model};
 use quorate_system::{Action, explore};
 use stateright::Model as _;
 
+use crate::named;
+
 /// Server 1 alone has the joint entry, and the learner alone receives the no-op of term 2.
 const STRANDING: [&str; 9] = [
     "the application submits Propose",
@@ -95,10 +97,7 @@ fn a_replacement_survives_the_crash_of_a_second_leader_only_if_the_learner_may_c
 #[test]
 fn the_single_server_bug_loses_entries_with_four_voters_but_not_with_three() {
     let membership = catalogue::model("membership").expect("a model");
-    let mut mutants = membership.mutants().into_iter();
-    let mutant = mutants
-        .find(|it| it.mutant == "single-server-change")
-        .expect("a mutant");
+    let mutant = named::mutant(membership, "single-server-change");
     let is_found = |flags| {
         let report = membership.check_mutant_in(&mutant, flags, &Settings::default());
         let report = report.expect("valid flags");

@@ -17,6 +17,8 @@ use quorate_models::{
 use quorate_system::explore;
 use quorate_system::mutant::Bug;
 
+use crate::named;
+
 /// The names of the methods that a trait declares in a source file.
 fn methods_of_trait<'a>(source: &'a str, name: &str) -> BTreeSet<&'a str> {
     let (_, body) = source.split_once(name).expect("the trait is there");
@@ -81,13 +83,11 @@ fn every_mutant_is_found_in_the_instance_that_it_names_and_in_the_museum_if_othe
 #[test]
 fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
     for model in MODELS {
-        let flags = model.flags(Command::new("flags"));
-        let flags = flags.get_matches_from(["flags"]);
         let mutants = model.mutants();
         for listed in model.instances().iter().filter(|it| !it.by_default) {
             let name = listed.instance;
             if mutants.iter().any(|it| it.instance == name) && !listed.is_deep {
-                let check = model.check(name, &flags, &Settings::default());
+                let check = named::check(model.name(), name, "", &Settings::default());
                 let report = check.expect("a listed instance");
                 assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");
             }

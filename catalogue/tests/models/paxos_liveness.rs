@@ -18,6 +18,7 @@ use quorate_models::paxos::unbounded_model;
 use quorate_system::{Event, SystemState, explore};
 use stateright::Model;
 
+use crate::named;
 use crate::quotients::{assert_commutes, assert_commutes_everywhere, turns, walks};
 use crate::setters::MutantSummarySetters;
 
@@ -186,9 +187,7 @@ fn each_assumption_of_fairness_is_needed() {
 }
 
 fn with_live_ballots(flags: &str) -> Result<Report, UsageError> {
-    let entry = model("paxos").unwrap();
-    let flags = parsed_flags(entry, flags).unwrap();
-    entry.check("back-off-three", &flags, &Settings::default())
+    named::check("paxos", "back-off-three", flags, &Settings::default())
 }
 
 #[test]
@@ -206,9 +205,7 @@ fn more_live_ballots_add_states_until_the_bound_excludes_none() {
 fn three_acceptors_with_few_live_ballots_expose_proposers_that_stop_retrying() {
     let entry = model("paxos").unwrap();
     for name in ["never-resends", "never-campaigns-again"] {
-        let listed = entry.mutants().into_iter().find(|it| it.mutant == name);
-        let moved = listed
-            .unwrap()
+        let moved = named::mutant(entry, name)
             .with_instance("back-off-three")
             .with_breaks(PROGRESS);
         let flags = "--live-ballots 2 --drops 1";

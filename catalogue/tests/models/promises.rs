@@ -10,6 +10,7 @@ use quorate_models::catalogue::model;
 use quorate_models::{paxos, raft, two_phase_commit};
 use quorate_system::explore;
 
+use crate::named;
 use crate::setters::MutantSummarySetters;
 
 /// The names that a model's `promises.rs` declares.
@@ -31,8 +32,7 @@ fn take(open: &mut BTreeSet<&'static str>, beginning: &str) -> &'static str {
 fn assert_broken_by(name: &str, mutant: &str, breaks: &'static str) {
     let (mutant, flags) = mutant.split_once(' ').unwrap_or((mutant, ""));
     let entry = model(name).unwrap();
-    let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
-    let moved = listed.unwrap().with_breaks(breaks);
+    let moved = named::mutant(entry, mutant).with_breaks(breaks);
     let report = entry.check_mutant_in(&moved, flags, &Settings::default());
     assert!(
         report.unwrap().counterexample.is_some(),

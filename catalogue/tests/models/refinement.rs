@@ -11,6 +11,7 @@ use quorate_models::refinement::{Detection, cases};
 use quorate_system::refinement::REFINES;
 use quorate_test_support::Text;
 
+use crate::named;
 use crate::setters::MutantSummarySetters;
 
 fn last_event(report: &MutantReport) -> &str {
@@ -23,8 +24,7 @@ fn last_event(report: &MutantReport) -> &str {
 /// Searches for a violation of the refinement by a mutant.
 fn detect(name: &str, mutant: &str, instance: &'static str, flags: &str) -> MutantReport {
     let entry = model(name).expect("a model");
-    let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
-    let moved = listed.expect("a mutant").with_instance(instance);
+    let moved = named::mutant(entry, mutant).with_instance(instance);
     let detection = Detection::of(entry, &(moved, flags), true);
     detection.expect("valid flags").report
 }
@@ -122,8 +122,6 @@ fn random_walks_with_seven_nodes_refine_the_abstract_protocols() {
         ),
         ("raft", raft, "a command is committed"),
     ] {
-        let entry = model(name).expect("a model");
-        let flags = parsed_flags(entry, &format!("{flags} {faults}")).expect("valid flags");
         let options = Settings {
             walks: Some(Walks {
                 count: 10,
@@ -131,7 +129,7 @@ fn random_walks_with_seven_nodes_refine_the_abstract_protocols() {
             }),
             ..Settings::default()
         };
-        let report = entry.check("default", &flags, &options);
+        let report = named::check(name, "default", &format!("{flags} {faults}"), &options);
         let report = report.expect("valid parameters");
         assert_eq!(report.outcome(), Outcome::NotExhausted, "{report:#?}");
         let verdict = |name| {
@@ -196,9 +194,7 @@ fn the_refinement_of_multi_paxos_fails_for_bugs_of_snapshots_and_of_buffered_dis
         ("votes-not-forced", "refinement-buffered"),
         ("promise-not-forced", "refinement-snapshot-buffered"),
     ] {
-        let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
-        let moved = listed
-            .unwrap()
+        let moved = named::mutant(entry, mutant)
             .with_instance(instance)
             .with_breaks(quorate_system::refinement::REFINES);
         let report = entry.check_mutant_in(&moved, "", &Default::default());

@@ -23,11 +23,10 @@ use quorate_system::mutant::Mutated;
 use quorate_system::reduction::SPENT;
 use quorate_test_support::Text;
 
+use crate::named;
+
 fn check(name: &str, instance: &str, flags: &str) -> Report {
-    let model = model(name).expect("a listed model");
-    let command = model.flags(Command::new("flags").no_binary_name(true));
-    let matches = command.get_matches_from(flags.split_whitespace());
-    let report = model.check(instance, &matches, &Settings::default());
+    let report = named::check(name, instance, flags, &Settings::default());
     let report = report.expect("a listed instance");
     assert!(report.exhausted);
     let failed = failed_premises(&report);
@@ -263,10 +262,7 @@ fn a_forwarded_write_is_not_spent_while_a_new_leader_may_replace_its_entry() {
 #[test]
 fn what_objects_cannot_do_is_refused() {
     let refused = |name: &str, instance: &str, flags: &str| {
-        let model = model(name).expect("a listed model");
-        let command = model.flags(Command::new("flags").no_binary_name(true));
-        let flags = command.get_matches_from(flags.split_whitespace());
-        let report = model.check(instance, &flags, &Settings::default());
+        let report = named::check(name, instance, flags, &Settings::default());
         report.expect_err("it is refused").to_string()
     };
     let error = refused("state-based", "counter", "--clients 0:wx");

@@ -4,11 +4,16 @@ use quorate_checker::Settings;
 use quorate_checker::entry::parsed_flags;
 use quorate_models::catalogue;
 
+use crate::named;
+
 #[test]
 fn a_search_whose_earlier_changes_were_refused_does_not_pass() {
-    let model = catalogue::model("roster").unwrap();
-    let flags = parsed_flags(model, "--before remove:0").unwrap();
-    let report = model.check("cancel", &flags, &Settings::default());
+    let report = named::check(
+        "roster",
+        "cancel",
+        "--before remove:0",
+        &Settings::default(),
+    );
     let properties = report.unwrap().properties.into_iter();
     let violated = properties.filter(|property| property.holds == Some(false));
     assert_eq!(

@@ -20,6 +20,7 @@ use quorate_system::{
 use quorate_test_support::Text;
 use stateright::Model;
 
+use crate::named;
 use crate::setters::{MutantSummarySetters, RaftSetters};
 
 const RAFT: &str = "one leader stays, and all running servers commit its log";
@@ -37,8 +38,7 @@ fn mutant_in(
     settings.search = search;
     // Some mutants let terms grow forever.
     let settings = settings.with_states_max(20_000);
-    let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
-    let listed = listed.unwrap();
+    let listed = named::mutant(entry, mutant);
     let breaks = breaks.unwrap_or(listed.breaks);
     let moved = listed.with_instance(instance).with_breaks(breaks);
     entry.check_mutant_in(&moved, flags, &settings).unwrap()
@@ -239,10 +239,8 @@ fn the_first_quiescent_states_of_a_lossy_network_without_duplicates_are_among_th
 
 #[test]
 fn the_full_search_checks_spent_messages_only_within_the_bounds() {
-    let entry = model("raft").unwrap();
-    let flags = parsed_flags(entry, "--servers 2 --terms 1 --crashes 1 --settles true").unwrap();
-    let report = entry.check("replication", &flags, &Settings::default());
-    let report = report.unwrap();
+    let flags = "--servers 2 --terms 1 --crashes 1 --settles true";
+    let report = named::check("raft", "replication", flags, &Settings::default()).unwrap();
     assert_eq!(
         (report.outcome(), report.tuples),
         (Outcome::AsExpected, None)

@@ -18,6 +18,8 @@ use quorate_models::two_phase_commit::properties::{
     COMMITTED_NEVER_PREPARED, NO_ABORT_WITHOUT_CAUSE,
 };
 
+use crate::named;
+
 /// A claim that an instance violates, and the steps of its shortest run. That something never happens has no run.
 type Violated = (&'static str, Option<usize>);
 
@@ -155,11 +157,8 @@ const VIOLATED: &[(&str, &[Violated])] = &[
 #[test]
 #[ignore = "slow: .ci/nightly runs it"]
 fn each_sketch_violates_what_its_protocol_does_not_in_so_many_steps() {
-    let sketches = catalogue::model("sketches").expect("a listed model");
-    let flags = sketches.flags(Command::new("flags"));
-    let flags = flags.get_matches_from(["flags"]);
     for (instance, violated) in VIOLATED {
-        let report = sketches.check(instance, &flags, &Settings::default());
+        let report = named::check("sketches", instance, "", &Settings::default());
         let report = report.expect("a listed instance");
         assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");
         let properties = report.properties.into_iter();

@@ -25,6 +25,7 @@ use quorate_system::{
     Application, Envelope, Environment, Permutable, ProtocolCheck, System, SystemState,
 };
 
+use crate::named;
 use crate::setters::MutantSummarySetters;
 
 fn settings(search: Search) -> Settings<'static> {
@@ -40,9 +41,7 @@ fn run(model: &dyn AnyModel, settings: &Settings<'_>) -> Report {
 }
 
 fn check(name: &str, instance: &str, flags: &str, settings: &Settings<'_>) -> Report {
-    let entry = model(name).unwrap();
-    let flags = parsed_flags(entry, flags).unwrap();
-    (entry.check(instance, &flags, settings)).unwrap()
+    named::check(name, instance, flags, settings).unwrap()
 }
 
 fn verdict<'a>(report: &'a Report, name: &str) -> &'a PropertyReport {
@@ -232,8 +231,7 @@ fn subsumption_finds_every_mutant_whose_instance_allows_it() {
 }
 
 fn finds(entry: &dyn Entry, mutant: &str, instance: &'static str, breaks: Option<&'static str>) {
-    let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
-    let listed = listed.unwrap();
+    let listed = named::mutant(entry, mutant);
     let breaks = breaks.unwrap_or(listed.breaks);
     let moved = listed.with_instance(instance).with_breaks(breaks);
     let report = (entry.check_mutant_in(&moved, "", &Settings::default())).unwrap();
@@ -484,11 +482,7 @@ fn a_counterexample_is_shortest_or_says_that_it_may_not_be() {
         .map(|search| (entry.check_mutant("ignores-voted-for", &settings(search))).unwrap());
     assert_eq!(subsumed.steps, full.steps);
     assert_eq!(subsumed.reason[0], "These facts break the property:");
-    let listed = entry
-        .mutants()
-        .into_iter()
-        .find(|it| it.mutant == "checks-no-term");
-    let moved = listed.unwrap().with_instance("three-terms");
+    let moved = named::mutant(entry, "checks-no-term").with_instance("three-terms");
     let late = (entry.check_mutant_in(&moved, "--symmetry false", &Settings::default())).unwrap();
     assert!(
         late.found && late.reason[0].contains("shortened by removing steps"),
