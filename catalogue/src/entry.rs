@@ -23,6 +23,37 @@ macro_rules! features {
 }
 pub(crate) use features;
 
+/// Implements the methods of `Family` that only connect the files of a model's folder. These must
+/// be in scope: `INSTANCES`, `MUTANTS`, and `build`, which takes valid parameters and the name of a
+/// mutant, if any. The parameters need a method `validate`.
+macro_rules! instances_and_mutants {
+    () => {
+        fn instances() -> Vec<quorate_checker::instances::Instance<Self::Parameters>> {
+            INSTANCES.all()
+        }
+
+        fn validate(parameters: &Self::Parameters) -> Result<(), String> {
+            parameters.validate()
+        }
+
+        fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel> {
+            build(parameters.clone(), None)
+        }
+
+        fn mutants() -> Vec<quorate_checker::entry::MutantSummary> {
+            $crate::entry::summaries(Self::NAME, MUTANTS)
+        }
+
+        fn mutant(
+            parameters: &Self::Parameters,
+            name: &str,
+        ) -> Result<Box<dyn AnyModel>, quorate_checker::entry::UsageError> {
+            Ok(build(parameters.clone(), Some(name)))
+        }
+    };
+}
+pub(crate) use instances_and_mutants;
+
 /// Summarises the mutants for listings.
 pub(crate) fn summaries<R: Copy, P: Protocol>(
     model: &'static str,

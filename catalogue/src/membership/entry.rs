@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
 use super::{liveness, model, properties};
-use crate::entry::{features, find, liveness_choices, summaries};
+use crate::entry::{features, find, instances_and_mutants, liveness_choices, summaries};
 use crate::presentation::{self, Bounds, Described, Group, Sizes, Titles};
 use crate::raft;
 use crate::refinable::settles::SETTLES;
@@ -29,25 +29,7 @@ impl Family for MembershipEntry {
     const FEATURES: Option<&'static dyn Features> = features!(swarm: include_str!("swarm.txt"));
     const TOURS: &'static str = include_str!("tours.txt");
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        INSTANCES.all()
-    }
-
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
-    }
-
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        build(parameters.clone(), None)
-    }
-
-    fn mutants() -> Vec<MutantSummary> {
-        summaries(Self::NAME, MUTANTS)
-    }
-
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Ok(build(parameters.clone(), Some(name)))
-    }
+    instances_and_mutants!();
 
     fn liveness_assumptions(parameters: &Parameters) -> Vec<String> {
         let own = "--terms-left 5 --heartbeats true";

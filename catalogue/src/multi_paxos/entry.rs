@@ -20,7 +20,7 @@ use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
 use super::properties::{self, AGREEMENT};
 use super::{promises, protocol, situations};
-use crate::entry::{features, right_or_wrong, summaries};
+use crate::entry::{features, instances_and_mutants, right_or_wrong, summaries};
 use crate::keep_alives::announce;
 use crate::logs::goals::SETTLES;
 use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, Titles};
@@ -49,28 +49,10 @@ impl Family for MultiPaxosEntry {
     const SUMMARY: &'static str = "a replicated log on Paxos, with snapshots, reads and sessions";
     const FEATURES: Option<&'static dyn Features> = features!(swarm: include_str!("swarm.txt"));
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        INSTANCES.all()
-    }
+    instances_and_mutants!();
 
     fn fixed_instance() -> Option<FixedInstance> {
         actors::instance(Self::NAME)
-    }
-
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
-    }
-
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        build(parameters.clone(), None)
-    }
-
-    fn mutants() -> Vec<MutantSummary> {
-        summaries(Self::NAME, MUTANTS)
-    }
-
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Ok(build(parameters.clone(), Some(name)))
     }
 
     fn liveness_assumptions(_: &Parameters) -> Vec<String> {

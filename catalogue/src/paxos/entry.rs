@@ -26,7 +26,7 @@ use super::properties::{AGREEMENT, CHOSEN_ONCE, PROMISES_GROW, VALIDITY};
 use super::{bounded_liveness, liveness, model, promises, properties, settling, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants, moved};
 use crate::actors;
-use crate::entry::{features, find, liveness_choices, summaries};
+use crate::entry::{features, find, instances_and_mutants, liveness_choices, summaries};
 use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, TERMS, Titles, count};
 use crate::refinable::settles::symmetric_choices;
 
@@ -53,32 +53,14 @@ impl Family for PaxosEntry {
     const FEATURES: Option<&'static dyn Features> = features!();
     const TOURS: &'static str = include_str!("tours.txt");
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        INSTANCES.all()
-    }
+    instances_and_mutants!();
 
     fn fixed_instance() -> Option<FixedInstance> {
         actors::instance(Self::NAME)
     }
 
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
-    }
-
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        build(parameters.clone(), None)
-    }
-
-    fn mutants() -> Vec<MutantSummary> {
-        summaries(Self::NAME, MUTANTS)
-    }
-
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Ok(build(parameters.clone(), Some(name)))
-    }
-
     fn actor_mutants() -> Vec<ActorMutant> {
-        actor_mutants(summaries(Self::NAME, MUTANTS), IN_ACTOR_MODEL)
+        actor_mutants(Self::mutants(), IN_ACTOR_MODEL)
     }
 
     fn liveness_assumptions(parameters: &Parameters) -> Vec<String> {

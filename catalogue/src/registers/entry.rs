@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
 use super::{LINEARIZABLE, model, protocol};
-use crate::entry::{features, find, summaries};
+use crate::entry::{features, instances_and_mutants, right_or_wrong, summaries};
 use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, TERMS, Titles};
 
 /// Declares the model of write-once registers.
@@ -26,25 +26,7 @@ impl Family for RegistersEntry {
     const SUMMARY: &'static str = "write-once registers on Paxos";
     const FEATURES: Option<&'static dyn Features> = features!();
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        INSTANCES.all()
-    }
-
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
-    }
-
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        build(parameters.clone(), None)
-    }
-
-    fn mutants() -> Vec<MutantSummary> {
-        summaries(Self::NAME, MUTANTS)
-    }
-
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Ok(build(parameters.clone(), Some(name)))
-    }
+    instances_and_mutants!();
 
     fn presentation() -> Presentation {
         static TITLES: Titles = Titles::of(&[super::TITLES]);
@@ -83,9 +65,7 @@ impl Described for RegistersEntry {
 
 /// Builds the model from valid parameters, with the bug `mutant` if one is given.
 fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
-    let mutant = mutant.map(|name| find(name, MUTANTS));
-    in_system(move || match mutant {
-        Some(mutant) => model(&parameters, mutant.protocol(&parameters)),
-        None => model(&parameters, Mutated::of(protocol(&parameters))),
-    })
+    let own = parameters.clone();
+    let registers = right_or_wrong(mutant, MUTANTS, move |_| protocol(&own));
+    in_system(move || model(&parameters, registers()))
 }

@@ -18,13 +18,6 @@ use crate::replication::Key;
 /// The register protocol has no such trait, so the argument is `()`.
 pub type Mutant = mutant::Mutant<(), Registers<Key, Value>>;
 
-impl Mutant {
-    /// Builds the protocol with this mutant's bug.
-    pub(crate) fn protocol(&self, parameters: &Parameters) -> Mutated<Registers<Key, Value>> {
-        self.bug.put_into(|_| protocol(parameters))
-    }
-}
-
 type State = <Registers<Key, Value> as Protocol>::State;
 type Effects = Vec<Effect<Registers<Key, Value>>>;
 

@@ -25,7 +25,7 @@ use crate::atomic_commit;
 use crate::atomic_commit::AGREEMENT;
 use crate::atomic_commit::comparison::{self, Comparison, compared};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
-use crate::entry::{ACCURATE, features, find, summaries};
+use crate::entry::{ACCURATE, features, find, instances_and_mutants, summaries};
 use crate::presentation::{self, Bounds, Described, Group, Titles};
 
 /// The protocol's rules without any injected bug. The type is `&dyn Rules`, as for the mutants, so
@@ -49,28 +49,10 @@ impl Family for ThreePhaseCommitEntry {
     const SUMMARY: &'static str = "non-blocking atomic commit, given accurate timeouts";
     const FEATURES: Option<&'static dyn Features> = features!();
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        INSTANCES.all()
-    }
-
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
-    }
-
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        build(parameters.clone(), None)
-    }
-
-    fn mutants() -> Vec<MutantSummary> {
-        summaries(Self::NAME, MUTANTS)
-    }
-
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Ok(build(parameters.clone(), Some(name)))
-    }
+    instances_and_mutants!();
 
     fn actor_mutants() -> Vec<ActorMutant> {
-        actor_mutants(summaries(Self::NAME, MUTANTS), IN_ACTOR_MODEL)
+        actor_mutants(Self::mutants(), IN_ACTOR_MODEL)
     }
 
     fn liveness_assumptions(_: &Parameters) -> Vec<String> {

@@ -24,7 +24,7 @@ use super::{liveness, model, promises, properties};
 use crate::actor_mutants::{Exception, actor_mutants};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
 use crate::atomic_commit::{AGREEMENT, STABILITY, VALIDITY};
-use crate::entry::{features, find, summaries};
+use crate::entry::{features, find, instances_and_mutants, summaries};
 use crate::presentation::{self, Bounds, Described, Group, Titles};
 use crate::refinable::settles::SETTLES;
 use crate::{actors, atomic_commit};
@@ -49,32 +49,14 @@ impl Family for TwoPhaseCommitEntry {
     const FEATURES: Option<&'static dyn Features> = features!();
     const TOURS: &'static str = include_str!("tours.txt");
 
-    fn instances() -> Vec<Instance<Parameters>> {
-        INSTANCES.all()
-    }
+    instances_and_mutants!();
 
     fn fixed_instance() -> Option<FixedInstance> {
         actors::instance(Self::NAME)
     }
 
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
-    }
-
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        build(parameters.clone(), None)
-    }
-
-    fn mutants() -> Vec<MutantSummary> {
-        summaries(Self::NAME, MUTANTS)
-    }
-
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Ok(build(parameters.clone(), Some(name)))
-    }
-
     fn actor_mutants() -> Vec<ActorMutant> {
-        actor_mutants(summaries(Self::NAME, MUTANTS), IN_ACTOR_MODEL)
+        actor_mutants(Self::mutants(), IN_ACTOR_MODEL)
     }
 
     fn liveness_assumptions(_: &Parameters) -> Vec<String> {
