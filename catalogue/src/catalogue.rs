@@ -8,7 +8,6 @@ use crate::multi_paxos::entry::MultiPaxosEntry;
 use crate::paxos::entry::PaxosEntry;
 use crate::raft::entry::RaftEntry;
 use crate::registers::entry::RegistersEntry;
-use crate::replication::entry::ReplicationEntry;
 use crate::replication::protocols::{
     LogBased, OperationBased, PrimaryBackup, QuorumRegisters, StateBased, TConnected, WriteOnce,
 };
@@ -28,13 +27,13 @@ pub static MODELS: &[&dyn Entry] = &[
     &MembershipEntry,
     &RosterEntry,
     &RegistersEntry,
-    &ReplicationEntry(PrimaryBackup),
-    &ReplicationEntry(TConnected),
-    &ReplicationEntry(QuorumRegisters),
-    &ReplicationEntry(LogBased),
-    &ReplicationEntry(WriteOnce),
-    &ReplicationEntry(OperationBased),
-    &ReplicationEntry(StateBased),
+    &PrimaryBackup,
+    &TConnected,
+    &QuorumRegisters,
+    &LogBased,
+    &WriteOnce,
+    &OperationBased,
+    &StateBased,
     &LedgerEntry,
     &SketchesEntry,
 ];

@@ -2,18 +2,17 @@
 
 use itertools::Itertools;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
+use quorate_checker::entry::Family;
 use quorate_checker::explorer::About;
 use quorate_checker::features::Features;
-use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_system::entry::in_system;
 use serde_json::Value;
 
 use super::mutants::MUTANTS;
-use super::parameters::{INSTANCES, Parameters};
+use super::parameters::Parameters;
 use super::{liveness, model, properties};
-use crate::entry::{features, find, instances_and_mutants, liveness_choices, summaries};
+use crate::entry::{features, find, instances_and_mutants, liveness_choices};
 use crate::presentation::{self, Bounds, Described, Group, Sizes, Titles};
 use crate::raft;
 use crate::refinable::settles::SETTLES;

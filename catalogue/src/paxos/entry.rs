@@ -2,10 +2,9 @@
 
 use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{ActorMutant, Family, FixedInstance, MutantSummary, UsageError};
+use quorate_checker::entry::{ActorMutant, Family, FixedInstance};
 use quorate_checker::explorer::About;
 use quorate_checker::features::Features;
-use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_checker::report::{AddedTable, Report};
 use quorate_system::cost;
@@ -21,12 +20,12 @@ use super::bounded_liveness::{ALL_LEARN, reserve_ballots};
 use super::cost::{ACCEPTORS, costs};
 use super::liveness::LIVELOCK;
 use super::mutants::{MUTANTS, unmutated};
-use super::parameters::{INSTANCES, Parameters};
+use super::parameters::Parameters;
 use super::properties::{AGREEMENT, CHOSEN_ONCE, PROMISES_GROW, VALIDITY};
 use super::{bounded_liveness, liveness, model, promises, properties, settling, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants, moved};
 use crate::actors;
-use crate::entry::{features, find, instances_and_mutants, liveness_choices, summaries};
+use crate::entry::{features, find, instances_and_mutants, liveness_choices};
 use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, TERMS, Titles, count};
 use crate::refinable::settles::symmetric_choices;
 

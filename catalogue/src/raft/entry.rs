@@ -2,10 +2,9 @@
 
 use quorate::raft::{Message, Register};
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{ActorMutant, Family, FixedInstance, MutantSummary, UsageError};
+use quorate_checker::entry::{ActorMutant, Family, FixedInstance};
 use quorate_checker::explorer::About;
 use quorate_checker::features::Features;
-use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_system::entry::{in_actor_system, in_quotient, in_system_or_orbits};
 use quorate_system::framework::Framework;
@@ -17,7 +16,7 @@ use super::bounded_liveness::{CATCHES_UP, LEADS_FOR_GOOD};
 use super::events::LEADERSHIP_PASSES;
 use super::liveness::SPLIT_VOTES;
 use super::mutants::{MUTANTS, unmutated};
-use super::parameters::{INSTANCES, Parameters};
+use super::parameters::Parameters;
 use super::properties::{
     ELECTION_SAFETY, LEADER_COMPLETENESS, LOG_TERMS_GROW, STATE_MACHINE_SAFETY,
 };
@@ -25,7 +24,7 @@ use super::sole_candidate::ELECTED;
 use super::transfers::SUCCEEDS;
 use super::{batches, model, settling, ties, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants, moved};
-use crate::entry::{features, find, instances_and_mutants, liveness_choices, summaries};
+use crate::entry::{features, find, instances_and_mutants, liveness_choices};
 use crate::keep_alives::announce;
 use crate::logs::goals::SETTLES;
 use crate::presentation::{

@@ -1,19 +1,17 @@
 //! Declares how the model of write-once registers is built, checked and presented.
 
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
+use quorate_checker::entry::Family;
 use quorate_checker::explorer::About;
 use quorate_checker::features::Features;
-use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_system::entry::in_system;
-use quorate_system::mutant::Mutated;
 use serde_json::Value;
 
 use super::mutants::MUTANTS;
-use super::parameters::{INSTANCES, Parameters};
+use super::parameters::Parameters;
 use super::{LINEARIZABLE, model, protocol};
-use crate::entry::{features, instances_and_mutants, right_or_wrong, summaries};
+use crate::entry::{features, instances_and_mutants, right_or_wrong};
 use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, TERMS, Titles};
 
 /// Declares the model of write-once registers.

@@ -4,10 +4,9 @@
 use quorate::paxos;
 use quorate::protocol::{Effect, Protocol};
 use quorate::registers::{Durable, Kept, Message, Registers};
-use quorate_system::mutant::{Bug, Mutated};
+use quorate_system::mutant::Bug;
 
-use super::parameters::Parameters;
-use super::{AGREEMENT, LINEARIZABLE, protocol};
+use super::{AGREEMENT, LINEARIZABLE};
 use crate::mutant;
 use crate::register::Value;
 use crate::replication::Key;

@@ -22,7 +22,7 @@ use super::atlas_table::{
     is_kept, property, steps, title,
 };
 use super::delays::Delays;
-use super::entry::{AnyReplication, ReplicationEntry};
+use super::entry::AnyReplication;
 use super::promise::Promise;
 use super::protocols::{
     LogBased, OperationBased, PrimaryBackup, QuorumRegisters, StateBased, TConnected, WriteOnce,
@@ -57,13 +57,13 @@ pub(crate) static WAYS: [&dyn AnyReplication; 7] = [
     BY_STATE,
 ];
 
-const PRIMARY: &dyn AnyReplication = &ReplicationEntry(PrimaryBackup);
-const CENTRE: &dyn AnyReplication = &ReplicationEntry(TConnected);
-const QUORUMS: &dyn AnyReplication = &ReplicationEntry(QuorumRegisters);
-const LOG: &dyn AnyReplication = &ReplicationEntry(LogBased);
-const DECREES: &dyn AnyReplication = &ReplicationEntry(WriteOnce);
-const BY_OPERATION: &dyn AnyReplication = &ReplicationEntry(OperationBased);
-const BY_STATE: &dyn AnyReplication = &ReplicationEntry(StateBased);
+const PRIMARY: &dyn AnyReplication = &PrimaryBackup;
+const CENTRE: &dyn AnyReplication = &TConnected;
+const QUORUMS: &dyn AnyReplication = &QuorumRegisters;
+const LOG: &dyn AnyReplication = &LogBased;
+const DECREES: &dyn AnyReplication = &WriteOnce;
+const BY_OPERATION: &dyn AnyReplication = &OperationBased;
+const BY_STATE: &dyn AnyReplication = &StateBased;
 
 /// The rows of the atlas.
 pub static ROWS: [Row; 22] = {

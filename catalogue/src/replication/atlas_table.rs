@@ -6,13 +6,12 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
-use quorate_checker::entry::UsageError;
+use quorate_checker::entry::{Family, UsageError};
 use quorate_checker::report::{AddedTable, Cell, PropertyReport, Report, json_line};
 use serde::Serialize;
 
 use self::Technique::{ByOperation, ByState, Centre, Decrees, Log, Primary, Quorums};
 use super::delays::Delays;
-use super::interface::Replication;
 use super::promise::Promise;
 use super::protocols;
 

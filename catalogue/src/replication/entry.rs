@@ -1,13 +1,9 @@
 //! Connects the models of replicated objects to the command line.
 
 use itertools::Itertools;
-use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Entry, Family, MutantSummary, UsageError, parsed_flags};
-use quorate_checker::features::Features;
-use quorate_checker::instances::{DEFAULT, Instance, instance, with_flags};
-use quorate_checker::presentation::Presentation;
-use quorate_checker::report::{AddedTable, Report};
+use quorate_checker::entry::{Entry, UsageError, parsed_flags};
+use quorate_checker::instances::{DEFAULT, instance, with_flags};
 use quorate_system::adversary::Attack;
 use quorate_system::entry::in_system;
 
@@ -17,12 +13,8 @@ pub use super::interface::{ModelParameters, Replication, Visitor};
 use super::object::Object;
 use super::promise::Promise;
 use super::scenario::Scenario;
-use super::{Replicated, atlas_table, claims};
+use super::{Replicated, claims};
 use crate::entry::ACCURATE;
-
-/// Makes the replication protocol `R` available as a model on the command line.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct ReplicationEntry<R>(pub R);
 
 struct ToCheck(Scenario);
 
@@ -42,7 +34,7 @@ impl Visitor for ToCheck {
     }
 }
 
-/// A type-erased `ReplicationEntry`.
+/// A type-erased [`Replication`].
 pub trait AnyReplication: Entry {
     /// Tries each combination of writer, reader and network partition, looking for a loss of
     /// availability or linearizability. Uses the parameters of `instance`, and injects the bug
@@ -61,9 +53,9 @@ pub trait AnyReplication: Entry {
     fn delays(&self, instance: &str) -> Result<Delays, UsageError>;
 }
 
-impl<R: Replication> AnyReplication for ReplicationEntry<R> {
+impl<R: Replication> AnyReplication for R {
     fn attack(&self, name: &str, mutant: Option<&str>) -> Result<Vec<Attack>, UsageError> {
-        let written = |name| instance(R::NAME, name, R::instances().all());
+        let written = |name| instance(R::NAME, name, R::instances());
         let parameters = match written(name) {
             Ok(instance) => instance.parameters,
             // `name` is not a hand-written instance, but it may be a generated one. A generated
@@ -83,62 +75,29 @@ impl<R: Replication> AnyReplication for ReplicationEntry<R> {
     }
 }
 
-fn delays_of<R: Replication>(name: &str) -> Result<Delays, UsageError> {
-    let instance = instance(R::NAME, name, R::instances().all())?;
+pub(super) fn delays_of<R: Replication>(name: &str) -> Result<Delays, UsageError> {
+    let instance = instance(R::NAME, name, R::instances())?;
     R::show(&instance.parameters, None, ToCount)
 }
 
-impl<R: Replication> Family for ReplicationEntry<R> {
-    type Parameters = R::Parameters;
-    const NAME: &'static str = R::NAME;
-    const SUMMARY: &'static str = R::SUMMARY;
-    const TOURS: &'static str = R::TOURS;
-    const FEATURES: Option<&'static dyn Features> = Some(&R::FEATURES);
+/// Builds the model from valid parameters, with the bug `mutant` if one is given.
+pub(super) fn build<R: Replication>(
+    parameters: &R::Parameters,
+    mutant: Option<&str>,
+) -> Result<Box<dyn AnyModel>, UsageError> {
+    R::show(parameters, mutant, ToCheck(parameters.scenario().clone()))
+}
 
-    fn presentation() -> Presentation {
-        R::presentation()
-    }
-
-    fn instances() -> Vec<Instance<R::Parameters>> {
-        R::instances().all()
-    }
-
-    fn validate(parameters: &R::Parameters) -> Result<(), String> {
-        parameters.scenario().validate_terms(R::CAMPAIGNS)?;
-        parameters.validate()
-    }
-
-    fn model(parameters: &R::Parameters) -> Box<dyn AnyModel> {
-        let scenario = parameters.scenario().clone();
-        let shown = R::show(parameters, None, ToCheck(scenario));
-        shown.expect("the right protocol can be had with all parameters")
-    }
-
-    fn liveness_assumptions(parameters: &R::Parameters) -> Vec<String> {
-        let Scenario {
-            keeps, environment, ..
-        } = parameters.scenario();
-        let is_cut = environment.partitions > 0 && !environment.heals;
-        let added = [Promise::Available, Promise::Convergent];
-        let keeps = keeps.iter().chain(added.iter().filter(|_| !is_cut));
-        vec![format!(
-            "{ACCURATE} --keeps {}",
-            keeps.unique_by(|it| it.name()).join(",")
-        )]
-    }
-
-    const TABULATES_REFUTED: bool = true;
-
-    fn tables(checked: &[Report], _: &Settings<'_>) -> Vec<AddedTable> {
-        atlas_table::of_model(R::NAME, checked, &delays_of::<R>)
-    }
-
-    fn mutants() -> Vec<MutantSummary> {
-        R::mutants()
-    }
-
-    fn mutant(parameters: &R::Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        let scenario = parameters.scenario().clone();
-        R::show(parameters, Some(name), ToCheck(scenario))
-    }
+/// The flags that `--liveness` adds.
+pub(super) fn liveness_flags(scenario: &Scenario) -> String {
+    let Scenario {
+        keeps, environment, ..
+    } = scenario;
+    let is_cut = environment.partitions > 0 && !environment.heals;
+    let added = [Promise::Available, Promise::Convergent];
+    let keeps = keeps.iter().chain(added.iter().filter(|_| !is_cut));
+    format!(
+        "{ACCURATE} --keeps {}",
+        keeps.unique_by(|it| it.name()).join(",")
+    )
 }

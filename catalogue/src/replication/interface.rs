@@ -1,18 +1,18 @@
 //! The traits that each replication protocol and its parameters implement.
 
 use clap::Args;
-use quorate_checker::entry::{MutantSummary, UsageError};
-use quorate_checker::presentation::Presentation;
+use quorate_checker::entry::{Family, UsageError};
 use serde::Serialize;
 
 use super::Replicated;
 use super::object::Object;
 use super::scenario::Scenario;
-use crate::features::FeatureFiles;
-use crate::instances::Instances;
 
 /// The parameters of models of replicated objects.
 pub trait ModelParameters: Args + Clone + Default + Serialize + Send + Sync + 'static {
+    /// True if the protocol holds elections. The model then bounds the number of terms.
+    const CAMPAIGNS: bool = false;
+
     /// Validates the parameters.
     ///
     /// # Errors
@@ -25,37 +25,7 @@ pub trait ModelParameters: Args + Clone + Default + Serialize + Send + Sync + 's
 }
 
 /// A way to replicate objects.
-pub trait Replication: Copy + Sync + 'static {
-    /// The parameters.
-    type Parameters: ModelParameters;
-
-    /// The model's name on the command line.
-    const NAME: &'static str;
-
-    /// A one-line description of the model.
-    const SUMMARY: &'static str;
-
-    /// Guided tours through runs of the model: see
-    /// [`Family::TOURS`](quorate_checker::entry::Family::TOURS).
-    const TOURS: &'static str = "";
-
-    /// The protocol features to check in combination: see
-    /// [`Family::FEATURES`](quorate_checker::entry::Family::FEATURES).
-    const FEATURES: FeatureFiles;
-
-    /// True if the protocol holds elections. The model then bounds the number of terms.
-    const CAMPAIGNS: bool = false;
-
-    /// The named instances.
-    fn instances() -> &'static Instances<Self::Parameters>;
-
-    /// The titles, bounds and highlighted properties to show in reports: see
-    /// [`Family::presentation`](quorate_checker::entry::Family::presentation).
-    fn presentation() -> Presentation;
-
-    /// The mutants.
-    fn mutants() -> Vec<MutantSummary>;
-
+pub trait Replication: Family<Parameters: ModelParameters> + 'static {
     /// Builds the protocol from `parameters`, applies `mutant` if given, and calls `visitor`.
     ///
     /// # Errors

@@ -2,15 +2,21 @@
 
 use quorate::protocol::Protocol;
 use quorate::{paxos, replication as cores};
-use quorate_checker::entry::{MutantSummary, UsageError};
+use quorate_checker::Settings;
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::{Family, MutantSummary, UsageError};
+use quorate_checker::features::Features;
+use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{Headline, Presentation};
+use quorate_checker::report::{AddedTable, Report};
 use quorate_system::mutant::{Bug, Mutated};
 
-use super::interface::{Replication, Visitor};
+use super::entry::{build, delays_of, liveness_flags};
+use super::interface::{ModelParameters, Replication, Visitor};
 use super::object::{Counters, Registers, Sets, WriteOnceRegisters};
 use super::{
-    log_based, operation_based, presented, primary_backup, quorum, state_based, t_connected,
-    write_once,
+    atlas_table, log_based, operation_based, presented, primary_backup, quorum, state_based,
+    t_connected, write_once,
 };
 use crate::entry::{find, right_or_wrong, summaries};
 use crate::features::FeatureFiles;
@@ -18,8 +24,8 @@ use crate::instances::Instances;
 use crate::mutant::Mutant;
 use crate::presentation::{Group, Titles};
 
-/// Declares a protocol's type and implements [`Replication`]. `$module` must have the submodules
-/// `parameters` and `mutants`. The macro has two forms:
+/// Declares a protocol's type and implements `Family` and [`Replication`]. `$module` must have the
+/// submodules `parameters` and `mutants`. The macro has two forms:
 ///
 /// * For a protocol that always replicates the same data type, `objects` is that type, such as
 ///   `Registers`. `published` is the correct implementation of the protocol's `Rules` trait, which
@@ -48,10 +54,11 @@ macro_rules! replication {
         #[derive(Clone, Copy, Debug)]
         pub struct $type;
 
-        impl Replication for $type {
+        impl Family for $type {
             type Parameters = $module::parameters::Parameters;
             $($constant)*
-            const FEATURES: FeatureFiles = FeatureFiles {
+            const TABULATES_REFUTED: bool = true;
+            const FEATURES: Option<&'static dyn Features> = Some(&FeatureFiles {
                 declaration: concat!(
                     include_str!("../environment.txt"),
                     include_str!("environment.txt"),
@@ -59,18 +66,35 @@ macro_rules! replication {
                 ),
                 combinations: include_str!(concat!(stringify!($module), "/combinations.txt")),
                 swarm: "",
-            };
+            });
 
-            fn instances() -> &'static Instances<Self::Parameters> {
+            fn instances() -> Vec<Instance<Self::Parameters>> {
                 static INSTANCES: Instances<$module::parameters::Parameters> =
                     Instances::of(include_str!(concat!(stringify!($module), "/instances.txt")));
-                &INSTANCES
+                INSTANCES.all()
+            }
+
+            fn validate(parameters: &Self::Parameters) -> Result<(), String> {
+                parameters.scenario().validate_terms(Self::Parameters::CAMPAIGNS)?;
+                parameters.validate()
+            }
+
+            fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel> {
+                build::<Self>(parameters, None).expect("only a mutant can be refused")
+            }
+
+            fn liveness_assumptions(parameters: &Self::Parameters) -> Vec<String> {
+                vec![liveness_flags(parameters.scenario())]
+            }
+
+            fn tables(checked: &[Report], _: &Settings<'_>) -> Vec<AddedTable> {
+                atlas_table::of_model(Self::NAME, checked, &delays_of::<Self>)
             }
 
             fn presentation() -> Presentation {
                 static TITLES: Titles = Titles::with_reasons(
                     presented::TITLES,
-                    &[$((<$type as Replication>::NAME, $reason))?],
+                    &[$(($type::NAME, $reason))?],
                 );
                 let mut shown = presented::new(&TITLES, &$flags, $first);
                 shown.headlines = vec![$headline];
@@ -81,6 +105,15 @@ macro_rules! replication {
                 summaries(Self::NAME, $module::mutants::MUTANTS)
             }
 
+            fn mutant(
+                parameters: &Self::Parameters,
+                name: &str,
+            ) -> Result<Box<dyn AnyModel>, UsageError> {
+                build::<Self>(parameters, Some(name))
+            }
+        }
+
+        impl Replication for $type {
             fn show<V: Visitor>(
                 parameters: &Self::Parameters,
                 mutant: Option<&str>,
@@ -137,7 +170,6 @@ replication! {
     reason: "A replica answers a read from its own copy, which can lag behind the committed log.";
     const NAME: &'static str = "log-based";
     const SUMMARY: &'static str = "registers on a replicated log (Raft)";
-    const CAMPAIGNS: bool = true;
 }
 
 replication! {
@@ -147,7 +179,6 @@ replication! {
     headline: Headline::holds_in("linearizable", "default", "linearizable on Paxos");
     const NAME: &'static str = "write-once";
     const SUMMARY: &'static str = "consistency of write-once registers (Paxos)";
-    const CAMPAIGNS: bool = true;
 }
 
 replication! {

@@ -4,10 +4,9 @@ use quorate::three_phase_commit::{Published, Rules, ThreePhaseCommit};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
+use quorate_checker::entry::{ActorMutant, Family};
 use quorate_checker::explorer::About;
 use quorate_checker::features::Features;
-use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_checker::report::{AddedTable, Report};
 use quorate_system::cost;
@@ -17,7 +16,7 @@ use quorate_system::mutant::Mutated;
 use serde_json::Value;
 
 use super::mutants::{MUTANTS, TimeoutsAlone};
-use super::parameters::{INSTANCES, OnFailure, Parameters};
+use super::parameters::{OnFailure, Parameters};
 use super::properties::{AGREEMENT_PARTED, NON_BLOCKING};
 use super::{model, properties, protocol};
 use crate::actor_mutants::{Exception, actor_mutants};
@@ -25,7 +24,7 @@ use crate::atomic_commit;
 use crate::atomic_commit::AGREEMENT;
 use crate::atomic_commit::comparison::{self, Comparison, compared};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
-use crate::entry::{ACCURATE, features, find, instances_and_mutants, summaries};
+use crate::entry::{ACCURATE, features, find, instances_and_mutants};
 use crate::presentation::{self, Bounds, Described, Group, Titles};
 
 /// The protocol's rules without any injected bug. The type is `&dyn Rules`, as for the mutants, so

@@ -54,7 +54,7 @@ fn the_benchmark_expects_the_message_delays_that_the_models_count() {
 }
 
 fn kept<R: Replication>(name: &str) -> Vec<Consistency> {
-    let mut instances = R::instances().all().into_iter();
+    let mut instances = R::instances().into_iter();
     let named = instances.find(|instance| instance.name == name);
     let parameters = named.expect("an instance of this name").parameters;
     let promises = parameters.scenario().keeps.iter();

@@ -6,7 +6,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use quorate::protocol::ProcessId;
 use quorate_checker::entry::no_flags;
-use quorate_checker::instances::instance;
 use quorate_checker::quotient::Quotient;
 use quorate_checker::report::json_line;
 use quorate_checker::{

@@ -1,9 +1,6 @@
 //! What a liveness check says about its bounds, and about the states before stabilisation.
 
-use quorate_checker::entry::parsed_flags;
-use quorate_checker::instances::instance;
 use quorate_checker::{Condition, Property, Settings};
-use quorate_models::catalogue::model;
 use quorate_models::{paxos, two_phase_commit};
 use quorate_system::explore;
 use quorate_test_support::Text;

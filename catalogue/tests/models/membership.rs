@@ -1,7 +1,6 @@
 //! What the instances of the membership model do not show by themselves.
 
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::instances::instance;
 use quorate_checker::{Condition, Property, Settings};
 use quorate_models::catalogue;
 use quorate_models::membership::mutants::{Bug, MUTANTS};

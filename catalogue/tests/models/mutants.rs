@@ -2,10 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use clap::Command;
 use quorate::protocol::Protocol;
 use quorate_checker::Settings;
-use quorate_checker::instances::instance;
 use quorate_checker::report::Outcome;
 use quorate_models::catalogue::MODELS;
 use quorate_models::entry::find;

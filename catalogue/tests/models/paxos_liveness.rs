@@ -4,7 +4,7 @@
 use std::collections::{HashSet, VecDeque};
 
 use quorate::paxos::State;
-use quorate_checker::entry::{UsageError, parsed_flags};
+use quorate_checker::entry::UsageError;
 use quorate_checker::quotient::Quotient;
 use quorate_checker::report::{Outcome, Report};
 use quorate_checker::{Answer, Claimed, Settings};

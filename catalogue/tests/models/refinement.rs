@@ -2,7 +2,6 @@
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::Configuration;
-use quorate_checker::entry::parsed_flags;
 use quorate_checker::features::Sign;
 use quorate_checker::report::{MutantReport, Outcome};
 use quorate_checker::{Settings, Walks};

@@ -1,7 +1,6 @@
 //! Verdicts on replicated objects fit together: those on stronger and weaker models, those with a cut and with a delay, and all with
 //! what is known to be impossible.
 
-use clap::Command;
 use itertools::Itertools;
 use quorate::consistency::Consistency;
 use quorate::protocol::ProcessId;
@@ -11,7 +10,6 @@ use quorate::replication::primary_backup::{
 use quorate::replication::{Operation, Output, Request, Response};
 use quorate_checker::Settings;
 use quorate_checker::report::Report;
-use quorate_models::catalogue::model;
 use quorate_models::replication::atlas::{ROWS, Row, failed_premises, table};
 use quorate_models::replication::cap::{Attacks, attack_all, cap};
 use quorate_models::replication::delays::Delays;

@@ -1,8 +1,6 @@
 //! The model of operators, addresses and disks.
 
 use quorate_checker::Settings;
-use quorate_checker::entry::parsed_flags;
-use quorate_models::catalogue;
 
 use crate::named;
 

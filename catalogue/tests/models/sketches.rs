@@ -2,11 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use clap::Command;
 use quorate_checker::Settings;
 use quorate_checker::report::Outcome;
 use quorate_models::atomic_commit::{AGREEMENT as AC1, ALL_COMMIT, STABILITY};
-use quorate_models::catalogue;
 use quorate_models::catalogue::{MODELS, model};
 use quorate_models::paxos::bounded_liveness::ALL_LEARN;
 use quorate_models::paxos::properties as paxos;

@@ -11,7 +11,7 @@ use quorate::protocol::{Permutation, Permute, ProcessId, ProcessSet};
 use quorate::raft::{Message, Output, Register, Request, Role, State, Term, Timer};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Entry, parsed_flags};
-use quorate_checker::instances::{instance, with_flags};
+use quorate_checker::instances::with_flags;
 use quorate_checker::quotient::SAME_STEPS;
 use quorate_checker::report::{Outcome, PropertyReport, Report};
 use quorate_checker::{Claimed, Condition, Property, Search, Settings};

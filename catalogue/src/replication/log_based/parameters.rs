@@ -64,6 +64,8 @@ impl Parameters {
 }
 
 impl ModelParameters for Parameters {
+    const CAMPAIGNS: bool = true;
+
     fn validate(&self) -> Result<(), String> {
         let registers = LogBased::<char, u8>::new(self.configuration());
         let registers = registers.map_err(|error| error.to_string())?;

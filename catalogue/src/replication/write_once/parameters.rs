@@ -41,6 +41,8 @@ impl Parameters {
 }
 
 impl ModelParameters for Parameters {
+    const CAMPAIGNS: bool = true;
+
     fn validate(&self) -> Result<(), String> {
         let registers = quorate::registers::Registers::<Key, Value>::new(self.nodes.into());
         let registers = registers.map_err(|error| error.to_string())?;
