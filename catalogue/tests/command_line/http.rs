@@ -36,6 +36,8 @@ fn assert_status(explorer: &Explorer, request: &str, status: u16) -> String {
         "{context}"
     );
     assert_eq!(field(&response, "Connection"), Some("close"), "{context}");
+    let sniffing = field(&response, "X-Content-Type-Options");
+    assert_eq!(sniffing, Some("nosniff"), "{context}");
     let (_, body) = response.split_once("\r\n\r\n").unwrap();
     if request.starts_with("HEAD") || status == 304 {
         assert_eq!(body, "", "{context}");

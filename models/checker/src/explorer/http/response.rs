@@ -50,7 +50,7 @@ impl Response {
         let field = self.field.as_ref();
         let mut bytes = format!(
             "HTTP/1.1 {status}\r\nDate: {}\r\nContent-Type: {}; charset=utf-8\r\n\
-             Content-Length: {}\r\nX-Content-Type-Settings: nosniff\r\nConnection: close\r\n{}\r\n",
+             Content-Length: {}\r\nX-Content-Type-Options: nosniff\r\nConnection: close\r\n{}\r\n",
             httpdate::fmt_http_date(SystemTime::now()),
             self.content_type,
             self.body.len(),
