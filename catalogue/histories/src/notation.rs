@@ -17,6 +17,9 @@ pub(crate) trait Notation: Specification + Sized {
     /// The name of the object's type.
     const NAME: &'static str;
 
+    /// Whether `--ignore-nil-reads` applies. In the other types, nil is an ordinary value.
+    const IGNORES_NIL_READS: bool = false;
+
     /// Creates the object, with the given initial value if there is one.
     ///
     /// # Errors
@@ -24,8 +27,11 @@ pub(crate) trait Notation: Specification + Sized {
     /// If the value is invalid for this type of object.
     fn new(initial: Option<Datum>, data: &mut Data) -> Result<Self, String>;
 
-    /// Infers the initial value from `operations`, for use when the user gave none.
-    fn inferred(self, operations: &[Call<Self>]) -> Self;
+    /// Infers the initial value from the operations, for use when the user gave none. By default,
+    /// nothing is inferred.
+    fn inferred(self, _: &[Call<Self>]) -> Self {
+        self
+    }
 
     /// Builds a request from an operation's name (`function`, such as `write`) and its `argument`.
     ///
@@ -51,9 +57,17 @@ pub(crate) trait Notation: Specification + Sized {
         data: &mut Data,
     ) -> Result<Self::Response, String>;
 
-    /// If `request` is a compare-and-swap, returns the response that means "the comparison failed".
+    /// If the request is a compare-and-swap, returns the response that means "the comparison failed".
     /// Returns `None` for any other request.
-    fn refusal(&self, request: &Self::Request) -> Option<Self::Response>;
+    fn refusal(&self, _: &Self::Request) -> Option<Self::Response> {
+        None
+    }
+
+    /// Discards the operation's `nil` results, and returns whether there were any. This treats a
+    /// read of nil as Knossos does: the value is unknown, so any state allows the read.
+    fn ignore_nil_reads(_: &mut Call<Self>, _nil: DatumId) -> bool {
+        false
+    }
 
     /// Formats an operation for a report.
     fn tell(
@@ -113,14 +127,11 @@ fn told_swap(expected: &str, new: &str, is_swapped: Option<bool>) -> String {
 
 impl Notation for Register<DatumId> {
     const NAME: &'static str = "register";
+    const IGNORES_NIL_READS: bool = true;
 
     fn new(initial: Option<Datum>, data: &mut Data) -> Result<Self, String> {
         let initial = data.id(initial.unwrap_or_default());
         Ok(Self { initial })
-    }
-
-    fn inferred(self, _: &[Call<Self>]) -> Self {
-        self
     }
 
     fn request(
@@ -157,6 +168,14 @@ impl Notation for Register<DatumId> {
     fn refusal(&self, request: &Self::Request) -> Option<Self::Response> {
         let is_swap = matches!(request, RegisterRequest::Swap { .. });
         is_swap.then_some(RegisterResponse::Swapped(false))
+    }
+
+    fn ignore_nil_reads(call: &mut Call<Self>, nil: DatumId) -> bool {
+        let is_nil = call.response == Some(RegisterResponse::Value(nil));
+        if is_nil {
+            (call.returned, call.response) = (None, None);
+        }
+        is_nil
     }
 
     fn tell(
@@ -308,14 +327,11 @@ fn parts(datum: Datum, data: &mut Data) -> Result<Vec<ReadPart>, String> {
 
 impl Notation for MultiRegister<DatumId> {
     const NAME: &'static str = "multi-register";
+    const IGNORES_NIL_READS: bool = true;
 
     fn new(initial: Option<Datum>, data: &mut Data) -> Result<Self, String> {
         let initial = data.id(initial.unwrap_or_default());
         Ok(Self { initial })
-    }
-
-    fn inferred(self, _: &[Call<Self>]) -> Self {
-        self
     }
 
     fn request(
@@ -348,8 +364,18 @@ impl Notation for MultiRegister<DatumId> {
         Ok(reads.map(|(_, value)| data.id(value)).collect())
     }
 
-    fn refusal(&self, _: &Self::Request) -> Option<Self::Response> {
-        None
+    fn ignore_nil_reads(call: &mut Call<Self>, nil: DatumId) -> bool {
+        let Some(values) = call.response.as_mut().filter(|it| it.contains(&nil)) else {
+            return false;
+        };
+        let mut results = values.iter();
+        (call.request)
+            .retain(|part| matches!(part, Part::Write(..)) || results.next() != Some(&nil));
+        values.retain(|value| *value != nil);
+        if call.request.is_empty() {
+            (call.returned, call.response) = (None, None);
+        }
+        true
     }
 
     fn tell(
@@ -378,10 +404,6 @@ impl Notation for Counter {
         Ok(Self { initial })
     }
 
-    fn inferred(self, _: &[Call<Self>]) -> Self {
-        self
-    }
-
     fn request(
         &self,
         function: Function,
@@ -407,10 +429,6 @@ impl Notation for Counter {
         }
     }
 
-    fn refusal(&self, _: &CounterRequest) -> Option<CounterResponse> {
-        None
-    }
-
     fn tell(
         &self,
         request: &CounterRequest,
@@ -431,10 +449,6 @@ impl Notation for Set<DatumId> {
     fn new(initial: Option<Datum>, _: &mut Data) -> Result<Self, String> {
         without_initial(initial, Self::NAME)?;
         Ok(Self::default())
-    }
-
-    fn inferred(self, _: &[Call<Self>]) -> Self {
-        self
     }
 
     fn request(
@@ -475,10 +489,6 @@ impl Notation for Set<DatumId> {
         Ok(SetResponse::Elements(ids.into_iter().collect()))
     }
 
-    fn refusal(&self, _: &Self::Request) -> Option<Self::Response> {
-        None
-    }
-
     fn tell(
         &self,
         request: &Self::Request,
@@ -513,10 +523,6 @@ impl Notation for Queue<DatumId> {
         Ok(Self::default())
     }
 
-    fn inferred(self, _: &[Call<Self>]) -> Self {
-        self
-    }
-
     fn request(
         &self,
         function: Function,
@@ -541,10 +547,6 @@ impl Notation for Queue<DatumId> {
             (QueueRequest::Dequeue, Datum::Nil) => QueueResponse::Dequeued(None),
             (QueueRequest::Dequeue, element) => QueueResponse::Dequeued(Some(data.id(element))),
         })
-    }
-
-    fn refusal(&self, _: &Self::Request) -> Option<Self::Response> {
-        None
     }
 
     fn tell(
@@ -572,10 +574,6 @@ impl Notation for Mutex {
         Ok(Self)
     }
 
-    fn inferred(self, _: &[Call<Self>]) -> Self {
-        self
-    }
-
     fn request(&self, function: Function, _: Datum, _: &mut Data) -> Result<MutexRequest, String> {
         match function {
             Function::Acquire => Ok(MutexRequest::Acquire),
@@ -586,10 +584,6 @@ impl Notation for Mutex {
 
     fn response(&self, _: &MutexRequest, _: Datum, _: &mut Data) -> Result<MutexResponse, String> {
         Ok(MutexResponse)
-    }
-
-    fn refusal(&self, _: &MutexRequest) -> Option<MutexResponse> {
-        None
     }
 
     fn tell(&self, request: &MutexRequest, _: Option<&MutexResponse>, _: &Data) -> String {

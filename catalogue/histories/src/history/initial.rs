@@ -14,7 +14,6 @@ use quorate::consistency::{
     Object, Part, Queue, Register, RegisterRequest, RegisterResponse, Set,
 };
 
-use super::nil_reads::NilReads;
 use crate::datum::{Data, Datum, DatumId};
 use crate::files::edn;
 use crate::notation::Notation;
@@ -55,7 +54,7 @@ impl<S> Alternative<S> {
 }
 
 /// Handles an object type's initial value. The default methods suit objects that start empty.
-pub(super) trait Initial: Notation + NilReads {
+pub(super) trait Initial: Notation {
     /// Whether the object consists of registers, each of which can have its own initial value.
     const HAS_REGISTERS: bool = false;
 

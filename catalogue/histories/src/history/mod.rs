@@ -4,7 +4,6 @@
 mod clock;
 mod guess;
 mod initial;
-mod nil_reads;
 mod pairing;
 mod reading;
 mod typed;
