@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 use quorate::protocol::{Driver, Protocol};
-use quorate::raft::{Durable, Message, Raft, Record, Register, State, StateMachine, Term};
+use quorate::raft::{Message, Raft, Record, Register, StateMachine, Term};
 use quorate_actors::renumber::Renumber;
 use quorate_system::mutant::Like;
 use quorate_system::other_words::hold_back_in_other_words;
@@ -17,7 +17,7 @@ pub fn with_other_terms(
     let terms = || 0..=highest.unwrap_or(0);
     let renamed = sent.iter().flat_map(|envelope| {
         terms().map(|other| Envelope {
-            message: renamed_message(&envelope.message, &mut |kind, term| match kind {
+            message: renamed(&envelope.message, &mut |kind, term| match kind {
                 Kind::Current => other,
                 Kind::OfEntry => term,
             }),
@@ -62,54 +62,37 @@ impl<P: Like<Raft<Register>>> HaveTerms<P> for Servers {
     }
 
     fn renamed_process(process: &Process<P>, rename: Rename<'_>) -> Process<P> {
-        renamed_process(process, rename)
+        let driver = process.driver.as_ref().map(|driver| {
+            let hold_back = hold_back_in_other_words(
+                &driver.hold_back,
+                &mut (&mut *rename),
+                |record, rename| renamed_record(record, *rename),
+                |message, rename| renamed(message, *rename),
+                |output, rename| renamed(output, *rename),
+            );
+            let state = renamed(&driver.state, rename);
+            Driver { state, hold_back }
+        });
+        Process {
+            id: process.id,
+            driver,
+            durable: renamed(&process.durable, rename),
+        }
     }
 
     fn renamed_message(message: &Message<Register>, rename: Rename<'_>) -> Message<Register> {
-        renamed_message(message, rename)
-    }
-}
-
-pub(super) fn renamed_process<P: Like<Raft<Register>>>(
-    process: &Process<P>,
-    rename: Rename<'_>,
-) -> Process<P> {
-    let driver = process.driver.as_ref().map(|driver| {
-        let hold_back = hold_back_in_other_words(
-            &driver.hold_back,
-            &mut (&mut *rename),
-            |record, rename| renamed_record(record, *rename),
-            |message, rename| renamed_message(message, *rename),
-            |output, rename| renamed(output, *rename),
-        );
-        let state = renamed_state(&driver.state, rename);
-        Driver { state, hold_back }
-    });
-    Process {
-        id: process.id,
-        driver,
-        durable: renamed_durable(&process.durable, rename),
+        renamed(message, rename)
     }
 }
 
 /// Renames a value whose first term is a current one. Its other terms are those of entries.
-fn renamed<T: Renumber>(value: &T, rename: Rename<'_>) -> T {
+pub fn renamed<T: Renumber>(value: &T, rename: Rename<'_>) -> T {
     let mut is_first = true;
     value.renumbered(&mut |term| match std::mem::take(&mut is_first) {
         true => rename(Kind::Current, term),
         false if term == 0 => 0,
         false => rename(Kind::OfEntry, term),
     })
-}
-
-/// Returns a copy of a server's volatile state, with `rename` applied to its term numbers.
-pub fn renamed_state<M: StateMachine>(knows: &State<M>, rename: Rename<'_>) -> State<M> {
-    renamed(knows, rename)
-}
-
-/// Returns a copy of a server's durable state, with `rename` applied to its term numbers.
-pub fn renamed_durable<M: StateMachine>(durable: &Durable<M>, rename: Rename<'_>) -> Durable<M> {
-    renamed(durable, rename)
 }
 
 /// Returns a copy of a disk record, with `rename` applied to its term numbers.
@@ -121,9 +104,4 @@ pub fn renamed_record<M: StateMachine>(record: &Record<M>, rename: Rename<'_>) -
         Record::Snapshot { .. } | Record::Committed { .. } => {}
     }
     record
-}
-
-/// Returns a copy of `message`, with `rename` applied to its term numbers.
-pub fn renamed_message<M: StateMachine>(message: &Message<M>, rename: Rename<'_>) -> Message<M> {
-    renamed(message, rename)
 }

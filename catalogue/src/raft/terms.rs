@@ -21,7 +21,7 @@ use quorate_system::{
 
 use super::Model;
 use super::application::Clients;
-use super::other_terms::{HaveTerms, Kind, Rename, Servers, renamed_message, renamed_process};
+use super::other_terms::{HaveTerms, Kind, Rename, Servers, renamed};
 use super::properties::AnyRaft;
 
 /// Renumbers the terms of `state` canonically.
@@ -52,7 +52,7 @@ pub(super) struct TermNumbering;
 
 impl<P: AnyRaft> Numbering<P, Clients> for TermNumbering {
     fn in_process(&self, model: &Model<P>, process: &Process<P>) -> BTreeSet<Number> {
-        let mut terms = listed(|note| renamed_process(process, note));
+        let mut terms = listed(|note| Servers::renamed_process(process, note));
         if (model.application()).takes_part(model.environment(), process.id, process) {
             terms.extend(Servers::current(process).map(|term| (term, OF_SERVER)));
         }
@@ -60,15 +60,15 @@ impl<P: AnyRaft> Numbering<P, Clients> for TermNumbering {
     }
 
     fn in_message(&self, message: &P::Message) -> BTreeSet<Number> {
-        listed(|note| renamed_message(message, note))
+        listed(|note| renamed(message, note))
     }
 
     fn renamed_process(&self, process: &Process<P>, renaming: &Renaming) -> Process<P> {
-        renamed_process(process, &mut by(renaming))
+        Servers::renamed_process(process, &mut by(renaming))
     }
 
     fn renamed_message(&self, message: &P::Message, renaming: &Renaming) -> P::Message {
-        renamed_message(message, &mut by(renaming))
+        renamed(message, &mut by(renaming))
     }
 
     fn canonical(&self, terms: &[Number], _: Faults) -> Renaming {

@@ -13,9 +13,7 @@ use quorate_system::{Application, Envelope, Knowledge, Process, System, SystemSt
 
 use super::{BY_COPIES, BY_REQUEST, Key, Replicated, Value, object};
 use crate::raft::cut::canonical_on_each_side;
-use crate::raft::other_terms::{
-    HaveTerms, Rename, renamed_durable, renamed_message, renamed_record, renamed_state,
-};
+use crate::raft::other_terms::{HaveTerms, Rename, renamed, renamed_record};
 use crate::raft::shown;
 use crate::raft::spent::is_late;
 
@@ -145,20 +143,20 @@ impl HaveTerms<AnyLogBased> for Replicas {
                 |output, _| output.clone(),
             ),
             state: State {
-                server: renamed_state(&driver.state.server, rename),
+                server: renamed(&driver.state.server, rename),
                 ..driver.state.clone()
             },
         });
         Process {
             id: process.id,
             driver,
-            durable: renamed_durable(&process.durable, rename),
+            durable: renamed(&process.durable, rename),
         }
     }
 
     fn renamed_message(message: &Message<Key, Value>, rename: Rename<'_>) -> Message<Key, Value> {
         match message {
-            Message::Raft(message) => Message::Raft(renamed_message(message, rename)),
+            Message::Raft(message) => Message::Raft(renamed(message, rename)),
             Message::Forward { .. } | Message::Version { .. } => message.clone(),
         }
     }
