@@ -4,7 +4,7 @@
 use quorate::protocol::Protocol;
 use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
 use quorate_system::scoped::{self, Quantifier};
-use quorate_system::{Application, Disk, Environment, Process, System};
+use quorate_system::{Application, Process, System};
 use stateright::Model;
 
 /// An invariant.
@@ -86,21 +86,4 @@ pub(crate) fn timers<P: Protocol + 'static, A: Application<P> + 'static>(
         strength,
         ..System::timers()
     }
-}
-
-/// Fairness of flushes, recoveries and heals, each only if `environment` has such steps.
-pub(crate) fn fair_environment<P: Protocol + 'static, A: Application<P> + 'static>(
-    environment: &Environment,
-) -> Vec<Fairness<System<P, A>>> {
-    let mut fairness = Vec::new();
-    if environment.disk == Disk::Buffered {
-        fairness.push(System::flushes());
-    }
-    if environment.crashes > 0 && environment.recovery {
-        fairness.push(System::recoveries());
-    }
-    if environment.partitions > 0 && environment.heals {
-        fairness.push(System::heals());
-    }
-    fairness
 }

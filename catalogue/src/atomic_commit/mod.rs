@@ -9,6 +9,7 @@ use std::iter;
 use quorate::atomic_commit::{Output, Request, name};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate_checker::shown::Fact;
+use quorate_system::PROCESSES_MAX;
 use serde_json::Value;
 
 pub mod application;
@@ -27,6 +28,23 @@ impl<P: Protocol<Request = Request, Output = Output, State: Shown>> AnyAtomicCom
 pub trait Shown {
     /// Lists the process's progress in each transaction that it remembers.
     fn facts(&self) -> Vec<Fact>;
+}
+
+/// Validates `--participants` and `--transactions`.
+pub(crate) fn validate_size(participants: u16, transactions: u8) -> Result<(), String> {
+    if participants == 0 {
+        return Err("--participants must be at least 1".into());
+    }
+    if participants >= PROCESSES_MAX {
+        return Err(format!(
+            "--participants {participants} is too large: the maximum is {}",
+            PROCESSES_MAX - 1
+        ));
+    }
+    if transactions == 0 {
+        return Err("--transactions must be at least 1".into());
+    }
+    Ok(())
 }
 
 /// Formats `phase` on one line, then a "name: status" line per participant.

@@ -147,6 +147,6 @@ fn fairness<O: Object, P: Replicated<O>>(scenario: &Scenario) -> Vec<Fairness<Mo
     };
     let timers = property::timers(strength);
     let mut fairness = vec![System::deliveries(), timers];
-    fairness.extend(property::fair_environment(environment));
+    fairness.extend(System::fair_environment(environment));
     fairness
 }

@@ -2,9 +2,10 @@
 
 use clap::{ArgAction, Args, ValueEnum};
 use quorate_system::framework::{Framework, RequestOrder};
-use quorate_system::{Environment, NetworkKind, PROCESSES_MAX, Timers};
+use quorate_system::{Environment, NetworkKind, Timers};
 use serde::Serialize;
 
+use crate::atomic_commit::validate_size;
 use crate::instances::Instances;
 
 /// How an undecided participant proceeds after its coordinator has failed.
@@ -71,19 +72,7 @@ impl Parameters {
     ///
     /// Returns a message that names the invalid parameter and says how to fix it.
     pub fn validate(&self) -> Result<(), String> {
-        if self.participants == 0 {
-            return Err("--participants must be at least 1".into());
-        }
-        if self.participants >= PROCESSES_MAX {
-            return Err(format!(
-                "--participants {} is too large: the maximum is {}",
-                self.participants,
-                PROCESSES_MAX - 1
-            ));
-        }
-        if self.transactions == 0 {
-            return Err("--transactions must be at least 1".into());
-        }
+        validate_size(self.participants, self.transactions)?;
         self.framework.validate(&self.environment, self.requests)?;
         self.environment
             .validate(1 + usize::from(self.participants))

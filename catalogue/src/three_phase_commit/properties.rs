@@ -203,7 +203,7 @@ pub(crate) fn fairness<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<F
         // system is idle, so one timer can repeatedly disable another by firing first.
         fairness.push(property::timers(Strength::Strong));
     }
-    fairness.extend(property::fair_environment(environment));
+    fairness.extend(System::fair_environment(environment));
     fairness
 }
 

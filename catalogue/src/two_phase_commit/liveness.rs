@@ -221,7 +221,7 @@ pub fn fairness<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Fairness<M
             ..System::timers()
         });
     }
-    fairness.extend(property::fair_environment(environment));
+    fairness.extend(System::fair_environment(environment));
     fairness
 }
 

@@ -2,10 +2,11 @@
 
 use clap::{ArgAction, Args};
 use quorate::protocol::{ProcessId, ProcessSet};
+use quorate_system::Environment;
 use quorate_system::framework::{Framework, RequestOrder};
-use quorate_system::{Environment, PROCESSES_MAX};
 use serde::Serialize;
 
+use crate::atomic_commit::validate_size;
 use crate::instances::Instances;
 use crate::refinable::{Refinement, Settles};
 
@@ -69,19 +70,7 @@ impl Parameters {
     ///
     /// Returns a message that names the invalid parameter and says how to fix it.
     pub fn validate(&self) -> Result<(), String> {
-        if self.participants == 0 {
-            return Err("--participants must be at least 1".into());
-        }
-        if self.participants >= PROCESSES_MAX {
-            return Err(format!(
-                "--participants {} is too large: the maximum is {}",
-                self.participants,
-                PROCESSES_MAX - 1
-            ));
-        }
-        if self.transactions == 0 {
-            return Err("--transactions must be at least 1".into());
-        }
+        validate_size(self.participants, self.transactions)?;
         self.framework.validate(&self.environment, self.requests)?;
         if self.symmetry {
             self.framework

@@ -13,7 +13,7 @@ use serde::Serialize;
 
 use super::TITLES;
 use super::entry::in_system;
-use crate::environment::{Disk, Environment, FullLinks, Timers};
+use crate::environment::{Environment, FullLinks, Timers};
 use crate::model::script::Script;
 use crate::model::{Application, Settling, System, SystemState, scoped, settle};
 use crate::processes::Action;
@@ -282,15 +282,7 @@ fn default_fairness<P: Protocol>(environment: &Environment) -> Vec<Fairness<Mode
             ..System::timers()
         }),
     }
-    if environment.disk == Disk::Buffered {
-        fairness.push(System::flushes());
-    }
-    if environment.crashes > 0 && environment.recovery {
-        fairness.push(System::recoveries());
-    }
-    if environment.partitions > 0 && environment.heals {
-        fairness.push(System::heals());
-    }
+    fairness.extend(System::fair_environment(environment));
     if environment.stabilises {
         fairness.push(Fairness::weak("stabilisation", |_, action| {
             matches!(action, Action::Stabilise).then_some(0)

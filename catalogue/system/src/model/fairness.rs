@@ -79,6 +79,21 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
+    /// Fairness of flushes, recoveries and heals, each only if `environment` has such steps.
+    pub fn fair_environment(environment: &Environment) -> Vec<Fairness<Self>> {
+        let mut fairness = Vec::new();
+        if environment.disk == Disk::Buffered {
+            fairness.push(Self::flushes());
+        }
+        if environment.crashes > 0 && environment.recovery {
+            fairness.push(Self::recoveries());
+        }
+        if environment.partitions > 0 && environment.heals {
+            fairness.push(Self::heals());
+        }
+        fairness
+    }
+
     /// The fairness assumptions for a `Quotient`, a model that merges equivalent states. Messages
     /// arrive, timers fire and writes become durable. If `recoveries` is set, crashed processes
     /// also recover.
