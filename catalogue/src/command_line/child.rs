@@ -10,11 +10,15 @@ use serde::Deserialize;
 use quorate_checker::report::{Outcome, Stop};
 use quorate_checker::{FingerprintBits, MemoryLimit, Settings};
 
+/// The fields of the child's report that the parent needs, and how the child ended.
+#[derive(Deserialize)]
 pub struct Finished {
-    pub json: String,
     pub states: States,
     stopped: Option<String>,
     pub properties: Vec<Verdict>,
+    #[serde(skip)]
+    pub json: String,
+    #[serde(skip)]
     status: i32,
 }
 
@@ -23,13 +27,6 @@ pub struct States {
     pub unique: usize,
     pub generated: usize,
     pub depth: usize,
-}
-
-#[derive(Deserialize)]
-struct Fields {
-    states: States,
-    stopped: Option<String>,
-    properties: Vec<Verdict>,
 }
 
 #[derive(Deserialize)]
@@ -80,16 +77,10 @@ pub fn run(arguments: &[&str], settings: &Settings<'_>) -> Option<Finished> {
         .output()
         .ok()?;
     let json = String::from_utf8(output.stdout).ok()?;
-    let Fields {
-        states,
-        stopped,
-        properties,
-    } = serde_json::from_str(&json).ok()?;
+    let report = serde_json::from_str(&json).ok()?;
     Some(Finished {
         json,
-        states,
-        stopped,
-        properties,
         status: output.status.code()?,
+        ..report
     })
 }

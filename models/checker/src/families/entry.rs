@@ -47,9 +47,7 @@ pub trait Entry: Sync {
     fn summary(&self) -> &'static str;
 
     /// See [`Family::presentation`](crate::entry::Family::presentation).
-    fn presentation(&self) -> Presentation {
-        Presentation::default()
-    }
+    fn presentation(&self) -> Presentation;
 
     /// Lists the named instances. The generated ones come last.
     fn instances(&self) -> Vec<InstanceSummary>;
@@ -159,9 +157,7 @@ pub trait Entry: Sync {
     /// Returns the model parameters that [`open`](Self::open) would use, as a JSON object. If the
     /// result is `None`, the user cannot edit parameters in the Explorer.
     #[doc(hidden)]
-    fn parameters(&self, _subject: Subject<'_>, _flags: &ArgMatches) -> Option<Value> {
-        None
-    }
+    fn parameters(&self, subject: Subject<'_>, flags: &ArgMatches) -> Option<Value>;
 
     /// Opens an instance or a mutant for the Explorer.
     ///

@@ -3,13 +3,11 @@
 //! An example is `model=raft&instance=crash&--servers=5`. A parameter keeps the dashes of its flag,
 //! so that its name cannot collide with a fixed query key such as `model` or `instance`.
 
-use std::borrow::Cow;
-
-use clap::parser::ValueSource;
 use clap::{ArgMatches, Command};
 use itertools::Itertools;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
+use super::assumptions::FlagList;
 use super::entry::{Entry, Subject};
 use crate::reports::listed::UsageError;
 use crate::reports::opened::Opened;
@@ -79,26 +77,13 @@ impl Selection {
             Subject::Instance(name) => (Some(name), None),
             Subject::Mutant { name, instance } => (instance, Some(name)),
         };
-        let mut flags = Vec::new();
-        for flag in parser(entry).get_arguments() {
-            let id = flag.get_id().as_str();
-            let is_given = matches.value_source(id) == Some(ValueSource::CommandLine);
-            let Some(long) = flag.get_long().filter(|_| is_given) else {
-                continue;
-            };
-            for value in matches.get_raw(id).into_iter().flatten() {
-                let value = match flag.get_action().takes_values() {
-                    true => value.to_string_lossy(),
-                    false => Cow::default(),
-                };
-                flags.push((format!("--{long}"), value.into_owned()));
-            }
-        }
+        let given = FlagList::given(entry, matches).0.into_iter();
+        let flags = given.map(|(name, value)| (format!("--{name}"), value.unwrap_or_default()));
         Self {
             model: entry.name().to_owned(),
             instance: instance.map(str::to_owned),
             mutant: mutant.map(str::to_owned),
-            flags,
+            flags: flags.collect(),
         }
     }
 
