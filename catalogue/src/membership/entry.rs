@@ -10,7 +10,7 @@ use quorate_system::entry::in_system;
 use serde_json::Value;
 
 use super::mutants::MUTANTS;
-use super::parameters::Parameters;
+use super::parameters::{INSTANCES, Parameters};
 use super::{liveness, model, properties};
 use crate::entry::{features, find, instances_and_mutants, liveness_choices};
 use crate::presentation::{self, Bounds, Described, Group, Sizes, Titles};

@@ -16,7 +16,7 @@ use serde_json::Value;
 use super::abstraction::Mapping;
 use super::application::Clients;
 use super::mutants::MUTANTS;
-use super::parameters::Parameters;
+use super::parameters::{INSTANCES, Parameters};
 use super::properties::{self, AGREEMENT};
 use super::{promises, protocol, situations};
 use crate::entry::{features, instances_and_mutants, right_or_wrong};

@@ -20,7 +20,7 @@ use super::bounded_liveness::{ALL_LEARN, reserve_ballots};
 use super::cost::{ACCEPTORS, costs};
 use super::liveness::LIVELOCK;
 use super::mutants::{MUTANTS, unmutated};
-use super::parameters::Parameters;
+use super::parameters::{INSTANCES, Parameters};
 use super::properties::{AGREEMENT, CHOSEN_ONCE, PROMISES_GROW, VALIDITY};
 use super::{bounded_liveness, liveness, model, promises, properties, settling, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants, moved};

@@ -16,7 +16,7 @@ use super::bounded_liveness::{CATCHES_UP, LEADS_FOR_GOOD};
 use super::events::LEADERSHIP_PASSES;
 use super::liveness::SPLIT_VOTES;
 use super::mutants::{MUTANTS, unmutated};
-use super::parameters::Parameters;
+use super::parameters::{INSTANCES, Parameters};
 use super::properties::{
     ELECTION_SAFETY, LEADER_COMPLETENESS, LOG_TERMS_GROW, STATE_MACHINE_SAFETY,
 };

@@ -9,7 +9,7 @@ use quorate_system::entry::in_system;
 use serde_json::Value;
 
 use super::mutants::MUTANTS;
-use super::parameters::Parameters;
+use super::parameters::{INSTANCES, Parameters};
 use super::{LINEARIZABLE, model, protocol};
 use crate::entry::{features, instances_and_mutants, right_or_wrong};
 use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, TERMS, Titles};

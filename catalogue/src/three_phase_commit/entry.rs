@@ -16,7 +16,7 @@ use quorate_system::mutant::Mutated;
 use serde_json::Value;
 
 use super::mutants::{MUTANTS, TimeoutsAlone};
-use super::parameters::{OnFailure, Parameters};
+use super::parameters::{INSTANCES, OnFailure, Parameters};
 use super::properties::{AGREEMENT_PARTED, NON_BLOCKING};
 use super::{model, properties, protocol};
 use crate::actor_mutants::{Exception, actor_mutants};

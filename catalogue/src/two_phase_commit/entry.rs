@@ -18,7 +18,7 @@ use serde_json::Value;
 use super::abstraction::Mapping;
 use super::liveness::{BLOCKS, DOUBT_ENDS, NON_BLOCKING};
 use super::mutants::{MUTANTS, unmutated};
-use super::parameters::Parameters;
+use super::parameters::{INSTANCES, Parameters};
 use super::{liveness, model, promises, properties};
 use crate::actor_mutants::{Exception, actor_mutants};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
