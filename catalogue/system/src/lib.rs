@@ -93,8 +93,8 @@ pub use reductions::{reduction, renumbering};
 pub use {
     environment::cuts::cuts,
     ids::interned::Memo,
+    ids::obsolete_check::{Fault, ObsoleteCheckResult},
     model::diagram::{RecordedStep, Recording, sequence_diagram},
     model::shown::{OfSystem, Processes},
-    reductions::forgetting::{Asked, Fault},
     reductions::symmetry::orbits,
 };

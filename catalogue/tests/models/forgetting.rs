@@ -4,7 +4,8 @@ use quorate::protocol::{DiskState, Effects, Input, ProcessId, Protocol, TimerKin
 use quorate_checker::Settings;
 use quorate_system::reduction::{self, Finding, Forgetful, SPENT};
 use quorate_system::{
-    Application, Asked, Disk, Envelope, Environment, Fault, Knowledge, System, explore,
+    Application, Disk, Envelope, Environment, Fault, Knowledge, ObsoleteCheckResult, System,
+    explore,
 };
 use serde::{Deserialize, Serialize};
 
@@ -242,16 +243,16 @@ fn model(bug: Bug, disk: Disk) -> System<Counting, Audience> {
 }
 
 /// Searches the model, and checks what it forgets.
-fn asked(bug: Bug) -> Asked<Counting> {
+fn asked(bug: Bug) -> ObsoleteCheckResult {
     let model = model(bug, Disk::Atomic);
     let exploration = explore(&model, &[], &[], &Settings::default());
     assert!(exploration.exhausted());
     model.check_forgetting()
 }
 
-fn fault(bug: Bug) -> Fault<Counting> {
+fn fault(bug: Bug) -> Fault {
     let violation = asked(bug).violation;
-    violation.expect("something is wrong").fault
+    violation.expect("something is wrong").1
 }
 
 fn finding(bug: Bug, disk: Disk) -> Finding<System<Counting, Audience>> {
@@ -276,17 +277,17 @@ fn nothing_is_wrong_with_messages_that_are_spent() {
 
 #[test]
 fn a_message_that_changes_what_its_receiver_knows_is_found() {
-    assert!(matches!(fault(Bug::CountsAny), Fault::Changes { .. }));
+    assert!(matches!(fault(Bug::CountsAny), Fault::Changes(..)));
 }
 
 #[test]
 fn a_message_that_makes_its_receiver_write_is_found() {
-    assert!(matches!(fault(Bug::Writes), Fault::Changes { .. }));
+    assert!(matches!(fault(Bug::Writes), Fault::Changes(..)));
 }
 
 #[test]
 fn a_message_that_makes_its_receiver_emit_is_found() {
-    assert!(matches!(fault(Bug::Tells), Fault::Changes { .. }));
+    assert!(matches!(fault(Bug::Tells), Fault::Changes(..)));
 }
 
 #[test]
@@ -304,10 +305,11 @@ fn messages_that_are_answered_without_end_are_found() {
 
 #[test]
 fn a_message_that_is_spent_until_a_crash_is_found() {
-    let Fault::Revived { before, after } = fault(Bug::SpentOnceHeard) else {
-        panic!("another fault");
+    assert!(matches!(fault(Bug::SpentOnceHeard), Fault::Revived { .. }));
+    let [_, before, after] = &finding(Bug::SpentOnceHeard, Disk::Atomic).violation[..] else {
+        panic!("another violation");
     };
-    assert!(before.is_up() && !after.is_up());
+    assert!(!before.contains(", down,") && after.contains(", down,"));
 }
 
 #[test]
@@ -317,7 +319,7 @@ fn a_message_that_is_spent_until_the_application_is_told_something_is_found() {
 
 #[test]
 fn a_message_that_makes_its_receiver_panic_is_found_and_the_search_goes_on() {
-    let Fault::Panics { message, .. } = fault(Bug::Panics) else {
+    let Fault::Panics(_, message) = fault(Bug::Panics) else {
         panic!("another fault");
     };
     assert_eq!(message, "it is late");
@@ -365,5 +367,5 @@ fn a_search_that_was_stopped_leaves_the_claim_undecided() {
     let whole = || unreachable!("nothing is found");
     let finding = reduction::check(&forgetful, &exploration, whole, &options);
     assert_eq!(finding.expect("messages are forgotten").holds, None);
-    assert!(forgetful.forgets_spent());
+    assert!(forgetful.application().spent_rules() > 0);
 }

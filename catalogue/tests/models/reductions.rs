@@ -415,7 +415,7 @@ fn found<P, A>(build: impl Fn() -> Claimed<System<P, A>>) -> Vec<&'static str>
 where
     P: Protocol + 'static,
     A: Application<P> + 'static,
-    System<P, A>: Forgetful + Model<State = SystemState<P, A>, Action = Action<P>> + Send + Sync,
+    System<P, A>: Model<State = SystemState<P, A>, Action = Action<P>> + Send + Sync,
     SystemState<P, A>: Clone + std::hash::Hash + PartialEq + Send + Sync,
     Action<P>: Clone + Send,
 {

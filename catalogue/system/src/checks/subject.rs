@@ -280,9 +280,7 @@ impl<M: Searchable + Sync> Subject for Typed<'_, M> {
     }
 
     fn violation(&self, violation: Violation) -> Vec<String> {
-        let system = self.model.system();
-        (system.stores.violation(violation))
-            .sentences_in(system.narrator().notation, &system.names())
+        self.model.system().violation(violation)
     }
 
     fn check_symmetry(&self) -> Option<Vec<String>> {

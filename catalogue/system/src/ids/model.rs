@@ -64,7 +64,7 @@ pub trait Subject: Sync {
 
     fn describe(&self, run: &IdRun) -> RunReport;
 
-    /// See [`crate::Violation::sentences`].
+    /// See [`crate::System::violation`].
     fn violation(&self, violation: super::obsolete_check::Violation) -> Vec<String>;
 
     /// See [`crate::System::check_symmetry`].

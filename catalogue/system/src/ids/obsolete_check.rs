@@ -10,23 +10,48 @@ use quorate::protocol::ProcessId;
 use super::tables::Tables;
 use super::{Id, IdSystem, Input, Message, RuleOperand};
 
+/// The result of `System::check_forgetting`.
+#[derive(Debug)]
 pub struct ObsoleteCheckResult {
+    /// The number of messages that are obsolete in at least one combination of a sender state, a
+    /// receiver state and an application state. Only states that the search visited count.
     pub messages: usize,
-    pub parts: usize,
+    /// How many times the check delivered an obsolete message.
     pub deliveries: usize,
+    /// The first violation that was found, if there is any.
     pub violation: Option<Violation>,
 }
 
-/// A message wrongly discarded as obsolete, and the reason. See [`crate::Violation`].
+/// A message that the model declares obsolete, and why it cannot safely be discarded.
 pub type Violation = (Id, Fault);
 
-/// Why a message must not be discarded. Like [`crate::Fault`], but with interned ids.
+/// The reason why a message that is declared obsolete cannot safely be discarded.
+#[derive(Debug)]
 pub enum Fault {
-    Revived { before: Id, after: Id },
+    /// A step of the sender or the receiver makes the obsolete message relevant again.
+    Revived {
+        /// The process before the step.
+        before: Id,
+        /// The process after the step.
+        after: Id,
+    },
+    /// A change of the clients' state (`Application::View`) makes the obsolete message relevant
+    /// again.
     RevivedByView,
+    /// The message changes its receiver, or has an effect other than a reply. The fields are the
+    /// receiver before the delivery, and descriptions of what the delivery would cause.
     Changes(Id, Vec<String>),
-    Answered { receiver: Id, answer: Id },
+    /// The receiver sends a reply that is not itself obsolete.
+    Answered {
+        /// The receiver.
+        receiver: Id,
+        /// The reply.
+        answer: Id,
+    },
+    /// The message starts an endless chain of replies.
     Endless,
+    /// The receiver panics while handling the message. The fields are the receiver before the
+    /// delivery, and the panic's message.
     Panics(Id, String),
 }
 
@@ -57,11 +82,6 @@ impl IdSystem<'_> {
         let messages = obsolete_check.messages.iter();
         ObsoleteCheckResult {
             messages: messages.filter(|asked| asked.is_ever_obsolete()).count(),
-            parts: obsolete_check
-                .parts
-                .iter()
-                .map(|parts| parts.all.len())
-                .sum(),
             deliveries: obsolete_check.deliveries,
             violation,
         }

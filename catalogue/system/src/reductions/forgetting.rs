@@ -66,87 +66,27 @@
 //!   `lowest_seen - 1..=highest_seen` ([`Application::with_other_numbers`]). The check misses a
 //!   ballot that, after renumbering, would lie between two consecutive ballots of a local state.
 
-use derive_where::derive_where;
 use quorate::protocol::{ProcessId, Protocol, Release};
 
+use crate::ids::Scratch;
 use crate::ids::interned::Interned;
-use crate::ids::{Scratch, obsolete_check};
+use crate::ids::obsolete_check::{Fault, ObsoleteCheckResult, Violation};
 use crate::model::store::Stores;
 use crate::model::{Application, System, SystemState};
-use crate::processes::text::Notation;
+use crate::processes::text::{Narrator, Notation};
 use crate::processes::{Action, Envelope, Process};
 
-/// The result of `System::check_forgetting`.
-#[derive_where(Debug)]
-pub struct Asked<P: Protocol + 'static> {
-    /// The number of messages that are obsolete in at least one combination of a sender state, a
-    /// receiver state and an application state. Only states that the search visited count.
-    pub messages: usize,
-    /// The number of distinct process states found.
-    pub parts: usize,
-    /// How many times the check delivered an obsolete message.
-    pub deliveries: usize,
-    /// The first violation that was found, if there is any.
-    pub violation: Option<Violation<P>>,
-}
-
-/// A message that the model declares obsolete, but that cannot safely be discarded.
-#[derive_where(Clone, Debug)]
-pub struct Violation<P: Protocol + 'static> {
-    /// The message.
-    pub message: Envelope<P::Message>,
-    /// Why the message cannot safely be discarded.
-    pub fault: Fault<P>,
-}
-
-/// The reason why a message that is declared obsolete cannot safely be discarded.
-#[derive_where(Clone, Debug)]
-pub enum Fault<P: Protocol + 'static> {
-    /// A step of the sender or the receiver makes the obsolete message relevant again.
-    Revived {
-        /// The process before the step.
-        before: Process<P>,
-        /// The process after the step.
-        after: Process<P>,
-    },
-    /// A change of the clients' state (`Application::View`) makes the obsolete message relevant
-    /// again.
-    RevivedByView,
-    /// The message changes its receiver, or has an effect other than a reply.
-    Changes {
-        /// The receiver before the delivery.
-        receiver: Process<P>,
-        /// Descriptions of the effects and the state change that the delivery would cause.
-        consequences: Vec<String>,
-    },
-    /// The receiver sends a reply that is not itself obsolete.
-    Answered {
-        /// The receiver.
-        receiver: Process<P>,
-        /// The reply.
-        answer: Envelope<P::Message>,
-    },
-    /// The message starts an endless chain of replies.
-    Endless,
-    /// The receiver panics while handling the message.
-    Panics {
-        /// The receiver before the delivery.
-        receiver: Process<P>,
-        /// The panic's message.
-        message: String,
-    },
-}
-
-impl<P: Protocol + 'static> Violation<P> {
-    /// Describes the violation. `names` holds the process names, indexed by id.
-    pub(crate) fn sentences(&self, names: &[String]) -> Vec<String> {
-        self.sentences_in(Notation::PLAIN, names)
-    }
-
-    pub(crate) fn sentences_in(&self, notation: Notation, names: &[String]) -> Vec<String> {
+impl<P: Protocol + 'static> Stores<P> {
+    /// Describes a violation. `names` holds the process names, indexed by id.
+    fn violation(
+        &self,
+        (message, fault): Violation,
+        notation: Notation,
+        names: &[String],
+    ) -> Vec<String> {
         let name = |id: ProcessId| &names[id.index()];
-        let envelope = |envelope: &Envelope<P::Message>| {
-            let Envelope { from, to, message } = envelope;
+        let envelope = |id| {
+            let Envelope { from, to, message } = &*self.network.envelopes.get(id);
             format!(
                 "{} from {} to {}",
                 notation.debug(message),
@@ -154,19 +94,19 @@ impl<P: Protocol + 'static> Violation<P> {
                 name(*to)
             )
         };
-        let known = |process: &Process<P>| match process.state() {
-            Some(knows) => format!("{}, {}", name(process.id), notation.debug(knows)),
-            None => format!(
-                "{}, down, disk: {}",
-                name(process.id),
-                notation.debug(&process.durable)
-            ),
+        let known = |id| {
+            let process = self.processes.get(id);
+            match process.state() {
+                Some(knows) => format!("{}, {}", name(process.id), notation.debug(knows)),
+                None => format!(
+                    "{}, down, disk: {}",
+                    name(process.id),
+                    notation.debug(&process.durable)
+                ),
+            }
         };
-        let mut sentences = vec![format!(
-            "{} is treated as obsolete",
-            envelope(&self.message)
-        )];
-        sentences.extend(match &self.fault {
+        let mut sentences = vec![format!("{} is treated as obsolete", envelope(message))];
+        sentences.extend(match fault {
             Fault::Revived { before, after } => vec![
                 format!("it is obsolete at {}", known(before)),
                 format!("but one step later it is not obsolete at {}", known(after)),
@@ -174,10 +114,7 @@ impl<P: Protocol + 'static> Violation<P> {
             Fault::RevivedByView => {
                 vec!["but it stops being obsolete after a later request or output".into()]
             }
-            Fault::Changes {
-                receiver,
-                consequences,
-            } => vec![
+            Fault::Changes(receiver, consequences) => vec![
                 format!("if it is delivered to {}", known(receiver)),
                 format!("the process will {}", consequences.join(", ")),
             ],
@@ -186,7 +123,7 @@ impl<P: Protocol + 'static> Violation<P> {
                 format!("the reply is {}, which is not obsolete", envelope(answer)),
             ],
             Fault::Endless => vec!["but it starts an endless chain of replies".into()],
-            Fault::Panics { receiver, message } => vec![
+            Fault::Panics(receiver, message) => vec![
                 format!("if it is delivered to {}", known(receiver)),
                 format!("the protocol's code panics: {message}"),
             ],
@@ -269,43 +206,16 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
 
     /// Checks that obsolete messages have no effect, by running the protocol on each of
     /// them. Call this only after an exhaustive search of this system.
-    pub(crate) fn check_forgetting(&self) -> Asked<P> {
-        let result = self.on_ids().check_forgetting();
-        Asked {
-            messages: result.messages,
-            parts: result.parts,
-            deliveries: result.deliveries,
-            violation: (result.violation).map(|violation| self.stores.violation(violation)),
-        }
+    #[doc(hidden)]
+    pub fn check_forgetting(&self) -> ObsoleteCheckResult {
+        self.on_ids().check_forgetting()
     }
-}
 
-impl<P: Protocol + 'static> Stores<P> {
-    pub(crate) fn violation(&self, (message, fault): obsolete_check::Violation) -> Violation<P> {
-        let process = |id| Process::clone(&self.processes.get(id));
-        let envelope = |id| Envelope::clone(&self.network.envelopes.get(id));
-        Violation {
-            message: envelope(message),
-            fault: match fault {
-                obsolete_check::Fault::Revived { before, after } => Fault::Revived {
-                    before: process(before),
-                    after: process(after),
-                },
-                obsolete_check::Fault::RevivedByView => Fault::RevivedByView,
-                obsolete_check::Fault::Changes(receiver, consequences) => Fault::Changes {
-                    receiver: process(receiver),
-                    consequences,
-                },
-                obsolete_check::Fault::Answered { receiver, answer } => Fault::Answered {
-                    receiver: process(receiver),
-                    answer: envelope(answer),
-                },
-                obsolete_check::Fault::Endless => Fault::Endless,
-                obsolete_check::Fault::Panics(receiver, message) => Fault::Panics {
-                    receiver: process(receiver),
-                    message,
-                },
-            },
-        }
+    /// Describes a violation that [`Self::check_forgetting`] has found.
+    pub(crate) fn violation(&self, violation: Violation) -> Vec<String> {
+        let Narrator {
+            notation, names, ..
+        } = self.narrator();
+        self.stores.violation(violation, notation, &names)
     }
 }

@@ -11,14 +11,14 @@ use std::time::Instant;
 
 use derive_where::derive_where;
 use quorate::protocol::Protocol;
-use quorate_checker::quotient::{Quotient, Representative};
+use quorate_checker::quotient::Quotient;
 use quorate_checker::report::{PropertyReport, RunReport};
 use quorate_checker::{Condition, End, Exploration, Property, Run, Settings, explore};
 use stateright::Model;
 
-use super::forgetting::Asked;
 use crate::ids::tables::Tables;
-use crate::model::{Application, System, SystemState};
+use crate::model::shown::OfSystem;
+use crate::model::{Application, System};
 
 /// The name of a property: removing obsolete messages is sound.
 pub const SPENT: &str = "spent messages change nothing";
@@ -31,84 +31,30 @@ pub(crate) const KIND: &str = "reduction";
 
 /// A model that may remove obsolete messages from its states.
 #[doc(hidden)]
-pub trait Forgetful: Model + Sized {
-    /// The protocol that the model's processes run.
-    type Protocol: Protocol + 'static;
-
-    /// Whether the model has any rule for removing obsolete messages.
-    fn forgets_spent(&self) -> bool;
-
-    /// Checks that the messages that the search removed as obsolete would have had no effect. Call
-    /// this only after an exhaustive search.
-    fn check_forgetting(&self) -> Asked<Self::Protocol>;
-
+pub trait Forgetful: OfSystem + 'static {
     /// Returns the unreduced model, which keeps obsolete messages.
     fn whole(self) -> Self;
 
     /// Returns the property "an obsolete message stays obsolete and has no effect". Check it on the
     /// unreduced model, which keeps those messages.
-    fn spent_messages_change_nothing() -> Property<Self>;
-
-    /// The process names, indexed by id.
-    fn names(&self) -> Vec<String>;
+    fn spent_messages_change_nothing() -> Property<Self> {
+        let condition = Condition::every_step(|model: &Self, state, action, next| {
+            let (state, next) = (Self::of_system(state), Self::of_system(next));
+            (model.system()).keeps_spent_messages_spent(state, action, next)
+        });
+        Property::holds(SPENT, condition)
+    }
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> Forgetful for System<P, A> {
-    type Protocol = P;
-
-    fn forgets_spent(&self) -> bool {
-        self.application().spent_rules() > 0
-    }
-
-    fn check_forgetting(&self) -> Asked<P> {
-        System::check_forgetting(self)
-    }
-
     fn whole(self) -> Self {
         System::whole(self)
-    }
-
-    fn spent_messages_change_nothing() -> Property<Self> {
-        let keeps = Self::keeps_spent_messages_spent;
-        Property::holds(SPENT, Condition::every_step(keeps))
-    }
-
-    fn names(&self) -> Vec<String> {
-        System::names(self)
     }
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> Forgetful for Quotient<System<P, A>> {
-    type Protocol = P;
-
-    fn forgets_spent(&self) -> bool {
-        self.model.forgets_spent()
-    }
-
-    fn check_forgetting(&self) -> Asked<P> {
-        self.model.check_forgetting()
-    }
-
     fn whole(self) -> Self {
         self.map(System::whole)
-    }
-
-    fn spent_messages_change_nothing() -> Property<Self> {
-        Property::holds(
-            SPENT,
-            Condition::every_step(
-                |classes: &Self,
-                 state: &Representative<SystemState<P, A>>,
-                 action,
-                 next: &Representative<SystemState<P, A>>| {
-                    (classes.model).keeps_spent_messages_spent(state, action, next)
-                },
-            ),
-        )
-    }
-
-    fn names(&self) -> Vec<String> {
-        self.model.names()
     }
 }
 
@@ -144,15 +90,14 @@ where
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + Send,
 {
-    if !model.forgets_spent() {
+    let system = model.system();
+    if system.application().spent_rules() == 0 {
         return None;
     }
     let ask = || {
-        let asked = model.check_forgetting();
-        let violation = asked
-            .violation
-            .map(|violation| violation.sentences(&model.names()));
-        (asked.messages, violation)
+        let result = system.check_forgetting();
+        let violation = result.violation.map(|found| system.violation(found));
+        (result.messages, violation)
     };
     let show = || {
         let (whole, property) = (whole(), [M::spent_messages_change_nothing()]);
