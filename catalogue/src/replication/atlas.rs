@@ -1,25 +1,24 @@
 //! Computes the *atlas*, a table of the guarantees that each replicated object gives in each
 //! environment.
 
-use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
+use std::ops::ControlFlow;
 use std::path::PathBuf;
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::thread::{available_parallelism, scope};
+use std::sync::LazyLock;
+use std::thread::available_parallelism;
 
 use clap::{Arg, ArgMatches, Command, value_parser};
 use itertools::Itertools;
 use quorate_checker::Settings;
 use quorate_checker::cli::output::tables;
-use quorate_checker::cli::{AddedCommand, Format, print};
-use quorate_checker::entry::UsageError;
+use quorate_checker::cli::{AddedCommand, Format, lanes, print};
+use quorate_checker::entry::{Family, UsageError, parsed_flags};
 use quorate_checker::report::{AddedTable, Outcome, Report};
 use quorate_checker::svg::{Attribute, Svg};
 
 use super::atlas_table::{
-    self, ASYNCHRONOUS, CUT, Checked, ENVIRONMENTS, LOCAL_READS, OBJECTS, Surroundings, Technique,
-    is_kept, property, steps, title,
+    self, ASYNCHRONOUS, CUT, Checked, ENVIRONMENTS, LOCAL_READS, OBJECTS, Surroundings, is_kept,
+    property, steps, title,
 };
 use super::delays::Delays;
 use super::entry::AnyReplication;
@@ -48,51 +47,26 @@ impl Debug for Row {
 ///
 /// This is a `static` because a `const` would compile the models again in each crate that uses it.
 pub(crate) static WAYS: [&dyn AnyReplication; 7] = [
-    PRIMARY,
-    CENTRE,
-    QUORUMS,
-    LOG,
-    DECREES,
-    BY_OPERATION,
-    BY_STATE,
+    &PrimaryBackup,
+    &TConnected,
+    &QuorumRegisters,
+    &LogBased,
+    &WriteOnce,
+    &OperationBased,
+    &StateBased,
 ];
 
-const PRIMARY: &dyn AnyReplication = &PrimaryBackup;
-const CENTRE: &dyn AnyReplication = &TConnected;
-const QUORUMS: &dyn AnyReplication = &QuorumRegisters;
-const LOG: &dyn AnyReplication = &LogBased;
-const DECREES: &dyn AnyReplication = &WriteOnce;
-const BY_OPERATION: &dyn AnyReplication = &OperationBased;
-const BY_STATE: &dyn AnyReplication = &StateBased;
-
 /// The rows of the atlas.
-pub static ROWS: [Row; 22] = {
-    let mut rows = [const { row(0) }; OBJECTS.len()];
-    let mut index = 1;
-    while index < rows.len() {
-        rows[index] = row(index);
-        index += 1;
-    }
-    rows
-};
-
-const fn row(index: usize) -> Row {
-    let (name, _, technique, instance) = OBJECTS[index];
-    let model = match technique {
-        Technique::Primary => PRIMARY,
-        Technique::Centre => CENTRE,
-        Technique::Quorums => QUORUMS,
-        Technique::Log => LOG,
-        Technique::Decrees => DECREES,
-        Technique::ByOperation => BY_OPERATION,
-        Technique::ByState => BY_STATE,
-    };
-    Row {
-        name,
-        model,
-        instance,
-    }
-}
+pub static ROWS: LazyLock<[Row; OBJECTS.len()]> = LazyLock::new(|| {
+    OBJECTS.map(|(name, _, model, instance)| {
+        let found = WAYS.into_iter().find(|it| it.name() == model);
+        Row {
+            name,
+            model: found.expect("each row names a model"),
+            instance,
+        }
+    })
+});
 
 /// Tabulates the reports in `checked`, with one line for each replicated object.
 pub fn table<'a>(
@@ -191,21 +165,14 @@ fn named(reports: &[Report]) -> impl Iterator<Item = (&'static Row, &Report)> {
 
 /// Checks each replicated object in `ROWS` under `environment`. Runs one check per core at a time.
 fn check_all(environment: &Surroundings) -> Result<Vec<Report>, UsageError> {
-    let next = AtomicUsize::new(0);
-    let checked = Mutex::new(BTreeMap::new());
-    let check = || {
-        while let place = next.fetch_add(1, Ordering::Relaxed)
-            && let Some(object) = ROWS.get(place)
-        {
-            let report = object.check(environment);
-            let mut checked = checked.lock().expect("no check panics");
-            checked.insert(place, report);
-        }
-    };
     let cores = available_parallelism().map_or(1, usize::from);
-    scope(|scope| (0..cores).for_each(|_| drop(scope.spawn(check))));
-    let checked = checked.into_inner().expect("no check panics");
-    checked.into_values().collect()
+    let mut reports = Vec::new();
+    let check = |index: usize| ROWS[index].check(environment);
+    lanes::in_order(ROWS.len(), cores, check, |report| {
+        reports.push(report);
+        ControlFlow::Continue(())
+    });
+    reports.into_iter().collect()
 }
 
 impl Row {
@@ -216,19 +183,17 @@ impl Row {
     }
 
     fn check(&self, environment: &Surroundings) -> Result<Report, UsageError> {
-        let command = Command::new(self.model.name()).no_binary_name(true);
-        let command = self.model.flags(command);
         let bounds = match self.model.name() {
-            name if name == LOG.name() => environment.of_logs,
-            name if name == DECREES.name() => environment.of_decrees,
+            LogBased::NAME => environment.of_logs,
+            WriteOnce::NAME => environment.of_decrees,
             _ => "",
         };
         let clients = match self.instance {
             LOCAL_READS => environment.of_local_reads,
             _ => "",
         };
-        let flags = [environment.flags, bounds, clients].map(str::split_whitespace);
-        let flags = command.get_matches_from(flags.into_iter().flatten());
+        let flags = format!("{} {bounds} {clients}", environment.flags);
+        let flags = parsed_flags(self.model, &flags)?;
         let options = Settings {
             threads: 1,
             ..Settings::default()
@@ -388,7 +353,7 @@ fn svg(asynchronous: &[Report], cut: &[Report]) -> String {
             }
         }
     }
-    for (row, object) in (0..).zip(&ROWS) {
+    for (row, object) in (0..).zip(ROWS.iter()) {
         let y = TOP + CELL * row + CELL / 2 + 5;
         svg.text("text", &[("x", &8), ("y", &y)], title(object.name));
     }

@@ -6,156 +6,142 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
-use quorate_checker::entry::{Family, UsageError};
+use quorate_checker::entry::UsageError;
 use quorate_checker::report::{AddedTable, Cell, PropertyReport, Report, json_line};
 use serde::Serialize;
 
-use self::Technique::{ByOperation, ByState, Centre, Decrees, Log, Primary, Quorums};
 use super::delays::Delays;
 use super::promise::Promise;
-use super::protocols;
-
-/// A replication technique.
-#[derive(Clone, Copy)]
-pub enum Technique {
-    Primary,
-    Centre,
-    Quorums,
-    Log,
-    Decrees,
-    ByOperation,
-    ByState,
-}
-
-impl Technique {
-    /// The command-line name of this technique's model.
-    fn model(self) -> &'static str {
-        match self {
-            Primary => protocols::PrimaryBackup::NAME,
-            Centre => protocols::TConnected::NAME,
-            Quorums => protocols::QuorumRegisters::NAME,
-            Log => protocols::LogBased::NAME,
-            Decrees => protocols::WriteOnce::NAME,
-            ByOperation => protocols::OperationBased::NAME,
-            ByState => protocols::StateBased::NAME,
-        }
-    }
-}
 
 pub const LOCAL_READS: &str = "local-reads";
 
-/// The replicated objects to compare, as (JSON name, display title, technique, model instance).
-pub const OBJECTS: [(&str, &str, Technique, &str); 22] = [
-    ("one copy", "single copy", Primary, "one-copy"),
+/// The replicated objects to compare, as (JSON name, display title, model, instance).
+pub const OBJECTS: [(&str, &str, &str, &str); 22] = [
+    ("one copy", "single copy", "primary-backup", "one-copy"),
     (
         "primary and backup, synchronous",
         "primary-backup, sync",
-        Primary,
+        "primary-backup",
         "default",
     ),
     (
         "… synchronous, reads anywhere",
         "primary-backup, sync, backup reads",
-        Primary,
+        "primary-backup",
         "reads-anywhere",
     ),
     (
         "… asynchronous",
         "primary-backup, async",
-        Primary,
+        "primary-backup",
         "asynchronous",
     ),
     (
         "… asynchronous, reads anywhere",
         "primary-backup, async, backup reads",
-        Primary,
+        "primary-backup",
         "asynchronous-reads-anywhere",
     ),
     (
         "a centre, or a time-out (t-connected)",
         "t-connected register",
-        Centre,
+        "t-connected",
         "default",
     ),
-    ("a log by consensus (Raft)", "Raft log", Log, "default"),
+    (
+        "a log by consensus (Raft)",
+        "Raft log",
+        "log-based",
+        "default",
+    ),
     (
         "… reads of the process's own replica",
         "Raft log, local reads",
-        Log,
+        "log-based",
         LOCAL_READS,
     ),
     (
         "written once, a decree each (Paxos)",
         "write-once register (Paxos)",
-        Decrees,
+        "write-once",
         "default",
     ),
-    ("quorums, two phases (ABD)", "ABD", Quorums, "default"),
+    (
+        "quorums, two phases (ABD)",
+        "ABD",
+        "quorum-registers",
+        "default",
+    ),
     (
         "… one writer, without query phase",
         "ABD, single writer",
-        Quorums,
+        "quorum-registers",
         "one-writer",
     ),
     (
         "… reads without write-back",
         "ABD, no write-back",
-        Quorums,
+        "quorum-registers",
         "no-write-back",
     ),
     (
         "quorums, last writer wins",
         "LWW quorums",
-        Quorums,
+        "quorum-registers",
         "last-writer-wins",
     ),
     (
         "… one writer",
         "LWW quorums, single writer",
-        Quorums,
+        "quorum-registers",
         "last-writer-wins-one-writer",
     ),
     (
         "one replica of several, last writer wins",
         "LWW, any one replica",
-        Quorums,
+        "quorum-registers",
         "any-replica",
     ),
     (
         "… each client at a replica of its own",
         "LWW, local replica",
-        Quorums,
+        "quorum-registers",
         "own-replica",
     ),
-    ("causal memory", "causal memory", ByOperation, "memory"),
+    (
+        "causal memory",
+        "causal memory",
+        "operation-based",
+        "memory",
+    ),
     (
         "… last writer wins",
         "op-based LWW register",
-        ByOperation,
+        "operation-based",
         "register",
     ),
     (
         "set by operation (OR-set)",
         "op-based OR-set",
-        ByOperation,
+        "operation-based",
         "default",
     ),
     (
         "register by state, last writer wins",
         "state-based LWW register",
-        ByState,
+        "state-based",
         "register",
     ),
     (
         "counter by state (PN-counter)",
         "state-based PN-counter",
-        ByState,
+        "state-based",
         "counter",
     ),
     (
         "set by state (OR-set)",
         "state-based OR-set",
-        ByState,
+        "state-based",
         "default",
     ),
 ];
@@ -244,7 +230,7 @@ pub fn of_model(
     delays: &dyn Fn(&str) -> Result<Delays, UsageError>,
 ) -> Vec<AddedTable> {
     let objects = OBJECTS.into_iter();
-    let objects = objects.filter(|(_, _, technique, _)| technique.model() == model);
+    let objects = objects.filter(|(_, _, of_model, _)| *of_model == model);
     let checked = objects.filter_map(|(name, _, _, instance)| {
         let report = reports.iter().find(|report| report.instance == instance)?;
         let delays = delays(instance).expect("each row has an instance");

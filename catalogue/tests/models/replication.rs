@@ -80,7 +80,7 @@ fn whoever_keeps_a_consistency_model_keeps_all_weaker_ones() {
 fn where_timers_are_asynchronous_a_cut_breaks_no_consistency_model() {
     for Row {
         model, instance, ..
-    } in &ROWS
+    } in ROWS.iter()
     {
         let name = model.name();
         let models = |flags| {
