@@ -4,7 +4,7 @@
 //! The minority side starts elections forever, so terms are [renumbered](super::terms) to keep the
 //! state space finite. No message crosses the partition, so each side is renumbered independently.
 
-use quorate::protocol::{ProcessId, Protocol};
+use quorate::protocol::Protocol;
 use quorate::raft::{Output, Proposal, Register, Request, Role, State, Term};
 use quorate_system::adversary::{Access, Adversary, Answer, Attack, Served, attack};
 use quorate_system::{Application, Renumbering, System, SystemState};
@@ -26,10 +26,6 @@ pub fn attacks_on(mutant: &Mutant) -> Vec<Attack> {
 struct Clients;
 
 impl<P: AnyRaft> Served<P> for Clients {
-    fn takes(&self, _: &P, _: ProcessId, _: Access) -> bool {
-        true
-    }
-
     fn request(&self, access: Access) -> Request<Register> {
         match access {
             Access::Write => Request::Propose(vec![Proposal::Command {

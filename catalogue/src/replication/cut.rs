@@ -1,7 +1,6 @@
 //! Tests the CAP trade-off on replicated objects. The [adversary](quorate_system::adversary) partitions the
 //! network between a writer and a reader, and looks for a loss of availability or linearizability.
 
-use quorate::protocol::ProcessId;
 use quorate::replication::{Operation, Output, Request, Response};
 use quorate_system::adversary::{Access, Adversary, Answer, Attack, Served, attack};
 use quorate_system::{System, SystemState};
@@ -36,10 +35,6 @@ struct OneObject<O>(O);
 const KEY: Key = 'x';
 
 impl<O: Object, P: Replicated<O>> Served<P> for OneObject<O> {
-    fn takes(&self, _: &P, _: ProcessId, _: Access) -> bool {
-        true
-    }
-
     fn request(&self, access: Access) -> Request<Key, O::Write> {
         Request {
             ticket: 1,

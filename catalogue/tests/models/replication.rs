@@ -3,7 +3,6 @@
 
 use itertools::Itertools;
 use quorate::consistency::Consistency;
-use quorate::protocol::ProcessId;
 use quorate::replication::primary_backup::{
     Configuration, PrimaryBackup, Published, Reads, Replication, Rules, State,
 };
@@ -152,10 +151,6 @@ fn nobody_is_linearizable_and_available_while_the_network_is_cut() {
 struct Credulous;
 
 impl Served<AnyPrimaryBackup> for Credulous {
-    fn takes(&self, _: &AnyPrimaryBackup, _: ProcessId, _: Access) -> bool {
-        true
-    }
-
     fn request(&self, access: Access) -> Request<char, u8> {
         let operation = match access {
             Access::Write => Operation::Write(1),

@@ -47,9 +47,6 @@ pub enum Answer {
 
 /// The interface through which the adversary uses a protocol.
 pub trait Served<P: Protocol>: Clone + Send + Sync + 'static {
-    /// Whether a process accepts this kind of request.
-    fn takes(&self, protocol: &P, process: ProcessId, access: Access) -> bool;
-
     /// Builds a request. All requests must address the same object.
     fn request(&self, access: Access) -> P::Request;
 
@@ -208,18 +205,13 @@ where
         let apart = cuts(processes).filter(move |cut| cut.contains(writer) != cut.contains(reader));
         apart.map(move |cut| (writer, reader, cut))
     });
-    let attacks = attacks.filter_map(|(writer, reader, cut)| {
-        let protocol = protocol();
-        let are_served = served.takes(&protocol, writer, Access::Write)
-            && served.takes(&protocol, reader, Access::Read);
-        are_served.then(|| {
-            let adversary = Adversary {
-                served: served.clone(),
-                writer,
-                reader,
-            };
-            attack_once(protocol, adversary, cut)
-        })
+    let attacks = attacks.map(|(writer, reader, cut)| {
+        let adversary = Adversary {
+            served: served.clone(),
+            writer,
+            reader,
+        };
+        attack_once(protocol(), adversary, cut)
     });
     attacks.collect()
 }
