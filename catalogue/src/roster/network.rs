@@ -7,7 +7,7 @@ use quorate::roster::{Address, Route};
 use super::machine::Machine;
 use super::node::{Host, Process, Sent};
 use super::parameters::is_wrong;
-use super::world::{Cluster, Connection, World, ids, intern};
+use super::world::{Cluster, Connection, World, ids};
 
 impl World {
     pub(super) fn is_connected(&self, from: ProcessId, to: ProcessId) -> bool {
@@ -46,7 +46,7 @@ impl Cluster {
         let known = world.connections.get_mut(&ends)?;
         let mut connection = Connection::clone(known);
         let result = change(&mut connection.messages);
-        *known = intern(&self.connections, connection);
+        *known = self.connections.intern(connection);
         Some(result)
     }
 
@@ -146,14 +146,11 @@ impl Cluster {
         let inbound = listener.route(from);
         let admitted = caller.admit(rules, to, listener.greeting());
         if accepted.and(admitted).is_ok() && caller.keeps(rules, &outbound) {
-            let connection = intern(
-                &self.connections,
-                Connection {
-                    outbound,
-                    inbound,
-                    messages: Vec::new(),
-                },
-            );
+            let connection = self.connections.intern(Connection {
+                outbound,
+                inbound,
+                messages: Vec::new(),
+            });
             world.connections.insert((from, to), connection);
         }
         for (node, peering) in [(from, caller), (to, listener)] {

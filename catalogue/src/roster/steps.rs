@@ -12,7 +12,7 @@ use super::action::{Action, describe};
 use super::machine::{Server, Written};
 use super::node::{Caller, Host, Process, Store, propose};
 use super::parameters::Place;
-use super::world::{Client, Cluster, Faults, World, ids, intern};
+use super::world::{Client, Cluster, Faults, World, ids};
 
 /// The step limit for `prepare`. Nodes that cannot reach each other would otherwise run forever.
 const PREPARATION_MAX: usize = 1 << 12;
@@ -24,9 +24,9 @@ impl Model for Cluster {
     /// Elects node 0, completes one write, and applies the membership changes listed in `--before`.
     fn init_states(&self) -> Vec<World> {
         let mut world = World {
-            hosts: [intern(&self.hosts, Host::Empty); _],
+            hosts: [self.hosts.intern(Host::Empty); _],
             connections: BTreeMap::new(),
-            roster: intern(&self.rosters, Roster::clone(&self.first)),
+            roster: self.rosters.intern(Roster::clone(&self.first)),
             relocation: None,
             responses: vec![0; self.scenario.operators.len()],
             has_accepted: false,
@@ -340,7 +340,7 @@ impl Cluster {
             }
         }
         let relocation = Relocation::new(addresses(&world.roster), to);
-        world.roster = intern(&self.rosters, relocation.applied_to(&world.roster));
+        world.roster = self.rosters.intern(relocation.applied_to(&world.roster));
         world.relocation = Some(Arc::new(relocation));
         world.faults.has_relocated = true;
     }
@@ -367,13 +367,10 @@ impl Cluster {
         let newest = rosters.max_by_key(|roster| roster.version).cloned();
         if let Some(roster) = newest.filter(|roster| roster.version > world.roster.version) {
             world.relocation.take_if(|it| !it.is_pending(&roster));
-            world.roster = intern(
-                &self.rosters,
-                match &world.relocation {
-                    Some(relocation) => relocation.applied_to(&roster),
-                    None => Roster::clone(&roster),
-                },
-            );
+            world.roster = self.rosters.intern(match &world.relocation {
+                Some(relocation) => relocation.applied_to(&roster),
+                None => Roster::clone(&roster),
+            });
         }
     }
 

@@ -1,7 +1,6 @@
 //! The state of the whole cluster, and the model that explores it.
 
 use std::collections::BTreeMap;
-use std::hash::Hash;
 use std::num::NonZeroU16;
 use std::sync::Arc;
 
@@ -22,10 +21,6 @@ pub(super) fn ids() -> impl Iterator<Item = ProcessId> {
     (0..).map(ProcessId).take(IDS)
 }
 
-pub(super) fn intern<T: Eq + Hash>(interner: &Interner<T, ()>, value: T) -> Interned<T> {
-    interner.intern(value, |_| ())
-}
-
 /// The model of a cluster, including operators, faults and one client.
 pub(super) struct Cluster {
     pub(super) parameters: Parameters,
@@ -34,9 +29,9 @@ pub(super) struct Cluster {
     pub(super) rules: &'static dyn Rules,
     /// The initial members and their addresses, as listed in the cluster's configuration file.
     pub(super) first: Arc<Roster>,
-    pub(super) hosts: Interner<Host, ()>,
-    pub(super) connections: Interner<Connection, ()>,
-    pub(super) rosters: Interner<Roster, ()>,
+    pub(super) hosts: Interner<Host>,
+    pub(super) connections: Interner<Connection>,
+    pub(super) rosters: Interner<Roster>,
 }
 
 /// A state of the model.
@@ -177,7 +172,7 @@ impl Cluster {
     }
 
     pub(super) fn set_host(&self, world: &mut World, node: ProcessId, host: Host) {
-        world.hosts[node.index()] = intern(&self.hosts, host);
+        world.hosts[node.index()] = self.hosts.intern(host);
     }
 
     pub(super) fn update<T>(

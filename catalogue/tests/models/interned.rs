@@ -14,7 +14,7 @@ fn hash<T: Hash>(value: &T) -> u64 {
 #[test]
 fn equal_values_have_equal_handles_that_hash_alike_whoever_keeps_them() {
     let interner = Interner::default();
-    let [first, again] = ["a", "a"].map(|text| interner.intern(text.to_owned(), |_| ()));
+    let [first, again] = ["a", "a"].map(|text| interner.intern(text.to_owned()));
     let elsewhere = Interned::new("a".to_owned());
     let other = Interned::new("b".to_owned());
     assert!(std::ptr::eq(&*first, &*again));
@@ -57,29 +57,14 @@ fn keys_that_hash_alike_are_remembered_apart() {
         assert_eq!(memo.recall(Colliding(n), || unreachable!("known")), n);
     }
     let interner = Interner::default();
-    let kept = [0, 1, 0].map(|n| interner.intern(Colliding(n), |_| ()));
+    let kept = [0, 1, 0].map(|n| interner.intern(Colliding(n)));
     assert!(kept[0] != kept[1] && kept[0] == kept[2]);
-}
-
-#[test]
-fn all_that_is_kept_or_remembered_is_listed_once() {
-    let (memo, interner) = (Memo::default(), Interner::default());
-    for n in (0..100).chain(0..100) {
-        memo.recall(n, || n + 1);
-        interner.intern(n, |_| ());
-    }
-    let mut pairs: Vec<(i32, i32)> = memo.pairs().into_iter().copied().collect();
-    pairs.sort_unstable();
-    assert_eq!(pairs, Vec::from_iter((0..100).map(|n| (n, n + 1))));
-    let mut kept: Vec<i32> = interner.all().into_iter().map(|kept| *kept).collect();
-    kept.sort_unstable();
-    assert_eq!(kept, Vec::from_iter(0..100));
 }
 
 #[test]
 fn threads_that_keep_the_same_values_get_the_same_handles() {
     let interner = Interner::default();
-    let keep = || -> Vec<_> { (0..5_000).map(|n| interner.intern(n, |_| ())).collect() };
+    let keep = || -> Vec<_> { (0..5_000).map(|n| interner.intern(n)).collect() };
     let kept: Vec<Vec<_>> = std::thread::scope(|scope| {
         let threads: Vec<_> = (0..4).map(|_| scope.spawn(keep)).collect();
         let kept = threads.into_iter().map(|thread| thread.join());

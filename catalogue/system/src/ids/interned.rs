@@ -26,13 +26,7 @@ impl<T: Hash> Interned<T> {
     /// Allocates a value that is never freed.
     #[doc(hidden)]
     pub fn new(value: T) -> Self {
-        Self::with_memo(value, ())
-    }
-}
-
-impl<T: Hash, M> Interned<T, M> {
-    fn with_memo(value: T, memo: M) -> Self {
-        Self::with_hash(content_hash(&value), value, memo)
+        Self::with_hash(content_hash(&value), value, ())
     }
 }
 
@@ -121,36 +115,27 @@ impl<T: Debug, M> Debug for Interned<T, M> {
 }
 
 /// Stores one copy of each distinct value.
-pub struct Interner<T: 'static, M: 'static>(Table<Interned<T, M>, ()>);
+pub struct Interner<T: 'static>(Table<Interned<T>, ()>);
 
-impl<T: Eq + Hash, M> Interner<T, M> {
-    /// Returns the handle to `value`. If the value is new, `memo` computes its metadata.
-    pub fn intern(&self, value: T, memo: impl FnOnce(&T) -> M) -> Interned<T, M> {
+impl<T: Eq + Hash> Interner<T> {
+    /// Returns the handle to `value`.
+    pub fn intern(&self, value: T) -> Interned<T> {
         let hash = content_hash(&value) as u64;
         if let Some((known, ())) = self.0.find(hash, |known| **known == value) {
             return *known;
         }
-        let memo = memo(&value);
-        self.0.insert(hash, Interned::with_memo(value, memo), ()).0
+        self.0.insert(hash, Interned::new(value), ()).0
     }
 }
 
-impl<T, M> Interner<T, M> {
-    /// All interned values, in no particular order.
-    #[doc(hidden)]
-    pub fn all(&self) -> Vec<Interned<T, M>> {
-        self.0.pairs().into_iter().map(|(kept, ())| *kept).collect()
-    }
-}
-
-impl<T, M> Default for Interner<T, M> {
+impl<T> Default for Interner<T> {
     fn default() -> Self {
         Self(Table::default())
     }
 }
 
 /// Omits the values, because there may be millions.
-impl<T, M> Debug for Interner<T, M> {
+impl<T> Debug for Interner<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Interner").finish_non_exhaustive()
     }
@@ -175,14 +160,6 @@ impl<K: Copy + Eq + Hash, V: Copy> Memo<K, V> {
     #[inline(never)]
     fn learn(&self, hash: u64, key: K, work_out: impl FnOnce() -> V) -> V {
         self.0.insert(hash, key, work_out()).1
-    }
-}
-
-impl<K, V> Memo<K, V> {
-    /// All cached pairs, in no particular order.
-    #[doc(hidden)]
-    pub fn pairs(&self) -> Vec<&'static (K, V)> {
-        self.0.pairs()
     }
 }
 
@@ -245,17 +222,6 @@ impl<K, V> Table<K, V> {
                 Err(place) => drop(place.set(entry)),
             }
         }
-    }
-
-    fn pairs(&self) -> Vec<&'static (K, V)> {
-        let mut pairs = Vec::new();
-        let mut open: Vec<&'static Entry<K, V>> =
-            self.roots.iter().filter_map(Branch::get).collect();
-        while let Some(entry) = open.pop() {
-            pairs.push(&entry.pair);
-            open.extend(entry.branches.iter().filter_map(Branch::get));
-        }
-        pairs
     }
 
     /// Finds the pair whose key satisfies `is_it`, or else the empty slot for such a pair.
