@@ -2,7 +2,7 @@
 
 use quorate_checker::report::{Outcome, Report};
 use quorate_checker::{Engine, Settings};
-use quorate_models::catalogue::{self, MODELS};
+use quorate_models::catalogue::MODELS;
 
 use crate::combinations::is_generated;
 use crate::named;

@@ -55,7 +55,7 @@ fn a_mutant_violates_each_property_of_the_summary_in_the_instance_whose_bounds_i
             let instance = instance.expect("each line names its instance");
             let mut instances = entry.instances().into_iter();
             assert!(instances.any(|it| it.instance == instance && it.by_default));
-            let moved = named::mutant(entry, name)
+            let moved = named::mutant(*entry, name)
                 .with_instance(instance)
                 .with_breaks(breaks);
             let report = entry.check_mutant_in(&moved, "", &Settings::default());

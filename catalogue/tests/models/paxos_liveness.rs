@@ -115,7 +115,7 @@ fn without_gaps_canonical_form_does_not_commute() {
 fn more_proposers_than_two_with_any_number_of_ballots_are_refused() {
     let three = Parameters {
         proposers: 3,
-        ..parameters("duel")
+        ..INSTANCES.parameters("duel")
     };
     let refused = three.validate().expect_err("three proposers");
     assert!(refused.contains("at most 2 proposers"), "{refused}");

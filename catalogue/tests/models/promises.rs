@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use quorate::protocol::{Effect, Protocol};
 use quorate::{paxos as synod, raft as consensus, two_phase_commit as commit};
 use quorate_checker::Settings;
-use quorate_checker::instances::instance;
 use quorate_models::catalogue::model;
 use quorate_models::{paxos, raft, two_phase_commit};
 use quorate_system::explore;

@@ -174,7 +174,7 @@ fn elections_of_small_size_come_out_as_expected() {
             servers,
             absent,
             ahead_max: 2,
-            ..parameters("split-votes")
+            ..INSTANCES.parameters("split-votes")
         };
         let environment = &mut parameters.environment;
         (environment.crashes, environment.recovery) = (crashes, recovery);
@@ -219,7 +219,7 @@ fn any_number_of_terms_needs_bounded_links_and_elections_alone() {
     assert!(refused(replicates_without_one).contains("absent 1"));
     let out_of_terms = Parameters {
         terms_left: 0,
-        ..parameters("catches-up")
+        ..INSTANCES.parameters("catches-up")
     };
     assert!(refused(out_of_terms).contains("--terms-left 1 or more"));
 }

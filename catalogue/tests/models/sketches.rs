@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use quorate_checker::Settings;
 use quorate_checker::report::Outcome;
 use quorate_models::atomic_commit::{AGREEMENT as AC1, ALL_COMMIT, STABILITY};
+use quorate_models::catalogue;
 use quorate_models::catalogue::{MODELS, model};
 use quorate_models::paxos::bounded_liveness::ALL_LEARN;
 use quorate_models::paxos::properties as paxos;
@@ -167,7 +168,7 @@ fn each_sketch_violates_what_its_protocol_does_not_in_so_many_steps() {
         });
         assert_eq!(found.collect::<Vec<_>>(), *violated, "{instance}");
     }
-    let instances = sketches.instances();
+    let instances = catalogue::model("sketches").unwrap().instances();
     let instances: BTreeSet<&str> = instances.iter().map(|instance| instance.instance).collect();
     let told = VIOLATED.iter().map(|(instance, _)| *instance);
     assert_eq!(told.collect::<BTreeSet<_>>(), instances);
