@@ -13,11 +13,10 @@ use quorate::protocol::ProcessId;
 use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, Fairness, Property};
 use quorate_system::scoped::{self, on_classes, without_network};
-use quorate_system::{Campaigns, SystemState, Timers, renumbering};
+use quorate_system::{Campaigns, SystemState, Timers};
 
 use super::Model;
 use super::application::{Clients, Value};
-use super::ballots::BallotNumbering;
 use super::parameters::Parameters;
 use super::properties::{
     AGREEMENT, AnyPaxos, LEARNED, ModelState, PROMISES_GROW, RECOVERY_READS_BACK, VALIDITY, agree,
@@ -28,12 +27,6 @@ use crate::property;
 
 /// Paxos with any number of ballots.
 pub type Unbounded<P> = Quotient<Model<P>>;
-
-/// Makes `model` finite without a bound on ballots, by treating states as equal if they differ only
-/// by a renumbering of their ballots.
-pub(crate) fn unbounded<P: AnyPaxos>(model: Model<P>) -> Unbounded<P> {
-    renumbering::quotient(model, &BallotNumbering)
-}
 
 properties! {
     /// Liveness under asynchrony. Proposers can pre-empt each other forever.

@@ -3,7 +3,7 @@
 use quorate::paxos::{Paxos, Rules};
 use quorate_checker::Claimed;
 use quorate_system::System;
-use quorate_system::renumbering::same_steps;
+use quorate_system::renumbering::{quotient, same_steps};
 
 use crate::property;
 
@@ -67,6 +67,8 @@ pub fn unbounded_model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Cla
     let environment = parameters.environment.clone();
     let mut system = System::new(protocol, clients(parameters), environment);
     system.liveness_begins_at_stabilisation();
-    let model = liveness::unbounded(system);
+    // States count as equal if they differ only by a renumbering of their ballots. That makes the
+    // model finite.
+    let model = quotient(system, &ballots::BallotNumbering);
     property::claimed(model, properties, fairness)
 }

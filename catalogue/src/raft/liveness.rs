@@ -6,24 +6,18 @@
 
 use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, Fairness, Property};
+use quorate_system::Timers;
 use quorate_system::scoped::{self, on_classes, without_network};
-use quorate_system::{Timers, renumbering};
 
 use super::Model;
 use super::application::somebody_has_led;
 use super::parameters::Parameters;
 use super::properties::{AnyRaft, LEADS, ModelState, RECOVERY_READS_BACK};
-use super::terms::TermNumbering;
 use crate::presentation::properties;
 use crate::property;
 
 /// A model with unbounded terms. States that differ only by a renumbering of terms are equivalent.
 pub type Unbounded<P> = Quotient<Model<P>>;
-
-/// The model of elections with any number of terms.
-pub(crate) fn unbounded<P: AnyRaft>(model: Model<P>) -> Unbounded<P> {
-    renumbering::quotient(model, &TermNumbering)
-}
 
 properties! {
     /// Liveness under asynchrony. Votes can split forever (§5.2; FLP).

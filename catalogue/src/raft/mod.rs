@@ -6,7 +6,7 @@ use quorate::protocol::ProcessId;
 use quorate::raft::{ENTRY_BYTES, Extensions, Limits, Raft, Register, Rules};
 use quorate_checker::Claimed;
 use quorate_system::System;
-use quorate_system::renumbering::same_steps;
+use quorate_system::renumbering::{quotient, same_steps};
 
 use crate::property;
 
@@ -121,6 +121,6 @@ pub fn unbounded_model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Clai
     properties.push(same_steps(&fairness));
     let environment = parameters.environment.clone();
     let system = System::new(protocol, clients(parameters), environment);
-    let model = liveness::unbounded(system);
+    let model = quotient(system, &terms::TermNumbering);
     property::claimed(model, properties, fairness)
 }
