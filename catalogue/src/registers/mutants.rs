@@ -4,10 +4,9 @@
 use quorate::paxos;
 use quorate::protocol::{Effect, Protocol};
 use quorate::registers::{Durable, Kept, Message, Registers};
-use quorate_system::mutant::{Bug, Mutated};
+use quorate_system::mutant::Bug;
 
-use super::parameters::Parameters;
-use super::{AGREEMENT, LINEARIZABLE, protocol};
+use super::{AGREEMENT, LINEARIZABLE};
 use crate::mutant;
 use crate::register::Value;
 use crate::replication::Key;
@@ -17,13 +16,6 @@ use crate::replication::Key;
 /// The first type argument is for mutants that override a method of their protocol's `Rules` trait.
 /// The register protocol has no such trait, so the argument is `()`.
 pub type Mutant = mutant::Mutant<(), Registers<Key, Value>>;
-
-impl Mutant {
-    /// Builds the protocol with this mutant's bug.
-    pub(crate) fn protocol(&self, parameters: &Parameters) -> Mutated<Registers<Key, Value>> {
-        self.bug.put_into(|_| protocol(parameters))
-    }
-}
 
 type State = <Registers<Key, Value> as Protocol>::State;
 type Effects = Vec<Effect<Registers<Key, Value>>>;

@@ -1,20 +1,16 @@
 //! What a liveness check says about its bounds, and about the states before stabilisation.
 
-use quorate_checker::entry::parsed_flags;
-use quorate_checker::instances::instance;
 use quorate_checker::{Condition, Property, Settings};
-use quorate_models::catalogue::model;
 use quorate_models::{paxos, two_phase_commit};
 use quorate_system::explore;
 use quorate_test_support::Text;
 
+use crate::named;
+
 #[test]
 fn a_property_that_a_bound_leaves_undecided_comes_with_the_run_that_uses_the_bound_up() {
-    let entry = model("raft").unwrap();
     let flags = "--servers 2 --terms 1 --terms-left 1 --commands 0 --drops 0 --crashes 1";
-    let flags = parsed_flags(entry, flags).unwrap();
-    let report = entry.check("catches-up", &flags, &Settings::default());
-    let report = report.unwrap();
+    let report = named::check("raft", "catches-up", flags, &Settings::default()).unwrap();
     assert!(report.exhausted);
     let open = report.properties.iter().find(|it| it.holds.is_none());
     let open = open.unwrap();
@@ -25,12 +21,7 @@ fn a_property_that_a_bound_leaves_undecided_comes_with_the_run_that_uses_the_bou
 
 #[test]
 fn the_steps_before_stabilisation_are_not_stored_and_the_verdicts_stay() {
-    let named = instance(
-        "",
-        "back-off-asynchronous",
-        paxos::parameters::INSTANCES.all(),
-    );
-    let parameters = named.unwrap().parameters;
+    let parameters = paxos::parameters::INSTANCES.parameters("back-off-asynchronous");
     let mut checked = paxos::unbounded_model(&parameters, paxos::mutants::unmutated(&parameters));
     let options = Settings::default();
     let (model, properties, fairness) = checked.parts();
@@ -54,12 +45,7 @@ fn the_steps_before_stabilisation_are_not_stored_and_the_verdicts_stay() {
 
 #[test]
 fn a_trigger_before_stabilisation_fails_a_search_that_stores_no_steps_there() {
-    let named = instance(
-        "",
-        "stabilising",
-        two_phase_commit::parameters::INSTANCES.all(),
-    );
-    let parameters = named.unwrap().parameters;
+    let parameters = two_phase_commit::parameters::INSTANCES.parameters("stabilising");
     let protocol = two_phase_commit::mutants::unmutated(&parameters);
     let mut checked = two_phase_commit::model(&parameters, protocol);
     checked.model.liveness_begins_at_stabilisation();

@@ -1,7 +1,6 @@
 //! What the instances of the membership model do not show by themselves.
 
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::instances::instance;
 use quorate_checker::{Condition, Property, Settings};
 use quorate_models::catalogue;
 use quorate_models::membership::mutants::{Bug, MUTANTS};
@@ -9,6 +8,8 @@ use quorate_models::membership::parameters::INSTANCES;
 use quorate_models::membership::{Model, ModelState, model};
 use quorate_system::{Action, explore};
 use stateright::Model as _;
+
+use crate::named;
 
 /// Server 1 alone has the joint entry, and the learner alone receives the no-op of term 2.
 const STRANDING: [&str; 9] = [
@@ -44,9 +45,7 @@ fn step(
 
 /// Whether servers 1, 3 and 4 can complete the replacement of server 3 once server 2 has failed.
 fn survivors_complete_the_replacement(bug: Option<Bug>) -> bool {
-    let mut parameters = instance("", "replace", INSTANCES.all())
-        .expect("an instance")
-        .parameters;
+    let mut parameters = INSTANCES.parameters("replace");
     (parameters.terms, parameters.early) = (3, "all".parse().expect("servers"));
     (
         parameters.environment.crashes,
@@ -97,10 +96,7 @@ fn a_replacement_survives_the_crash_of_a_second_leader_only_if_the_learner_may_c
 #[test]
 fn the_single_server_bug_loses_entries_with_four_voters_but_not_with_three() {
     let membership = catalogue::model("membership").expect("a model");
-    let mut mutants = membership.mutants().into_iter();
-    let mutant = mutants
-        .find(|it| it.mutant == "single-server-change")
-        .expect("a mutant");
+    let mutant = named::mutant(membership, "single-server-change");
     let is_found = |flags| {
         let report = membership.check_mutant_in(&mutant, flags, &Settings::default());
         let report = report.expect("valid flags");

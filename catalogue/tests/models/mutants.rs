@@ -2,10 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use clap::Command;
 use quorate::protocol::Protocol;
 use quorate_checker::Settings;
-use quorate_checker::instances::instance;
 use quorate_checker::report::Outcome;
 use quorate_models::catalogue::MODELS;
 use quorate_models::entry::find;
@@ -16,6 +14,8 @@ use quorate_models::{
 };
 use quorate_system::explore;
 use quorate_system::mutant::Bug;
+
+use crate::named;
 
 /// The names of the methods that a trait declares in a source file.
 fn methods_of_trait<'a>(source: &'a str, name: &str) -> BTreeSet<&'a str> {
@@ -81,13 +81,11 @@ fn every_mutant_is_found_in_the_instance_that_it_names_and_in_the_museum_if_othe
 #[test]
 fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
     for model in MODELS {
-        let flags = model.flags(Command::new("flags"));
-        let flags = flags.get_matches_from(["flags"]);
         let mutants = model.mutants();
         for listed in model.instances().iter().filter(|it| !it.by_default) {
             let name = listed.instance;
             if mutants.iter().any(|it| it.instance == name) && !listed.is_deep {
-                let check = model.check(name, &flags, &Settings::default());
+                let check = named::check(model.name(), name, "", &Settings::default());
                 let report = check.expect("a listed instance");
                 assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");
             }
@@ -99,9 +97,7 @@ fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
 macro_rules! broken_in {
     ($protocol:ident, $mutant:expr, $instance:expr) => {{
         let mutant = find($mutant, $protocol::mutants::MUTANTS);
-        let instances = $protocol::parameters::INSTANCES.all();
-        let parameters = instance("", $instance, instances).expect("a named instance");
-        let parameters = parameters.parameters;
+        let parameters = $protocol::parameters::INSTANCES.parameters($instance);
         let checked = $protocol::model(&parameters, mutant.protocol(&parameters));
         let (model, properties, fairness) = checked.parts();
         let found = explore(model, properties, fairness, &Settings::default());

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use quorate::protocol::{Effect, Protocol};
 use quorate::{paxos as synod, raft as consensus, two_phase_commit as commit};
 use quorate_checker::Settings;
-use quorate_checker::instances::instance;
 use quorate_models::catalogue::model;
 use quorate_models::{paxos, raft, two_phase_commit};
 use quorate_system::explore;
 
+use crate::named;
 use crate::setters::MutantSummarySetters;
 
 /// The names that a model's `promises.rs` declares.
@@ -31,8 +31,7 @@ fn take(open: &mut BTreeSet<&'static str>, beginning: &str) -> &'static str {
 fn assert_broken_by(name: &str, mutant: &str, breaks: &'static str) {
     let (mutant, flags) = mutant.split_once(' ').unwrap_or((mutant, ""));
     let entry = model(name).unwrap();
-    let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
-    let moved = listed.unwrap().with_breaks(breaks);
+    let moved = named::mutant(entry, mutant).with_breaks(breaks);
     let report = entry.check_mutant_in(&moved, flags, &Settings::default());
     assert!(
         report.unwrap().counterexample.is_some(),
@@ -48,8 +47,8 @@ fn each<P: Protocol>(mut effects: Vec<Effect<P>>, change: fn(&mut Effect<P>)) ->
 /// Rewrites the effects that match a pattern, and expects a promise to be violated.
 macro_rules! assert_broken_if {
     ($protocol:ident, $instance:expr, $breaks:expr, $pattern:pat => $change:expr) => {{
-        let named = instance("", $instance, $protocol::parameters::INSTANCES.all());
-        let (parameters, breaks) = (named.unwrap().parameters, $breaks);
+        let parameters = $protocol::parameters::INSTANCES.parameters($instance);
+        let breaks = $breaks;
         let mut protocol = $protocol::mutants::unmutated(&parameters);
         protocol.effects = Some(|_, _, effects| {
             each(effects, |effect| {

@@ -1,17 +1,14 @@
 //! Verdicts on replicated objects fit together: those on stronger and weaker models, those with a cut and with a delay, and all with
 //! what is known to be impossible.
 
-use clap::Command;
 use itertools::Itertools;
 use quorate::consistency::Consistency;
-use quorate::protocol::ProcessId;
 use quorate::replication::primary_backup::{
     Configuration, PrimaryBackup, Published, Reads, Replication, Rules, State,
 };
 use quorate::replication::{Operation, Output, Request, Response};
 use quorate_checker::Settings;
 use quorate_checker::report::Report;
-use quorate_models::catalogue::model;
 use quorate_models::replication::atlas::{ROWS, Row, failed_premises, table};
 use quorate_models::replication::cap::{Attacks, attack_all, cap};
 use quorate_models::replication::delays::Delays;
@@ -23,11 +20,10 @@ use quorate_system::mutant::Mutated;
 use quorate_system::reduction::SPENT;
 use quorate_test_support::Text;
 
+use crate::named;
+
 fn check(name: &str, instance: &str, flags: &str) -> Report {
-    let model = model(name).expect("a listed model");
-    let command = model.flags(Command::new("flags").no_binary_name(true));
-    let matches = command.get_matches_from(flags.split_whitespace());
-    let report = model.check(instance, &matches, &Settings::default());
+    let report = named::check(name, instance, flags, &Settings::default());
     let report = report.expect("a listed instance");
     assert!(report.exhausted);
     let failed = failed_premises(&report);
@@ -83,7 +79,7 @@ fn whoever_keeps_a_consistency_model_keeps_all_weaker_ones() {
 fn where_timers_are_asynchronous_a_cut_breaks_no_consistency_model() {
     for Row {
         model, instance, ..
-    } in &ROWS
+    } in ROWS.iter()
     {
         let name = model.name();
         let models = |flags| {
@@ -155,10 +151,6 @@ fn nobody_is_linearizable_and_available_while_the_network_is_cut() {
 struct Credulous;
 
 impl Served<AnyPrimaryBackup> for Credulous {
-    fn takes(&self, _: &AnyPrimaryBackup, _: ProcessId, _: Access) -> bool {
-        true
-    }
-
     fn request(&self, access: Access) -> Request<char, u8> {
         let operation = match access {
             Access::Write => Operation::Write(1),
@@ -263,10 +255,7 @@ fn a_forwarded_write_is_not_spent_while_a_new_leader_may_replace_its_entry() {
 #[test]
 fn what_objects_cannot_do_is_refused() {
     let refused = |name: &str, instance: &str, flags: &str| {
-        let model = model(name).expect("a listed model");
-        let command = model.flags(Command::new("flags").no_binary_name(true));
-        let flags = command.get_matches_from(flags.split_whitespace());
-        let report = model.check(instance, &flags, &Settings::default());
+        let report = named::check(name, instance, flags, &Settings::default());
         report.expect_err("it is refused").to_string()
     };
     let error = refused("state-based", "counter", "--clients 0:wx");

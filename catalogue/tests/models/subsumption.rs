@@ -11,7 +11,7 @@ use quorate::protocol::{Permutation, Permute, ProcessId, ProcessSet};
 use quorate::raft::{Message, Output, Register, Request, Role, State, Term, Timer};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Entry, parsed_flags};
-use quorate_checker::instances::{instance, with_flags};
+use quorate_checker::instances::with_flags;
 use quorate_checker::quotient::SAME_STEPS;
 use quorate_checker::report::{Outcome, PropertyReport, Report};
 use quorate_checker::{Claimed, Condition, Property, Search, Settings};
@@ -25,6 +25,7 @@ use quorate_system::{
     Application, Envelope, Environment, Permutable, ProtocolCheck, System, SystemState,
 };
 
+use crate::named;
 use crate::setters::MutantSummarySetters;
 
 fn settings(search: Search) -> Settings<'static> {
@@ -40,9 +41,7 @@ fn run(model: &dyn AnyModel, settings: &Settings<'_>) -> Report {
 }
 
 fn check(name: &str, instance: &str, flags: &str, settings: &Settings<'_>) -> Report {
-    let entry = model(name).unwrap();
-    let flags = parsed_flags(entry, flags).unwrap();
-    (entry.check(instance, &flags, settings)).unwrap()
+    named::check(name, instance, flags, settings).unwrap()
 }
 
 fn verdict<'a>(report: &'a Report, name: &str) -> &'a PropertyReport {
@@ -102,9 +101,9 @@ fn permutations(processes: usize, interchangeable: Option<&[ProcessSet]>) -> Vec
 /// Compares subsumption, with or without symmetry, with the full search without it.
 macro_rules! assert_same_tuples {
     ($protocol:ident, $name:expr, $instance:expr, $flags:expr, $is_symmetric:expr) => {{
-        let named = instance("", $instance, $protocol::parameters::INSTANCES.all()).unwrap();
+        let named = $protocol::parameters::INSTANCES.parameters($instance);
         let flags = parsed_flags(model($name).unwrap(), $flags).unwrap();
-        let parameters = with_flags(named.parameters, &flags).unwrap();
+        let parameters = with_flags(named, &flags).unwrap();
         let alike = $is_symmetric.then(|| parameters.interchangeable());
         let [full, subsumed] = [Search::Full, Search::Subsumption].map(|search| {
             let (parameters, tuples) = (parameters.clone(), Tuples::default());
@@ -232,8 +231,7 @@ fn subsumption_finds_every_mutant_whose_instance_allows_it() {
 }
 
 fn finds(entry: &dyn Entry, mutant: &str, instance: &'static str, breaks: Option<&'static str>) {
-    let listed = entry.mutants().into_iter().find(|it| it.mutant == mutant);
-    let listed = listed.unwrap();
+    let listed = named::mutant(entry, mutant);
     let breaks = breaks.unwrap_or(listed.breaks);
     let moved = listed.with_instance(instance).with_breaks(breaks);
     let report = (entry.check_mutant_in(&moved, "", &Settings::default())).unwrap();
@@ -458,8 +456,7 @@ fn merging_has_the_verdicts_of_subsumption_with_fewer_states() {
 
 #[test]
 fn an_invariant_that_names_a_server_fails_the_check_of_symmetry() {
-    let parameters = instance("", "election", raft::parameters::INSTANCES.all());
-    let parameters = parameters.unwrap().parameters;
+    let parameters = raft::parameters::INSTANCES.parameters("election");
     for server in 0..3 {
         let parameters = parameters.clone();
         let model = in_system_or_orbits(Some(parameters.interchangeable()), move || {
@@ -485,11 +482,7 @@ fn a_counterexample_is_shortest_or_says_that_it_may_not_be() {
         .map(|search| (entry.check_mutant("ignores-voted-for", &settings(search))).unwrap());
     assert_eq!(subsumed.steps, full.steps);
     assert_eq!(subsumed.reason[0], "These facts break the property:");
-    let listed = entry
-        .mutants()
-        .into_iter()
-        .find(|it| it.mutant == "checks-no-term");
-    let moved = listed.unwrap().with_instance("three-terms");
+    let moved = named::mutant(entry, "checks-no-term").with_instance("three-terms");
     let late = (entry.check_mutant_in(&moved, "--symmetry false", &Settings::default())).unwrap();
     assert!(
         late.found && late.reason[0].contains("shortened by removing steps"),
