@@ -196,6 +196,13 @@ pub enum Error {
          all nodes, and then start the new program"
     )]
     TooOld,
+    /// The peer has sent a message in place of its offer, which does not show its release.
+    #[error(
+        "the peer has omitted a part of its handshake. Releases 0.1.5 to 0.1.7 do that once after \
+         broken connections, and then connect normally. If the peer never connects, it has an older \
+         release: to upgrade such a cluster, stop all nodes, and then start the new program"
+    )]
+    NoOffer,
     /// The node's cluster does not support membership changes.
     #[error("node {} belongs to a cluster with fixed members", .node.0)]
     FixedMembers {

@@ -125,7 +125,8 @@ impl<'a> Comparison<'a> {
                 return Err(self.describe(place, "the encoding differs", shown(), position));
             }
         }
-        if let Some(moved) = self.find_move(&there.labels, &here.labels) {
+        let moved = self.find_move(&there.labels, &here.labels);
+        if let Some(moved) = moved.or_else(|| self.find_moved_path(&there, &here)) {
             let what = format!("the field `{}` has moved", moved.name);
             return Err(self.describe(place, &what, shown(), moved.position) + &moved.advice());
         }
@@ -160,6 +161,32 @@ impl<'a> Comparison<'a> {
                 position: left.start,
                 successor: successor.map(|it| it.name.to_owned()),
             });
+        }
+        None
+    }
+
+    /// Finds a path of named fields that leads to different positions. Single names do not show that
+    /// if a nested struct repeats them, as in `min.min` and `max.min`.
+    fn find_moved_path(&self, there: &Flat<'_>, here: &Flat<'_>) -> Option<Move> {
+        let is_evidence = |name: &str| {
+            let mut renames = self.there.renames.iter().chain(self.here.renames);
+            name.parse::<usize>().is_err() && renames.all(|(old, _)| old != name)
+        };
+        let mut positions = BTreeMap::<&str, Vec<usize>>::new();
+        for (position, part) in here.parts.iter().enumerate() {
+            positions.entry(&part.path).or_default().push(position);
+        }
+        for (position, part) in there.parts.iter().enumerate() {
+            if let Some(name) = part.path.strip_prefix('.')
+                && name.split('.').all(is_evidence)
+                && (positions.get(&*part.path)).is_some_and(|now| !now.contains(&position))
+            {
+                return Some(Move {
+                    name: name.to_owned(),
+                    position,
+                    successor: None,
+                });
+            }
         }
         None
     }
@@ -257,12 +284,11 @@ fn variant_labels(variants: &[Member]) -> Vec<Label<'_>> {
 /// positions, this drops the first one and all that follows it.
 fn keep_comparable<'a>(old: &Layout, there: &mut Flat<'a>, new: &Layout, here: &mut Flat<'a>) {
     let unknowns = |layout: &Layout, flat: &Flat<'_>| {
-        let parts = flat.parts.iter();
-        Vec::from_iter(parts.map(|part| *layout.get(part.index) == Type::Unknown))
+        let is_unknown = |at: &usize| *layout.get(flat.parts[*at].index) == Type::Unknown;
+        Vec::from_iter((0..flat.parts.len()).filter(is_unknown))
     };
     let (one, other) = (unknowns(old, there), unknowns(new, here));
-    let first = |unknowns: &[bool]| unknowns.iter().position(|is_unknown| *is_unknown);
-    let Some(count) = first(&one).into_iter().chain(first(&other)).min() else {
+    let Some(&count) = one.first().into_iter().chain(other.first()).min() else {
         return;
     };
     if one != other {

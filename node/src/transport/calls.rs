@@ -1,6 +1,7 @@
 //! A client's connections to the nodes of a cluster.
 
 use std::collections::HashMap;
+use std::pin::pin;
 use std::sync::{Arc, Mutex};
 
 use futures_util::FutureExt;
@@ -35,6 +36,8 @@ pub struct Calls<A> {
     /// belongs to another cluster.
     disks: Mutex<Disks>,
     disk_delays: Mutex<HashMap<ProcessId, Option<DiskDelay>>>,
+    /// When each node last sent a hello that offers its layouts.
+    offers: Arc<Mutex<HashMap<ProcessId, Instant>>>,
     settings: TransportSettings,
     tls: Option<Tls>,
     schema: Schema,
@@ -82,6 +85,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
             learned: Mutex::default(),
             disks: Mutex::default(),
             disk_delays: Mutex::default(),
+            offers: Arc::default(),
             dialling: Mutex::default(),
             settings: TransportSettings::default(),
             tls: None,
@@ -144,7 +148,8 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
     /// request opens its own.
     ///
     /// A new connection takes up to four round trips, so it gets half as long again as a response.
-    /// The time that it has taken is added to `wait`.
+    /// A node that has answered by then, and offers its layouts, gets that time again to send them.
+    /// The time that the connection has taken is added to `wait`.
     pub(crate) async fn connection(
         &self,
         speaker: Speaker,
@@ -156,9 +161,18 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         }
         let began = now();
         let until = wait.extended(wait.until.saturating_duration_since(began.into()) / 2);
-        let connection = match speaker {
-            Speaker::Client => connected(until, self.connect(node)).await,
-            _ => connected(until, self.dial(node, speaker)).await,
+        let mut dial = pin!(async {
+            match speaker {
+                Speaker::Client => self.connect(node).await,
+                _ => self.dial(node, speaker).await,
+            }
+        });
+        let connection = match timeout_at(until, &mut dial).await {
+            Ok(dialled) => dialled.map_err(NoAnswer::NotConnected),
+            Err(_) if lock(&self.offers).get(&node) >= Some(&began.into()) => {
+                connected(Wait { until, ..*wait }.extended(elapsed(began)), dial).await
+            }
+            Err(_) => Err(NoAnswer::NotConnected(Error::Silent.into())),
         };
         wait.until = wait.extended(elapsed(began));
         let connection = connection?;
@@ -322,10 +336,14 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         };
         let tls = self.tls.clone();
         let (schema, decode) = (self.schema.clone(), self.decode);
+        let offers = Arc::clone(&self.offers);
         Box::pin(async move {
             let address = address.ok_or(Error::Stranger { node })?;
             let mut connection =
                 Connection::dial(&address, &hello, &settings, tls.as_ref()).await?;
+            if connection.hello.has_layouts() {
+                lock(&offers).insert(node, now().into());
+            }
             application::check_listener(&mut connection, &settings, &schema).await?;
             match connection.hello.speaker {
                 Speaker::Node(found) if found == node => {

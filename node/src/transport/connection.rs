@@ -275,8 +275,7 @@ impl Receiver {
         match self.peer_frame(&|_, _| ()).await?.ok_or(Error::Closed)? {
             Frame::Control(Control::Offer(level)) if level >= LEVEL_MIN => Ok(level),
             Frame::Control(Control::Offer(_)) => Err(Error::TooOld),
-            // Releases without levels begin with a message.
-            Frame::Message(frame) if !frame.starts_with(NAME) => Err(Error::TooOld),
+            Frame::Message(frame) if !frame.starts_with(NAME) => Err(Error::NoOffer),
             _ => Err(Error::Foreign),
         }
     }

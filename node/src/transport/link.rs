@@ -68,7 +68,7 @@ impl Link {
             };
             let is_incompatible = match error {
                 Error::OtherApplication { .. } | Error::OtherLayout(_) => true,
-                Error::TooOld => self.checks.features.application.is_some(),
+                Error::TooOld | Error::NoOffer => self.checks.features.application.is_some(),
                 _ => false,
             };
             let error = self.checks.reworded(error);

@@ -341,7 +341,7 @@ impl Reception {
                         error = receiver.until_invalid() => Err(error),
                         end = reception.receive_peer(peer, receiver, &mut sender) => end,
                     };
-                    if let Err(error @ Error::TooOld) = &end {
+                    if let Err(error @ (Error::TooOld | Error::NoOffer)) = &end {
                         reception.alert_user(format_args!("refused node {}: {error}", peer.0));
                     }
                     reception.end(from, end);

@@ -263,3 +263,28 @@ fn a_connection_that_is_closed_during_its_handshake_is_not_blamed_on_versions() 
         errors.assert_lacks("not compatible");
     }
 }
+
+#[test]
+#[ignore = "needs a machine that answers within half a second: .ci/nightly runs it"]
+fn a_client_waits_for_the_layouts_of_a_node_whose_hello_has_arrived_in_time() {
+    let (runtime, addresses) = (Runtime::new().unwrap(), free_addresses(1));
+    let served = Served::new(bank::describe(&addresses), 1);
+    served.run(served.client.execute(&withdraw())).unwrap();
+    let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0")).unwrap();
+    let proxy = listener.local_addr().unwrap().to_string();
+    // The proxy serves one connection. It delays the layouts beyond the time for a usual handshake.
+    runtime.spawn(async move {
+        let (mut from_client, mut to_client) = listener.accept().await.unwrap().0.into_split();
+        let node = TcpStream::connect(&addresses[0]).await.unwrap();
+        let (mut from_node, mut to_node) = node.into_split();
+        tokio::spawn(async move { copy(&mut from_client, &mut to_node).await });
+        let mut hello = [0; 1024];
+        let length = from_node.read(&mut hello).await.unwrap();
+        to_client.write_all(&hello[..length]).await.unwrap();
+        tokio::time::sleep(Duration::from_millis(900)).await;
+        copy(&mut from_node, &mut to_client).await
+    });
+    let cluster = bank::describe(&[proxy]).timeout(Duration::from_secs(5));
+    let client = cluster.client().unwrap();
+    assert_eq!(served.run(client.query(&withdraw())), Ok(withdrawals(1)));
+}

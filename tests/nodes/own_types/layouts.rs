@@ -189,6 +189,25 @@ fn an_edit_is_found_behind_elements_that_reject_most_values() {
 }
 
 #[test]
+fn swapped_fields_are_found_although_a_nested_struct_repeats_their_names() {
+    types! {
+        struct Point { min: u8, max: u8 }
+        struct Before { min: Point, max: Point }
+        struct After { max: Point, min: Point }
+    }
+    refuses::<Before, After>("the field `min.min` has moved");
+}
+
+#[test]
+fn a_field_that_is_inserted_behind_an_unreadable_tuple_is_found() {
+    types! {
+        struct Before { key: (Picky, u8), count: u8 }
+        struct After { key: (Picky, u8), flags: u8, count: u8 }
+    }
+    refuses::<Before, After>("the encoding differs");
+}
+
+#[test]
 fn recursive_types_and_types_with_equal_names_are_told_apart() {
     types! {
         enum Even<S> { Zero, Next(Box<Odd<S>>), Many(Vec<Even<S>>, Box<Even<S>>) }
