@@ -6,7 +6,7 @@
 //! ```
 //! use quorate_checker::Settings;
 //! use quorate_checker::entry::no_flags;
-//! use quorate_checker::report::{Engine, Outcome};
+//! use quorate_checker::report::Outcome;
 //!
 //! let raft = quorate_models::catalogue::model("raft")?;
 //! let report = raft.check("election-two", &no_flags(raft), &Settings::default())?;

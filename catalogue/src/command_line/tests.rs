@@ -7,6 +7,7 @@ use quorate_checker::entry::{ActorMutant, Family, MutantSummary, UsageError};
 use quorate_checker::instances::{DEFAULT, Instance};
 use quorate_checker::report::{AddedTable, Outcome, Report};
 use quorate_checker::{Claimed, Condition, Property, Settings};
+use quorate_test_support::with_captured_output;
 use serde::Serialize;
 use stateright::Model;
 
@@ -107,23 +108,27 @@ fn checked(words: &str, expected: Outcome) -> Vec<usize> {
 
 #[test]
 fn shards_split_only_the_mutants_that_the_framework_can_run() {
-    for command in ["mutants", "mutants --mutant same"] {
-        let searches = ["1/2", "2/2"].map(|shard| {
-            let words = format!("{command} --framework actor-model --shard {shard}");
-            checked(&words, Outcome::AsExpected).len()
-        });
-        assert_eq!(searches, [1, 0], "{command}");
-    }
+    with_captured_output(|| {
+        for command in ["mutants", "mutants --mutant same"] {
+            let searches = ["1/2", "2/2"].map(|shard| {
+                let words = format!("{command} --framework actor-model --shard {shard}");
+                checked(&words, Outcome::AsExpected).len()
+            });
+            assert_eq!(searches, [1, 0], "{command}");
+        }
+    });
 }
 
 #[test]
 fn shards_check_each_instance_once_in_turn() {
-    for (words, expected) in [
-        ("--shard 1/2 --verbose", &[0, 2, 4][..]),
-        ("check five --shard 2/2 --format json", &[1, 3]),
-        ("--shard 3/3 check", &[2]),
-        ("--shard 2/2 --fail-fast", &[1]),
-    ] {
-        assert_eq!(checked(words, Outcome::NotAsExpected), expected, "{words}");
-    }
+    with_captured_output(|| {
+        for (words, expected) in [
+            ("--shard 1/2 --verbose", &[0, 2, 4][..]),
+            ("check five --shard 2/2 --format json", &[1, 3]),
+            ("--shard 3/3 check", &[2]),
+            ("--shard 2/2 --fail-fast", &[1]),
+        ] {
+            assert_eq!(checked(words, Outcome::NotAsExpected), expected, "{words}");
+        }
+    });
 }

@@ -18,8 +18,9 @@ use crate::families::entry::{Entry, Subject};
 use crate::families::instances::{
     DEFAULT, Instance, instance, json, named, parameter_flags, with_flags,
 };
+use crate::reports::listed::About;
 use crate::reports::listed::{InstanceSummary, MutantSummary, Named, UsageError};
-use crate::reports::opened::{About, Opened};
+use crate::reports::opened::Opened;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{MutantReport, Report};
 use crate::search::{Engine, Search, Settings};

@@ -245,7 +245,7 @@ mod tests {
     use super::*;
     use crate::families::check::any_model;
     use crate::properties::{Checkable, Claimed};
-    use crate::reports::opened::About;
+    use crate::reports::listed::About;
     use crate::search::quotient::Quotient;
 
     /// Three symmetric processes pass a token around. The state is the token's holder.

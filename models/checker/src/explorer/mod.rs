@@ -34,6 +34,7 @@ pub use crate::reports::claims::{Here, Kept, Standing};
 pub use crate::reports::exhibit::{
     Exhibit, Found, FoundVerdict, Next, ShownClaim, ShownRun, ShownState,
 };
-pub use crate::reports::opened::{About, Opened};
+pub use crate::reports::listed::About;
+pub use crate::reports::opened::Opened;
 pub use error::ServeError;
 pub use site::Site;

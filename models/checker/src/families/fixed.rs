@@ -4,8 +4,9 @@
 use std::fmt::{self, Debug};
 
 use super::check::AnyModel;
+use crate::reports::listed::About;
 use crate::reports::listed::{InstanceSummary, UsageError};
-use crate::reports::opened::{About, Opened};
+use crate::reports::opened::Opened;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::Report;
 use crate::search::Settings;

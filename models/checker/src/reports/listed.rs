@@ -87,3 +87,17 @@ impl UsageError {
 
 /// Identifies the checked instance in a report: `(model name, instance name, parameters)`.
 pub type Named = (&'static str, String, serde_json::Value);
+
+/// Identifies a model that is open in the Explorer.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct About {
+    /// The model's name.
+    pub model: &'static str,
+    /// The instance's name, followed by any overridden parameters.
+    pub instance: String,
+    /// The purpose of the instance, in a line.
+    pub summary: &'static str,
+    /// The mutant that the Explorer shows, or `None` for the unmodified protocol.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mutant: Option<MutantSummary>,
+}

@@ -2,11 +2,10 @@
 
 use std::fmt::{self, Debug};
 
-use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::exhibit::Exhibit;
-use super::listed::MutantSummary;
+use super::listed::About;
 
 /// A model that is open in the Explorer.
 pub struct Opened {
@@ -33,18 +32,4 @@ impl Debug for Opened {
             .field("about", &self.about)
             .finish_non_exhaustive()
     }
-}
-
-/// Identifies a model that is open in the Explorer.
-#[derive(Clone, Debug, Default, Serialize)]
-pub struct About {
-    /// The model's name.
-    pub model: &'static str,
-    /// The instance's name, followed by any overridden parameters.
-    pub instance: String,
-    /// The purpose of the instance, in a line.
-    pub summary: &'static str,
-    /// The mutant that the Explorer shows, or `None` for the unmodified protocol.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub mutant: Option<MutantSummary>,
 }

@@ -3,7 +3,7 @@
 use itertools::Itertools;
 use serde_json::Value;
 
-pub use super::opened::About;
+pub use super::listed::About;
 
 /// The texts with which the command line and the Explorer present a model.
 ///
