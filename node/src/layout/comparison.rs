@@ -126,7 +126,7 @@ impl<'a> Comparison<'a> {
             }
         }
         let moved = self.find_move(&there.labels, &here.labels);
-        if let Some(moved) = moved.or_else(|| self.find_moved_path(&there, &here)) {
+        if let Some(moved) = moved.or_else(|| Self::find_moved_path(&there, &here)) {
             let what = format!("the field `{}` has moved", moved.name);
             return Err(self.describe(place, &what, shown(), moved.position) + &moved.advice());
         }
@@ -165,30 +165,21 @@ impl<'a> Comparison<'a> {
         None
     }
 
-    /// Finds a path of named fields that leads to different positions. Single names do not show that
-    /// if a nested struct repeats them, as in `min.min` and `max.min`.
-    fn find_moved_path(&self, there: &Flat<'_>, here: &Flat<'_>) -> Option<Move> {
-        let is_evidence = |name: &str| {
-            let mut renames = self.there.renames.iter().chain(self.here.renames);
-            name.parse::<usize>().is_err() && renames.all(|(old, _)| old != name)
-        };
-        let mut positions = BTreeMap::<&str, Vec<usize>>::new();
-        for (position, part) in here.parts.iter().enumerate() {
-            positions.entry(&part.path).or_default().push(position);
+    /// Finds a moved field if both sides have the same paths of named fields, in different orders.
+    /// Single names do not show that if a nested struct repeats them, as in `min.min` and `max.min`.
+    fn find_moved_path(there: &Flat<'_>, here: &Flat<'_>) -> Option<Move> {
+        let [old, new] =
+            [there, here].map(|flat| Vec::from_iter(flat.parts.iter().map(|it| &*it.path)));
+        if BTreeSet::from_iter(&old) != BTreeSet::from_iter(&new) {
+            return None;
         }
-        for (position, part) in there.parts.iter().enumerate() {
-            if let Some(name) = part.path.strip_prefix('.')
-                && name.split('.').all(is_evidence)
-                && (positions.get(&*part.path)).is_some_and(|now| !now.contains(&position))
-            {
-                return Some(Move {
-                    name: name.to_owned(),
-                    position,
-                    successor: None,
-                });
-            }
-        }
-        None
+        let is_named = |path: &str| path.split('.').all(|it| it.parse::<usize>().is_err());
+        let position = (0..old.len()).find(|at| old[*at] != new[*at] && is_named(old[*at]))?;
+        Some(Move {
+            name: old[position].trim_start_matches('.').to_owned(),
+            position,
+            successor: None,
+        })
     }
 
     /// `shown` has the variants or the parts of the other side, and of this one.
@@ -284,11 +275,12 @@ fn variant_labels(variants: &[Member]) -> Vec<Label<'_>> {
 /// positions, this drops the first one and all that follows it.
 fn keep_comparable<'a>(old: &Layout, there: &mut Flat<'a>, new: &Layout, here: &mut Flat<'a>) {
     let unknowns = |layout: &Layout, flat: &Flat<'_>| {
-        let is_unknown = |at: &usize| *layout.get(flat.parts[*at].index) == Type::Unknown;
-        Vec::from_iter((0..flat.parts.len()).filter(is_unknown))
+        let parts = flat.parts.iter();
+        Vec::from_iter(parts.map(|part| *layout.get(part.index) == Type::Unknown))
     };
     let (one, other) = (unknowns(old, there), unknowns(new, here));
-    let Some(&count) = one.first().into_iter().chain(other.first()).min() else {
+    let first = |unknowns: &[bool]| unknowns.iter().position(|is_unknown| *is_unknown);
+    let Some(count) = first(&one).into_iter().chain(first(&other)).min() else {
         return;
     };
     if one != other {

@@ -199,12 +199,13 @@ fn swapped_fields_are_found_although_a_nested_struct_repeats_their_names() {
 }
 
 #[test]
-fn a_field_that_is_inserted_behind_an_unreadable_tuple_is_found() {
+fn a_grouping_may_give_a_field_the_path_that_another_had() {
     types! {
-        struct Before { key: (Picky, u8), count: u8 }
-        struct After { key: (Picky, u8), flags: u8, count: u8 }
+        struct User { id: u8 }
+        struct Before { id: u8, user: User }
+        struct After { user: Before }
     }
-    refuses::<Before, After>("the encoding differs");
+    accepts::<Before, After>();
 }
 
 #[test]
