@@ -59,15 +59,15 @@ fn an_idle_cluster_passes_although_some_link_always_carries_a_probe() {
 
 #[test]
 fn a_peer_learns_of_a_reset_although_the_listener_keeps_its_socket_open() {
-    let flags = "--protocol 2pc --seed 20270104004634 --faults 2,3,4,5 --log";
+    let flags = "--protocol 2pc --seed 67 --log";
     let [_, log] = simulate(0, flags);
-    let noticed = "retrying peer=1 address=127.0.0.1:4101 error=connection reset";
+    let noticed = "retrying peer=2 address=127.0.0.1:4102 error=connection reset";
     assert!(log.contains(noticed), "choose another seed");
 }
 
 #[test]
 fn a_replaced_log_is_recycled_once_a_full_disk_has_space_again() {
-    let [_, log] = simulate(0, "--protocol raft --seed 20270104011125 --log");
+    let [_, log] = simulate(0, "--protocol raft --seed 432 --log");
     let postponed = "recycling the replaced log waits for free space";
     assert!(log.contains(postponed), "choose another seed");
 }
