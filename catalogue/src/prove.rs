@@ -11,6 +11,7 @@ use itertools::Itertools;
 use quorate_checker::cli::{AddedCommand, Format, json, paragraph, print};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::Outcome;
+use quorate_checker::tell;
 use quorate_proofs::{PROTOCOLS, Proof, Solver, Specification, prove};
 use serde_json::{Value, json};
 
@@ -190,7 +191,7 @@ fn specifications(matches: &ArgMatches) -> Result<Vec<(&str, Specification)>, Us
             if removed.is_empty() {
                 return Err(UsageError(format!("no guard of {name} contains '{text}'")));
             }
-            (removed.iter()).for_each(|guard| eprintln!("Removed the guard: {guard}"));
+            (removed.iter()).for_each(|guard| tell!("Removed the guard: {guard}"));
         }
         Ok((name, specification))
     };

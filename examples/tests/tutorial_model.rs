@@ -46,7 +46,7 @@ fn the_finished_model_passes_with_the_timeout_that_a_node_uses() {
     printed.assert_contains_all(&[
         "acknowledged numbers survive",
         "before and after stabilisation",
-        "Assumption: a crash loses every write that is not synced yet.",
+        "Assumption: a crash loses unsynced writes",
         "all nodes agree: holds\n  within 100 ms",
     ]);
 }
@@ -63,6 +63,25 @@ fn without_a_sync_an_acknowledged_number_is_lost_in_the_run_that_the_page_shows(
     for (number, step) in (1..).zip(steps) {
         PAGE.assert_contains(&format!("    {number}. {}\n", step.action));
     }
+}
+
+#[test]
+fn a_missing_sync_is_also_found_without_partial_synchrony() {
+    let survives = |protocol: HighWater| {
+        let check = ProtocolModel::new(protocol)
+            .request(ProcessId(0), 7)
+            .check();
+        let check = check.always("survives", |nodes, outputs| {
+            outputs.is_empty() || nodes.iter().filter(|node| node.mark == 7).count() >= 2
+        });
+        check.check().properties[0].holds
+    };
+    let mut faulty = HighWater;
+    faulty.effects = Some(|_, _, effects| unforced(effects, |_| true));
+    assert_eq!(
+        [survives(faulty), survives(HighWater)],
+        [Some(false), Some(true)]
+    );
 }
 
 #[test]

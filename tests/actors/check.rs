@@ -251,7 +251,7 @@ fn a_part_of_a_name_selects_a_property_and_overrides_that_of_a_mutant() {
 #[cfg(unix)]
 #[test]
 fn an_interrupted_check_reports_and_is_undecided() {
-    let mut check = Running::watch_both(crate::command("check raft --terms 9"));
+    let mut check = Running::watch_both(crate::command("check raft --terms 9 --lost-writes none"));
     // The heading is printed after the handler is installed.
     check.line();
     let (status, text) = check.interrupt();

@@ -13,38 +13,48 @@ const ATOMIC: &str = "disks are atomic";
 const LAZY: &str = "a forced write is synced at once";
 const ALL: &str = "a crash loses every write that is not synced yet";
 
+/// The disks of each search of a check that passes.
+fn disks_of(arguments: &str) -> Vec<&'static str> {
+    let text = exits_with(0, &format!("check {arguments} --format json"));
+    let reports = text.lines().filter(|it| it.starts_with('{'));
+    let known = |line: &str| [ATOMIC, LAZY, ALL].into_iter().find(|it| line.contains(it));
+    reports.map(|line| known(line).unwrap()).collect()
+}
+
 #[test]
-fn small_checks_of_two_phase_commit_and_paxos_lose_writes_and_the_others_do_not() {
+fn every_check_loses_writes_at_its_own_size_or_at_a_smaller_one_unless_the_user_chooses() {
     for (arguments, disks) in [
-        ("2pc --participants 1", LAZY),
-        ("paxos --acceptors 1", LAZY),
-        ("2pc --participants 1 --lost-writes none", ATOMIC),
-        ("2pc --participants 1 --lost-writes", ALL),
-        ("paxos --acceptors 1 --lost-writes all", ALL),
-        ("2pc --participants 1 --transactions 2", ATOMIC),
-        (
-            "2pc --participants 1 --transactions 2 --lost-writes lazy",
-            LAZY,
-        ),
-        ("paxos --acceptors 1 --proposers 3", ATOMIC),
-        ("paxos --acceptors 1 --engine stateright", ATOMIC),
+        ("2pc --participants 1", &[LAZY][..]),
+        ("2pc --participants 1 --restarts 2", &[LAZY]),
+        ("2pc --participants 1 --transactions 2", &[LAZY]),
+        ("2pc --participants 2 --cooperative", &[LAZY]),
+        ("2pc --participants 1 --lost-writes none", &[ATOMIC]),
+        ("2pc --participants 1 --lost-writes", &[ALL]),
+        ("paxos --acceptors 1", &[LAZY]),
+        ("paxos --acceptors 1 --lost-writes all", &[ALL]),
+        ("paxos --acceptors 1 --proposers 3", &[ATOMIC, LAZY]),
+        ("paxos --acceptors 1 --engine stateright", &[ATOMIC, LAZY]),
         (
             "paxos --acceptors 1 --proposers 1 --engine stateright-bfs",
-            ATOMIC,
+            &[ATOMIC, LAZY],
         ),
-        ("raft --servers 1", ATOMIC),
-        ("raft --servers 1 --lost-writes none", ATOMIC),
+        ("raft --servers 1", &[LAZY]),
+        ("raft --servers 1 --lost-writes none", &[ATOMIC]),
+        ("raft --servers 1 --any-terms --entries 1", &[ATOMIC, LAZY]),
         (
-            "raft --scenario retries --servers 2 --lost-writes lazy",
-            LAZY,
+            "raft --commands 0 --safety --early-safety",
+            &[ATOMIC, LAZY, LAZY],
         ),
+        ("multi-paxos --servers 2 --commands 1", &[LAZY]),
+        ("raft --scenario retries --servers 2", &[LAZY]),
     ] {
-        let (status, report) = report(arguments);
-        assert_eq!(status, 0, "{arguments}: {report}");
-        report["disks"].as_str().unwrap().assert_contains(disks);
+        assert_eq!(disks_of(arguments), disks, "{arguments}");
     }
+    // A mutant's size includes its disks.
     let (_, planted) = report("paxos --mutant keeps-own-value");
     planted["disks"].as_str().unwrap().assert_contains(ATOMIC);
+    let (_, resized) = report("paxos --mutant keeps-own-value --acceptors 1");
+    resized["disks"].as_str().unwrap().assert_contains(LAZY);
 }
 
 #[test]
@@ -60,8 +70,9 @@ fn each_command_prints_the_disks_that_it_assumed() {
             "check 2pc --participants 1",
             "a crash loses unsynced writes",
         ),
-        ("check raft --servers 1", ATOMIC),
-        ("sample paxos --runs 2", ATOMIC),
+        ("check raft --servers 1 --lost-writes none", ATOMIC),
+        ("sample paxos --runs 2", "a crash loses unsynced writes"),
+        ("simulate paxos --seeds 2", "a crash loses unsynced writes"),
         ("sample paxos --runs 2 --lost-writes all", ALL),
         ("simulate 2pc --seeds 2 --lost-writes all", ALL),
         ("simulate raft --seeds 4 --steps 10", ATOMIC),
@@ -70,16 +81,21 @@ fn each_command_prints_the_disks_that_it_assumed() {
     }
 }
 
-/// Whether the coordinator never assigns an id twice, if it writes its epoch lazily or not.
-fn ids_are_unique(is_lazy: bool, lost: Option<LostWrites>) -> bool {
+/// A coordinator that writes its epoch lazily, or not.
+fn coordinator(is_lazy: bool) -> ProtocolModel<Mutated<TwoPhaseCommit>> {
     let mut protocol = Mutated::of(TwoPhaseCommit::new(1).unwrap());
     if is_lazy {
         protocol.effects =
             Some(|_, _, effects| unforced(effects, |it| matches!(it, Record::Started { .. })));
     }
-    let check = ProtocolModel::new(protocol)
+    ProtocolModel::new(protocol)
         .request(ProcessId(0), Request::Begin)
         .admitting(|state, _| matches!(state, State::Coordinator(it) if it.begun == 0))
+}
+
+/// Whether the coordinator never assigns an id twice.
+fn ids_are_unique(model: ProtocolModel<Mutated<TwoPhaseCommit>>, lost: Option<LostWrites>) -> bool {
+    let check = model
         .check()
         .always("the next id is new", |states, outputs| {
             let State::Coordinator(own) = &*states[0] else {
@@ -100,10 +116,10 @@ fn ids_are_unique(is_lazy: bool, lost: Option<LostWrites>) -> bool {
 
 #[test]
 fn a_crash_loses_a_lazy_write_of_a_start() {
-    assert!(ids_are_unique(true, None));
-    for lost in [LostWrites::Lazy, LostWrites::All] {
-        assert!(ids_are_unique(false, Some(lost)));
-        assert!(!ids_are_unique(true, Some(lost)));
+    assert!(ids_are_unique(coordinator(true).atomic_disks(), None));
+    for lost in [None, Some(LostWrites::Lazy), Some(LostWrites::All)] {
+        assert!(ids_are_unique(coordinator(false), lost));
+        assert!(!ids_are_unique(coordinator(true), lost));
     }
 }
 

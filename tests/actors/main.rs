@@ -9,6 +9,7 @@ mod check;
 mod confirmation;
 mod disks;
 mod explore;
+mod flags;
 mod guide;
 mod help;
 mod pace;

@@ -4,7 +4,7 @@ use quorate_test_support::Text;
 
 use crate::{exits_with, report};
 
-const SMALL: &str = "--terms 1 --commands 0 --early-safety";
+const SMALL: &str = "--terms 1 --commands 0 --early-safety --lost-writes none";
 const FOUR: &str = "--servers 4 --terms 1 --commands 0 --broken-links 1-3,1-4";
 
 /// The output of a check that must fail with a run of few lines.

@@ -34,7 +34,8 @@ fn leads() -> Liveness<Scripted> {
 
 #[test]
 fn a_growing_run_is_shown_until_it_loses_the_goal_and_a_deadline_decides_it() {
-    let report = growing().liveness(leads()).check();
+    let early = growing().safety_only_before_stabilisation();
+    let report = early.liveness(leads()).check();
     let verdict = property(&report, GOAL);
     assert_eq!(verdict.holds, None);
     verdict.reason[0].assert_contains("Give the property a deadline");
@@ -53,7 +54,7 @@ fn safety_in_a_growing_run_advises_the_check_before_stabilisation() {
     let report = growing().safety_after_stabilisation().check();
     let verdict = property(&report, "safe");
     assert_eq!(verdict.holds, None);
-    verdict.reason[0].assert_contains("omit `safety_after_stabilisation`");
+    verdict.reason[0].assert_contains("`safety_only_before_stabilisation`");
 }
 
 #[test]

@@ -65,7 +65,9 @@ fn a_run_shows_a_message_on_a_broken_link_as_lost() {
 fn most_down(links: &[(usize, usize)]) -> usize {
     let is_never_below = |running: usize| {
         let model = lossy(vec![script(&[]); 5]).max_crashes(2);
-        let mut check = ModelCheck::new(model).partial_synchrony();
+        let mut check = ModelCheck::new(model)
+            .partial_synchrony()
+            .links_replace_crashes();
         for &(one, other) in links {
             check = check.broken_link(one, other);
         }

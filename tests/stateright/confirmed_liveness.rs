@@ -135,7 +135,9 @@ fn what_stateright_cannot_confirm_is_named() {
     let worker = || script(&[(0, Start, &[SetFor(0, 1, 1)]), (0, Timer(0), &[Become(1)])]);
     let lossless = lossy([worker()]).lossy_network(LossyNetwork::No);
     let aimless = actors(lossy([worker()])).always("true", |_, _| true);
-    let untimed = actors(lossy([worker()])).partial_synchrony();
+    let untimed = actors(lossy([worker()]))
+        .partial_synchrony()
+        .timers_take_turns();
     for (check, cause) in [
         (timed(lossy([dawdler])).liveness(avoids), "no upper limit"),
         (timed(lossless).liveness(reaches(1)), "loses messages"),

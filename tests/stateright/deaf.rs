@@ -15,7 +15,10 @@ fn actor_1_may_stay_down(tolerate: fn(Liveness<Scripted>) -> Liveness<Scripted>)
     let is_up = Liveness::eventually_always(GOAL, |all| all.iter().any(|it| it.0 == 1.into()));
     let model = lossy(vec![script(&[]); 3]).max_crashes(2);
     let check = ModelCheck::new(model).partial_synchrony().deaf(0);
-    let report = check.liveness(tolerate(is_up)).check();
+    let report = check
+        .links_replace_crashes()
+        .liveness(tolerate(is_up))
+        .check();
     property(&report, GOAL).holds == Some(false)
 }
 

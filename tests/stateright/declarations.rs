@@ -19,8 +19,8 @@ use program::phased;
 
 /// These start a check, or only say where its output goes.
 const NO_DECLARATIONS: &str = "new erased actors main main_with_args check assert_properties sample \
-    for_stateright assert_with_stateright assert_liveness_with_stateright hosted wrapped \
-    wrapped_start counting --help --plot --explore --address";
+    for_stateright assert_with_stateright assert_liveness_with_stateright hosted \
+    with_disks counting --help --plot --explore --address";
 
 /// Reads a file of the repository at run time, so that an edit needs no build.
 fn read(file: &str) -> &'static str {
@@ -148,5 +148,6 @@ fn an_assertion_fails_on_a_violated_property_in_every_search_unless_it_is_skippe
     let check = phased(&["true", "with_durations", "rounds", "liveness", "by_rounds"]);
     panic_of(|| check.clone().assert_properties()).assert_contains("goal: not checked");
     panic_of(|| check.clone().skip(["typo"]).check()).assert_contains("no property \"typo\"");
-    assert_eq!(check.skip([GOAL]).assert_properties().unchecked, [GOAL]);
+    let check = check.safety_only_before_stabilisation().skip([GOAL]);
+    assert_eq!(check.assert_properties().unchecked, [GOAL]);
 }

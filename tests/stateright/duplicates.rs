@@ -23,7 +23,7 @@ fn lossless(actors: impl IntoIterator<Item = Scripted>) -> Scripts {
     lossy(actors).lossy_network(LossyNetwork::No)
 }
 
-fn simulate(check: &impl AnyModel) -> Report {
+pub fn simulate(check: &impl AnyModel) -> Report {
     let settings = Settings {
         walks: Some(Walks {
             count: 1000,
@@ -219,12 +219,6 @@ fn assert_that_more_faults_never_help(seeds: std::ops::Range<u64>) {
         let all = Vec::from_iter(Faults::all().into_iter().map(|it| (it, it.verdicts(seed))));
         for ((more, with_more), (fewer, with_fewer)) in itertools::iproduct!(&all, &all) {
             for kind in 0..3 {
-                // Stateright consumes an ignored message only on an ordered network. An unordered one
-                // without losses must deliver it later, so it lacks that run.
-                let keeps_ignored = more.network > 0 && !more.is_lossy && fewer.network == 0;
-                if kind == 1 && keeps_ignored {
-                    continue;
-                }
                 if more.includes(*fewer) && with_more[kind] == Some(true) {
                     let context = format!("seed {seed}, kind {kind}: {more:?} and {fewer:?}");
                     assert_ne!(with_fewer[kind], Some(false), "{context}");

@@ -193,7 +193,7 @@ fn a_timer_keeps_the_range_with_which_it_was_set_before_stabilisation() {
 }
 
 #[test]
-fn an_unusable_duration_is_refused_by_name_and_safety_is_still_decided() {
+fn an_unusable_duration_is_refused_by_name_and_early_safety_is_still_decided() {
     let with = |set| {
         let model = lossy([script(&[
             (0, Start, &[SetFor(0, 5, 5)]),
@@ -211,7 +211,8 @@ fn an_unusable_duration_is_refused_by_name_and_safety_is_still_decided() {
         answer(&with(set))
             .unwrap_err()
             .assert_contains("The timer 7 has no positive least duration");
-        assert_eq!(property(&with(set).check(), "safe").holds, Some(true));
+        let early = with(set).safety_only_before_stabilisation();
+        assert_eq!(property(&early.check(), "safe").holds, Some(true));
     }
     let coarse = with(SetFor(7, 5, 7)).resolution(milliseconds(5));
     answer(&coarse)
@@ -495,19 +496,27 @@ fn a_depth_bound_leaves_the_times_undecided() {
 
 #[test]
 fn turns_on_timers_with_durations_get_a_tip_and_refuse_a_deadline() {
-    let turns = |actor| actors(lossy([actor])).partial_synchrony();
+    let turns = |actor| {
+        actors(lossy([actor]))
+            .partial_synchrony()
+            .timers_take_turns()
+    };
     let reason = |actor| {
         property(&turns(actor).liveness(stays_in(2)).check(), GOAL)
             .reason
             .join("\n")
     };
-    reason(job()).assert_contains_all(&["within 2 timeouts", "`ModelCheck::with_durations`"]);
+    reason(job()).assert_contains_all(&["within 2 timeouts", "without `timers_take_turns`"]);
     reason(script(&[
         (0, Start, &[Set(0)]),
         (0, Timer(0), &[Become(2)]),
     ]))
-    .assert_lacks("Tip");
-    let message = panic_of(|| turns(job()).liveness(stays_in(2).within(milliseconds(1))));
+    .assert_lacks("`timers_take_turns`");
+    let message = panic_of(|| {
+        turns(job())
+            .liveness(stays_in(2).within(milliseconds(1)))
+            .check()
+    });
     message.assert_contains("with_durations");
 }
 

@@ -165,7 +165,11 @@ fn local_states_that_hash_alike_are_distinct() {
     let run = property(&report, "left").counterexample.as_ref().unwrap();
     assert_eq!(
         run.steps[0].events,
-        ["actor 1: [0] loses 1", "actor 1: [1] gains 1"]
+        [
+            "actor 1: [0] loses 1",
+            "actor 1: [1] gains 1",
+            "actor 1 sets the timer ()"
+        ]
     );
 }
 
@@ -175,7 +179,11 @@ fn messages_whose_texts_are_permutations_have_their_own_fairness() {
     let model = greeting(DUPLICATING, &messages).property(Eventually, "arrives", |_, it| {
         *it.actor_states[1] == Raw("{b,a}")
     });
-    assert_eq!(both_ways(&model).outcome(), Outcome::AsExpected);
+    actors(model.clone()).assert_properties();
+    // The text cannot tell these two messages from one hash set that prints in two orders.
+    let by_text = ModelCheck::new(model);
+    assert_eq!(property(&by_text.clone().check(), "arrives").holds, None);
+    by_text.assume_redelivery().assert_properties();
 }
 
 /// Reacts to each input in a way that a seed chooses.

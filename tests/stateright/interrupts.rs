@@ -30,6 +30,7 @@ impl Fuse {
         self.actors()
             .partial_synchrony()
             .postpone("all", |_| true)
+            .safety_only_before_stabilisation()
             .liveness(goal)
     }
 }
@@ -98,7 +99,7 @@ fn a_search_by_rounds_stops_within_a_round() {
 #[test]
 fn a_liveness_search_stops_after_stabilisation() {
     let fuse = Fuse::of_length(300);
-    let report = fuse.assert_stops(&fuse.stabilising(), Settings::default());
+    let report = fuse.assert_stops(&fuse.stabilising().timers_take_turns(), Settings::default());
     assert_eq!(property(&report, "goal").holds, None);
 }
 

@@ -23,6 +23,7 @@ mod explore_counts;
 mod explore_panics;
 mod fairness;
 mod fuse;
+mod ignored_messages;
 mod integer_clocks;
 mod interrupts;
 mod keyed;
@@ -52,6 +53,8 @@ mod timed_runs;
 mod verdicts;
 mod view;
 mod walks;
+mod weaker_checks;
+mod wrong_passes;
 
 fn property<'a>(report: &'a Report, name: &str) -> &'a PropertyReport {
     let found = report.properties.iter().find(|p| p.name == name);
@@ -60,8 +63,10 @@ fn property<'a>(report: &'a Report, name: &str) -> &'a PropertyReport {
 
 fn panic_of<T>(code: impl FnOnce() -> T) -> String {
     let payload = catch_unwind(AssertUnwindSafe(code)).err();
-    let message = payload.expect("it panics").downcast::<String>();
-    *message.expect("the message is formatted")
+    match payload.expect("it panics").downcast::<String>() {
+        Ok(message) => *message,
+        Err(payload) => payload.downcast::<&str>().unwrap().to_string(),
+    }
 }
 
 /// The length of a property's counterexample.

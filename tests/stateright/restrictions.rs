@@ -67,7 +67,8 @@ fn checked(check: &Check) -> Report {
 
 #[test]
 fn an_invariant_says_that_it_covers_only_the_runs_before_stabilisation() {
-    let report = checked(&below_3().bound(|count| *count < 3).liveness(reaches_5()));
+    let early = below_3().safety_only_before_stabilisation();
+    let report = checked(&early.bound(|count| *count < 3).liveness(reaches_5()));
     assert_eq!(report.outcome(), Outcome::AsExpected);
     for name in ["below 3", "stays below 3"] {
         assert_eq!(property(&report, name).reason, ["before stabilisation"]);

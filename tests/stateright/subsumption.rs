@@ -208,6 +208,7 @@ fn check(seed: u64, search: Search) -> (Report, Seen) {
             (*before, *after) != (2, 0)
         })
         .partial_synchrony()
+        .safety_only_before_stabilisation()
         .liveness(
             Liveness::eventually_always("settles", |it| *it[0].1 > 0).tolerating(crashes, [1]),
         )

@@ -187,6 +187,10 @@ fn compare(ending: Ending, bad: Option<u32>) {
         expected.insert("assert_properties", PANICS.to_owned());
         expected.insert("assert_no_discovery", PANICS.to_owned());
     }
+    if ending == Ending::FinishWhen && bad.is_some() {
+        // The search has stopped at the other property's counterexample.
+        expected.insert("assert_no_discovery", PANICS.to_owned());
+    }
     if ending == Ending::Panic {
         expected.insert("report", PANICS.to_owned());
         expected.insert("report: done", "false".to_owned());

@@ -158,6 +158,7 @@ fn a_timer_that_is_postponed_fires_only_after_stabilisation_and_the_report_says_
         .partial_synchrony();
     let check = check
         .postpone("ticks", |_| true)
+        .safety_only_before_stabilisation()
         .liveness(Liveness::eventually_always(GOAL, |it| *it[0].1 == 2));
     let report = check.check();
     assert_verdict(&report, Some(true), &[]);

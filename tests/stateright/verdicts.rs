@@ -78,7 +78,7 @@ fn a_tolerated_crash_that_the_boundary_excludes_does_not_pass() {
 }
 
 #[test]
-fn a_report_names_a_skipped_invariant_an_unused_representative_and_the_instant_messages() {
+fn a_report_names_the_phases_of_an_invariant_an_unused_representative_and_the_instant_messages() {
     let check = actors(servers(1).property(Always, "own", |_, _| true)).symmetry_fn(Clone::clone);
     let check = check
         .partial_synchrony()
@@ -88,7 +88,7 @@ fn a_report_names_a_skipped_invariant_an_unused_representative_and_the_instant_m
     property(&report, "own")
         .reason
         .concat()
-        .assert_contains("skips it");
+        .assert_contains("before and after stabilisation");
     report
         .timing
         .unwrap()

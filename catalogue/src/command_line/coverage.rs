@@ -13,6 +13,7 @@ use quorate_checker::cli::layout::{Table, count, counted, paragraph, print};
 use quorate_checker::cli::{CommandLine, Format, json};
 use quorate_checker::entry::{Entry, UsageError, find};
 use quorate_checker::report::Outcome;
+use quorate_checker::tell;
 
 pub fn run(line: &CommandLine, flags: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
     let has_features = |model: &&dyn Entry| !FeatureFiles::of(*model).declaration.is_empty();
@@ -183,7 +184,7 @@ fn write(
         declaration: &declaration,
         array: &array,
     };
-    match generate(&matrix, threads, &|progress| eprintln!("{progress}")) {
+    match generate(&matrix, threads, &|progress| tell!("{progress}")) {
         Ok(new) => {
             std::fs::write(file, new.text(&declaration)).map_err(|error| in_file(&error))?;
             let added = counted(new.rows.len() - array.rows.len(), "instance");

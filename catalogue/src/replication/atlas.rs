@@ -15,6 +15,7 @@ use quorate_checker::cli::{AddedCommand, Format, lanes, print};
 use quorate_checker::entry::{Family, UsageError, parsed_flags};
 use quorate_checker::report::{AddedTable, Outcome, Report};
 use quorate_checker::svg::{Attribute, Svg};
+use quorate_checker::tell;
 
 use super::atlas_table::{
     self, ASYNCHRONOUS, CUT, Checked, ENVIRONMENTS, LOCAL_READS, OBJECTS, Surroundings, is_kept,
@@ -124,7 +125,7 @@ impl AddedCommand for AtlasCommand {
                         super::presented::plain().title(claim),
                         report.arguments().join(" "),
                     );
-                    eprintln!(
+                    tell!(
                         "error: cannot compute the atlas, because \"{title}\" is violated\n\
                          For details, run: {program} check {arguments}"
                     );

@@ -2,12 +2,11 @@
 
 use high_water::HighWater;
 use quorate::protocol::ProcessId;
-use quorate_actors::faults::LostWrites;
 use quorate_actors::{Check, Outputs, ProtocolModel};
 
 /// One request, and the properties.
 pub fn model(protocol: HighWater) -> Check<HighWater, Outputs<HighWater>> {
-    let check = ProtocolModel::new(protocol)
+    ProtocolModel::new(protocol)
         .request(ProcessId(0), 7)
         .check()
         .always("acknowledged numbers survive", |nodes, outputs| {
@@ -16,14 +15,11 @@ pub fn model(protocol: HighWater) -> Check<HighWater, Outputs<HighWater>> {
         })
         .sometimes("a number is acknowledged", |_, outputs| !outputs.is_empty())
         .partial_synchrony()
-        .with_durations()
-        .safety_after_stabilisation()
         .with_liveness(|liveness| {
             liveness.eventually_always("all nodes agree", |nodes| {
                 nodes.iter().all(|(_, node)| node.mark == nodes[0].1.mark)
             })
-        });
-    LostWrites::All.add_to(check)
+        })
 }
 
 fn main() -> std::process::ExitCode {

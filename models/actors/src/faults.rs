@@ -36,9 +36,10 @@ pub fn parse_disks() -> impl TypedValueParser<Value = Disks> {
 #[derive(Args, Clone, Copy, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Faults {
-    /// Let a crash lose the writes that are not synced yet
+    /// Let a crash lose the writes that are not synced yet [default: lazy; if that is too slow,
+    /// `check` uses none, and then lazy at a smaller size]
     #[arg(long, value_name = "WHICH", num_args = 0..=1, default_missing_value = "all")]
-    #[arg(default_value = "none", value_parser = parse_disks())]
+    #[arg(default_value = "none", value_parser = parse_disks(), hide_default_value = true)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lost_writes: Disks,
     /// After stabilisation, this server keeps sending, but receives nothing; servers count from 1
@@ -53,7 +54,7 @@ pub struct Faults {
 }
 
 impl Faults {
-    /// Adds the faults to `check`.
+    /// Adds the faults to `check`. A broken link or a deaf server takes the place of a crash.
     ///
     /// # Panics
     ///
@@ -76,10 +77,10 @@ impl Faults {
                 check.broken_one_way(link.from, link.to)
             };
         }
-        match self.deaf {
-            Some(server) => check.deaf(usize::from(server) - 1),
-            None => check,
+        if let Some(server) = self.deaf {
+            check = check.deaf(usize::from(server) - 1);
         }
+        check.links_replace_crashes()
     }
 }
 
@@ -94,12 +95,21 @@ impl LostWrites {
         disk::Disk<P>: Send + Sync + 'static,
         H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
     {
-        check
-            .wrapped(move |node, own, state, action, out| {
+        check.with_disks(self.disks())
+    }
+
+    pub(crate) fn disks<P: Protocol + Clone>(self) -> quorate_checker::Disks<Node<P>>
+    where
+        Node<P>:
+            CheckableActor<State = P::State, Msg = MessageOf<P>, Timer = P::Timer, Random = ()>,
+        disk::Disk<P>: Send + Sync + 'static,
+    {
+        quorate_checker::Disks::new(
+            self.assumption(),
+            move |node, _, own, saved, out| disk::start_buffered((node, self), own, saved, out),
+            move |node, own, state, action, out| {
                 disk::buffered((node, self), own, state, action, out);
-            })
-            .wrapped_start(self.assumption(), move |node, _, own, saved, out| {
-                disk::start_buffered((node, self), own, saved, out)
-            })
+            },
+        )
     }
 }

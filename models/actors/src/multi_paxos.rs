@@ -160,8 +160,9 @@ fn bounds(mut check: Phased, size: Size) -> Phased {
     if size.servers >= 5 {
         // Assume FIFO links after stabilisation. Otherwise there are too many delivery orders.
         check = check.ordered_links();
-    } else if !size.early_safety && size.slots.is_none() {
-        check = check.safety_after_stabilisation();
+    }
+    if size.early_safety || size.servers >= 5 || size.slots.is_some() {
+        check = check.safety_only_before_stabilisation();
     }
     if !size.early_timers {
         // Heartbeats before stabilisation would multiply the number of states.

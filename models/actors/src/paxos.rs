@@ -151,8 +151,8 @@ fn bounds(mut check: Phased, size: Size) -> Phased {
         let ballot = proposer(state).and_then(Proposer::ballot);
         ballot.is_none_or(|ballot| ballot.round <= size.ballots.into())
     });
-    if !size.early_safety {
-        check = check.safety_after_stabilisation();
+    if size.early_safety {
+        check = check.safety_only_before_stabilisation();
     }
     if !size.early_timers {
         // The learner asks for the result whenever its `Inquire` timer fires. Disable that timer

@@ -10,6 +10,7 @@ use quorate_checker::ModelCheck;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
 use crate::adapter::{Message, MessageOf, Node, envelopes, names};
+use crate::faults::LostWrites;
 
 /// The history of a [`ProtocolModel`]: every output so far, with the process that emitted it. A
 /// crash does not erase it.
@@ -18,10 +19,11 @@ pub type Outputs<P> = BTreeSet<(ProcessId, <P as Protocol>::Output)>;
 /// A Stateright actor model of any [`Protocol`], with one actor for each process.
 ///
 /// The network loses, duplicates and reorders messages and requests. Processes crash and restart
-/// any number of times, and one is down at a time. Disks are atomic, so a forgotten sync goes
-/// unnoticed unless you add [`LostWrites`](crate::faults::LostWrites). The report says which disks
-/// it assumed. Timers have the durations that a `Deployment` uses by
-/// default. The check fails if a record or a message does not survive the [codec](quorate::codec).
+/// any number of times, and one is down at a time. A crash loses the writes that are not synced
+/// yet, as [`LostWrites::Lazy`] describes. [`LostWrites::add_to`] selects another kind. Timers have
+/// the durations that a `Deployment` uses by default.
+///
+/// The check fails if a record or a message does not survive the [codec](quorate::codec).
 /// `docs/your-own/tutorial.md` checks a complete protocol.
 ///
 /// ```
@@ -47,6 +49,7 @@ pub struct ProtocolModel<P: Protocol> {
     protocol: P,
     requests: Vec<(ProcessId, P::Request)>,
     admits: fn(&P::State, &P::Request) -> bool,
+    has_atomic_disks: bool,
 }
 
 impl<P> ProtocolModel<P>
@@ -60,6 +63,7 @@ where
             protocol,
             requests: Vec::new(),
             admits: |_, _| true,
+            has_atomic_disks: false,
         }
     }
 
@@ -87,6 +91,15 @@ where
         self
     }
 
+    /// Assumes that every write is durable at once. **A forgotten sync then goes unnoticed.**
+    ///
+    /// Symmetry, `spent` and Stateright's own checker need such disks, so use them for a second,
+    /// larger check.
+    pub fn atomic_disks(mut self) -> Self {
+        self.has_atomic_disks = true;
+        self
+    }
+
     /// Returns the checker's builder for this model, which adds the properties. Their history is
     /// [`Outputs`].
     pub fn check(self) -> ModelCheck<ActorModel<Node<P>, (), Outputs<P>>> {
@@ -103,7 +116,11 @@ where
             .lossy_network(LossyNetwork::Yes)
             .max_crashes(1)
             .record_msg_out(record_output::<P>);
-        ModelCheck::erased(model).actor_names(names)
+        let check = ModelCheck::erased(model).actor_names(names);
+        if self.has_atomic_disks {
+            return check;
+        }
+        check.with_disks(LostWrites::Lazy.disks())
     }
 }
 

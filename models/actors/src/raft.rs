@@ -168,8 +168,9 @@ fn bounds(mut check: Phased, size: Size) -> Phased {
         // With this many servers, the search cannot try every order of message delivery, so assume
         // FIFO links after stabilisation.
         check = check.ordered_links();
-    } else if !size.early_safety && size.entries.is_none() {
-        check = check.safety_after_stabilisation();
+    }
+    if size.early_safety || size.servers >= 5 || size.entries.is_some() {
+        check = check.safety_only_before_stabilisation();
     }
     if !size.early_timers {
         // Heartbeats before stabilisation would multiply the number of states.

@@ -4,6 +4,9 @@
 
 /// The default size takes much longer to show that the coordinator has lost its epoch.
 pub const TWO_PARTICIPANTS: &str = "--participants=2";
+/// The models and sizes whose searches in the default run lose lazy writes without a flag for that.
+pub const WITH_LOST_WRITES: [(&str, &str); 3] =
+    [("2pc", ""), ("paxos", ""), ("2pc", TWO_PARTICIPANTS)];
 pub const TWO_TRANSACTIONS: &str = "--participants=2 --transactions=2";
 pub const THREE_TRANSACTIONS: &str = "--participants=1 --transactions=3 --restarts=0";
 pub const COOPERATIVE: &str = "--participants=2 --transactions=2 --cooperative";

@@ -169,8 +169,8 @@ fn bounds(mut check: Phased, size: Size) -> Phased {
         State::Coordinator(it) => it.epoch <= FIRST_EPOCH + u64::from(size.restarts),
         State::Participant(_) => true,
     });
-    if !size.early_safety {
-        check = check.safety_after_stabilisation();
+    if size.early_safety {
+        check = check.safety_only_before_stabilisation();
     }
     if let Some(lost) = size.lost_writes {
         check = lost.add_to(check);

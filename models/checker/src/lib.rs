@@ -147,8 +147,9 @@ pub use search::{Engine, FingerprintBits, Options, Search, Settings, Walks};
 pub use {
     cli::program,
     families::{features, request, selection},
+    quorate_engine::tell,
     reports::{facts, sequence, settled, svg},
-    search::actors::Host,
+    search::actors::{Disks, Host},
     search::explore::explore_with,
     search::growth::Growth,
     search::memory_limit::MemoryLimit,

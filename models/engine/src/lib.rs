@@ -52,6 +52,7 @@ pub mod properties;
 #[doc(hidden)]
 #[allow(missing_debug_implementations)]
 pub mod search;
+mod tell;
 
 pub use stateright;
 

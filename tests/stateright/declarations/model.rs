@@ -28,7 +28,9 @@ impl Rewrite<Id> for History {
 }
 
 /// The words that change the model, instead of calling the builder.
-pub const VARIANTS: [&str; 6] = [
+pub const VARIANTS: [&str; 8] = [
+    "booting",
+    "reminded",
     "twins",
     "standby",
     "beacon",
@@ -76,6 +78,30 @@ pub fn actors(words: &[&str]) -> Actors {
     if words.contains(&"beacon") {
         let beat = SetFor(0, 10, 10);
         model.actors[0] = script(&[(0, Start, &[beat]), (0, Timer(0), &[Send(1, 0), beat])]);
+    }
+    if words.contains(&"booting") {
+        // Actor 2 ignores the only request until its timer has fired.
+        model.actors[2] = script(&[
+            (0, Start, &[again, Send(2, 0)]),
+            (0, Timer(0), &[Become(2)]),
+            (2, Message(0), &[Become(1)]),
+        ]);
+        model = model.lossy_network(LossyNetwork::No);
+    }
+    if words.contains(&"reminded") {
+        // Actor 2 ignores the request while it boots, and then asks for it. Actor 0 answers after a
+        // timeout, which a restart cancels.
+        model.actors[0] = script(&[
+            (0, Start, &[Send(2, 0), Become(1), Save]),
+            (1, Message(1), &[again]),
+            (1, Timer(0), &[Send(2, 0)]),
+        ]);
+        model.actors[2] = script(&[
+            (0, Start, &[again]),
+            (0, Timer(0), &[Become(2), Save, Send(0, 1)]),
+            (2, Message(0), &[Become(1), Save]),
+        ]);
+        model = model.lossy_network(LossyNetwork::No).max_crashes(1);
     }
     if words.contains(&"crashing") {
         model = model.max_crashes(1);

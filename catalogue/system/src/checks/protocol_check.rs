@@ -246,7 +246,9 @@ where
         }
         if self.properties.iter().any(|p| p.condition.is_liveness()) {
             fairness = self.fairness;
-            fairness.extend(default_fairness(&self.environment));
+            let defaults = default_fairness(&self.environment).into_iter();
+            let defaults = Vec::from_iter(defaults.map(|it| it.except(&fairness)));
+            fairness.extend(defaults);
         }
         let mut checked = Claimed {
             model: System::new(self.protocol, self.script, self.environment),

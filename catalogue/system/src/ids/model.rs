@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 
 use quorate_checker::quotient::{Quotient, Representative};
 use quorate_checker::report::RunReport;
-use quorate_checker::stepper::{ClassName, Plane};
+use quorate_checker::stepper::{ClassNames, Plane};
 use quorate_checker::{
     Claimed, Condition, Fairness, OnCase, OnState, OnStep, Property, Run, Strength,
 };
@@ -236,8 +236,9 @@ impl Unreduced<'_> {
         IdState { ids, hashes }
     }
 
-    pub fn class(&self, assumptions: usize, action: Action) -> Option<ClassName> {
-        (0..assumptions).find_map(|at| Some((at, self.0.class(at, action)?)))
+    pub fn class(&self, assumptions: usize, action: Action) -> ClassNames {
+        let class = |at| Some((at, self.0.class(at, action)?));
+        (0..assumptions).filter_map(class).collect()
     }
 }
 

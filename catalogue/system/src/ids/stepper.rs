@@ -3,12 +3,12 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use quorate_checker::quotient::{Representative, is_sampled};
-use quorate_checker::stepper::{ClassName, Fingerprint, Plane, Stepper, Successors, fingerprint};
+use quorate_checker::stepper::{ClassNames, Fingerprint, Plane, Stepper, Successors, fingerprint};
 use quorate_checker::{
     Condition, Exploration, Fairness, FingerprintBits, Property, Settings, explore_with,
 };
 
-use super::cache::Cache;
+use super::cache::Key;
 use super::evaluator::{PropertyEvaluator, action_key};
 use super::invariants::Invariants;
 use super::model::{Canonicaliser, Class, IdModel, IdState, Reduction, Unreduced};
@@ -42,7 +42,7 @@ pub fn search<'a>(
             model: model.model,
             assumptions: fairness.len(),
             scratch: Scratch::default(),
-            classes: Cache::default(),
+            classes: foldhash::HashMap::default(),
             actions: Vec::new(),
         },
         state_width: width(subject.system().tables.process_count),
@@ -78,7 +78,7 @@ struct Steps<'a> {
     /// The number of fairness assumptions.
     assumptions: usize,
     scratch: Scratch,
-    classes: Cache<Option<ClassName>>,
+    classes: foldhash::HashMap<Key, ClassNames>,
     actions: Vec<Action>,
 }
 
@@ -222,9 +222,10 @@ impl<'a> Steps<'a> {
     }
 
     #[inline]
-    fn class(&mut self, action: Action) -> Option<ClassName> {
+    fn class(&mut self, action: Action) -> ClassNames {
         let compute = || self.model.class(self.assumptions, action);
-        self.classes.recall(action_key(action), compute)
+        let known = self.classes.entry(action_key(action));
+        known.or_insert_with(compute).clone()
     }
 
     /// Checks that `class.state` has the same transitions as its canonical form. Only a sample of
@@ -262,7 +263,7 @@ impl<'a> Steps<'a> {
         system: &IdSystem<'_>,
         forms: &Canonicaliser<'_>,
         state: &[Id],
-    ) -> Vec<(Option<ClassName>, Fingerprint)> {
+    ) -> Vec<(ClassNames, Fingerprint)> {
         let actions = self.take_actions(system, state);
         let (mut next, mut canonical) = (State::from_slice(state), State::from_slice(state));
         let mut steps = Vec::with_capacity(actions.len());

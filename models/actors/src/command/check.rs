@@ -1,6 +1,7 @@
 //! The command `check`, which prints a few lines for each model.
 
 use std::num::{NonZeroU16, NonZeroU64};
+use std::slice;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
@@ -15,6 +16,7 @@ use quorate_checker::cli::progress::Watch;
 use quorate_checker::cli::syntax::CONFIRM_LIVENESS_HELP;
 use quorate_checker::cli::{Format, interrupt, json, paragraph};
 use quorate_checker::report::{Outcome, Report};
+use quorate_checker::tell;
 use quorate_checker::{Engine, Progress, Settings};
 
 use super::report::{kind, print_report, print_worst_run};
@@ -121,13 +123,18 @@ impl Search {
         self.stop.as_deref().unwrap_or(&interrupt::FLAG)
     }
 
-    /// Chooses the disks of a model for which the user has not. Stateright's engines are too slow
-    /// for disks that lose writes, or refuse them.
-    pub fn with_default_disks(&self, model: Model) -> Model {
-        if self.engine == Engine::Quorate {
-            model.with_default_disks()
-        } else {
-            model
+    pub fn has_own_engine(&self) -> bool {
+        self.engine == Engine::Quorate
+    }
+
+    /// The same flags for a search with lost writes, which Stateright's engines cannot do.
+    fn for_lost_writes(&self) -> Self {
+        Self {
+            engine: Engine::Quorate,
+            confirm_liveness: false,
+            safety: self.safety || !(self.has_own_engine() || self.confirm_liveness),
+            worst_run: false,
+            ..self.clone()
         }
     }
 
@@ -218,7 +225,8 @@ impl Search {
     }
 }
 
-pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
+/// Checks `models`. If they pass, also checks `smaller`, whose disks lose writes.
+pub fn run(models: &[Model], smaller: &[Model], search: &Search) -> Result<Outcome, String> {
     if search.worst_run && (search.format == Format::Json || search.engine != Engine::Quorate) {
         return Err("--worst-run needs the default --format and --engine".to_owned());
     }
@@ -237,12 +245,38 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
             "{flag} the default run: omit the model, and the flags that select properties or a search"
         ));
     }
-    let models = models.iter().map(|it| search.scoped(it)).collect_vec();
-    let models = search.select(&models)?;
     interrupt::listen();
-    interrupt::begin("model", models.len());
-    let (mut outcome, mut has_stopped) = (Outcome::AsExpected, false);
-    for (model, properties) in models.iter().take_while(|_| !interrupt::is_set()) {
+    interrupt::begin("model", models.len() + smaller.len());
+    let mut reports = check_each(models, search, models.len() == 1)?;
+    let is_passed = |report: &Report| report.outcome() == Outcome::AsExpected;
+    for model in smaller {
+        if interrupt::is_set() || !reports.iter().all(is_passed) {
+            break;
+        }
+        let search = search.for_lost_writes();
+        // A smaller size may lack the selected property.
+        if search.select(slice::from_ref(model)).is_err() {
+            continue;
+        }
+        if search.format == Format::Table {
+            paragraph("\nThe same options, at a size at which a crash can lose writes:");
+        }
+        reports.extend(check_each(slice::from_ref(model), &search, false)?);
+    }
+    let outcome = reports.iter().map(Report::outcome).max();
+    let has_stopped = reports.iter().any(is_cut_short);
+    let outcome = outcome.unwrap_or(Outcome::AsExpected);
+    Ok(conclude(search, ASSUMPTIONS, outcome, has_stopped))
+}
+
+/// Checks each model, and prints its report. Only a model that `is_alone` shows an expected run.
+fn check_each(models: &[Model], search: &Search, is_alone: bool) -> Result<Vec<Report>, String> {
+    let models = models.iter().map(|it| search.scoped(it)).collect_vec();
+    let mut reports = Vec::new();
+    for (model, properties) in search.select(&models)? {
+        if interrupt::is_set() {
+            break;
+        }
         let mutant = model.mutant().map_err(|error| error.0)?;
         if search.format == Format::Table {
             print_heading(model);
@@ -252,12 +286,10 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
         }
         let report = check(model, properties.as_deref(), search)?;
         interrupt::note(report.outcome());
-        has_stopped |= is_cut_short(&report);
-        outcome = outcome.max(report.outcome());
         match search.format {
             Format::Json => json(&report),
             Format::Table => {
-                print_report(model, &report, models.len() == 1);
+                print_report(model, &report, is_alone);
                 report
                     .worst_cases
                     .iter()
@@ -265,8 +297,9 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
                     .for_each(print_worst_run);
             }
         }
+        reports.push(report);
     }
-    Ok(conclude(search, ASSUMPTIONS, outcome, has_stopped))
+    Ok(reports)
 }
 
 /// Whether the search ended early. A refusal does not count, because no limit would change it.
@@ -291,7 +324,7 @@ pub fn conclude(
     if interrupt::is_set() {
         match search.format {
             Format::Table => paragraph(&interrupt::sentence()),
-            Format::Json => eprintln!("{}", interrupt::sentence()),
+            Format::Json => tell!("{}", interrupt::sentence()),
         }
         return interrupt::outcome();
     }
@@ -326,7 +359,7 @@ fn print_conclusion(search: &Search, outcome: Outcome, has_stopped: bool) {
 
 /// Checks the properties of `model` that the flags select.
 pub fn check_selected(model: &Model, search: &Search) -> Result<Report, String> {
-    let selected = search.select(std::slice::from_ref(model))?.pop();
+    let selected = search.select(slice::from_ref(model))?.pop();
     let properties = selected.and_then(|(_, properties)| properties);
     check(model, properties.as_deref(), search)
 }

@@ -9,21 +9,23 @@ use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use quorate_actors::selection::{INSTANCE, Instance, Model, Simulation};
 use quorate_checker::Settings;
 use quorate_checker::cli::sample::SampleFlags;
-use quorate_checker::cli::{Format, paragraph};
+use quorate_checker::cli::{Format, exit_code, paragraph};
+use quorate_checker::entry::UsageError;
 use quorate_checker::explorer::{About, DEFAULT_ADDRESS, Opened, Site};
 use quorate_checker::report::Outcome;
+use quorate_checker::tell;
 
 mod check;
+mod disks;
 mod examples;
 mod help;
 mod mutants;
 mod notation;
+mod order;
 mod report;
 mod simulate;
 mod spawn;
 mod summary;
-
-const WRONG_USAGE: u8 = 2;
 
 /// Checks Stateright actor models of two-phase commit, Paxos, Raft and Multi-Paxos for safety and liveness
 ///
@@ -36,20 +38,6 @@ struct Arguments {
     command: Option<Command>,
     #[command(flatten)]
     search: check::Search,
-}
-
-impl Arguments {
-    /// Like `from_arg_matches`, but with the default disks of `check`, which depend on other flags.
-    fn of(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let mut arguments = Self::from_arg_matches(matches)?;
-        if let Some(Command::Check { model, search }) = &mut arguments.command
-            && let Some((_, flags)) = matches.subcommand().and_then(|(_, it)| it.subcommand())
-            && flags.value_source("lost_writes") != Some(ValueSource::CommandLine)
-        {
-            *model = model.take().map(|it| search.with_default_disks(it));
-        }
-        Ok(arguments)
-    }
 }
 
 #[derive(Subcommand)]
@@ -153,7 +141,7 @@ fn explore(
         ),
     };
     let site = Site::claim(address).map_err(|error| error.to_string())?;
-    eprintln!(
+    tell!(
         "{}: {}; Ctrl-C stops the Explorer",
         model.names().heading,
         bounds
@@ -174,11 +162,12 @@ fn explore(
 /// The mutant of a sampled line brings that line's demand and environment, unless a flag in
 /// `matches` says otherwise.
 fn sample(
-    model: &Model,
+    mut model: Model,
     (flags, mut sync_ms): (SampleFlags, u32),
-    matches: &ArgMatches,
+    all_matches: &ArgMatches,
     format: Format,
 ) -> Result<Outcome, String> {
+    let matches = all_matches.subcommand().map_or(all_matches, |it| it.1);
     let (mut flags, mutant) = (flags.given_in(matches), model.mutant().map_err(|it| it.0)?);
     let (settings, name) = (&mut flags.sampling, mutant.as_ref().map(|it| it.mutant));
     let is_default = |id| matches.value_source(id) != Some(ValueSource::CommandLine);
@@ -195,6 +184,10 @@ fn sample(
         if is_default("sync_ms") {
             sync_ms = line.sync.as_millis() as u32;
         }
+    }
+    // Slow syncs need a disk of their own, which loses nothing.
+    if sync_ms == 0 {
+        model = disks::by_default(model, all_matches);
     }
     if format == Format::Table {
         paragraph(&format!(
@@ -280,7 +273,7 @@ fn note_unused_flags(matches: &ArgMatches) {
         if flags.ids().any(|it| it == id)
             && flags.value_source(id) == Some(ValueSource::CommandLine)
         {
-            eprintln!(
+            tell!(
                 "note: --{} has no effect on '{command}'",
                 id.replace('_', "-")
             );
@@ -305,10 +298,12 @@ fn with_better_tip(mut error: clap::Error) -> clap::Error {
 }
 
 fn main() -> ExitCode {
-    let matches = parser().try_get_matches();
+    let parser = parser();
+    let words = order::with_model_first(&parser, std::env::args_os().collect());
+    let matches = parser.try_get_matches_from(words);
     let matches = matches.unwrap_or_else(|error| with_better_tip(error).exit());
     note_unused_flags(&matches);
-    let arguments = Arguments::of(&matches).unwrap_or_else(|error| error.exit());
+    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let outcome = match arguments.command {
         None => summary::run(&arguments.search),
         Some(Command::Check {
@@ -318,33 +313,37 @@ fn main() -> ExitCode {
         Some(Command::Check {
             model: Some(model),
             search,
-        }) => check::run(&[model], &search),
+        }) => disks::check(model, &search, &matches),
         Some(Command::Explore {
             model,
             address,
             quorate,
             walk,
         }) => explore(
-            &arguments.search.scoped(&model),
+            &arguments
+                .search
+                .scoped(&disks::by_default(model.clone(), &matches)),
             walk.map(|seed| instance_of_walk(&model, seed, &matches)),
             &address,
             quorate,
             arguments.search.limits(),
         ),
         Some(Command::Simulate { subject, flags }) => {
-            simulate::Job::new(subject, &flags, simulate::given_flags(&matches))
-                .and_then(|job| job.run(&arguments.search))
+            simulate::Job::new(subject, &flags, simulate::given_flags(&matches)).and_then(
+                |mut job| {
+                    // The walks of a log draw their own disks.
+                    if !job.simulation.model.is_log() {
+                        job.simulation.model = disks::by_default(job.simulation.model, &matches);
+                    }
+                    job.run(&arguments.search)
+                },
+            )
         }
         Some(Command::Sample {
             model,
             flags,
             sync_ms,
-        }) => sample(
-            &model,
-            (flags, sync_ms),
-            matches.subcommand().map_or(&matches, |it| it.1),
-            arguments.search.format,
-        ),
+        }) => sample(model, (flags, sync_ms), &matches, arguments.search.format),
         Some(Command::Spawn { model, place }) => {
             spawn::run(&model, &place).map(|()| Outcome::AsExpected)
         }
@@ -353,11 +352,5 @@ fn main() -> ExitCode {
             Ok(Outcome::AsExpected)
         }
     };
-    ExitCode::from(outcome.map_or_else(
-        |error| {
-            eprintln!("error: {error}");
-            WRONG_USAGE
-        },
-        Outcome::exit_code,
-    ))
+    exit_code(outcome.map_err(UsageError))
 }

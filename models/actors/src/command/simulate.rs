@@ -12,6 +12,7 @@ use quorate_checker::cli::layout::count;
 use quorate_checker::cli::progress::Watch;
 use quorate_checker::cli::{Format, interrupt, json, paragraph, print};
 use quorate_checker::report::{Outcome, Report};
+use quorate_checker::tell;
 use quorate_checker::{Progress, Walks};
 use serde_json::Value;
 
@@ -66,6 +67,8 @@ pub struct Job {
     pub flags: Vec<String>,
     /// See [`Tally::outcome`].
     pub demand: Option<u64>,
+    /// Whether the user has given `--seeds`. Otherwise a limit is the usual end.
+    has_count: bool,
 }
 
 /// The model's own flags on the command line, such as `--servers 5`. `matches` are the program's.
@@ -121,6 +124,7 @@ impl Job {
             },
             flags,
             demand: walk.witnesses,
+            has_count: walk.seeds.is_some(),
         })
     }
 
@@ -131,7 +135,13 @@ impl Job {
             self.print_heading()?;
         }
         let tally = self.walk(search)?;
-        let outcome = tally.outcome(self.demand);
+        let mut outcome = tally.outcome(self.demand);
+        let is_cut_short = self.has_count
+            && tally.violation.is_none()
+            && tally.walks < self.simulation.walks.count;
+        if is_cut_short {
+            outcome = tally.outcome(None).max(Outcome::NotExhausted);
+        }
         interrupt::note(outcome);
         match search.format {
             Format::Json => self.print_json(&tally),
@@ -143,6 +153,10 @@ impl Job {
                     )
                     .green(),
                     Outcome::NotAsExpected => style("FAILED: a verdict was unexpected.").red(),
+                    Outcome::NotExhausted if is_cut_short => {
+                        style("UNDECIDED: a limit has stopped the simulation before its --seeds.")
+                            .yellow()
+                    }
                     Outcome::NotExhausted => {
                         style("UNDECIDED: a walk ended before its goal.").yellow()
                     }
@@ -164,7 +178,7 @@ impl Job {
         settings.progress = Some(&progress);
         settings.interrupt = Some(search.interrupt());
         // Ctrl-C may end the program while it shrinks the run, so the seed is printed first.
-        let announce = |seed| eprintln!("Seed {seed} has found a violation.");
+        let announce = |seed| tell!("Seed {seed} has found a violation.");
         let tally = self.simulation.run(&settings, &announce);
         watch.finish();
         tally.map_err(|error| error.0)

@@ -9,6 +9,7 @@ use clap::Args;
 use itertools::Itertools;
 use quorate_actors::selection::Model;
 use quorate_checker::cli::print;
+use quorate_checker::tell;
 
 /// The client's pause before sending or resending. Raft usually elects a leader within this time.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -113,7 +114,7 @@ pub fn run(model: &Model, place: &Place) -> Result<(), String> {
     for (name, address) in &cluster.processes {
         print(&format!("{address} {name}"));
     }
-    eprintln!(
+    tell!(
         "The records are in {}. Ctrl-C stops the processes.",
         directory.display()
     );
@@ -133,7 +134,7 @@ pub fn run(model: &Model, place: &Place) -> Result<(), String> {
         let socket = loopback_socket();
         std::thread::spawn(move || {
             let Err(error) = socket.and_then(|socket| client(&socket, &processes, requests));
-            eprintln!("the client has stopped: {error}");
+            tell!("the client has stopped: {error}");
         });
     }
     cluster.run()

@@ -27,8 +27,8 @@ pub struct Size {
     /// Let the learner ask for the chosen value even before stabilisation
     #[arg(long)]
     pub early_timers: bool,
-    /// Let a crash lose the writes that are not synced yet [default: lazy for `check` up to the
-    /// default size, without --mutant or --engine; otherwise none]
+    /// Let a crash lose the writes that are not synced yet [default: lazy; if that is too slow,
+    /// `check` uses none, and then lazy at a smaller size]
     #[arg(long, value_name = "WHICH", num_args = 0..=1, default_missing_value = "all")]
     #[arg(default_value = "none", value_parser = parse_disks(), hide_default_value = true)]
     #[serde(skip_serializing_if = "Option::is_none")]

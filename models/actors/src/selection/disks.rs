@@ -2,11 +2,10 @@
 
 use super::{Flags, Model};
 use crate::faults::{Disks, LostWrites};
-use crate::{paxos, two_phase_commit};
 
 impl Model {
     /// The value of `--lost-writes`.
-    pub(super) fn disks(&self) -> Disks {
+    pub fn disks(&self) -> Disks {
         match self {
             Self::TwoPhaseCommit(flags) => flags.size.lost_writes,
             Self::Paxos(flags) => flags.size.lost_writes,
@@ -15,38 +14,119 @@ impl Model {
         }
     }
 
-    /// The model with the disks that `check` uses unless the user chooses them.
-    ///
-    /// Two-phase commit and Paxos lose lazy writes, so that a forgotten sync shows. Such disks
-    /// disable the symmetry and `spent`, which larger sizes need. The mutants' counterexamples are
-    /// easier to read without syncs.
+    /// The search for any number of terms or ballots needs atomic disks.
+    pub fn can_lose_writes(&self) -> bool {
+        match self {
+            Self::Raft(flags) => !flags.size.any_terms,
+            Self::MultiPaxos(flags) => !flags.size.any_ballots,
+            Self::TwoPhaseCommit(_) | Self::Paxos(_) => true,
+        }
+    }
+
+    /// The model with the disks of `--lost-writes lazy`.
     #[must_use]
-    pub fn with_default_disks(mut self) -> Self {
+    pub fn losing_writes(mut self) -> Self {
+        let lazy = Some(LostWrites::Lazy);
         match &mut self {
-            Self::TwoPhaseCommit(Flags {
-                size, mutant: None, ..
-            }) if is_small_commit(size) => size.lost_writes = Some(LostWrites::Lazy),
-            Self::Paxos(Flags {
-                size, mutant: None, ..
-            }) if is_small_paxos(size) => size.lost_writes = Some(LostWrites::Lazy),
-            _ => {}
+            Self::TwoPhaseCommit(flags) => flags.size.lost_writes = lazy,
+            Self::Paxos(flags) => flags.size.lost_writes = lazy,
+            Self::Raft(flags) => flags.size.faults.lost_writes = lazy,
+            Self::MultiPaxos(flags) => flags.size.faults.lost_writes = lazy,
+        }
+        if let Self::Raft(Flags { scenario, .. }) | Self::MultiPaxos(Flags { scenario, .. }) =
+            &mut self
+            && let Some((_, scenario)) = &mut scenario.0
+        {
+            scenario.lost_writes = lazy;
         }
         self
     }
-}
 
-fn is_small_commit(size: &two_phase_commit::Size) -> bool {
-    let usual = two_phase_commit::Size::default();
-    size.participants <= usual.participants
-        && size.restarts <= usual.restarts
-        && size.transactions <= usual.transactions
-        && !size.cooperative
-}
+    /// The largest sizes up to this one that take only seconds with lost writes. They keep the
+    /// model's other options. Such disks disable the symmetry and `spent`, which larger sizes need.
+    pub fn sizes_for_lost_writes(&self) -> Vec<Self> {
+        let sizes = match self.clone() {
+            // Scenarios use no symmetry.
+            own if own.scenario().is_some() => vec![own],
+            Self::TwoPhaseCommit(mut flags) => {
+                let size = &mut flags.size;
+                let participants_max = match (size.transactions, size.restarts, size.cooperative) {
+                    (1, ..=1, false) => 5,
+                    (1, ..) => 4,
+                    _ => 2,
+                };
+                size.participants = size.participants.min(participants_max);
+                vec![Self::TwoPhaseCommit(flags)]
+            }
+            Self::Paxos(mut flags) => {
+                let size = &mut flags.size;
+                size.proposers = size.proposers.min(2);
+                let acceptors_max = size.quorums.map_or(0, |it| it.largest()).max(3);
+                size.acceptors = size.acceptors.min(acceptors_max);
+                let mut more_ballots = flags.clone();
+                flags.size.ballots = 1;
+                let mut sizes = vec![Self::Paxos(flags)];
+                if more_ballots.size.ballots > 1 && more_ballots.size.quorums.is_none() {
+                    more_ballots.size.acceptors = more_ballots.size.acceptors.min(2);
+                    more_ballots.size.ballots = 2;
+                    sizes.push(Self::Paxos(more_ballots));
+                }
+                sizes
+            }
+            own => own.smaller_logs(),
+        };
+        let mut sizes = Vec::from_iter(sizes.into_iter().map(Self::losing_writes));
+        let whole = self.clone().losing_writes();
+        if sizes.iter().any(|it| it.parameters() == whole.parameters()) {
+            sizes = vec![whole];
+        }
+        sizes
+    }
 
-fn is_small_paxos(size: &paxos::Size) -> bool {
-    let usual = paxos::Size::default();
-    size.proposers <= usual.proposers
-        && size.acceptors <= usual.acceptors
-        && size.ballots <= usual.ballots
-        && !size.early_timers
+    /// Three servers with one term or ballot, and two servers with several.
+    fn smaller_logs(&self) -> Vec<Self> {
+        let (_, _, faults) = self.log().expect("the model is a log");
+        let linked = faults.broken_links.map_or(0, |it| it.servers() as u8);
+        let needed = linked.max(faults.deaf.map_or(0, |deaf| deaf.max(3)));
+        let mut sizes = vec![self.with_at_most(needed.max(3), 1)];
+        if needed <= 2 {
+            sizes.push(self.with_at_most(2, 3));
+        }
+        let [(_, rounds), (servers, more_rounds)] =
+            [&sizes[0], &sizes[sizes.len() - 1]].map(Self::servers_and_rounds);
+        if more_rounds == rounds {
+            sizes.truncate(1);
+        } else if sizes[0].servers_and_rounds().0 == servers {
+            sizes.remove(0);
+        }
+        sizes
+    }
+
+    fn servers_and_rounds(&self) -> (u8, u8) {
+        match self {
+            Self::Raft(flags) => (flags.size.servers, flags.size.terms),
+            Self::MultiPaxos(flags) => (flags.size.servers, flags.size.ballots),
+            _ => unreachable!("the model is a log"),
+        }
+    }
+
+    fn with_at_most(&self, servers: u8, rounds: u8) -> Self {
+        let mut model = self.clone();
+        match &mut model {
+            Self::Raft(Flags { size, .. }) => {
+                size.servers = size.servers.min(servers);
+                size.terms = size.terms.min(rounds);
+                size.commands = size.commands.min(2);
+                size.rounds |= std::mem::take(&mut size.any_terms);
+            }
+            Self::MultiPaxos(Flags { size, .. }) => {
+                size.servers = size.servers.min(servers);
+                size.ballots = size.ballots.min(rounds);
+                size.commands = size.commands.min(2);
+                size.rounds |= std::mem::take(&mut size.any_ballots);
+            }
+            _ => unreachable!("the model is a log"),
+        }
+        model
+    }
 }

@@ -104,17 +104,30 @@ impl Row {
         let model = all.find(|it| it.names().command == self.model);
         let model = model.expect("the row names a model").at(self.flags);
         let model = model.with_early_safety(self.has_early_safety());
-        match self.method {
-            Method::Search | Method::SafetySearch if model.disks().is_none() => {
-                model.with_default_disks()
-            }
-            _ => model,
+        match self.loses_writes() {
+            true => model.losing_writes(),
+            false => model,
+        }
+    }
+
+    /// Whether the row loses lazy writes, although its flags do not choose its disks.
+    fn loses_writes(&self) -> bool {
+        matches!(self.method, Method::Search | Method::SafetySearch)
+            && sizes::WITH_LOST_WRITES.contains(&(self.model, self.flags))
+    }
+
+    /// The flags of the size. They state the disks, so that the row is exactly one search.
+    fn flags_with_disks(&self) -> String {
+        match self.flags {
+            flags if flags.contains("--lost-writes") => flags.to_owned(),
+            flags if self.loses_writes() => format!("{flags} --lost-writes=lazy"),
+            flags => format!("{flags} --lost-writes=none"),
         }
     }
 
     /// The arguments of `cargo actors` that perform this check. They need no quotes in a shell.
     pub fn command(&self) -> String {
-        let (model, flags) = (self.model, self.flags);
+        let (model, flags) = (self.model, self.flags_with_disks());
         let early = if self.has_early_safety() {
             "--early-safety"
         } else {
@@ -129,7 +142,11 @@ impl Row {
             ),
             Method::Sample(index) => {
                 let line = self.sized_model().sampled_lines().remove(index);
-                format!("sample {model} {} {}", line.size, line.flags())
+                format!(
+                    "sample {model} {} --lost-writes=none {}",
+                    line.size,
+                    line.flags()
+                )
             }
             Method::Walks => format!(
                 "simulate {model} --seeds={} --witnesses={}",

@@ -55,16 +55,14 @@ pub fn add_goals<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) 
         );
     }
     if !scenario.live {
-        return check.skip(goal_names(scenario)).merging();
-    }
-    if scenario.orders_links() {
-        return check.ordered_links();
-    }
-    if scenario.early_safety {
+        check = check.skip(goal_names(scenario)).merging();
+    } else if scenario.orders_links() {
+        check = check.ordered_links();
+    } else if !scenario.early_safety {
+        // A wrong reply would satisfy both goals, so safety must hold after stabilisation too.
         return check;
     }
-    // A wrong reply would satisfy both goals.
-    check.safety_after_stabilisation()
+    check.safety_only_before_stabilisation()
 }
 
 fn goal_names(scenario: &Scenario) -> Vec<&'static str> {

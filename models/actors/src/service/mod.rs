@@ -32,7 +32,7 @@
 
 use quorate::replicated_log::Index;
 use quorate_actors::adapter::Code;
-use quorate_checker::{ModelCheck, PartialSynchrony};
+use quorate_checker::{Disks, ModelCheck, PartialSynchrony};
 use stateright::actor::{Actor, ActorModel, LossyNetwork, Network};
 
 mod audit;
@@ -165,13 +165,13 @@ fn add_disks<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) -> C
     let Some(lost) = scenario.lost_writes else {
         return check;
     };
-    check
-        .wrapped(move |actor: &Participant<L>, disk, state, action, out| {
-            actor.on_buffered(lost, disk, state, action, out);
-        })
-        .wrapped_start(lost.assumption(), move |actor, id, disk, saved, out| {
+    check.with_disks(Disks::new(
+        lost.assumption(),
+        move |actor: &Participant<L>, id, disk, saved, out| {
             actor.start_buffered(id, lost, disk, saved, out)
-        })
+        },
+        move |actor, disk, state, action, out| actor.on_buffered(lost, disk, state, action, out),
+    ))
 }
 
 /// Bounds the timeouts before stabilisation. `Server::admits` bounds the requests.

@@ -1,7 +1,6 @@
 //! The parts of the builder that only an `ActorModel` has.
 
 use std::any::Any;
-use std::borrow::Cow;
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::marker::PhantomData;
@@ -11,16 +10,15 @@ use std::time::Duration;
 use itertools::Itertools;
 use quorate_engine::check::Declaration;
 use stateright::Rewrite;
-use stateright::actor::{ActorModel, ActorModelState, Id, Out};
+use stateright::actor::{ActorModel, ActorModelState, Id};
 
 use super::ModelCheck;
 use crate::properties::{Claimed, Condition, Property};
 use crate::search::actors::{
-    Action, BrokenLink, CheckableActor, Clause, Durations, Invariant, Liveness, LivenessOf,
+    BrokenLink, CheckableActor, Clause, Disks, Durations, Invariant, Liveness, LivenessOf,
     PartialSynchrony, Renaming, Running, Witness, reader,
 };
 use crate::search::as_stateright::AsStateright;
-use crate::search::erased::ErasedState;
 
 /// The properties that these methods add have no access to the network. If the network duplicates
 /// messages, such properties allow a reduction called *subsumption*: the search skips a state if it
@@ -132,8 +130,8 @@ where
     }
 
     /// Ends each counterexample with the lines that `describe` returns for its last history, for
-    /// example to list the clients' operations. A run that has stabilised has a history only with
-    /// [`safety_after_stabilisation`](ModelCheck::safety_after_stabilisation).
+    /// example to list the clients' operations. A run that has stabilised has a history only if
+    /// [safety is checked](ModelCheck::safety_after_stabilisation) there.
     pub fn describe_history(
         mut self,
         describe: impl Fn(&H) -> Vec<String> + Send + Sync + 'static,
@@ -242,6 +240,13 @@ where
         self
     }
 
+    /// Replaces the actors' disks. The builder must come from [`erased`](Self::erased).
+    #[doc(hidden)]
+    pub fn with_disks(mut self, disks: Disks<A>) -> Self {
+        self.check.set_disks(disks);
+        self
+    }
+
     #[track_caller]
     fn typed(mut self, name: &'static str, condition: Condition<ActorModel<A, C, H>>) -> Self {
         self.check.scopes.typed.push(name);
@@ -250,9 +255,9 @@ where
     }
 
     /// Checks liveness only in runs that *stabilise*: faults eventually stop, as the table shows.
-    /// Add [`Liveness`] properties after this call, and all others before it. Safety checks stop at
-    /// stabilisation, unless you call
-    /// [`safety_after_stabilisation`](ModelCheck::safety_after_stabilisation).
+    /// Add [`Liveness`] properties after this call, and all others before it. If there is a
+    /// liveness property, safety is also checked
+    /// [after stabilisation](ModelCheck::safety_after_stabilisation).
     ///
     /// | | before stabilisation | after it |
     /// | --- | --- | --- |
@@ -261,9 +266,9 @@ where
     /// | timers | fire at any time | fire only while no message or random choice is pending |
     /// | `bound`, `within_boundary` | apply | are ignored |
     ///
-    /// After stabilisation, timers fire in *rounds* by default: each [enabled](ModelCheck::due)
-    /// timer fires once before any fires again. [`with_durations`](ModelCheck::with_durations) uses
-    /// the timers' durations instead. An endless chain of deliveries is a violation.
+    /// After stabilisation, timers obey their [durations](ModelCheck::with_durations). If some timer
+    /// has none, as with `model_timeout()`, they all [take turns](ModelCheck::timers_take_turns). An
+    /// endless chain of deliveries is a violation.
     ///
     /// The model's `eventually` properties and [`leads_to`](Self::leads_to) need a search of every
     /// state. A [`Liveness`] property is cheaper on a duplicating network: the search can skip a
@@ -325,8 +330,8 @@ where
         self
     }
 
-    /// Prevents a timer from firing before stabilisation if `is_postponed` returns true for it. By
-    /// default, the safety check stops at stabilisation, so it never sees such a timer fire.
+    /// Prevents a timer from firing before stabilisation if `is_postponed` returns true for it. A
+    /// safety check that stops at stabilisation never sees such a timer fire.
     ///
     /// `name` labels these timers in reports, for example "heartbeats". Calls are cumulative.
     pub fn postpone(
@@ -353,9 +358,10 @@ where
         self
     }
 
-    /// Makes each timer obey the range of durations passed to `set_timer`. If a liveness property
-    /// holds, the report then gives the exact worst-case time to reach its goal. Without this call,
-    /// durations are ignored: after stabilisation, each timer fires once before any fires again.
+    /// Demands that each timer obeys the range of durations passed to `set_timer`. If a liveness
+    /// property holds, the report then gives the exact worst-case time to reach its goal. A check of
+    /// liveness does this by default, but [lets timers take turns](Self::timers_take_turns) if one
+    /// of them has no duration.
     ///
     /// After stabilisation, a timer that is set with `a..b` expires at any time from `a` to `b`,
     /// both included. A timer that was set before stabilisation has between 0 and `b` left.
@@ -363,11 +369,13 @@ where
     /// links. It also rules out split votes, where a second candidate times out while the first
     /// one's requests are in flight. Use [`sample`](Self::sample) to cover both.
     ///
-    /// Liveness is undecided if a timer's range starts at zero, as `model_timeout()` does, or if a
-    /// duration is not a multiple of the [resolution](Self::resolution).
+    /// With this call, liveness is undecided if a timer's range starts at zero, as
+    /// `model_timeout()` does, or if a duration is not a multiple of the
+    /// [resolution](Self::resolution).
     ///
     /// The report gives a worst-case time only for `Liveness` properties. The `ActorModel`'s own
-    /// `eventually` properties use a different search, which advances the clock one tick at a time.
+    /// `eventually` properties use a different search, which advances the clock by the greatest
+    /// common divisor of the durations.
     ///
     /// ```
     /// # use std::borrow::Cow;
@@ -390,14 +398,24 @@ where
     ///
     /// let report = quorate_checker::actors(ActorModel::new((), ()).actor(Job))
     ///     .partial_synchrony()
-    ///     .with_durations()
     ///     .liveness(Liveness::eventually_always("it is done", |jobs| *jobs[0].1 == 2).within(400 * MS))
     ///     .assert_properties();
     /// assert_eq!(report.properties[0].reason, ["within 300 ms of stabilisation; deadline 400 ms"]);
     /// ```
     pub fn with_durations(mut self) -> Self {
-        let durations = || Durations::new(Duration::from_millis(1), false);
-        self.model_mut().durations.get_or_insert_with(durations);
+        self.model_mut().demand_durations();
+        self
+    }
+
+    /// Ignores the timers' durations. After stabilisation, each [enabled](Self::due) timer then
+    /// fires once before any fires again. **This can hide a bug of timing**, such as a timeout that
+    /// is shorter than the interval between heartbeats.
+    ///
+    /// # Panics
+    ///
+    /// The check panics if another call demands [durations](Self::with_durations).
+    pub fn timers_take_turns(mut self) -> Self {
+        self.check.assumed.timers_take_turns = true;
         self
     }
 
@@ -430,10 +448,8 @@ where
     /// Breaks the link between two actors: after stabilisation, it delivers nothing in either
     /// direction. Both actors keep running, and liveness goals see both.
     ///
-    /// This fault takes the place of a crash of either actor. It is one of the faults of each call
-    /// of [`Liveness::tolerating`] or [`Liveness::tolerating_together`] that names one of them.
-    /// Broken links that all end at the same actor count as one fault. If they exceed a call's
-    /// faults, the links stay broken, and that call adds no crash.
+    /// A property must hold with the broken links and with all the crashes that it
+    /// [tolerates](Liveness::tolerating), unless [`links_replace_crashes`](Self::links_replace_crashes).
     ///
     /// # Panics
     ///
@@ -454,8 +470,8 @@ where
         self.breaking(BrokenLink::OneWay { from, to })
     }
 
-    /// [Breaks](Self::broken_link) every link to `actor`, which keeps running and sending. This
-    /// fault takes the place of that actor's crash, so liveness goals do not see the actor.
+    /// [Breaks](Self::broken_link) every link to `actor`, which keeps running and sending. It
+    /// still receives its own messages. Liveness goals do not see the actor.
     ///
     /// # Panics
     ///
@@ -463,6 +479,18 @@ where
     #[track_caller]
     pub fn deaf(self, actor: impl Into<Id>) -> Self {
         self.breaking(BrokenLink::AllTo(actor.into()))
+    }
+
+    /// Lets each [broken link](Self::broken_link) take the place of a crash of one of its ends, so
+    /// that **fewer crashes are checked**.
+    ///
+    /// The link is one of the faults of each call of [`Liveness::tolerating`] or
+    /// [`Liveness::tolerating_together`] that names one of its ends. Broken links that all end at
+    /// the same actor count as one fault. If they exceed a call's faults, the links stay broken,
+    /// and that call adds no crash.
+    pub fn links_replace_crashes(mut self) -> Self {
+        self.model_mut().links_replace_crashes = true;
+        self
     }
 
     #[track_caller]
@@ -478,46 +506,10 @@ where
         self
     }
 
-    /// Lets `step` take the actors' steps in every search, for example to model a disk. `T` is state
-    /// that properties cannot see, and that a crash resets to its default. Symmetry and `spent` are
-    /// then not used.
-    ///
-    /// This method is public for `quorate-actors`, and may change in any release.
+    /// Replaces the actors' disks.
     #[doc(hidden)]
-    pub fn wrapped<T: Clone + Debug + Default + Hash + PartialEq + Send + Sync + 'static>(
-        mut self,
-        step: impl Fn(&A, &mut T, &mut Cow<A::State>, Action<A>, &mut Out<A>) + Send + Sync + 'static,
-    ) -> Self {
-        self.model_mut().disks = "a crash can lose writes that are not synced yet";
-        self.model_mut().wrapper = Some(Arc::new(move |actor, hidden, state, action, out| {
-            let mut own = hidden.as_ref().map_or_else(T::default, ErasedState::cloned);
-            step(actor, &mut own, state, action, out);
-            *hidden = (own != T::default()).then(|| ErasedState::new(own));
-        }));
-        self
-    }
-
-    /// Lets `start` take the place of `on_start` in a [`wrapped`](Self::wrapped) model, and set the
-    /// first value of the same `T`. `disks` is the clause with which reports say which writes a
-    /// crash loses.
-    ///
-    /// This method is public for `quorate-actors`, and may change in any release.
-    #[doc(hidden)]
-    pub fn wrapped_start<T: Clone + Debug + Default + Hash + PartialEq + Send + Sync + 'static>(
-        mut self,
-        disks: &'static str,
-        start: impl Fn(&A, Id, &mut T, &Option<A::Storage>, &mut Out<A>) -> A::State
-        + Send
-        + Sync
-        + 'static,
-    ) -> Self {
-        self.model_mut().disks = disks;
-        self.model_mut().starter = Some(Arc::new(move |actor, id, hidden, storage, out| {
-            let mut own = T::default();
-            let state = start(actor, id, &mut own, storage, out);
-            *hidden = (own != T::default()).then(|| ErasedState::new(own));
-            state
-        }));
+    pub fn with_disks(mut self, disks: Disks<A>) -> Self {
+        self.model_mut().set_disks(disks);
         self
     }
 
@@ -548,20 +540,28 @@ where
     }
 
     /// Keeps checking invariants and [`every_change`](ModelCheck::every_change) properties once the
-    /// system has stabilised. A property that may read the network is skipped with a warning,
-    /// which fails an assertion.
+    /// system has stabilised. That is the default if the check has a liveness property.
     ///
     /// The system can reach new states after stabilisation, for two reasons. First, `bound` and
     /// `postpone` no longer apply. Second, the check of a [`Liveness`] property may send client
     /// requests or keep actors down.
     ///
     /// This check can cost several times as much as the liveness check, because it tracks the
-    /// history variable and the crashed actors, and explores every delivery order.
-    ///
-    /// Unless you also call [`with_durations`](Self::with_durations), this method turns off
-    /// subsumption. That reduction skips a state if the same state was found with more messages.
+    /// history variable and the crashed actors, and explores every delivery order. It needs the
+    /// full search if timers take turns, or if a property may read the network.
     pub fn safety_after_stabilisation(mut self) -> Self {
-        Arc::make_mut(&mut self.check.model).check_throughout(&self.check.scopes);
+        self.model_mut().late_safety = Some(true);
+        self
+    }
+
+    /// Stops checking safety at stabilisation. **An invariant then passes although a later state
+    /// violates it**, for example in a ballot beyond the [`bound`](Self::bound).
+    ///
+    /// Use this if [that check](Self::safety_after_stabilisation) is too slow, or if a counter grows
+    /// forever after stabilisation. It has no effect on a model that is
+    /// [timed from its start](Self::timed_from_start).
+    pub fn safety_only_before_stabilisation(mut self) -> Self {
+        self.model_mut().late_safety = Some(false);
         self
     }
 
@@ -649,8 +649,7 @@ where
     /// # Panics
     ///
     /// If the property has a duplicate name, names an unknown actor, or tolerates more crashed
-    /// actors than `max_crashes`. A property with a deadline or a client also causes a panic unless
-    /// [`with_durations`](Self::with_durations) was called first.
+    /// actors than `max_crashes`.
     #[track_caller]
     pub fn liveness(mut self, liveness: Liveness<A>) -> Self {
         let name = self.model_mut().add(liveness);
@@ -663,7 +662,7 @@ where
     pub fn for_stateright(&self) -> AsStateright<PartialSynchrony<A, C, H>> {
         assert!(
             self.check.model.wrapper.is_none(),
-            "buffered disks need --engine instead"
+            "disks that lose writes need --engine instead, or `ProtocolModel::atomic_disks`"
         );
         let Claimed {
             model, properties, ..

@@ -153,6 +153,7 @@ impl Choices {
             (
                 "broken links or deaf actors",
                 check.phases().is_some_and(|it| !it.broken_links.is_empty())
+                    && !settings.confirms_liveness
                     && method.is_some_and(|it| !it.stabilises() || matches!(it, Method::Rounds)),
             ),
             (

@@ -111,18 +111,20 @@ impl Collector<'_> {
                 (own.deadline, own.late) =
                     (declared.deadline, declared.deadline.map_or(0, exceeding));
             }
+            let mut end = 0;
             if let Some((seed, Wait { states, .. })) = waits
                 .into_iter()
                 .rev()
                 .max_by_key(|it| (it.1.least, it.1.time))
             {
+                end = states.end;
                 (own.slowest_seed, trial.seed, trial.recorded) = (
                     Some(seed),
                     seed,
                     states.start..states.end.min(states.start + SHOWN_MAX),
                 );
             }
-            all.push((own, trial));
+            all.push((own, trial, end));
         }
         // Omit a starting scenario, such as a failover, from the report if none of its runs had to
         // wait. For a liveness property, do so only if another scenario remains and the user did
@@ -130,7 +132,7 @@ impl Collector<'_> {
         if target.is_none() || settings.from.is_empty() && all.iter().any(|it| it.0.runs > 0) {
             all.retain(|it| it.0.runs > 0);
         }
-        if let Some((own, trial)) = all
+        if let Some((own, trial, end)) = all
             .iter_mut()
             .filter(|it| it.0.runs > 0)
             .max_by_key(|it| (it.0.dead_ends > 0, it.0.times.last().copied()))
@@ -141,12 +143,36 @@ impl Collector<'_> {
                 trial.seed
             );
             own.slowest = self.record(trial, title.leak(), false).map(|it| it.0);
+            if own.stuck + own.late > 0 {
+                own.reason = self.describe_wait(name, trial, *end);
+            }
         }
         self.report.unmeasured.retain(|it| *it != name);
         self.report
             .distributions
             .extend(all.into_iter().map(|it| it.0));
         Ok(())
+    }
+
+    /// The user's description of the goal `name`, in the latest of a run's first `end` states that
+    /// has one. A late run may have reached its goal in its very last state.
+    fn describe_wait(&self, name: &str, trial: &Trial, end: usize) -> Vec<String> {
+        if self.check.scopes.descriptions.iter().all(|it| it.0 != name) {
+            return Vec::new();
+        }
+        let trial = Trial {
+            recorded: end.saturating_sub(2)..end,
+            ..trial.clone()
+        };
+        let settings = Settings::default();
+        let (_, course) = trial.run(self.sampler, &self.targets, &Monitor::start(&settings));
+        let states = course
+            .moments
+            .into_iter()
+            .rev()
+            .map(|it| ErasedState::new(it.state));
+        let mut described = states.map(|state| self.check.describe_violation(name, &state));
+        described.find(|it| !it.is_empty()).unwrap_or_default()
     }
 
     /// Records the shortest example or counterexample of each property. Each item of `found` is

@@ -1,6 +1,7 @@
 //! Detects deadlocks, by testing whether any enabled action changes the state.
 
 use derive_where::derive_where;
+use quorate_engine::check::{has_actor_actions, is_fault};
 use stateright::Model;
 use stateright::actor::{ActorModel, ActorModelAction, ActorModelState, Network};
 
@@ -16,10 +17,14 @@ pub struct Progress<M: Model> {
 }
 
 impl<M: Checkable> Progress<M> {
-    /// Any step to a different state counts, even if that state fails `within_boundary`.
+    /// Any step to a different state counts, even if that state fails `within_boundary`. The drops
+    /// and crashes of an `ActorModel` do not.
     pub fn of_model() -> Self {
         Self {
-            counts: |_| true,
+            counts: match has_actor_actions::<M>() {
+                true => |action| !is_fault(action),
+                false => |_| true,
+            },
             differs: |next, state| next != *state,
         }
     }

@@ -1,15 +1,18 @@
 //! Adds reasons and advice to the verdicts on a user's model.
 
 use itertools::Itertools;
-use quorate_engine::check::{Check, Checked, Coverage, Kind, LATE_SAFETY, Method};
+use quorate_engine::check::{Check, Checked, Coverage, IGNORED_ADVICE, Kind, LATE_SAFETY, Method};
+use stateright::Model;
 
 use super::choices::Choices;
 use super::{opinions, settling};
-use crate::properties::{DETERMINISTIC, End, SYMMETRIC, Strength};
+use crate::properties::{DETERMINISTIC, End, NO_DEADLOCK, SYMMETRIC, Strength};
 use crate::reports::actors::{self, ActorView};
 use crate::reports::report::{PropertyReport, Report, Stop, WorstCase, is_liveness};
+use crate::search::actors::erased::State;
 use crate::search::erased::ErasedModel;
 use crate::search::{Engine, Settings};
+use crate::tell;
 
 const LEAVES_BOUNDARY: &str = "No fair run within the boundary violates it, but a run can leave \
                                the boundary before it reaches the goal.";
@@ -19,12 +22,13 @@ const NEEDS_MEMORY: &str = "This search keeps whole states, to compare them with
                             `quorate_checker::actors` needs far less memory. So does --trust-hash, \
                             but it may merge different states.";
 const NEEDS_DEPTH: &str = "No run within the depth bound decides it: raise or remove the bound.";
-const HAS_DURATIONS: &str = "Tip: this verdict assumes that timers take turns, and ignores their \
-                             durations. `ModelCheck::with_durations` checks those.";
+const HAS_DURATIONS: &str = "This verdict assumes that timers take turns. Their durations are checked \
+                             only if every timer has one, and without `timers_take_turns`.";
 const NEEDS_ORDER: &str = "The code must not depend on the order of a hash set or a hash map, on a \
                            clock or on a random number. Use a `BTreeSet` or a `BTreeMap`, or sort.";
-const NOT_LATER: &str = "`safety_after_stabilisation` skips it, because it may read the network: see \
-                         `ModelCheck::invariant` and `ModelCheck::ignore_network`.";
+const READS_STABLE_NETWORK: &str = "After stabilisation, the network holds only the messages that have \
+    yet to arrive. If the property is not meant for that, call `safety_only_before_stabilisation`.";
+const NOT_CONFIRMED: &str = "Only Quorate's engine has checked this property.";
 const ALL_ROUNDS: &str = "all rounds, which need the search of `any_rounds`";
 const QUANTILES: &str = "quantiles, which need `sample`";
 const INSTANT: &str =
@@ -62,8 +66,45 @@ impl Explanation<'_> {
         let actors = self.check.actors.as_ref();
         report.disks = actors.and_then(|it| it.model.assumed_disks());
         self.blame(report);
+        self.name_ignored_messages(report);
         self.list_unchecked(report);
-        self.suggest_durations(report);
+        self.note_ignored_durations(report);
+    }
+
+    /// Says at which step a counterexample's network has delivered a message without effect.
+    fn name_ignored_messages(&self, report: &mut Report) {
+        for property in &mut report.properties {
+            let verdict = self.checked.found.verdict(property.name);
+            let Some(run) = verdict.and_then(|it| it.counterexample()) else {
+                continue;
+            };
+            let mut ignored = Vec::new();
+            for it in (self.checked.facts.ignored.iter()).filter(|it| it.property == property.name)
+            {
+                let moment = match it.steps {
+                    0 => "Before step 1".to_owned(),
+                    steps => format!("After step {steps}"),
+                };
+                ignored.push((moment, &it.delivery));
+            }
+            if is_liveness(property.kind) || property.name == NO_DEADLOCK {
+                for (at, delivery) in self.check.ignored_steps(run) {
+                    ignored.push((format!("In step {}", at + 1), delivery));
+                }
+            }
+            if ignored.is_empty() {
+                continue;
+            }
+            let view = (self.view)();
+            for (moment, delivery) in ignored {
+                let words = match &view {
+                    Some(view) => view.describe_action(delivery),
+                    None => self.check.claimed.model.format_action(delivery),
+                };
+                (property.reason).push(format!("{moment}, {words}, and ignores it."));
+            }
+            property.reason.push(IGNORED_ADVICE.to_owned());
+        }
     }
 
     /// Names the false conditions of each violated invariant, and describes each run's history.
@@ -100,11 +141,9 @@ impl Explanation<'_> {
                 .flatten()
                 .filter(is_selected),
         );
-        let late = self
-            .check
-            .phases()
+        let late = (self.check.phases())
             .into_iter()
-            .flat_map(|it| it.throughout.iter().chain(&it.skipped));
+            .flat_map(|it| &it.throughout);
         let is_early = |it: &&str| {
             names.contains(it)
                 && self.checked.method.coverage(self.check, it) == Coverage::BeforeStabilisation
@@ -130,8 +169,17 @@ impl Explanation<'_> {
         if self.check.scopes.demands_all_rounds() && !matches!(self.checked.method, Method::Rounds)
         {
             unchecked.push(ALL_ROUNDS);
+            // Walks and Stateright's engines are documented to omit it.
+            report.omits_demand = self.checked.method.is_own_search();
         }
         report.excused.clone_from(&self.choices.deselected);
+        if self
+            .check
+            .phases()
+            .is_some_and(|it| it.late_safety.is_none())
+        {
+            report.excused.push(LATE_SAFETY);
+        }
         if self
             .check
             .with_quantiles()
@@ -273,7 +321,7 @@ impl Explanation<'_> {
         if self.choices.had_representative {
             let why = "not used, because `partial_synchrony` needs `ModelCheck::interchangeable` instead of a representative";
             report.symmetry.get_or_insert_with(|| {
-                eprintln!("note: symmetry is {why}");
+                tell!("note: symmetry is {why}");
                 why.to_owned()
             });
         }
@@ -290,12 +338,13 @@ impl Explanation<'_> {
                 Coverage::AllRuns | Coverage::NoRun => continue,
             };
             property.reason.extend(is_absent.then(|| scope.to_owned()));
-            if is_absent && phases.skipped.contains(&property.name) {
-                eprintln!(
-                    "warning: {:?} is checked only before stabilisation. {NOT_LATER}",
-                    property.name
-                );
-                property.reason.push(NOT_LATER.to_owned());
+            let verdict = self.checked.found.verdict(property.name);
+            let run = verdict.and_then(|it| it.counterexample());
+            if phases.reading_network.contains(&property.name)
+                && property.name != NO_DEADLOCK
+                && run.is_some_and(|it| it.last().revealed::<State>().is_stable())
+            {
+                property.reason.push(READS_STABLE_NETWORK.to_owned());
             }
         }
     }
@@ -305,9 +354,8 @@ impl Explanation<'_> {
         durations.is_some_and(|it| it.orders_links)
     }
 
-    /// Suggests `ModelCheck::with_durations` if the actors give their timers durations but the
-    /// check ignores those durations.
-    fn suggest_durations(&self, report: &mut Report) {
+    /// Says so if the actors give some timers durations, but the check ignores those.
+    fn note_ignored_durations(&self, report: &mut Report) {
         let is_decided = |it: &PropertyReport| is_liveness(it.kind) && it.holds.is_some();
         let first = report.properties.iter_mut().find(|it| is_decided(it));
         if let Some(first) = first.filter(|_| self.check.ignores_durations()) {
@@ -332,6 +380,12 @@ impl Explanation<'_> {
                     };
                     property.reason.push(advice.to_owned());
                 }
+            }
+            if self.settings.confirms_liveness
+                && is_liveness(property.kind)
+                && self.check.declared_kind(property.name).is_some()
+            {
+                property.reason.push(NOT_CONFIRMED.to_owned());
             }
             if let Some((run, deadline)) = facts.late.iter().find(|it| it.0.name == property.name) {
                 property.reason = vec![settling::late(run, *deadline, is_timed)];

@@ -15,7 +15,7 @@ use stateright::{Model, Representative};
 use crate::cli::program::Confirmed;
 use crate::families::check::AnyModel;
 use crate::families::request::Request;
-use crate::properties::{Checkable, Condition, Fairness, Property, Strength};
+use crate::properties::{Checkable, Condition, Fairness, NO_DEADLOCK, Property, Strength};
 use crate::reports::exhibit::Exhibit;
 use crate::reports::listed::MutantSummary;
 use crate::reports::report::Report;
@@ -103,8 +103,9 @@ pub fn assert_properties<M: Checkable>(model: M) -> Report {
 /// | random choices | actor and `choose_random` key | weak |
 ///
 /// Drops and crashes never have to happen, but they may repeat forever. The same is true of
-/// duplicates: a message that has arrived is due again only once it is sent again. Actions are told
-/// apart by `==`. A model that wraps an `ActorModel` needs [`actor_state`](Self::actor_state).
+/// duplicates: a message that has arrived is due again only once it is sent again. A message has
+/// also arrived if its receiver has ignored it: see [`assume_redelivery`](Self::assume_redelivery).
+/// Actions are told apart by `==`. A model that wraps an `ActorModel` needs [`actor_state`](Self::actor_state).
 ///
 /// ```
 /// use quorate_checker::ModelCheck;
@@ -224,7 +225,8 @@ impl<M: Checkable> ModelCheck<M> {
     }
 
     /// Adds the invariant "no deadlock": each state satisfies `is_final` or has a step to another
-    /// state. A builder made by [`actors`] does not count message drops or crashes as steps.
+    /// state. In an `ActorModel`, drops and crashes are no such steps, and neither is the delivery of
+    /// a message that has already arrived.
     ///
     /// # Panics
     ///
@@ -235,19 +237,22 @@ impl<M: Checkable> ModelCheck<M> {
         is_final: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
     ) -> Self {
         let progress = self.progresses.unwrap_or_else(deadlock::Progress::of_model);
+        let is_final = Arc::new(is_final);
+        let may_end = Arc::clone(&is_final);
         let condition = Condition::always(move |model, state| {
-            is_final(model, state) || progress.is_possible(model, state)
+            may_end(model, state) || progress.is_possible(model, state)
         });
+        let property = Property::holds(NO_DEADLOCK, condition);
+        let mut check = self.property(property.bounded(move |model, state| is_final(model, state)));
         // A deadlock depends on the messages in flight, so `ignore_network` must not apply to it.
-        let mut check = self.property(Property::holds("no deadlock", condition));
-        check.check.scopes.reads_network.push("no deadlock");
+        check.check.scopes.reads_network.push(NO_DEADLOCK);
         check
     }
 
     /// Deselects properties on purpose. Reports list them as not checked, but an assertion passes.
     ///
-    /// The name `"safety after stabilisation"` lets an assertion pass if the search cannot check
-    /// all of [that](Self::safety_after_stabilisation). Any other name must be a property's, or the
+    /// The name `"safety after stabilisation"` lets an assertion pass if a search by rounds omits
+    /// [that demand](Self::safety_after_stabilisation). Any other name must be a property's, or the
     /// check panics.
     pub fn skip(mut self, names: impl IntoIterator<Item = &'static str>) -> Self {
         self.choices.deselected.extend(names);
@@ -257,13 +262,13 @@ impl<M: Checkable> ModelCheck<M> {
     /// Adds a fairness assumption.
     ///
     /// The checker makes some fairness assumptions by default: see "Default fairness" under
-    /// `ModelCheck`. In an `ActorModel`, the defaults still apply to the actions that `fairness`
-    /// does not cover. In any other model, this call turns the defaults off.
+    /// `ModelCheck`. In an `ActorModel`, `fairness` takes the place of the default for each delivery,
+    /// timeout or recovery that it covers, and the other defaults stay. In any other model, this
+    /// call turns the defaults off.
     ///
-    /// If several assumptions cover an action, only the first applies, and the search prints a
-    /// note. That differs from TLA+: see [`Fairness::class`].
+    /// Several of your assumptions may cover one action. They then mean what they mean in TLA+.
     pub fn fairness(mut self, fairness: Fairness<M>) -> Self {
-        self.check.assume(fairness);
+        self.check.fairness.push(fairness);
         self.choices.has_fairness = true;
         self
     }
@@ -272,6 +277,18 @@ impl<M: Checkable> ModelCheck<M> {
     /// keeps crashing and recovering must then eventually receive its messages and timeouts.
     pub fn with_strong_fairness(mut self) -> Self {
         self.check.default_strength = Some(Strength::Strong);
+        self
+    }
+
+    /// For an `ActorModel` whose unordered network loses nothing, assumes that a message in flight
+    /// arrives again and again until it has an effect, as in Stateright. **A real network does not
+    /// repeat a message that its receiver has ignored or handled**, so this can hide a missing retry.
+    ///
+    /// Use it if a handler ignores a message in order to postpone it. With
+    /// [`partial_synchrony`](Self::partial_synchrony), it applies until stabilisation, which then
+    /// delivers each message in flight once.
+    pub fn assume_redelivery(mut self) -> Self {
+        self.check.assumed.redelivery = true;
         self
     }
 
@@ -420,7 +437,8 @@ impl<M: Checkable> ModelCheck<M> {
     /// confirms the worst case of each [`Liveness`](crate::Liveness) property, as
     /// `--engine stateright --confirm-liveness` does. That can take fifteen times as long.
     ///
-    /// The model also needs a lossy network and [`with_durations`](Self::with_durations).
+    /// The model also needs a lossy network, and timers with [durations](Self::with_durations).
+    /// Quorate's engine alone decides the `ActorModel`'s own liveness properties.
     ///
     /// # Panics
     ///
@@ -432,9 +450,11 @@ impl<M: Checkable> ModelCheck<M> {
     }
 
     fn erase(&self) -> Erased {
-        let declaration = self.check.clone();
+        let (declaration, mut with_turns) = (self.check.clone(), self.check.clone());
+        with_turns.assumed.timers_take_turns = true;
         Erased {
             make: Arc::new(move || declaration.erase()),
+            make_with_turns: Arc::new(move || with_turns.erase()),
             choices: self.choices.clone(),
         }
     }

@@ -23,6 +23,7 @@ use crate::reports::report::{Report, RunReport, Stop};
 use crate::reports::samples::Sampling;
 use crate::reports::shown::AsTree;
 use crate::search::erased::ErasedModel;
+use crate::tell;
 
 pub const NEEDS_HINTS: &str = "the model declares no rounds: call `ModelCheck::rounds` first";
 
@@ -30,6 +31,8 @@ pub const NEEDS_HINTS: &str = "the model declares no rounds: call `ModelCheck::r
 #[derive(Clone)]
 pub struct Erased {
     pub make: Arc<dyn Fn() -> Check + Send + Sync>,
+    /// For a model in which the search meets a timer without a duration.
+    pub make_with_turns: Arc<dyn Fn() -> Check + Send + Sync>,
     pub choices: Choices,
 }
 
@@ -80,7 +83,7 @@ impl Erased {
         }
         if flags.worst_run == Some(true) && check.phases().is_none_or(|it| it.durations.is_none()) {
             return Err(
-                "--worst-run needs durations: call `ModelCheck::with_durations` in the program",
+                "--worst-run needs a liveness property, and a positive duration for each timer",
             );
         }
         if flags.rounds == Some(true) && check.scopes.rounds.is_none() {
@@ -91,8 +94,7 @@ impl Erased {
         Ok(own)
     }
 
-    fn check(&self) -> Check {
-        let mut check = (self.make)();
+    fn with_choices(&self, mut check: Check) -> Check {
         self.choices.deselect(&mut check);
         if self.choices.flags.symmetry == Some(false) {
             check.forget_symmetry();
@@ -106,11 +108,17 @@ impl Erased {
 
 impl AnyModel for Erased {
     fn run(&self, request: &Request<'_>) -> Report {
-        let (check, settings) = (&self.check(), &self.choices.applied_to(&request.settings));
-        let checked = &check.run(settings, None);
+        let settings = &self.choices.applied_to(&request.settings);
+        let mut check = self.with_choices((self.make)());
+        let mut checked = check.run(settings, None);
+        if check.needs_turns() {
+            check = self.with_choices((self.make_with_turns)());
+            checked = check.run(settings, None);
+        }
+        let (check, checked) = (&check, &checked);
         let unused = self.choices.unused(check, Some(checked.method), settings);
         if !unused.is_empty() {
-            eprintln!("note: this search does not use {}", unused.join(" or "));
+            tell!("note: this search does not use {}", unused.join(" or "));
         }
         let view = &|| ActorView::of(check, &self.choices.actor_names);
         let describe = |model: &ErasedModel, run: &Run<_>| match view() {
@@ -133,7 +141,7 @@ impl AnyModel for Erased {
     }
 
     fn exhibit(&self, _: Option<&MutantSummary>) -> Exhibit {
-        let (mut check, mut choices) = (self.check(), self.choices.clone());
+        let (mut check, mut choices) = (self.with_choices((self.make)()), self.choices.clone());
         // Only the Explorer decides when its search stops.
         choices.flags.stop_early = None;
         let drops_symmetry =
@@ -144,7 +152,7 @@ impl AnyModel for Erased {
         let view = ActorView::of(&check, &choices.actor_names);
         let search = move |model: &ErasedModel, properties: &[_], _: &[_], watched: Watched<'_>| {
             if drops_symmetry {
-                eprintln!("note: the Explorer searches without symmetry");
+                tell!("note: the Explorer searches without symmetry");
             }
             let early = |it| _ = watched.early.map(|early| early(Found::of(model, &it)));
             let early: Early<'_> = watched.early.and(Some(&early));

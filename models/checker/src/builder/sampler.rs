@@ -115,6 +115,7 @@ fn empty_report(check: &Check, sampler: &Sampled, settings: &Sampling) -> Sample
         horizon: Some(settings.horizon),
         observations: observations.collect(),
         disks: check.phases().and_then(|it| it.assumed_disks()),
+        broken_links: (check.phases()).map_or_else(Vec::new, |it| it.broken_links_in_words()),
         unmeasured: liveness.map(|it| it.name).collect(),
         ..SampleReport::default()
     }

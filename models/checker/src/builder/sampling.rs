@@ -43,7 +43,7 @@ where
         let mut own = self.with_durations();
         let model = Arc::make_mut(&mut own.check.model);
         model.is_timed_from_start = true;
-        own.safety_after_stabilisation()
+        own
     }
 
     /// Wraps each actor of a sampled run in a `Host`. The host intercepts the actor's steps, for

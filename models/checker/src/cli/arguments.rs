@@ -18,6 +18,7 @@ use crate::families::entry::{Entry, Subject, find};
 use crate::families::instances::DEFAULT;
 use crate::reports::listed::UsageError;
 use crate::search::{Engine, FingerprintBits, Search, Settings, Walks};
+use crate::tell;
 
 /// Returns the number and length of the random walks, and the seed of the first walk.
 pub fn walks(flags: &ArgMatches) -> Result<(Walks, u64), UsageError> {
@@ -255,7 +256,7 @@ pub(crate) fn parameters(
     };
     let added = for_liveness(entry, instance, flags)?.flags;
     if !added.0.is_empty() {
-        eprintln!("--liveness adds {}", added.words().join(" "));
+        tell!("--liveness adds {}", added.words().join(" "));
     }
     FlagList::given(entry, flags).with(&added).parsed(entry)
 }

@@ -13,6 +13,7 @@ use crate::reports::listed::UsageError;
 use crate::reports::opened::Opened;
 use crate::reports::report::Outcome;
 use crate::search::{Engine, Settings};
+use crate::tell;
 
 /// Serves the Explorer until the program is ended.
 pub fn run(
@@ -48,7 +49,7 @@ pub fn run(
     let address: &String = matches.get_one("address").expect("it has a default");
     let cannot_serve = |error: ServeError| UsageError(error.to_string());
     let site = Site::claim(address).map_err(cannot_serve)?;
-    eprintln!("{}, {subject}; Ctrl-C stops the Explorer", entry.name());
+    tell!("{}, {subject}; Ctrl-C stops the Explorer", entry.name());
     site.announce().map_err(cannot_serve)?;
     let settings = ServerSettings {
         front: match matches.subcommand() {
@@ -88,14 +89,14 @@ fn note_flags_of_check(opened: &Opened, matches: &ArgMatches) -> Result<(), Usag
     let known: Vec<_> = known.map(|it| (it.name, it.title)).collect();
     (wanted.iter()).try_for_each(|text| matching(text, &known).map(drop))?;
     if !wanted.is_empty() {
-        eprintln!("note: the Explorer lists every property, and can search for each one");
+        tell!("note: the Explorer lists every property, and can search for each one");
     }
     if arguments::engine(matches) != Engine::Quorate {
-        eprintln!("note: the Explorer searches with the default engine");
+        tell!("note: the Explorer searches with the default engine");
     }
     for flag in ["stop_early", "worst_run"] {
         if arguments::last_given::<bool>(matches, flag).is_some() {
-            eprintln!(
+            tell!(
                 "note: --{} has no effect on 'explore'",
                 flag.replace('_', "-")
             );

@@ -17,6 +17,7 @@ use crate::reports::listed::UsageError;
 use crate::reports::opened::Opened;
 use crate::reports::report::Outcome;
 use crate::search::Settings;
+use crate::tell;
 
 pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> {
     let command = all.subcommand_matches(EXPORT).expect("it is the command");
@@ -47,7 +48,7 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
             match found? {
                 Ok(numbers) => numbers,
                 Err(why) => {
-                    eprintln!("error: the search stopped {why}, without a counterexample");
+                    tell!("error: the search stopped {why}, without a counterexample");
                     return Ok(Outcome::NotExhausted);
                 }
             }
@@ -59,7 +60,7 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
         trace["#meta"][CYCLE_DESCRIPTION].as_str(),
         trace.get("loop"),
     ) {
-        eprintln!("note: {cycle}");
+        tell!("note: {cycle}");
     }
     let trace = format!("{trace:#}");
     match arguments::given::<PathBuf>(flags, "exported-file") {

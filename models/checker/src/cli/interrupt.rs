@@ -9,6 +9,7 @@ use std::time::Duration;
 use super::layout::{count, counted};
 use crate::reports::report::Outcome;
 use crate::search::distinct::lock;
+use crate::tell;
 
 /// After Ctrl-C, the program has this long to print its report before it is terminated. A large
 /// search may miss this deadline while it indexes or frees its states.
@@ -47,11 +48,11 @@ pub fn listen() {
         FLAG.store(true, Ordering::Relaxed);
         std::thread::sleep(GRACE);
         let progress = tally().progress.clone();
-        eprintln!("\n{progress}\n{}", sentence());
+        tell!("\n{progress}\n{}", sentence());
         std::process::exit(i32::from(outcome().exit_code()));
     };
     if let Err(error) = ctrlc::set_handler(stop) {
-        eprintln!("warning: Ctrl-C will end the program without a report: {error}");
+        tell!("warning: Ctrl-C will end the program without a report: {error}");
     }
 }
 

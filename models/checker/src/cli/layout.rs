@@ -2,8 +2,9 @@
 
 use std::borrow::Cow;
 use std::fmt::{self, Display};
-use std::io::Write;
+use std::io::{self, ErrorKind, Write};
 use std::path::Path;
+use std::sync::OnceLock;
 
 use comfy_table::{
     CellAlignment, ColumnConstraint, ContentArrangement, ContentLineStyle, LineStyle, TableStyle,
@@ -35,13 +36,29 @@ pub(super) fn width() -> usize {
     columns.filter(|&n| n > 0).or_else(terminal).unwrap_or(80)
 }
 
-/// Prints a line on standard output. A closed pipe is not an error.
+/// The first error of a write to standard output.
+static OUTPUT_ERROR: OnceLock<io::Error> = OnceLock::new();
+
+/// Fails if some output has been lost, for example on a full disk.
+pub(super) fn check_output() -> Result<(), UsageError> {
+    match OUTPUT_ERROR.get() {
+        Some(error) => Err(UsageError(format!("the output cannot be written: {error}"))),
+        None => Ok(()),
+    }
+}
+
+/// Prints a line on standard output. If that fails, the command line later exits with an error. A
+/// closed pipe is no error.
 pub fn print(text: &str) {
     // The test harness captures only the output of `println!`.
     if cfg!(test) {
         return println!("{text}");
     }
-    let _ = writeln!(std::io::stdout(), "{text}");
+    if let Err(error) = writeln!(io::stdout(), "{text}")
+        && error.kind() != ErrorKind::BrokenPipe
+    {
+        OUTPUT_ERROR.get_or_init(|| error);
+    }
 }
 
 /// Prints `object` as one line of JSON.

@@ -17,6 +17,7 @@ use crate::reports::address::RunNumbers;
 use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
 use crate::reports::shown::Colours;
+use crate::tell;
 
 mod advice;
 #[doc(hidden)]
@@ -83,13 +84,13 @@ impl CommandLine {
     }
 }
 
-/// Prints a usage error, if there is one.
+/// Prints a usage error, if there is one. Lost output counts as such an error.
 #[doc(hidden)]
 pub fn exit_code(outcome: Result<Outcome, UsageError>) -> ExitCode {
-    match outcome {
+    match outcome.and_then(|outcome| layout::check_output().map(|()| outcome)) {
         Ok(outcome) => ExitCode::from(outcome.exit_code()),
         Err(error) => {
-            eprintln!("error: {error}");
+            tell!("error: {error}");
             ExitCode::from(WRONG_USAGE)
         }
     }

@@ -99,15 +99,7 @@ impl<'a> Printer<'a> {
             table.row(["not checked", "", self.presentation.title(name)]);
         }
         print(&format!("{table}\n"));
-        if !report.restrictions.is_empty() {
-            paragraph(&format!(
-                "Restrictions: {}.",
-                report.restrictions.join("; ")
-            ));
-        }
-        if let Some(disks) = report.disks {
-            paragraph(&format!("Assumption: {disks}."));
-        }
+        print_assumptions(report);
         report.timing.into_iter().for_each(paragraph);
         (report.rounds.iter()).for_each(|it| paragraph(&format!("Rounds: {it}.")));
         (report.symmetry.iter()).for_each(|it| paragraph(&format!("Symmetry: {it}.")));
@@ -284,9 +276,8 @@ impl<'a> Printer<'a> {
         for line in walked::findings(report) {
             paragraph(&line);
         }
-        if let Some(timing) = report.timing {
-            paragraph(timing);
-        }
+        print_assumptions(report);
+        report.timing.into_iter().for_each(paragraph);
         let has_failed = report.outcome() == Outcome::NotAsExpected;
         print_seeds(report.seeds, has_failed);
         if !has_failed && report.states.unique == 0 {
@@ -340,6 +331,18 @@ impl<'a> Printer<'a> {
             self.link(&arguments.collect_vec(), address);
         }
         print("");
+    }
+}
+
+fn print_assumptions(report: &Report) {
+    if !report.restrictions.is_empty() {
+        paragraph(&format!(
+            "Restrictions: {}.",
+            report.restrictions.join("; ")
+        ));
+    }
+    if let Some(disks) = report.disks {
+        paragraph(&format!("Assumption: {disks}."));
     }
 }
 

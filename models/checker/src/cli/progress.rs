@@ -9,6 +9,7 @@ use indicatif::{HumanCount, MultiProgress, ProgressBar, ProgressStyle};
 use super::interrupt;
 use crate::properties::Progress;
 use crate::search::distinct::lock;
+use crate::tell;
 
 /// The interval between progress lines when standard error is not a terminal.
 const LINE_EVERY: Duration = Duration::from_secs(10);
@@ -24,7 +25,7 @@ pub fn print_between(print: impl FnOnce()) {
 /// Writes `line` to standard error. Does nothing on a terminal, which shows progress bars instead.
 pub fn log(line: &str) {
     if !std::io::stderr().is_terminal() {
-        eprintln!("{line}");
+        tell!("{line}");
     }
 }
 
@@ -89,7 +90,7 @@ impl Watch {
             && last.elapsed() >= LINE_EVERY
         {
             *last = Instant::now();
-            eprintln!("{}: {line}", self.what);
+            tell!("{}: {line}", self.what);
         }
     }
 

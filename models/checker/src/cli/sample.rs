@@ -117,6 +117,7 @@ fn print_distributions(all: &[Distribution]) {
                 counted(count, "run")
             ));
         }
+        (it.reason.iter()).for_each(|line| paragraph(&format!("  {line}")));
     }
 }
 
@@ -157,6 +158,7 @@ pub fn print_sample(report: &SampleReport, has_runs: bool) {
     for (label, list) in [
         ("Not measured", report.unmeasured.join("; ")),
         ("Not checked", report.unchecked.join("; ")),
+        ("Broken links", report.broken_links.join("; ")),
         ("Timers that never fired", report.never_fired.join("; ")),
         (
             "Assumed for restarts",

@@ -7,7 +7,9 @@ use super::progress::print_between;
 use super::verdict::Shown;
 use crate::families::entry::Entry;
 use crate::properties::Progress;
+use crate::reports::report::Report;
 use crate::search::distinct::lock;
+use crate::tell;
 
 /// Some properties are expected to be violated. Their violations are announced only once the search
 /// has run this long. A shorter search leaves them to the final report.
@@ -52,9 +54,25 @@ impl<'a> Violations<'a> {
         }
     }
 
+    /// A reduced search may report a run that the model turns out not to have.
+    pub fn withdraw_those_that_hold(&self, report: &Report) {
+        for (property, _) in lock(&self.known).iter() {
+            let mut verdicts = report.properties.iter();
+            if verdicts.any(|it| it.name == *property && it.holds == Some(true)) {
+                let title = self.entry.presentation().title(property);
+                print_between(|| {
+                    tell!(
+                        "{}: withdrawn, because the model lacks that run: {title}",
+                        self.what
+                    )
+                });
+            }
+        }
+    }
+
     fn print(&self, property: &str, verdict: Shown) {
         let title = self.entry.presentation().title(property);
         let verdict = verdict.words().for_stderr();
-        print_between(|| eprintln!("{}: {verdict}: {title}", self.what));
+        print_between(|| tell!("{}: {verdict}: {title}", self.what));
     }
 }

@@ -15,7 +15,7 @@ use super::presentation::Presentation;
 use super::shown::{Colours, Intervention, Panel, Scene, ShownAction, Shows};
 use crate::properties::validate::steps;
 use crate::properties::{
-    Answer, Checkable, Claimed, End, Exploration, Fairness, Property, Run, class_of,
+    Answer, Checkable, Claimed, End, Exploration, Fairness, Property, Run, classes_of,
 };
 use crate::search::Settings;
 use crate::search::erased::{
@@ -502,7 +502,7 @@ impl Exhibit {
         } = &self.claimed;
         let next = numbered(model, state).map(|(action, leads)| Next {
             action: self.typed.action(state, &action),
-            fair: class_of(fairness, model, &action).is_some(),
+            fair: !classes_of(fairness, model, &action).is_empty(),
             number: match leads {
                 Leads::On(number) => Some(number),
                 Leads::Nowhere | Leads::ToPanic(_) => None,

@@ -137,6 +137,9 @@ pub struct Report {
     /// The unchecked demands that do not fail an assertion.
     #[serde(skip)]
     pub(crate) excused: Vec<&'static str>,
+    /// Whether one of `unchecked` is a demand that the user has not deselected.
+    #[serde(skip)]
+    pub(crate) omits_demand: bool,
     /// The properties that are undecided for a cause which their verdicts name.
     #[serde(skip)]
     pub(crate) refused: Vec<&'static str>,
@@ -479,7 +482,7 @@ impl Report {
     pub fn outcome(&self) -> Outcome {
         let least = if self.panic.is_some() {
             Outcome::NotAsExpected
-        } else if self.is_complete() && !self.properties.is_empty() {
+        } else if self.is_complete() && !self.properties.is_empty() && !self.omits_demand {
             Outcome::AsExpected
         } else {
             Outcome::NotExhausted

@@ -1,20 +1,25 @@
 //! Collects a model with its properties and hints, and erases their types.
 
+use std::any::Any;
+use std::marker::PhantomData;
 use std::sync::Arc;
 
 use derive_where::derive_where;
 use stateright::actor::{ActorModel, LossyNetwork};
 use stateright::{Expectation, Model};
 
-use super::fairness::{Actors, has_actor_actions, is_actor_model, watch_overlap};
+use super::fairness::{Actors, has_actor_actions, is_actor_model};
 use super::symmetry::is_symmetric;
 use super::{Check, Kind, selected};
 use crate::properties::{
-    Checkable, Claimed, Condition, Exploration, Fairness, Parts, Property, Strength,
+    Checkable, Claimed, Condition, Exploration, Fairness, NO_DEADLOCK, Parts, Property, Strength,
 };
 use crate::search::Settings;
-use crate::search::actors::erased::{self, ActorsState, State, Synchrony};
-use crate::search::actors::{CheckableActor, History, PartialSynchrony, Scopes, explore_actors};
+use crate::search::actors::erased::{self, ActorsState, Assumed, State, Synchrony};
+use crate::search::actors::{
+    CheckableActor, Disks, History, PartialSynchrony, Scopes, explore_actors,
+};
+use crate::search::arrivals::ByValue;
 use crate::search::erased::{ErasedModel, erased_exploration, erased_fairness, erased_property};
 use crate::search::model_stepper::{Representative, explore_model};
 
@@ -31,6 +36,9 @@ pub struct Declaration<M: Model> {
     pub actors: Option<Actors<M>>,
     pub representative: Option<Representative<M::State>>,
     pub scopes: Scopes,
+    pub assumed: Assumed,
+    /// For an `ActorModel`, the `Disks` that replace Stateright's atomic ones.
+    disks: Option<Arc<dyn Any + Send + Sync>>,
     /// Set if the model is known to be an `ActorModel`.
     as_actors: Option<fn(&Self) -> Synchrony>,
     allows_subsumption: bool,
@@ -68,6 +76,8 @@ impl<M: Checkable> Declaration<M> {
             actors: None,
             representative: None,
             scopes: Scopes::default(),
+            assumed: Assumed::default(),
+            disks: None,
             as_actors: None,
             allows_subsumption: false,
             erase,
@@ -80,14 +90,6 @@ impl<M: Checkable> Declaration<M> {
         let is_new = self.properties.iter().all(|it| it.name != property.name);
         assert!(is_new, "two properties are named {:?}", property.name);
         self.properties.push(property);
-    }
-
-    /// Adds a fairness assumption, which applies to the actions that no earlier one covers.
-    pub fn assume(&mut self, fairness: Fairness<M>) {
-        for earlier in &mut self.fairness {
-            watch_overlap(earlier, fairness.clone());
-        }
-        self.fairness.push(fairness);
     }
 
     pub fn erase(&self) -> Check {
@@ -109,7 +111,7 @@ impl<M: Checkable> Declaration<M> {
         let (own, fairness) = (self.clone(), self.assumptions());
         Check {
             claimed: Claimed {
-                model: ErasedModel::new(Arc::clone(&self.model)),
+                model: self.erased_model(),
                 properties: self.properties.iter().map(erased_property).collect(),
                 fairness: fairness.iter().map(erased_fairness).collect(),
             },
@@ -145,16 +147,29 @@ impl<M: Checkable> Declaration<M> {
         }
     }
 
+    pub(super) fn erased_model(&self) -> ErasedModel {
+        let needs_arrivals =
+            |it: &Property<M>| it.condition.is_liveness() || it.name == NO_DEADLOCK;
+        let mut network = None;
+        if let Some(actors) = &self.actors
+            && !self.assumed.redelivery
+            && self.properties.iter().any(needs_arrivals)
+        {
+            network = actors.lossless_network(&self.model);
+        }
+        ErasedModel::new(Arc::clone(&self.model)).with_lossless_network(network)
+    }
+
     /// Returns the fairness assumptions that the properties need.
     pub(super) fn assumptions(&self) -> Vec<Fairness<M>> {
         if !self.properties.iter().any(|p| p.condition.is_liveness()) {
             return Vec::new();
         }
         let mut defaults = match (self.default_strength, &self.actors) {
-            (Some(_), Some(actors)) => actors.fairness(&self.model),
-            // If the user declared no fairness, assume weak fairness of all actions together. This
-            // assumption cannot be combined with the user's own, because an action may belong to
-            // only one fairness class.
+            (Some(_), Some(actors)) => {
+                actors.fairness(&self.model, &self.fairness, self.assumed.redelivery)
+            }
+            // If the user declared no fairness, assume weak fairness of all actions together.
             (Some(_), None) if self.fairness.is_empty() => {
                 vec![Fairness::weak("the next-state relation", |_, _| Some(0))]
             }
@@ -184,8 +199,15 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
     /// Compiles no search for the types of `model`.
     pub fn erasing(model: ActorModel<A, C, H>) -> Self {
         let erase = |it: &Self| {
-            let representative = it.representative.clone().map(erased::erased_representative);
-            of_actors(it.erased_actors(), it.default_strength, representative)
+            // A representative would drop the state of a disk.
+            let representative = it.representative.clone().filter(|_| it.disks.is_none());
+            let representative = representative.map(erased::erased_representative);
+            of_actors(
+                it.erased_actors(),
+                it.default_strength,
+                it.assumed,
+                representative,
+            )
         };
         Self {
             as_actors: Some(Self::erased_actors),
@@ -200,6 +222,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
     fn actors_of(model: &ActorModel<A, C, H>) -> Actors<ActorModel<A, C, H>> {
         let mut actors = Actors::<ActorModel<A, C, H>>::typed(|state| state);
         actors.drops = Some(model.lossy_network == LossyNetwork::Yes);
+        actors.reader = Some(Arc::new(ByValue::<ActorModel<A, C, H>>(PhantomData)));
         actors
     }
 
@@ -208,8 +231,20 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
         self.allows_subsumption = true;
     }
 
+    /// The declaration must come from [`Self::erasing`].
+    pub fn set_disks(&mut self, disks: Disks<A>) {
+        self.disks = Some(Arc::new(disks));
+    }
+
     fn phased(&self) -> PartialSynchrony<A, C, H> {
         let mut model = PartialSynchrony::new(Arc::clone(&self.model));
+        if let Some(disks) = self
+            .disks
+            .as_deref()
+            .and_then(|it| it.downcast_ref::<Disks<A>>())
+        {
+            model.set_disks(disks.clone());
+        }
         (model.own, model.own_fairness) = (self.properties.clone(), self.fairness.clone());
         model
     }
@@ -228,13 +263,12 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
                 .clone()
                 .filter(|_| it.model.wrapper.is_none());
             let representative = representative.map(erased::phased_representative);
-            of_phases(
-                it.model.erased(&it.scopes),
-                fairness.collect(),
-                representative,
-            )
+            let mut model = it.model.erased(&it.scopes);
+            model.apply_defaults(&it.scopes, it.assumed);
+            of_phases(model, fairness.collect(), representative)
         });
         (new.scopes, new.default_strength) = (self.scopes, self.default_strength);
+        new.assumed = self.assumed;
         new
     }
 }
@@ -242,6 +276,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
 fn of_actors(
     declared: Synchrony,
     default_strength: Option<Strength>,
+    assumed: Assumed,
     representative: Option<Representative<ActorsState>>,
 ) -> Check {
     let declaration = Declaration {
@@ -249,6 +284,7 @@ fn of_actors(
         properties: declared.own,
         fairness: declared.own_fairness,
         default_strength,
+        assumed,
         representative,
         ..Declaration::erased_by(declared.model, Declaration::plain)
     };
@@ -262,12 +298,6 @@ fn of_phases(
 ) -> Check {
     let mut claimed = declared.claimed();
     claimed.properties.push(Synchrony::deliveries_end());
-    // An assumption that was added after `partial_synchrony` comes even after the defaults.
-    for earlier in &mut claimed.fairness {
-        for later in &fairness {
-            watch_overlap(earlier, later.clone());
-        }
-    }
     claimed.fairness.extend(fairness);
     let declaration = Declaration {
         properties: claimed.properties.clone(),

@@ -1,28 +1,30 @@
-//! The default fairness assumptions of an `ActorModel`, and the note on assumptions that overlap.
+//! The default fairness assumptions of an `ActorModel`, and what they assume about its network.
 
 use std::any::type_name;
 use std::collections::VecDeque;
-use std::fmt::{self, Debug, Write};
+use std::fmt::Debug;
 use std::hash::Hash;
-use std::io::{Write as _, stderr};
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, LazyLock};
 
 use derive_where::derive_where;
 use stateright::Model;
 use stateright::actor::{ActorModelAction, ActorModelState};
 
-use super::duplicates::FIRST_COPIES;
 use super::verdicts::note;
 use crate::properties::{Checkable, Fairness, Strength};
 use crate::search::FingerprintBits::Bits64;
+use crate::search::arrivals::text::{ByText, is_variant, scan};
+use crate::search::arrivals::{DELIVERIES, FIRST_COPIES, LosslessNetwork, Reader};
 use crate::search::distinct::Distinct;
+use crate::search::erased::{ErasedAction, ErasedState};
 use crate::search::fingerprint::{Fingerprint, fingerprint};
+use crate::search::panics::probed;
 
 /// To learn whether the network can drop messages, `is_lossy` needs a state with a message in
 /// flight. It gives up after visiting this many states. A note then says which fairness is assumed.
 const PROBED_MAX: usize = 10_000;
+
+const REDELIVERIES: &str = "delivery of each message in flight, even if it has arrived before";
 
 type Projection<S> = dyn (Fn(&S) -> &dyn Debug) + Send + Sync;
 
@@ -35,6 +37,8 @@ pub struct Actors<M: Model> {
     hash: fn(&M::Action) -> Fingerprint,
     /// Whether the network drops messages. If `None`, `is_lossy` explores the model to find out.
     pub drops: Option<bool>,
+    /// Set if the model's types are known. Otherwise its text is read.
+    pub reader: Option<Arc<dyn Reader>>,
 }
 
 impl<M: Checkable> Actors<M> {
@@ -45,6 +49,7 @@ impl<M: Checkable> Actors<M> {
             state: Arc::new(|state| state),
             hash: |action| hash_of_characters(action),
             drops: None,
+            reader: None,
         }
     }
 
@@ -56,35 +61,70 @@ impl<M: Checkable> Actors<M> {
             state: Arc::new(move |state| project(state)),
             hash: |action| fingerprint(action, Bits64),
             drops: None,
+            reader: None,
         }
     }
 
-    /// Returns the default fairness assumptions, which are documented at `ModelCheck`.
-    pub(crate) fn fairness(&self, model: &M) -> Vec<Fairness<M>> {
+    /// Returns the default fairness assumptions, which are documented at `ModelCheck`. `own` are
+    /// the user's. With `redelivers`, a message that has arrived must arrive again.
+    pub(crate) fn fairness(
+        &self,
+        model: &M,
+        own: &[Fairness<M>],
+        redelivers: bool,
+    ) -> Vec<Fairness<M>> {
         let mut deliveries = match probed(|| self.has_network(model, "Ordered")) {
             true => Fairness::weak("delivery on each link", |_, action: &M::Action| {
                 link(action)
             }),
-            false => self.each_action("delivery of each message", "Deliver"),
+            false => self.each_action(DELIVERIES, "Deliver"),
         };
         // A lossy network needs strong fairness. Dropping a message disables its delivery, so weak
         // fairness would allow a run that drops every retry.
-        if self
-            .drops
-            .unwrap_or_else(|| probed(|| self.is_lossy(model)))
-        {
+        if self.drops(model) {
             deliveries.strength = Strength::Strong;
+        } else if redelivers {
+            deliveries.name = REDELIVERIES;
         } else if probed(|| self.has_network(model, "UnorderedDuplicating")) {
             deliveries.name = FIRST_COPIES;
         }
         vec![
-            deliveries,
-            self.each_action("expiry of each timer", "Timeout"),
-            self.each_action("recovery of each crashed actor", "Recover"),
+            deliveries.except(own),
+            self.each_action("expiry of each timer", "Timeout")
+                .except(own),
+            self.each_action("recovery of each crashed actor", "Recover")
+                .except(own),
+            // Without the options that `own` covers, this would demand one of the other options.
             Fairness::weak("each pending random choice", |_, action: &M::Action| {
                 choice(action)
             }),
         ]
+    }
+
+    fn drops(&self, model: &M) -> bool {
+        self.drops
+            .unwrap_or_else(|| probed(|| self.is_lossy(model)))
+    }
+
+    /// The model's network, if it is unordered and loses nothing.
+    pub(crate) fn lossless_network(&self, model: &Arc<M>) -> Option<LosslessNetwork> {
+        let duplicates = probed(|| self.has_network(model, "UnorderedDuplicating"));
+        let is_unordered =
+            duplicates || probed(|| self.has_network(model, "UnorderedNonDuplicating"));
+        if !is_unordered || self.drops(model) {
+            return None;
+        }
+        let (class, model) = (
+            self.each_action(DELIVERIES, "Deliver").class,
+            Arc::clone(model),
+        );
+        let project = Arc::clone(&self.state);
+        let print = move |state: &ErasedState| format!("{:?}", project(state.revealed()));
+        Some(LosslessNetwork {
+            duplicates,
+            identify: Box::new(move |action: &ErasedAction| class(&model, action.revealed())),
+            reader: (self.reader.clone()).unwrap_or_else(|| Arc::new(ByText(Box::new(print)))),
+        })
     }
 
     /// Builds a weak fairness assumption that applies separately to each distinct action of the
@@ -133,69 +173,18 @@ impl<M: Checkable> Actors<M> {
     }
 }
 
-/// Makes `first` print a note, once, when it covers an action that `later` covers too.
-pub(super) fn watch_overlap<M: Checkable>(first: &mut Fairness<M>, later: Fairness<M>) {
-    let name = first.name;
-    let class_of = Arc::clone(&first.class);
-    let is_watching = AtomicBool::new(true);
-    first.class = Arc::new(move |model, action| {
-        let class = class_of(model, action)?;
-        if !is_watching.load(Ordering::Relaxed) {
-            return Some(class);
-        }
-        match catch_unwind(AssertUnwindSafe(|| (later.class)(model, action))) {
-            Ok(None) => {}
-            Ok(Some(_)) => {
-                if is_watching.swap(false, Ordering::Relaxed) {
-                    // A test harness discards `eprintln!` if the test passes.
-                    let _ = writeln!(
-                        stderr(),
-                        "note: the fairness assumptions {name:?} and {:?} both cover {action:?}. \
-                         Unlike in TLA+, only the first applies, so the second demands one of its \
-                         other actions.",
-                        later.name
-                    );
-                }
-            }
-            // `later` may rely on the precedence, and reject the actions of `first`.
-            Err(_) => is_watching.store(false, Ordering::Relaxed),
-        }
-        Some(class)
-    });
-}
-
 fn class(fingerprint: Fingerprint) -> u64 {
     (fingerprint >> 64) as u64
-}
-
-/// Formats `value` with `Debug`, and calls `take` on each string that the formatter writes, such as
-/// a field name. Stops when `take` returns false.
-fn scan(value: &dyn Debug, take: impl FnMut(&str) -> bool) {
-    struct Scanner<F>(F);
-    impl<F: FnMut(&str) -> bool> Write for Scanner<F> {
-        fn write_str(&mut self, piece: &str) -> fmt::Result {
-            (self.0)(piece).then_some(()).ok_or(fmt::Error)
-        }
-    }
-    // An error only means that `take` has stopped the output.
-    let _ = write!(Scanner(take), "{value:?}");
-}
-
-fn is_variant(action: &dyn Debug, variant: &str) -> bool {
-    let mut is_it = false;
-    scan(action, |first| {
-        is_it = first == variant;
-        false
-    });
-    is_it
 }
 
 /// Hashes the `Debug` output of `value`. The hash ignores the order of the characters, because
 /// equal hash sets can print in different orders.
 fn hash_of_characters(value: &dyn Debug) -> Fingerprint {
+    static BYTE_HASHES: LazyLock<[u64; 256]> =
+        LazyLock::new(|| std::array::from_fn(|byte| class(fingerprint(&byte, Bits64))));
     let mut sum = 0_u64;
     scan(value, |piece| {
-        let hashes = piece.bytes().map(|byte| class(fingerprint(&byte, Bits64)));
+        let hashes = piece.bytes().map(|byte| BYTE_HASHES[usize::from(byte)]);
         sum = hashes.fold(sum, u64::wrapping_add);
         true
     });
@@ -223,12 +212,6 @@ fn choice(action: &dyn Debug) -> Option<u64> {
     let text = is_variant(action, "SelectRandom").then(|| format!("{action:?}"))?;
     let (actor_and_key, _) = text.split_once("\", random: ")?;
     Some(class(fingerprint(&actor_and_key, Bits64)))
-}
-
-/// Runs `probe`, and returns false if the model panics. The panic can be ignored here, because the
-/// search will hit it again and report it with a trace.
-pub fn probed(probe: impl FnOnce() -> bool) -> bool {
-    catch_unwind(AssertUnwindSafe(probe)).unwrap_or(false)
 }
 
 /// Whether `M` has the state and action types of an `ActorModel`. This can also be true of a model

@@ -5,7 +5,6 @@
 
 use stateright::Model;
 
-use super::duplicates::{HIDES_SENDS, check_again};
 use super::{Check, Kind, Task, selected};
 use crate::properties::validate::steps;
 use crate::properties::{Exploration, Parts, Property, Run};
@@ -14,10 +13,12 @@ use crate::search::actors::{
     DELIVERIES_END, Declined, Facts, NOT_REPLAYED, PhasedAction, Reduced, confirm, explore_timed,
     explore_tuples, walk_actors, without_search,
 };
+use crate::search::arrivals::check_again;
 use crate::search::erased::{
     ErasedAction, ErasedModel, ErasedState, check_erased, erased_exploration, walk_erased,
 };
 use crate::search::{Engine, Search, Settings, Walks};
+use crate::tell;
 
 /// The reason shown to the user when subsumption does not support this kind of model.
 pub const NO_PROTOCOL: &str = "it needs a protocol in Quorate's own environment, or an `ActorModel` whose properties ignore the network";
@@ -147,9 +148,11 @@ impl Method {
             }
             Self::Full => {
                 let mut found = (check.full)(task);
-                for name in check_again(check.claimed.parts(), &mut found, settings) {
-                    facts.refuse(name, HIDES_SENDS.to_owned(), false);
+                let remarks = check_again(check.claimed.parts(), &mut found, settings);
+                for (name, why) in remarks.undecided {
+                    facts.refuse(name, why.to_owned(), false);
                 }
+                facts.ignored = remarks.ignored;
                 found
             }
             Self::Stateright if settings.engine == Engine::Stateright => return Ok(task.confirm()),
@@ -184,7 +187,7 @@ pub(super) fn first_applicable(
                 return (*method, without_search(properties, &why));
             }
             (Method::Rounds, Err(Declined(why))) => {
-                eprintln!("note: rounds are not used, because {why}");
+                tell!("note: rounds are not used, because {why}");
                 rounds = Some(format!("not used, because {why}"));
             }
             (Method::Subsumption, Err(Declined(why))) => {

@@ -4,7 +4,6 @@
 //! | --- | --- |
 //! | `declaration` | collects the typed model and its properties, and erases them into a [`Check`] |
 //! | `methods` | chooses a search, says what it covers, and runs it |
-//! | `duplicates` | checks a pass of liveness again, without the duplicates of messages |
 //! | `earlier` | keeps the runs that an abandoned search has found |
 //! | `verdicts` | turns the search's result into the final verdicts |
 //!
@@ -15,15 +14,18 @@ use std::sync::Arc;
 
 use stateright::Model;
 
-use crate::properties::{Checkable, Claimed, Exploration, Fairness, Parts, Property, Strength};
+use crate::properties::validate::steps;
+use crate::properties::{
+    Checkable, Claimed, Exploration, Fairness, Parts, Property, Run, Strength,
+};
 use crate::search::Settings;
 use crate::search::actors::erased::{Split, State, Synchrony, split};
-use crate::search::actors::{DELIVERIES_END, Scopes};
-use crate::search::erased::{ErasedModel, ErasedState, revealed_exploration};
+use crate::search::actors::{DELIVERIES_END, PhasedAction, Scopes};
+use crate::search::erased::{ErasedAction, ErasedModel, ErasedState, revealed_exploration};
 use crate::search::panics::described;
+use crate::tell;
 
 mod declaration;
-mod duplicates;
 mod earlier;
 mod fairness;
 mod methods;
@@ -32,10 +34,11 @@ mod switch;
 mod symmetry;
 mod verdicts;
 
+pub use crate::search::arrivals::text::is_fault;
+pub use crate::search::arrivals::{IGNORED_ADVICE, is_witness, treatment};
 pub use declaration::Declaration;
-pub use duplicates::{is_witness, treatment};
 use earlier::Earlier;
-pub use fairness::Actors;
+pub use fairness::{Actors, has_actor_actions};
 pub use methods::{Coverage, Method, NO_ACTORS, NO_PROTOCOL};
 pub use stop::Stop;
 pub use switch::{Quorate, QuorateBuilder, QuorateChecker};
@@ -146,7 +149,29 @@ impl Check {
     /// Whether the actors give their timers durations that the check ignores.
     pub fn ignores_durations(&self) -> bool {
         (self.phases())
-            .is_some_and(|it| it.durations.is_none() && fairness::probed(|| it.sets_durations()))
+            .is_some_and(|it| it.durations.is_none() && it.first_durations().divisor() > 0)
+    }
+
+    /// Whether the check has used durations by default, but has met a timer that has none.
+    pub fn needs_turns(&self) -> bool {
+        let durations = self.phases().and_then(|it| it.durations.as_ref());
+        durations.is_some_and(|it| it.is_inferred && it.has_zero())
+    }
+
+    /// Each delivery in `run` that its receiver ignores before stabilisation, with its index.
+    pub fn ignored_steps<'a>(&self, run: &'a Run<ErasedModel>) -> Vec<(usize, &'a ErasedAction)> {
+        let Some(phases) = self.phases() else {
+            return Vec::new();
+        };
+        let mut ignored = Vec::new();
+        for (at, (from, action, _)) in steps(run).enumerate() {
+            if let PhasedAction::Actors(own) = action.revealed()
+                && phases.after_ignoring(from.revealed(), own).is_some()
+            {
+                ignored.push((at, action));
+            }
+        }
+        ignored
     }
 
     /// The kind with which the user declared `property`. Partial synchrony converts some kinds.
@@ -229,7 +254,9 @@ impl Check {
         self.change_phases(|it| {
             // Durations may depend on the rounds' numbers, and matter only after stabilisation.
             it.durations.take_if(|_| is_any);
-            unchecked.extend((!it.throughout.is_empty()).then_some(LATE_SAFETY));
+            if !it.throughout.is_empty() {
+                unchecked.push(LATE_SAFETY);
+            }
             (it.stabilises, it.throughout) = (false, Vec::new());
         });
         self.outside_rounds = Some(unchecked);
@@ -270,7 +297,7 @@ impl Check {
         let mut is_symmetric =
             self.has_representative && method.is_own_search() && !names.is_empty();
         if let Some(Property { name, .. }) = liveness.filter(|_| is_symmetric) {
-            eprintln!(
+            tell!(
                 "note: searching without symmetry, which could hide a cycle that violates {name:?}. \
                  --property selects other properties."
             );

@@ -53,6 +53,12 @@ pub(super) fn conclude(task: &Task<'_>, method: Method, result: Reduced<ErasedMo
     if method.is_own_search() || checked.facts.comparison.is_some() {
         checked.apply_restrictions(task);
     }
+    // Unlike the other restrictions, these are known even if no search was exhaustive.
+    if let Some(phases) = task.phases().filter(|_| checked.restrictions.is_empty())
+        && matches!(method, Method::Walks(_))
+    {
+        checked.restrictions = phases.broken_links_in_words();
+    }
     checked
 }
 

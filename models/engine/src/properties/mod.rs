@@ -8,11 +8,11 @@ pub mod validate;
 
 pub use checkable::Checkable;
 pub use predicate::{OnCase, OnState, OnStep, Predicate};
-pub use property::class_of;
 pub use property::{
     Claimed, ClassOf, Condition, DETERMINISTIC, Fairness, Parts, Property, SAME_STEPS, SYMMETRIC,
     Strength,
 };
+pub use property::{ClassNames, NO_DEADLOCK, classes_of};
 pub use results::{
     Answer, End, Exploration, Memory, Panic, Progress, Run, Verdict, in_milliseconds,
 };

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use derive_where::derive_where;
 use serde::Serialize;
+use smallvec::SmallVec;
 use stateright::Model;
 
 use super::{OnCase, OnState, OnStep, Predicate};
@@ -20,6 +21,9 @@ pub const SYMMETRIC: &str =
 /// The name of the determinism property: the same action in the same state always has the same
 /// result. The checker cannot replay the runs of a model that violates this property.
 pub const DETERMINISTIC: &str = "each step has one result";
+
+/// The name of the invariant that `deadlock_free` adds.
+pub const NO_DEADLOCK: &str = "no deadlock";
 
 /// Maps an action to its fairness class, if it has one.
 pub type ClassOf<M> = Arc<dyn Fn(&M, &<M as Model>::Action) -> Option<u64> + Send + Sync>;
@@ -261,7 +265,7 @@ pub struct Property<M: Model> {
     /// Whether the property is expected to hold. It is false for an impossibility result.
     pub expected: bool,
     /// True in the states where a bound, such as a maximum term, disables a protocol step. Only
-    /// liveness properties use this field.
+    /// liveness properties use this field, apart from "no deadlock", which has its final states here.
     ///
     /// A cycle through such a state is not a real counterexample, because the unbounded protocol
     /// might make progress there. If all violating cycles are of that kind, the property is
@@ -383,8 +387,8 @@ pub struct Fairness<M: Model> {
     /// Maps an action to a number. Actions with the same number form one fairness class. `None`
     /// means that this assumption does not cover the action.
     ///
-    /// If several assumptions cover an action, only the first assumption applies. Unlike in TLA+,
-    /// `WF(spin)` followed by `WF(spin or finish)` therefore forces `finish`.
+    /// As in TLA+, several assumptions may cover an action, and taking it serves them all. `WF(spin)`
+    /// and `WF(spin or finish)` therefore allow a run that spins forever.
     pub class: ClassOf<M>,
 }
 
@@ -420,18 +424,33 @@ impl<M: Model> Fairness<M> {
             ..Self::weak(name, class)
         }
     }
+
+    /// The same assumption without the actions that one of `others` covers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn except(self, others: &[Self]) -> Self
+    where
+        M: 'static,
+    {
+        if others.is_empty() {
+            return self;
+        }
+        let (class, others) = (self.class, others.to_vec());
+        let class: ClassOf<M> = Arc::new(move |model, action| {
+            class(model, action).filter(|_| classes_of(&others, model, action).is_empty())
+        });
+        Self { class, ..self }
+    }
 }
 
-/// A fairness assumption groups the actions that it covers into numbered classes. Returns the index
-/// of the first assumption that covers `action`, and the number of the action's class.
-pub fn class_of<M: Model>(
-    fairness: &[Fairness<M>],
-    model: &M,
-    action: &M::Action,
-) -> Option<(usize, u64)> {
-    let classes = fairness.iter().enumerate();
-    let mut classes = classes.filter_map(|(at, f)| Some((at, (f.class)(model, action)?)));
-    classes.next()
+/// Each item is the index of a fairness assumption, and the number of one of its classes.
+pub type ClassNames = SmallVec<[(usize, u64); 1]>;
+
+/// The fairness classes of `action`: one for each assumption that covers it.
+pub fn classes_of<M: Model>(fairness: &[Fairness<M>], model: &M, action: &M::Action) -> ClassNames {
+    let all = fairness.iter().enumerate();
+    all.filter_map(|(at, it)| Some((at, (it.class)(model, action)?)))
+        .collect()
 }
 
 /// A model with its properties and fairness assumptions.

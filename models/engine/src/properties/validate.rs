@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use stateright::Model;
 
-use super::{Condition, Fairness, Property, Run, Strength, class_of};
+use super::{Condition, Fairness, Property, Run, Strength, classes_of};
 
 type ClassName = (usize, u64);
 
@@ -178,7 +178,7 @@ where
     };
     let actions = actions.into_iter().filter(leads);
     actions
-        .filter_map(|action| class_of(fairness, model, &action))
+        .flat_map(|action| classes_of(fairness, model, &action))
         .collect()
 }
 

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use stateright::{Model, Path};
 
+use super::arrivals::LosslessNetwork;
 use super::simulate::{take_walks, variant};
 use super::stateright_engine::check_with_stateright;
 use super::{Settings, Walks};
@@ -21,7 +22,10 @@ const OTHER_MODEL: &str = "a value returns only to its own model";
 
 /// A model with type-erased states and actions.
 #[derive(Clone)]
-pub struct ErasedModel(Arc<dyn Steps>);
+pub struct ErasedModel {
+    steps: Arc<dyn Steps>,
+    lossless_network: Option<Arc<LosslessNetwork>>,
+}
 
 pub type ErasedState = Erased<dyn StateValue>;
 
@@ -272,43 +276,58 @@ impl Model for ErasedModel {
     type Action = ErasedAction;
 
     fn init_states(&self) -> Vec<ErasedState> {
-        self.0.init_states()
+        self.steps.init_states()
     }
 
     fn actions(&self, state: &ErasedState, actions: &mut Vec<ErasedAction>) {
-        actions.extend(self.0.actions(state));
+        actions.extend(self.steps.actions(state));
     }
 
     fn next_state(&self, state: &ErasedState, action: ErasedAction) -> Option<ErasedState> {
-        self.0.next_state(state, &action)
+        self.steps.next_state(state, &action)
     }
 
     fn within_boundary(&self, state: &ErasedState) -> bool {
-        self.0.within_boundary(state)
+        self.steps.within_boundary(state)
     }
 
     fn format_action(&self, action: &ErasedAction) -> String {
-        self.0.format_action(action)
+        self.steps.format_action(action)
     }
 
     fn format_step(&self, state: &ErasedState, action: ErasedAction) -> Option<String> {
-        self.0.format_step(state, &action)
+        self.steps.format_step(state, &action)
     }
 
     fn as_svg(&self, path: Path<ErasedState, ErasedAction>) -> Option<String> {
         let (states, actions): (Vec<_>, Vec<_>) = path.into_vec().into_iter().unzip();
         let actions: Vec<ErasedAction> = actions.into_iter().flatten().collect();
-        self.0.as_svg(states.first()?, &actions)
+        self.steps.as_svg(states.first()?, &actions)
     }
 }
 
 impl ErasedModel {
     pub fn new<M: Checkable>(model: Arc<M>) -> Self {
-        Self(model)
+        let inner: Option<&Self> = <dyn Any>::downcast_ref(&*model);
+        let network = inner.and_then(Self::lossless_network);
+        Self {
+            lossless_network: network.map(|it| Arc::new(it.erased_again())),
+            steps: model,
+        }
+    }
+
+    /// The model's network, if it keeps messages that a real one would not deliver again.
+    pub(crate) fn lossless_network(&self) -> Option<&Arc<LosslessNetwork>> {
+        self.lossless_network.as_ref()
+    }
+
+    pub(crate) fn with_lossless_network(mut self, network: Option<LosslessNetwork>) -> Self {
+        self.lossless_network = network.map(Arc::new);
+        self
     }
 
     pub fn revealed<M: Checkable>(&self) -> &M {
-        let model: &dyn Any = &*self.0;
+        let model: &dyn Any = &*self.steps;
         model.downcast_ref().expect("claims stay with their model")
     }
 }
@@ -378,7 +397,7 @@ pub(crate) fn walk_erased(
     take_walks(model, properties, walks, ErasedAction::kind, settings)
 }
 
-fn erased_action<M: Checkable>(action: &M::Action) -> ErasedAction {
+pub(crate) fn erased_action<M: Checkable>(action: &M::Action) -> ErasedAction {
     Erased(Arc::new(action.clone()))
 }
 

@@ -205,10 +205,7 @@ impl Classes {
     /// `class` is `(index of a fairness assumption, number of the class within that assumption)`.
     /// `known` is the calling worker's cache.
     #[inline]
-    pub fn number(&self, class: Option<(usize, u64)>, known: &mut KnownClasses) -> Class {
-        let Some(class) = class else {
-            return UNFAIR;
-        };
+    pub fn number(&self, class: (usize, u64), known: &mut KnownClasses) -> Class {
         *known.entry(class).or_insert_with(|| {
             let mut all = self.0.lock().expect("nobody panics holding it");
             let next = all.len() as Class;

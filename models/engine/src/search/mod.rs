@@ -13,6 +13,7 @@
 
 pub mod actors;
 mod alarm;
+pub mod arrivals;
 pub mod as_stateright;
 mod cardinality;
 mod ceilings;

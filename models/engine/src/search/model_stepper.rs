@@ -9,9 +9,9 @@ use super::distinct::Distinct;
 use super::explore::explore_with;
 use super::fingerprint::{Fingerprint, fingerprint};
 use super::identities::{Comparison, Identities};
-use super::stepper::{Plane, Stepper, Successors, class_of, is_witness, is_witness_step};
+use super::stepper::{Plane, Stepper, Successors, is_witness, is_witness_step};
 use super::{FingerprintBits, Settings};
-use crate::properties::{Condition, Exploration, Fairness, Parts, Property};
+use crate::properties::{Condition, Exploration, Fairness, Parts, Property, classes_of};
 
 /// The index of a candidate that has been dropped.
 const DROPPED: usize = u32::MAX as usize;
@@ -207,7 +207,7 @@ where
             let Some(next) = model.next_state(state, action.clone()) else {
                 continue;
             };
-            let class = || class_of(fairness, model, &action);
+            let class = || classes_of(fairness, model, &action);
             if !model.within_boundary(&next) {
                 successors.outside(class);
                 continue;

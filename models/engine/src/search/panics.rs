@@ -109,3 +109,9 @@ pub(crate) fn described(method: &str, describe: impl FnOnce() -> Vec<String>) ->
         )]
     })
 }
+
+/// Runs `probe`, and returns false if the model panics. The panic can be ignored here, because the
+/// search will hit it again and report it with a trace.
+pub(crate) fn probed(probe: impl FnOnce() -> bool) -> bool {
+    std::panic::catch_unwind(std::panic::AssertUnwindSafe(probe)).unwrap_or(false)
+}

@@ -25,7 +25,9 @@ use foldhash::quality::FixedState;
 use stateright::{Expectation, Model, Path};
 
 pub use crate::properties::SAME_STEPS;
-use crate::properties::{Condition, Fairness, OnCase, OnState, OnStep, Predicate, Property, Run};
+use crate::properties::{
+    Condition, Fairness, OnCase, OnState, OnStep, Predicate, Property, Run, classes_of,
+};
 
 /// `Quotient::has_same_steps` checks that equivalent states have matching transitions. That check
 /// takes several times as long as the search itself, so it samples only one in this many
@@ -145,9 +147,7 @@ impl<M: Comparable> Quotient<M> {
             let from = self.representative(state.clone());
             let steps = self.model.next_steps(state).into_iter();
             let steps = steps.map(|(action, next)| {
-                let mut assumptions = fairness.iter();
-                let class = assumptions
-                    .find_map(|assumed| Some((assumed.name, (assumed.class)(self, &action)?)));
+                let class = classes_of(fairness, self, &action);
                 let next = self.representative(next);
                 let shown = conditions()
                     .map(|condition| condition.is_shown_by_step(self, &from, &action, &next));

@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use super::identities::Comparison;
 use crate::properties::{End, Progress};
+use crate::tell;
 
 /// The kind, the limits and the progress reports of a search.
 ///
@@ -248,7 +249,7 @@ impl Settings<'_> {
     /// Tells the user why the checker falls back from the subsumption search to the full search.
     pub fn decline(&self, why: &str) {
         if self.explains_search && self.search != Search::Full {
-            eprintln!("note: using the full search instead of subsumption: {why}");
+            tell!("note: using the full search instead of subsumption: {why}");
         }
     }
 }

@@ -12,7 +12,8 @@ use super::FingerprintBits;
 pub use super::fingerprint::{Fingerprint, fingerprint};
 use super::graph::{Class, Classes, KnownClasses, UNFAIR};
 pub use super::monitor::Monitor;
-use crate::properties::{Fairness, Property};
+pub use crate::properties::ClassNames;
+use crate::properties::Property;
 
 /// Identifies a fairness class as `(index of the fairness assumption, class number)`.
 ///
@@ -153,15 +154,6 @@ pub fn is_witness_step<M: Model>(
     property.condition.is_shown_by_step(model, from, action, to)
 }
 
-/// The fairness class of an action, if it has one.
-pub(crate) fn class_of<M: Model>(
-    fairness: &[Fairness<M>],
-    model: &M,
-    action: &M::Action,
-) -> Option<ClassName> {
-    crate::properties::class_of(fairness, model, action)
-}
-
 /// A step to another state.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Successor {
@@ -231,21 +223,21 @@ impl<'a> Successors<'a> {
     }
 
     /// Records a step. `candidate` is the index of the next state in the stepper's buffer of
-    /// generated states. `class` computes the step's fairness class, and is called only if the
+    /// generated states. `class` computes the step's fairness classes, and is called only if the
     /// search checks liveness.
     #[inline]
     pub fn step(
         &mut self,
         candidate: usize,
         fingerprint: Fingerprint,
-        class: impl FnOnce() -> Option<ClassName>,
+        class: impl FnOnce() -> ClassNames,
     ) {
         self.generated += 1;
         self.push(Some(candidate as u32), fingerprint, class);
     }
 
     /// Notes a step that leaves the model's boundary.
-    pub(crate) fn outside(&mut self, class: impl FnOnce() -> Option<ClassName>) {
+    pub(crate) fn outside(&mut self, class: impl FnOnce() -> ClassNames) {
         self.push(None, 0, class);
     }
 
@@ -254,17 +246,25 @@ impl<'a> Successors<'a> {
         &mut self,
         candidate: Option<u32>,
         fingerprint: Fingerprint,
-        class: impl FnOnce() -> Option<ClassName>,
+        class: impl FnOnce() -> ClassNames,
     ) {
-        let class = match self.classes {
-            Some(classes) => classes.number(class(), &mut self.known_classes),
-            None => UNFAIR,
-        };
-        self.list.push(Successor {
+        let mut successor = Successor {
             fingerprint,
             candidate,
-            class,
+            class: UNFAIR,
             begun: self.begun,
-        });
+        };
+        let Some(classes) = self.classes else {
+            return self.list.push(successor);
+        };
+        // An edge of the graph has one class, so a step with several becomes parallel edges.
+        let names = class();
+        if names.is_empty() {
+            self.list.push(successor);
+        }
+        for name in names {
+            successor.class = classes.number(name, &mut self.known_classes);
+            self.list.push(successor);
+        }
     }
 }

@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
+use clap::FromArgMatches;
 use quorate_actors::selection::{INSTANCE, Model, Row, Tally};
 use quorate_checker::SampleReport;
 use quorate_checker::cli::layout::count;
@@ -47,7 +48,7 @@ impl Finished {
         let words = std::iter::once("").chain(command.split(' '));
         let matches = PARSER.with_borrow_mut(|it| it.try_get_matches_from_mut(words));
         let matches = matches.map_err(|error| error.to_string())?;
-        let arguments = Arguments::of(&matches).map_err(|error| error.to_string())?;
+        let arguments = Arguments::from_arg_matches(&matches).map_err(|error| error.to_string())?;
         let result = match arguments.command {
             Some(Command::Check {
                 model: Some(model),

@@ -11,6 +11,7 @@ use quorate_checker::cli::{Format, interrupt, paragraph, print};
 use quorate_checker::report::Outcome;
 
 use super::check::{self, Search};
+use super::disks;
 
 mod finished;
 mod printer;
@@ -25,10 +26,7 @@ const LANES_MAX: usize = 4;
 
 pub fn run(search: &Search) -> Result<Outcome, String> {
     if search.is_special() {
-        return check::run(
-            &Model::all().map(|it| search.with_default_disks(it)),
-            search,
-        );
+        return disks::check_with_lost_writes(Model::all().into(), search);
     }
     if search.format == Format::Json && (search.verbose || search.list) {
         return Err("--verbose and --list print text: omit --format".to_owned());

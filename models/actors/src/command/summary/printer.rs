@@ -9,6 +9,7 @@ use quorate_actors::selection::summary::{FURTHER, Line, SECTIONS, TOPICS};
 use quorate_actors::selection::{Model, Row};
 use quorate_checker::cli::{Format, interrupt, json, paragraph, print};
 use quorate_checker::report::Outcome;
+use quorate_checker::tell;
 
 use super::command_of;
 use super::finished::{Finished, Found};
@@ -191,9 +192,9 @@ impl<'a> Printer<'a> {
             if let Found::Search(_, report) = &finished.result {
                 json(report);
             } else if finished.is_abandoned {
-                eprintln!("`{}` did not finish.", command_of(row, self.search));
+                tell!("`{}` did not finish.", command_of(row, self.search));
             } else if finished.outcome != Outcome::AsExpected {
-                eprintln!("`{}` did not pass.", command_of(row, self.search));
+                tell!("`{}` did not pass.", command_of(row, self.search));
             }
             self.printed += 1;
         }

@@ -60,7 +60,7 @@ pub fn for_walks<L: LogInvariants<Machine = Versioned>>(
     check = super::add_disks(check, &scenario);
     check = super::liveness::add_goals(check, &scenario);
     if let Some(deaf) = scenario.walk.and_then(|it| it.deaf) {
-        check = check.deaf(usize::from(deaf) - 1);
+        check = check.deaf(usize::from(deaf) - 1).links_replace_crashes();
     }
     Ok((scenario, check))
 }

@@ -11,6 +11,7 @@ use super::line::{CommandLine, Format};
 use super::{arguments, interrupt};
 use crate::reports::report::Outcome;
 use crate::search::Settings;
+use crate::tell;
 
 mod check;
 mod mutants;
@@ -35,12 +36,29 @@ pub struct Session<'a> {
     is_verbose: bool,
 }
 
+/// Parses `arguments` as those of `check`, which is the default command.
+fn as_check(
+    line: &CommandLine,
+    syntax: &Command,
+    mut arguments: Vec<OsString>,
+) -> Option<ArgMatches> {
+    if !arguments.get(1)?.as_encoded_bytes().starts_with(b"--") {
+        return None;
+    }
+    arguments.insert(1, "check".into());
+    if let [only] = line.models {
+        arguments.insert(2, only.name().into());
+    }
+    syntax.clone().try_get_matches_from(arguments).ok()
+}
+
 impl<'a> Session<'a> {
     /// Parses `arguments`, of which the first is the program's name. If clap detects a usage error,
     /// the process exits with status 2.
     pub fn parse(line: &'a CommandLine, syntax: Command, arguments: Vec<OsString>) -> Self {
         let program = PathBuf::from(arguments.first().cloned().unwrap_or_default());
-        let matches = syntax.clone().try_get_matches_from(arguments);
+        let matches = (syntax.clone().try_get_matches_from(&arguments))
+            .or_else(|error| as_check(line, &syntax, arguments).ok_or(error));
         let matches = matches.unwrap_or_else(|error| arguments::with_better_tip(error).exit());
         let is_given = |flag| matches.value_source(flag) == Some(ValueSource::CommandLine);
         Self {
@@ -66,7 +84,7 @@ impl<'a> Session<'a> {
     fn remark(&self, text: &str) {
         match self.format {
             Format::Table => paragraph(text),
-            Format::Json => eprintln!("{text}"),
+            Format::Json => tell!("{text}"),
         }
     }
 

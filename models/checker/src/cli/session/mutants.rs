@@ -11,6 +11,7 @@ use crate::families::entry::{ActorMutant, Entry, find};
 use crate::reports::listed::{MutantSummary, UsageError};
 use crate::reports::report::{MutantReport, Outcome};
 use crate::search::Settings;
+use crate::tell;
 
 /// The mutants that a command selects.
 pub struct Mutants {
@@ -140,7 +141,7 @@ impl Session<'_> {
             output::mutants(&reports);
         }
         if !skipped.is_empty() {
-            eprintln!("Skipped in ActorModel:\n  {}", skipped.join("\n  "));
+            tell!("Skipped in ActorModel:\n  {}", skipped.join("\n  "));
         }
         Ok(Some(reports.iter().map(MutantReport::outcome).collect()))
     }

@@ -15,6 +15,7 @@ use crate::properties::Progress;
 use crate::reports::listed::UsageError;
 use crate::reports::report::{Outcome, Report, Stop};
 use crate::search::Settings;
+use crate::tell;
 
 /// The maximum number of instances that are searched at a time. Each needs its own memory.
 const LANES_MAX: usize = 4;
@@ -58,13 +59,16 @@ impl Session<'_> {
             };
             let report = check_with_diagnosis(planned, settings, &what);
             let samples = watch.finish();
+            if let Ok(report) = &report {
+                news.withdraw_those_that_hold(report);
+            }
             if let Ok(report) = &report
                 && count > 1
                 && !interrupt::is_set()
                 && (logs_all || report.outcome() != Outcome::AsExpected)
             {
                 let (result, search) = (output::result(report), output::search_line(report));
-                progress::print_between(|| eprintln!("{what}: {result}, {search}"));
+                progress::print_between(|| tell!("{what}: {result}, {search}"));
             }
             (report, samples)
         };
@@ -107,10 +111,10 @@ fn check_with_diagnosis(
     if report.stopped != Some(Stop::Growth) {
         return Ok(report);
     }
-    progress::print_between(|| eprintln!("{what}: {}", report.growth.join("\n")));
+    progress::print_between(|| tell!("{what}: {}", report.growth.join("\n")));
     if report.shows_bug() {
         return Ok(report);
     }
-    progress::print_between(|| eprintln!("{what}: searching again, until a limit or Ctrl-C."));
+    progress::print_between(|| tell!("{what}: searching again, until a limit or Ctrl-C."));
     planned.check(settings)
 }

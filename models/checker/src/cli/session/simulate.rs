@@ -1,6 +1,7 @@
 //! The command `simulate`.
 
 use clap::ArgMatches;
+use clap::parser::ValueSource;
 
 use super::Session;
 use crate::cli::line::Format;
@@ -12,6 +13,7 @@ use crate::families::entry::{Entry, Subject};
 use crate::reports::listed::UsageError;
 use crate::reports::report::{Outcome, Report};
 use crate::search::{Settings, Walks};
+use crate::tell;
 
 impl Session<'_> {
     /// Takes random walks through an instance or a mutant.
@@ -45,8 +47,15 @@ impl Session<'_> {
                 }
                 let is_empty = report.properties.is_empty() && report.unchecked.is_empty();
                 if is_empty && report.outcome() == Outcome::NotExhausted {
-                    eprintln!("{NOTHING_CHECKED}");
+                    tell!("{NOTHING_CHECKED}");
                     return Ok(Outcome::NotExhausted);
+                }
+                let is_demanded = flags.value_source("seeds") == Some(ValueSource::CommandLine);
+                if is_demanded && report.has_reached_limit() && !report.shows_bug() {
+                    self.remark(
+                        "UNDECIDED: a limit has stopped the simulation before its --seeds.",
+                    );
+                    return Ok(outcome_of_walks(&report).max(Outcome::NotExhausted));
                 }
                 Ok(outcome_of_walks(&report))
             }

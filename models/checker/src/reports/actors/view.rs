@@ -248,8 +248,11 @@ impl Narrator {
         for Envelope { to, message, .. } in before.sent(action, next) {
             effects.push(format!("{name} sends {message} to {}", self.name(to)));
         }
+        let fires = |timer: &Text| *action == Action::Timeout(id, timer.clone());
         for (timer, times) in &new.expiries {
-            if !(old.expiries.iter()).any(|it| it.0 == *timer && it.1[1] == times[1]) {
+            if fires(timer)
+                || !(old.expiries.iter()).any(|it| it.0 == *timer && it.1[1] == times[1])
+            {
                 effects.push(format!(
                     "{name} sets the timer {timer} to expire {}",
                     expiry(*times)
@@ -257,13 +260,14 @@ impl Narrator {
             }
         }
         let has_expiry = |timer: &Text| new.expiries.iter().any(|it| it.0 == *timer);
-        for (verb, one, other) in [("sets", new, old), ("cancels", old, new)] {
-            for timer in
-                (one.timers.iter()).filter(|it| !other.timers.contains(it) && !has_expiry(it))
-            {
-                if !new.is_crashed && *action != Action::Timeout(id, timer.clone()) {
-                    effects.push(format!("{name} {verb} the timer {timer}"));
-                }
+        for timer in new.timers.iter().filter(|it| !has_expiry(it)) {
+            if fires(timer) || !old.timers.contains(timer) {
+                effects.push(format!("{name} sets the timer {timer}"));
+            }
+        }
+        for timer in old.timers.iter().filter(|it| !new.timers.contains(it)) {
+            if !new.is_crashed && !fires(timer) {
+                effects.push(format!("{name} cancels the timer {timer}"));
             }
         }
         if let (Some(old), Some(new)) = (&before.history, &next.history)

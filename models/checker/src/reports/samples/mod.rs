@@ -51,6 +51,9 @@ pub struct SampleReport {
     /// which [`Beginning::Faults`] begins a run. `None` if no actor can restart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disks: Option<&'static str>,
+    /// The links that stay broken after stabilisation.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub broken_links: Vec<String>,
     #[serde(skip)]
     pub(crate) recording: Recording,
 }
@@ -127,6 +130,9 @@ pub struct Distribution {
     pub slowest: Option<RunReport>,
     /// The time that each run took to reach the goal, in ascending order. [`Duration::MAX`] means
     /// that the run did not reach it.
+    /// If the slowest run misses its goal or its deadline, the user's description of its end.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub reason: Vec<String>,
     #[serde(skip)]
     pub(crate) times: Vec<Duration>,
 }
@@ -172,6 +178,7 @@ impl Distribution {
             late: 0,
             slowest_seed: None,
             slowest: None,
+            reason: Vec::new(),
             times,
         }
     }

@@ -24,15 +24,30 @@ use crate::search::distinct::lock;
 #[must_use = "the search runs in the background: call `join`"]
 pub struct QuorateChecker<M: Model> {
     declaration: Declaration<M>,
-    /// The limit on generated states, or 0.
-    states_max: usize,
-    trusts_hash: bool,
+    rules: Rules,
     progress: Arc<Mutex<Progress>>,
     /// The search has ended if it has set this, or if its thread has dropped the `Arc`.
-    found: Arc<OnceLock<Exploration<M>>>,
+    found: Arc<OnceLock<Found<M>>>,
     thread: Option<JoinHandle<()>>,
     _stop: StopOnDrop,
 }
+
+/// The builder's settings that affect an assertion.
+pub(super) struct Rules {
+    /// The limit on generated states, or 0.
+    pub states_max: usize,
+    pub trusts_hash: bool,
+    /// Whether an `eventually` passes although a bound cuts a run before its goal.
+    pub ignores_cut_runs: bool,
+}
+
+pub(super) struct Found<M: Model> {
+    pub exploration: Exploration<M>,
+    /// Sentences that explain verdicts, each with its property.
+    pub reasons: Vec<(&'static str, String)>,
+}
+
+const CUT_RUN: &str = "That run may be a livelock. `liveness_within_bounds` ignores such runs.";
 
 /// The flags that interrupt the searches of one checker.
 #[derive(Default)]
@@ -83,12 +98,11 @@ fn discovered<M: Model>(it: &Verdict<M>) -> Option<&Run<M>> {
 impl<M: Checkable> QuorateChecker<M> {
     pub(super) fn spawn(
         declaration: Declaration<M>,
-        states_max: usize,
-        trusts_hash: bool,
-        search: impl FnOnce(&(dyn Fn(&Progress) + Sync), &Interrupts) -> Exploration<M> + Send + 'static,
+        rules: Rules,
+        search: impl FnOnce(&(dyn Fn(&Progress) + Sync), &Interrupts) -> Found<M> + Send + 'static,
     ) -> Self {
         let progress = Arc::<Mutex<Progress>>::default();
-        let found = Arc::<OnceLock<Exploration<M>>>::default();
+        let found = Arc::<OnceLock<Found<M>>>::default();
         let interrupts = Arc::<Interrupts>::default();
         let thread = thread::spawn({
             let progress = Arc::clone(&progress);
@@ -97,13 +111,12 @@ impl<M: Checkable> QuorateChecker<M> {
             move || {
                 let result = search(&|it| *lock(&progress) = *it, &interrupts);
                 // A panic fails `join`, but the discoveries before it remain.
-                fail_if_panicked(found.get_or_init(|| result));
+                fail_if_panicked(&found.get_or_init(|| result).exploration);
             }
         });
         Self {
             declaration,
-            states_max,
-            trusts_hash,
+            rules,
             progress,
             found,
             thread: Some(thread),
@@ -118,7 +131,15 @@ impl<M: Checkable> QuorateChecker<M> {
             "the search has no result: call `join` first"
         );
         let found = self.found.get();
-        found.expect("the search has no result, because its thread has panicked")
+        let found = found.expect("the search has no result, because its thread has panicked");
+        &found.exploration
+    }
+
+    /// The lines that explain the verdict on `name`, each after a line break.
+    fn reasons(&self, name: &str) -> String {
+        let all = self.found.get().into_iter().flat_map(|it| &it.reasons);
+        let own = all.filter(|(property, _)| *property == name);
+        own.fold(String::new(), |lines, (_, line)| lines + "\n" + line)
     }
 
     #[track_caller]
@@ -140,7 +161,7 @@ impl<M: Checkable> QuorateChecker<M> {
             End::Boundary(_) => Some(Stop::Depth(progress.depth - 1)),
             End::Panicked => Some(Stop::Search(End::Panicked)),
             End::Found => Some(Stop::Decided),
-            _ if (1..=progress.generated).contains(&self.states_max) => Some(Stop::States),
+            _ if (1..=progress.generated).contains(&self.rules.states_max) => Some(Stop::States),
             end => Some(Stop::Search(end)),
         }
     }
@@ -258,6 +279,7 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
     #[track_caller]
     fn assert_no_discovery(&self, name: &'static str) {
         let (found, verdict) = self.verdict(name);
+        let reasons = self.reasons(name);
         if let Some(run) = discovered(verdict) {
             let end = match run.cycle {
                 _ if run.is_dead_end() => "The run stays in its last state forever.".to_owned(),
@@ -273,20 +295,30 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
             };
             let (kind, path) = (self.discovery_classification(name), path(run));
             panic!(
-                "Unexpected {name:?} {kind} {path}Last state: {:?}\n{end}",
+                "Unexpected {name:?} {kind} {path}Last state: {:?}\n{end}{reasons}",
                 run.last()
             );
         }
         let is_open = verdict.answer == Answer::Undecided;
+        let needs_goal = verdict.property.condition.is_liveness();
+        let ignores_cut_runs = self.rules.ignores_cut_runs;
         match self.stop(found) {
-            Some(Stop::Decided) => note(&format!("`finish_when` left {name:?} undecided")),
-            Some(it) if it.is_requested() => note(&format!("the check of {name:?} stopped {it}")),
-            Some(it) => panic!("{name:?} is undecided, because the search stopped {it}."),
-            None if is_open && is_staterights(&verdict.property) => {
-                note(&format!(
-                    "a run can leave the boundary before it satisfies {name:?}"
-                ));
+            None | Some(Stop::Depth(_)) if !reasons.is_empty() => {
+                panic!("{name:?} is undecided.{reasons}")
             }
+            Some(Stop::Decided) => {
+                panic!("{name:?} is undecided, because `finish_when` has stopped the search.")
+            }
+            Some(it @ Stop::Depth(_)) if needs_goal && !ignores_cut_runs => {
+                panic!("{name:?} is undecided, because a run stopped {it}. {CUT_RUN}")
+            }
+            Some(it @ Stop::Depth(_)) => note(&format!("the check of {name:?} stopped {it}")),
+            Some(it) => panic!("{name:?} is undecided, because the search stopped {it}.{reasons}"),
+            None if is_open && is_staterights(&verdict.property) => assert!(
+                ignores_cut_runs,
+                "{name:?} is undecided, because a run can leave the boundary before its goal. \
+                 {CUT_RUN}"
+            ),
             None if is_open => panic!("{name:?} is undecided, because a bound cuts a run."),
             None if verdict.is_vacuous => panic!("{name:?} holds vacuously."),
             None => {}
@@ -300,7 +332,8 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
             model: &self.declaration.model,
             property: &self.verdict(name).1.property,
             fairness: &self.declaration.assumptions(),
-            trusts_hash: self.trusts_hash,
+            trusts_hash: self.rules.trusts_hash,
+            erased: self.declaration.erased_model(),
             trap_max: self.unique_state_count().max(OUTLOOK_MAX),
         };
         let mut initial = self.model().init_states().into_iter();

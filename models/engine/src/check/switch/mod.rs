@@ -1,28 +1,26 @@
 //! Offers the full search through the interface of Stateright's `CheckerBuilder`.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use stateright::{Expectation, HasDiscoveries, Model};
 
 use super::declaration::Declaration;
-use super::duplicates::{FIRST_COPIES, HIDES_SENDS, check_again};
+use super::fairness::has_actor_actions;
 use super::verdicts::{note, note_initial_goal};
 use crate::properties::{Checkable, Condition, Exploration, Fairness, Progress, Property};
 use crate::search::Settings;
-use crate::search::erased::{
-    ErasedModel, erased_exploration, erased_fairness, revealed_exploration,
-};
+use crate::search::arrivals::{IGNORED_ADVICE, check_again};
+use crate::search::erased::{erased_exploration, erased_fairness, revealed_exploration};
 use crate::search::identities::Comparison;
 use crate::search::model_stepper::explore_model;
 
 mod checker;
 mod paths;
 
-use checker::Interrupts;
 pub use checker::QuorateChecker;
+use checker::{Found, Interrupts, Rules};
 
 /// Adds `quorate()` to every Stateright model, as a replacement for `checker()`.
 ///
@@ -58,7 +56,12 @@ pub trait Quorate: Checkable + Sized {
             states: 0,
             timeout: None,
             finish_when: HasDiscoveries::All,
-            comparison: Comparison::Sampled,
+            // Stateright's sets hash no length, so an `ActorModel`'s states collide systematically.
+            comparison: match has_actor_actions::<Self>() {
+                true => Comparison::Always,
+                false => Comparison::Sampled,
+            },
+            ignores_cut_runs: false,
         }
     }
 }
@@ -75,6 +78,7 @@ pub struct QuorateBuilder<M: Model> {
     timeout: Option<Duration>,
     finish_when: HasDiscoveries,
     comparison: Comparison,
+    ignores_cut_runs: bool,
 }
 
 impl<M: Checkable> QuorateBuilder<M> {
@@ -83,8 +87,8 @@ impl<M: Checkable> QuorateBuilder<M> {
         Self { threads, ..self }
     }
 
-    /// Limits runs to `depth` states. 0 means no limit. If the limit cuts a run, assertions pass
-    /// with a note.
+    /// Limits runs to `depth` states. 0 means no limit. If the limit cuts a run, an invariant passes
+    /// with a note, and a liveness property is [undecided](Self::liveness_within_bounds).
     pub fn target_max_depth(self, depth: usize) -> Self {
         Self { depth, ..self }
     }
@@ -102,9 +106,26 @@ impl<M: Checkable> QuorateBuilder<M> {
     }
 
     /// Stops at the end of the breadth-first level that completes these discoveries. Liveness
-    /// properties are decided only afterwards, so they never stop the search.
+    /// properties are decided only afterwards, so they never stop the search. An assertion fails
+    /// for a property that this leaves undecided.
     pub fn finish_when(mut self, discoveries: HasDiscoveries) -> Self {
         self.finish_when = discoveries;
+        self
+    }
+
+    /// Lets an `eventually` pass although a run can leave the boundary, or reach the depth bound,
+    /// before its goal. **Such a run may be a livelock**, for example if a counter of retries
+    /// grows. Without this call, the property is undecided, and its assertion fails.
+    pub fn liveness_within_bounds(mut self) -> Self {
+        self.ignores_cut_runs = true;
+        self
+    }
+
+    /// For an `ActorModel` whose unordered network loses nothing, assumes that a message in flight
+    /// arrives again and again until it has an effect, as in Stateright. **A real network does not
+    /// repeat a message that its receiver has ignored or handled.**
+    pub fn assume_redelivery(mut self) -> Self {
+        self.declaration.assumed.redelivery = true;
         self
     }
 
@@ -115,6 +136,7 @@ impl<M: Checkable> QuorateBuilder<M> {
     }
 
     /// Compares every state with `==`, instead of a sample. All states then stay in memory.
+    /// This is the default for an `ActorModel`.
     pub fn compare_all(mut self) -> Self {
         self.comparison = Comparison::Always;
         self
@@ -143,25 +165,23 @@ impl<M: Checkable> QuorateBuilder<M> {
 
     /// Adds a fairness assumption. It replaces a plain model's default, which is that a run stops
     /// only if no action can change the state.
-    ///
-    /// If several assumptions cover an action, only the first applies, and the search prints a
-    /// note. That differs from TLA+: see [`Fairness::class`].
     pub fn fairness(mut self, fairness: Fairness<M>) -> Self {
-        self.declaration.assume(fairness);
+        self.declaration.fairness.push(fairness);
         self
     }
 
     /// Starts a breadth-first search in the background. `Checker::join` waits for it.
     pub fn spawn_bfs(mut self) -> QuorateChecker<M> {
         self.skip_initial_goals();
-        let (declaration, states) = (self.declaration.clone(), self.states);
-        let trusts_hash = self.comparison == Comparison::Never;
-        QuorateChecker::spawn(
-            declaration,
-            states,
-            trusts_hash,
-            move |progress, interrupts| self.search(progress, interrupts),
-        )
+        let rules = Rules {
+            states_max: self.states,
+            trusts_hash: self.comparison == Comparison::Never,
+            ignores_cut_runs: self.ignores_cut_runs,
+        };
+        let declaration = self.declaration.clone();
+        QuorateChecker::spawn(declaration, rules, move |progress, interrupts| {
+            self.search(progress, interrupts)
+        })
     }
 
     /// An `eventually` whose goal holds initially is already decided, and needs no state graph.
@@ -179,11 +199,7 @@ impl<M: Checkable> QuorateBuilder<M> {
         }
     }
 
-    fn search(
-        &self,
-        progress: &(dyn Fn(&Progress) + Sync),
-        interrupts: &Interrupts,
-    ) -> Exploration<M> {
+    fn search(&self, progress: &(dyn Fn(&Progress) + Sync), interrupts: &Interrupts) -> Found<M> {
         let (own, fairness) = (&self.declaration, self.declaration.assumptions());
         let kinds = Vec::from_iter(own.properties.iter().map(|it| stateright::Property::<M> {
             name: it.name,
@@ -211,7 +227,7 @@ impl<M: Checkable> QuorateBuilder<M> {
         (settings.decides_within_boundary, settings.ends_at_boundary) = (true, true);
         let parts = (&*own.model, &own.properties[..], &fairness[..]);
         let conclude = |found: Exploration<M>, settings: &Settings<'_>| {
-            self.with_optional_duplicates(found, &fairness, settings)
+            self.without_redelivery(found, &fairness, settings)
         };
         if self.comparison == Comparison::Sampled {
             let mut first = settings.clone();
@@ -234,22 +250,34 @@ impl<M: Checkable> QuorateBuilder<M> {
         conclude(explore_model(parts, None, &settings), &settings)
     }
 
-    /// Withdraws each pass of a liveness property that relies on a duplicate of a message.
-    fn with_optional_duplicates(
+    /// Withdraws each pass of a liveness property that needs a message to arrive again.
+    fn without_redelivery(
         &self,
-        found: Exploration<M>,
+        exploration: Exploration<M>,
         fairness: &[Fairness<M>],
         settings: &Settings<'_>,
-    ) -> Exploration<M> {
-        if fairness.iter().all(|it| it.name != FIRST_COPIES) {
-            return found;
+    ) -> Found<M> {
+        let (model, mut reasons) = (self.declaration.erased_model(), Vec::new());
+        if model.lossless_network().is_none() {
+            return Found {
+                exploration,
+                reasons,
+            };
         }
-        let model = ErasedModel::new(Arc::clone(&self.declaration.model));
         let fairness = Vec::from_iter(fairness.iter().map(erased_fairness));
-        let mut found = erased_exploration(found);
-        for name in check_again((&model, &[], &fairness), &mut found, settings) {
-            note(&format!("{name:?} is undecided. {HIDES_SENDS}"));
+        let mut erased = erased_exploration(exploration);
+        let remarks = check_again((&model, &[], &fairness), &mut erased, settings);
+        for (property, why) in remarks.undecided {
+            reasons.push((property, why.to_owned()));
         }
-        revealed_exploration(found, &self.declaration.properties)
+        for it in remarks.ignored {
+            let (steps, delivery) = (it.steps, &it.delivery);
+            let why = format!("After {steps} actions, {delivery:?} is ignored. {IGNORED_ADVICE}");
+            reasons.push((it.property, why));
+        }
+        Found {
+            exploration: revealed_exploration(erased, &self.declaration.properties),
+            reasons,
+        }
     }
 }

@@ -54,6 +54,7 @@ pub(super) fn path<M: Checkable>(run: &Run<M>) -> Path<M::State, M::Action> {
 /// Decides whether a list of actions is a discovery of one property.
 pub(super) struct Judge<'a, M: Model> {
     pub model: &'a Arc<M>,
+    pub erased: ErasedModel,
     pub property: &'a Property<M>,
     pub fairness: &'a [Fairness<M>],
     pub trusts_hash: bool,
@@ -84,14 +85,13 @@ impl<M: Checkable> Judge<'_, M> {
             false => one == other,
         };
         validate_up_to(&**self.model, self.property, self.fairness, run, &is_same).is_ok()
-            || self.is_valid_without_duplicates(run)
+            || self.is_valid_without_redelivery(run)
     }
 
-    fn is_valid_without_duplicates(&self, run: &Run<M>) -> bool {
-        let model = ErasedModel::new(Arc::clone(self.model));
+    fn is_valid_without_redelivery(&self, run: &Run<M>) -> bool {
         let fairness = Vec::from_iter(self.fairness.iter().map(erased_fairness));
         let property = erased_property(self.property);
-        is_witness((&model, &[], &fairness), &property, &erased_run(run))
+        is_witness((&self.erased, &[], &fairness), &property, &erased_run(run))
     }
 
     /// Whether no run from `start` reaches the goal, a bound or the boundary.

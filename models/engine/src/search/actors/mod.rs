@@ -61,7 +61,7 @@ pub use model::renumbering::{AnyRounds, RoundMap};
 pub use model::scopes::{Clause, Invariant, Witness, reader};
 pub use model::types::{Action, CheckableActor, History, Host};
 pub use model::{
-    BrokenLink, DELIVERIES_END, Durations, Liveness, LivenessOf, PartialSynchrony, Phased,
+    BrokenLink, DELIVERIES_END, Disks, Durations, Liveness, LivenessOf, PartialSynchrony, Phased,
     PhasedAction, Restrictions, Running, kind,
 };
 pub(crate) use reduced::explore_tuples;

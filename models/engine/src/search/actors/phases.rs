@@ -109,8 +109,12 @@ pub fn search(
 /// not notice a boundary that excludes crashes.
 fn boundary_ignores_crashes(cache: &mut Cache, plan: &Plan) -> Result<(), Declined> {
     let initial = cache.model.initial().0.to_vec();
-    for down in &plan.downs {
-        let (is_within, _) = cache.model.evaluate((&initial, &[]), &down.actors, 0);
+    let mut downs = Vec::from_iter(plan.downs.iter().map(|it| it.actors.clone()));
+    if plan.crashes_max > 0 {
+        downs.extend((0..locals(&initial).len()).map(|actor| vec![actor]));
+    }
+    for down in &downs {
+        let (is_within, _) = cache.model.evaluate((&initial, &[]), down, 0);
         if !is_within {
             return Err(Declined::new(
                 "the boundary depends on which actors are down",

@@ -229,7 +229,7 @@ impl Plan {
         let throughout = those(&|it| model.throughout.contains(&it.name));
         if throughout != 0 && model.durations.is_none() {
             return Err(Declined::new(
-                "safety after stabilisation needs `ModelCheck::with_durations`",
+                "safety after stabilisation needs durations for all timers; without them, see `ModelCheck::safety_only_before_stabilisation`",
             ));
         }
         let ending = those(&|it| {

@@ -24,6 +24,7 @@ use crate::search::actors::erased::Synchrony;
 use crate::search::monitor::Monitor;
 use crate::search::short::Short;
 use crate::search::synchronous::{Mask, each};
+use crate::tell;
 
 /// A callback that receives verdicts before the search ends.
 pub type Early<'a, M> = Option<&'a dyn Fn(Reduced<M>)>;
@@ -90,7 +91,7 @@ fn by_subsumption(
             Ok(searched) => return Ok(searched),
             Err(Declined(why)) => {
                 cache.group.check()?;
-                eprintln!("note: merging is not used, because {why}");
+                tell!("note: merging is not used, because {why}");
                 restart();
             }
         }
@@ -141,7 +142,7 @@ fn search(
     };
     let note = format!("not used, because {why}");
     if settings.explains_search {
-        eprintln!("note: symmetry is {note}");
+        tell!("note: symmetry is {note}");
     }
     restart();
     attempt(cache(&[])).map(|()| Some(note))
@@ -171,7 +172,7 @@ pub(crate) fn explore_tuples(
         scopes,
         settings,
     )?;
-    eprintln!("note: `spent` is not used, because {why}");
+    tell!("note: `spent` is not used, because {why}");
     Ok(reduced)
 }
 

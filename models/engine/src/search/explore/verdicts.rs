@@ -10,10 +10,10 @@ use super::{CaughtPanic, Explored, PanicSite, Search, Searched, Witness};
 use crate::properties::validate::{stuttering_witness, validate_up_to};
 use crate::properties::{
     Answer, Condition, DETERMINISTIC, End, Exploration, Fairness, Panic, Property, Run, Verdict,
-    class_of,
+    classes_of,
 };
 use crate::search::fingerprint::Fingerprint;
-use crate::search::graph::KnownClasses;
+use crate::search::graph::{KnownClasses, UNFAIR};
 use crate::search::growth::Growth;
 use crate::search::identities::Comparison;
 use crate::search::liveness::Lasso;
@@ -282,11 +282,10 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             // them differently. Choose one in the same fairness class as the action that the search
             // took, so that the replayed cycle is fair too.
             let is_of_class = |action: &M::Action| {
-                let class = class_of(self.fairness, self.model, action);
-                self.search
-                    .classes
-                    .number(class, &mut KnownClasses::default())
-                    == step.class
+                let names = classes_of(self.fairness, self.model, action);
+                let number =
+                    |name| (self.search.classes).number(name, &mut KnownClasses::default());
+                step.class == UNFAIR || names.into_iter().map(number).any(|it| it == step.class)
             };
             run = self.follow(run, step.target, is_of_class)?;
         }

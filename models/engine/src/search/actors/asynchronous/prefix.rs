@@ -25,6 +25,8 @@ use crate::search::synchronous::{Mask, each};
 /// `BOUNDARY_EVERY`.
 const BOUNDARY_EXACT: TupleId = 1024;
 const BOUNDARY_EVERY: TupleId = 64;
+/// The limits are also checked after this many new steps.
+const STEPS_PER_CHECK: usize = 4096;
 
 /// The end of an example or a counterexample. The first field is the id of a state. If a step from
 /// that state violates the property, the second field is that step.
@@ -48,6 +50,10 @@ pub struct Prefix<'a> {
     /// variable in one state but not in another, so each step has two marks:
     /// `[taken without changing the history, taken and changed the history]`.
     is_noted: Vec<[bool; 2]>,
+    /// The number of distinct steps at which the limits are checked next.
+    next_check: usize,
+    /// Whether a limit has left some steps of a state untaken.
+    is_cut_short: bool,
     /// The first witness found for each property.
     pub witnesses: [Option<Witness>; Mask::BITS as usize],
     pub witnessed: Mask,
@@ -68,6 +74,8 @@ impl<'a> Prefix<'a> {
             obligations: Obligations::new(&plan.downs, plan.leads_to),
             first_states: Vec::new(),
             is_noted: Vec::new(),
+            next_check: STEPS_PER_CHECK,
+            is_cut_short: false,
             witnesses: [None; Mask::BITS as usize],
             witnessed: 0,
             messages_max: 0,
@@ -81,7 +89,7 @@ impl<'a> Prefix<'a> {
     }
 
     pub fn is_complete(&self) -> bool {
-        self.search.progress.frontier == 0
+        self.search.progress.frontier == 0 && !self.is_cut_short
     }
 
     /// Decodes every tuple that the search has reached, and its images under the symmetry.
@@ -108,12 +116,25 @@ impl<'a> Prefix<'a> {
             && self.search.next(&mut self.steps, &mut parent)
         {
             self.check_network(&parent.tuple, &parent.network)?;
-            parent
-                .moves
-                .iter()
-                .try_for_each(|step| self.take(&parent, *step))?;
+            for step in &parent.moves {
+                if self.meets_limit(monitor) {
+                    self.is_cut_short = true;
+                    return Ok(());
+                }
+                self.take(&parent, *step)?;
+            }
         }
         Ok(())
+    }
+
+    /// A single state can have thousands of new steps, so the limits also apply within it.
+    #[inline]
+    fn meets_limit(&mut self, monitor: &Monitor<'_>) -> bool {
+        if self.steps.all.len() < self.next_check {
+            return false;
+        }
+        self.next_check = self.steps.all.len() + STEPS_PER_CHECK;
+        monitor.limit(0, 0).is_some()
     }
 
     #[inline]

@@ -15,12 +15,14 @@ use stateright::Model;
 use stateright::actor::Network;
 
 use super::erased::{Scopes, Synchrony};
+use super::full::explore_by_ticks;
 use super::reduced::reduce;
 use super::verdicts::conclusions::{Facts, Reduced};
 use super::{DELIVERIES_END, Declined};
-use crate::properties::{Answer, Parts, Property, Verdict};
+use crate::properties::{Answer, Exploration, NO_DEADLOCK, Parts, Property, Verdict};
 use crate::search::Settings;
 use crate::search::as_stateright::PROPERTIES_MAX;
+use crate::tell;
 
 mod comparison;
 mod liveness;
@@ -75,7 +77,7 @@ pub(crate) fn confirm(
             model.forget_marks();
             model = model.keeping_obsolete();
             let result = confirmation.search_twice(&model.stabilising(false))?;
-            eprintln!("note: `spent` is not used, because {why}");
+            tell!("note: `spent` is not used, because {why}");
             result
         }
         result => result?,
@@ -85,8 +87,30 @@ pub(crate) fn confirm(
         let mut goals = all.to_vec();
         goals.retain(|it| is_declared(it.name) || it.name == DELIVERIES_END);
         confirmation.add_liveness((&model, &goals, fairness), &mut result);
+        let mut own = all.to_vec();
+        own.retain(|it| {
+            it.condition.is_liveness() && goals.iter().all(|goal| goal.name != it.name)
+        });
+        add_unconfirmed((&model, &own, fairness), settings, &mut result.exploration);
     }
     Ok(result)
+}
+
+/// Decides the `ActorModel`'s own liveness properties with our engine alone. They have no worst
+/// case that Stateright could confirm.
+fn add_unconfirmed(
+    parts @ (_, properties, _): Parts<'_, Synchrony>,
+    settings: &Settings<'_>,
+    found: &mut Exploration<Synchrony>,
+) {
+    if properties.is_empty() || !found.exhausted() {
+        let undecided = |it: &Property<Synchrony>| Verdict::new(it.clone(), None, false);
+        return found.verdicts.extend(properties.iter().map(undecided));
+    }
+    let own = explore_by_ticks(parts, settings);
+    found.progress.elapsed += own.progress.elapsed;
+    (found.end, found.panic) = (own.end, own.panic);
+    found.verdicts.extend(own.verdicts);
 }
 
 impl Confirmation<'_> {
@@ -96,11 +120,17 @@ impl Confirmation<'_> {
         let why = if !matches!(model.model.init_network, Network::UnorderedDuplicating(..)) {
             "it needs a duplicating network".to_owned()
         } else if model.model.actors.iter().any(|it| it.is_wrapped()) {
-            "it needs disks that lose no writes".to_owned()
+            "it needs disks that lose no writes, such as those of `ProtocolModel::atomic_disks`"
+                .to_owned()
         } else if model.is_timed_from_start {
             "it cannot search runs that are timed from their start".to_owned()
         } else if self.scopes.demands_all_rounds() {
             "it needs a bound on the terms or ballots".to_owned()
+        } else if self.properties.iter().any(|it| it.name == NO_DEADLOCK) {
+            format!(
+                "'{NO_DEADLOCK}' depends on the messages in flight: skip it here, and check it with \
+                 the default engine"
+            )
         } else if let Some(name) = names.find(|it| !self.scopes.typed.contains(it)) {
             format!(
                 "'{name}' may read the network, the timers or the crashes: add it with \

@@ -70,11 +70,13 @@ impl<A: CheckableActor> Host<ErasedActor> for ErasedHost<A> {
 }
 
 impl Synchrony {
-    /// Lets `links` deliver nothing after stabilisation, in place of crashes.
+    /// Lets `links` deliver nothing after stabilisation.
     fn break_links(&mut self, links: &[BrokenLink]) {
         self.broken_links = links.to_vec();
-        for liveness in &mut self.liveness {
-            liveness.count_as_faults(links);
+        if self.links_replace_crashes {
+            for liveness in &mut self.liveness {
+                liveness.count_as_faults(links);
+            }
         }
         for link in links {
             for (actors, _) in &mut self.interchangeable {
@@ -212,9 +214,13 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> PartialS
             }));
         }
         new.liveness = self.liveness.iter().cloned().map(erased_liveness).collect();
-        (new.throughout, new.skipped) = (self.throughout.clone(), self.skipped.clone());
+        new.late_safety = self.late_safety;
+        new.links_replace_crashes = self.links_replace_crashes;
         (new.stabilises, new.is_timed_from_start) = (self.stabilises, self.is_timed_from_start);
         new.durations = self.durations.clone();
+        if self.late_safety == Some(true) || self.is_timed_from_start {
+            new.check_throughout(scopes);
+        }
         if self.wrapper.is_some() {
             // These hints know nothing of the wrapper's state.
             (new.obsolete, new.interchangeable) = Default::default();

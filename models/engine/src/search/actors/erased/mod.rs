@@ -15,11 +15,13 @@ use super::model::{self, PartialSynchrony};
 use crate::search::erased::{ErasedState, Key};
 
 mod declarations;
+mod defaults;
 mod renaming;
 mod scopes;
 mod values;
 
 pub(crate) use declarations::{erased_fairness, erased_representative, phased_representative};
+pub use defaults::Assumed;
 pub use renaming::Renumbering;
 pub use scopes::{RoundHints, Scopes, Split};
 use values::{erased_commands, map_network, stepped, with_revealed};

@@ -119,25 +119,25 @@ impl Scopes {
 }
 
 impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
-    /// Declares that the safety properties also apply after stabilisation, as far as `scopes`
-    /// allows.
-    #[doc(hidden)]
-    pub fn check_throughout(&mut self, scopes: &Scopes) {
-        (self.throughout, self.skipped, self.stabilises) = (Vec::new(), Vec::new(), true);
+    /// Makes the safety properties also apply after stabilisation.
+    pub(in crate::search::actors) fn check_throughout(&mut self, scopes: &Scopes) {
+        self.stabilises = true;
         for Property {
             name, condition, ..
         } in &self.own
         {
-            let is_covered = match condition {
+            let ignores_network = match condition {
                 Condition::Always(_) => scopes.ignores_network(name),
                 Condition::EveryStep(_) => scopes.typed.contains(name),
                 Condition::Sometimes(_) if self.is_timed_from_start => scopes.ignores_network(name),
                 Condition::SomeStep(_) if self.is_timed_from_start => false,
                 _ => continue,
             };
-            match is_covered {
-                true => self.throughout.push(name),
-                false => self.skipped.push(name),
+            if ignores_network {
+                self.throughout.push(name);
+            } else if !self.is_timed_from_start {
+                self.throughout.push(name);
+                self.reading_network.push(name);
             }
         }
     }

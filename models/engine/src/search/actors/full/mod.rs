@@ -14,9 +14,11 @@ use crate::search::explore::explore_with;
 use crate::search::model_stepper::explore_model;
 
 mod stepper;
+mod ticks;
 mod timed;
 
 use stepper::ActorStepper;
+pub(crate) use ticks::explore_by_ticks;
 pub(crate) use timed::explore_timed;
 
 /// Searches an `ActorModel`, using interned states where possible. The counts and verdicts equal

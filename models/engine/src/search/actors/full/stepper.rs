@@ -6,7 +6,7 @@ use foldhash::HashMap;
 use stateright::Model;
 use stateright::actor::{ActorModel, ActorModelAction, ActorModelState, Envelope, LossyNetwork};
 
-use crate::properties::{Fairness, Parts, Property};
+use crate::properties::{Fairness, Parts, Property, classes_of};
 use crate::search::FingerprintBits;
 use crate::search::actors::ids::network::{HISTORY, Kind, LOCALS};
 use crate::search::actors::ids::parts::{Contents, Local, Mirrors, Tables};
@@ -14,7 +14,7 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::typed::Typed;
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 use crate::search::stepper::{
-    ClassName, Fingerprint, Plane, Stepper, Successors, class_of, fingerprint, is_witness,
+    ClassNames, Fingerprint, Plane, Stepper, Successors, fingerprint, is_witness,
 };
 
 /// The size limit of each thread's `outcomes` cache. The cache key includes the model's history
@@ -50,7 +50,7 @@ pub struct ActorStepper<'a, A: CheckableActor, C, H: History> {
     /// first action in a range is always `Crash`, or `Recover` if the actor is down.
     local_actions: Vec<Range<usize>>,
     listed: Vec<Id>,
-    classes: HashMap<Input, Option<ClassName>>,
+    classes: HashMap<Input, ClassNames>,
     /// A reusable state, decoded from interned ids, on which properties are evaluated.
     typed: Option<Typed<A, H>>,
     /// The successor that is being built.
@@ -215,8 +215,8 @@ impl<'a, A: CheckableActor, C, H: History> ActorStepper<'a, A, C, H> {
         }
         let fingerprint = successors.fingerprint(&Contents(&self.parts, &self.next));
         successors.step(self.propose_next(), fingerprint, || {
-            let compute = || class_of(self.fairness, self.model, &action(&self.parts, input));
-            *self.classes.entry(input).or_insert_with(compute)
+            let compute = || classes_of(self.fairness, self.model, &action(&self.parts, input));
+            self.classes.entry(input).or_insert_with(compute).clone()
         });
     }
 

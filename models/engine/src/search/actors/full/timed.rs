@@ -7,6 +7,7 @@
 use itertools::Itertools;
 use stateright::Model;
 
+use super::explore_by_ticks;
 use crate::properties::{Answer, End, Exploration, Parts, Progress, Property, Run, Verdict};
 use crate::search::Settings;
 use crate::search::actors::erased::{Scopes, State, Synchrony};
@@ -22,8 +23,8 @@ use crate::search::actors::verdicts::conclusions::{
 use crate::search::actors::verdicts::findings::{Origin, Stabilised};
 use crate::search::actors::verdicts::replay;
 use crate::search::actors::{Declined, guarded};
-use crate::search::model_stepper::explore_model;
 use crate::search::monitor::Monitor;
+use crate::tell;
 
 /// The states that are reachable before the network stabilises, in breadth-first order.
 struct States<'a> {
@@ -179,13 +180,15 @@ fn search(
 /// Checks a model whose timers have durations, without state-space reductions.
 ///
 /// This module's `search` checks the `Liveness` properties, with their deadlines
-/// and worst-case times. `explore_model` checks the other properties.
+/// and worst-case times. `explore_by_ticks` checks the other properties.
 pub(crate) fn explore_timed(
     parts @ (model, properties, fairness): Parts<'_, Synchrony>,
     scopes: &Scopes,
     settings: &Settings<'_>,
 ) -> Reduced<Synchrony> {
-    let is_throughout = |it: &Property<_>| model.throughout.contains(&it.name);
+    let reads_network = |it: &Property<_>| model.reading_network.contains(&it.name);
+    let is_throughout =
+        |it: &Property<_>| model.throughout.contains(&it.name) && !reads_network(it);
     let monitor = Monitor::start(settings);
     let is_own = |it: &Property<_>| model.liveness.iter().any(|own| own.name == it.name);
     let is_lifted =
@@ -204,11 +207,13 @@ pub(crate) fn explore_timed(
     };
     let mut found = match others.is_empty() && general.depth_max == usize::MAX {
         true => empty_exploration(),
-        false => explore_model(
-            (&model.stabilising(has_lifted), &others, fairness),
-            None,
-            &general,
-        ),
+        false => {
+            let stabilises = has_lifted || others.iter().any(reads_network);
+            explore_by_ticks(
+                (&model.stabilising(stabilises), &others, fairness),
+                &general,
+            )
+        }
     };
     let mut conclusions = Conclusions {
         parts,
@@ -231,11 +236,11 @@ pub(crate) fn explore_timed(
                 }
             }
             // The timed search gave up, for example because the model panicked. Fall back to
-            // `explore_model`, which can report the run that leads to a panic. `explore_model`
+            // `explore_by_ticks`, which can report the run that leads to a panic. `explore_by_ticks`
             // ignores deadlines, so it cannot prove a property that has one.
             Err(Declined(why)) => {
-                eprintln!("note: searching tick by tick, without worst-case times, because {why}");
-                found = explore_model(parts, None, settings);
+                tell!("note: searching tick by tick, without worst-case times, because {why}");
+                found = explore_by_ticks(parts, settings);
                 let has_deadline = |name| {
                     model
                         .liveness

@@ -60,10 +60,18 @@ impl Hasher for ByteCount {
 fn local_of(state: &State, actor: usize) -> Local<ErasedActor> {
     let timers = state.clocks.iter().flat_map(|it| &it.timers);
     let own = timers.filter(|((id, _), _)| usize::from(*id) == actor);
-    Local {
+    with_sorted_options(Local {
         spans: (own.map(|((_, timer), clock)| (timer.clone(), clock.span))).collect(),
         ..Local::of(&state.actors, actor)
+    })
+}
+
+/// The order of a choice's options has no effect, but would make symmetric actors differ.
+fn with_sorted_options(mut local: Local<ErasedActor>) -> Local<ErasedActor> {
+    for options in local.choices.map.values_mut() {
+        sort_short(options, Clone::clone);
     }
+    local
 }
 
 fn renamed<By>(
@@ -79,7 +87,7 @@ fn renamed<By>(
         *option = (renaming.random)(option, to);
     }
     let spans = (local.spans.iter()).map(|(timer, span)| ((renaming.timer)(timer, to), *span));
-    Local {
+    with_sorted_options(Local {
         actor,
         state: Arc::new((renaming.state)(&local.state, to)),
         timers,
@@ -87,7 +95,7 @@ fn renamed<By>(
         choices,
         storage: (local.storage.as_ref()).map(|it| (renaming.storage)(it, to)),
         spans: spans.sorted_short_by(|it| it.0.clone()).collect(),
-    }
+    })
 }
 
 impl IdModel {
@@ -259,7 +267,7 @@ impl IdModel {
             changes_state: has_changed,
             is_within_bound: self.model.is_within_bound(&next.state),
             local: match has_changed || next != *old {
-                true => self.parts.locals.intern(next),
+                true => self.parts.locals.intern(with_sorted_options(next)),
                 false => local,
             },
             sent: sent.into_iter().map(|it| self.envelope(it)).collect(),

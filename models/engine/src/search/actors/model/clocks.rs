@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -15,8 +16,25 @@ use crate::search::actors::model::span::{Span, Ticks};
 pub struct Durations {
     pub resolution: Duration,
     pub orders_links: bool,
+    /// Whether the checker has chosen durations, and not the user.
+    pub is_inferred: bool,
+    seen: Arc<Seen>,
+}
+
+/// What the timers that have been set so far have shown.
+#[derive(Default)]
+struct Seen {
     /// The first error about a timer that cannot be modelled, such as one with zero duration.
-    refusal: Arc<OnceLock<String>>,
+    refusal: OnceLock<String>,
+    has_zero: AtomicBool,
+    divisor: AtomicU64,
+}
+
+fn greatest_common_divisor(one: u64, other: u64) -> u64 {
+    match other {
+        0 => one,
+        _ => greatest_common_divisor(other, one % other),
+    }
 }
 
 impl Durations {
@@ -24,16 +42,46 @@ impl Durations {
         Self {
             resolution,
             orders_links,
-            refusal: Arc::default(),
+            is_inferred: false,
+            seen: Arc::default(),
         }
     }
 
+    /// Settings with a resolution of 1 ms, or with a finer one if a timer of `probe` needs that.
+    /// The resolution of `probe` is 1 ns.
+    pub(crate) fn inferred_from(probe: &Self) -> Self {
+        let nanoseconds = greatest_common_divisor(1_000_000, probe.divisor());
+        Self {
+            is_inferred: true,
+            ..Self::new(Duration::from_nanos(nanoseconds), false)
+        }
+    }
+
+    /// The greatest common divisor of all durations so far, in ticks. It is 0 if there are none.
+    pub(crate) fn divisor(&self) -> u64 {
+        self.seen.divisor.load(Ordering::Relaxed)
+    }
+
+    /// Whether some timer has had no positive least duration, as with `model_timeout()`.
+    pub(crate) fn has_zero(&self) -> bool {
+        self.seen.has_zero.load(Ordering::Relaxed)
+    }
+
+    /// The [refusal](Self::refusal), with the way around it.
+    pub(crate) fn advice(&self) -> Option<String> {
+        let why = self.refusal()?;
+        Some(match self.is_inferred {
+            true => format!("{why} `ModelCheck::timers_take_turns` ignores all durations."),
+            false => why.clone(),
+        })
+    }
+
     pub(crate) fn refusal(&self) -> Option<&String> {
-        self.refusal.get()
+        self.seen.refusal.get()
     }
 
     pub(crate) fn refuse(&self, why: impl FnOnce() -> String) {
-        self.refusal.get_or_init(why);
+        self.seen.refusal.get_or_init(why);
     }
 
     /// Converts a duration to ticks, rounding down.
@@ -62,7 +110,13 @@ impl Durations {
         let resolution = self.resolution;
         let [least, most] = [range.start, range.end.max(range.start)].map(|duration| {
             let ticks = self.ticks(duration).clamp(1, Ticks::MAX.into());
+            let divide = |known: u64| {
+                let divisor = greatest_common_divisor(known, self.ticks(duration));
+                (divisor != known).then_some(divisor)
+            };
+            _ = (self.seen.divisor).fetch_update(Ordering::Relaxed, Ordering::Relaxed, divide);
             if duration.is_zero() {
+                self.seen.has_zero.store(true, Ordering::Relaxed);
                 self.refuse(|| {
                     format!(
                         "{} has no positive least duration, so time could stand still.",

@@ -1,13 +1,17 @@
-//! Tells a duplicate from a message that has yet to arrive.
+//! Tells a message that has arrived from one that has yet to arrive, on an unordered network that
+//! loses nothing.
 //!
-//! A duplicating network keeps every message. If it also loses none, stabilisation must deliver
-//! each message that has not arrived since it was last sent. A duplicate may arrive, but need not.
+//! A duplicating network keeps every message. Stabilisation must deliver each message that has not
+//! arrived since it was last sent. A duplicate may arrive, but need not.
+//!
+//! Stateright also keeps a message that its receiver ignores. Here, such a delivery is a step, and
+//! the message has then arrived.
 
 use stateright::actor::{ActorModelAction, Command, Envelope, Id, Network, Out};
 
 use super::step::actor_of;
 use super::types::{Action, CheckableActor, History};
-use super::{PartialSynchrony, Phased, State};
+use super::{PartialSynchrony, Phased, State, network};
 use crate::search::erased::Key;
 
 impl<S, T> Phased<S, T> {
@@ -18,9 +22,8 @@ impl<S, T> Phased<S, T> {
 }
 
 impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
-    /// A lossy network can drop a duplicate instead.
-    fn tracks_arrivals(&self) -> bool {
-        !self.is_lossy() && matches!(self.model.init_network, Network::UnorderedDuplicating(..))
+    fn tracks_duplicates(&self) -> bool {
+        self.tracks_arrivals && matches!(self.model.init_network, Network::UnorderedDuplicating(..))
     }
 
     /// Records a step of the actor `src` before stabilisation. `out` has the step's commands.
@@ -30,7 +33,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         (src, action): (Id, &Action<A>),
         out: &Out<A>,
     ) {
-        if !self.tracks_arrivals() {
+        if !self.tracks_duplicates() {
             return;
         }
         if let ActorModelAction::Deliver { src, dst, msg } = action.clone() {
@@ -52,14 +55,42 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         action: &Action<A>,
         next: &mut State<A, H>,
     ) {
-        if self.stabilises
-            && self.tracks_arrivals()
+        if self.tracks_duplicates()
             && let Some(id) = actor_of(action)
         {
             let (actors, at) = (&before.actors, usize::from(id));
             let own = (&*actors.actor_states[at], &actors.actor_storages[at]);
             self.note_arrivals(next, (id, action), &self.react(id, own, action).out);
         }
+    }
+
+    /// If `action` delivers a message that has yet to arrive, and that a running actor ignores
+    /// before stabilisation, returns the state in which it has arrived.
+    pub(crate) fn after_ignoring(
+        &self,
+        state: &State<A, H>,
+        action: &Action<A>,
+    ) -> Option<State<A, H>> {
+        let &ActorModelAction::Deliver { src, dst, ref msg } = action else {
+            return None;
+        };
+        let at = usize::from(dst);
+        if !self.tracks_arrivals || state.is_stable || state.actors.crashed.get(at) != Some(&false)
+        {
+            return None;
+        }
+        let old = &*state.actors.actor_states[at];
+        if !self.is_no_op(old, action, &self.react(dst, (old, &None), action)) {
+            return None;
+        }
+        let (mut next, msg) = (state.clone(), msg.clone());
+        let envelope = Envelope { src, dst, msg };
+        if !self.tracks_duplicates() {
+            network::take(&mut next.actors.network, envelope)?;
+        } else if !next.arrived.insert(Key::of(envelope)) {
+            return None;
+        }
+        Some(next)
     }
 
     /// Removes the messages that have arrived from the network.

@@ -16,7 +16,8 @@ pub enum BrokenLink {
         /// The receiver.
         to: Id,
     },
-    /// Every link to a deaf actor, including those of senders outside the model.
+    /// Every link to a deaf actor, including those of senders outside the model. Its messages to
+    /// itself use no link.
     AllTo(Id),
 }
 
@@ -26,7 +27,7 @@ impl BrokenLink {
         match self {
             Self::Between(one, other) => (src, dst) == (one, other) || (src, dst) == (other, one),
             Self::OneWay { from, to } => (src, dst) == (from, to),
-            Self::AllTo(deaf) => dst == deaf,
+            Self::AllTo(deaf) => dst == deaf && src != deaf,
         }
     }
 

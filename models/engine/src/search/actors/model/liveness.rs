@@ -128,7 +128,7 @@ impl<A: Actor> Liveness<A> {
     /// Requires the goal to be reached within `deadline` after faults stop. If the trigger of a
     /// `leads_to` property occurs after faults stop, the deadline counts from the trigger instead.
     ///
-    /// A counterexample is a finite run that misses the deadline. Needs
+    /// A counterexample is a finite run that misses the deadline. Implies
     /// `ModelCheck::with_durations`.
     ///
     /// A sampled run must meet the deadline too, despite its delays.
@@ -160,7 +160,7 @@ impl<A: Actor> Liveness<A> {
         self
     }
 
-    /// Adds a client, so that the goal can require the system to serve new requests. Needs
+    /// Adds a client, so that the goal can require the system to serve new requests. Implies
     /// `ModelCheck::with_durations`.
     ///
     /// The client sends `envelopes` once every `interval`, starting at most `interval` after faults

@@ -16,12 +16,13 @@ use stateright::actor::{
 };
 use stateright::{Model, Path};
 
-use crate::properties::{Fairness, Property};
+use crate::properties::{Fairness, NO_DEADLOCK, Property};
 use crate::search::distinct::lock;
 use crate::search::erased::Key;
 use crate::search::short::Short;
 
 mod clocks;
+mod disks;
 mod duplicates;
 mod links;
 mod liveness;
@@ -40,6 +41,7 @@ pub mod types;
 
 use clocks::Clocks;
 pub use clocks::Durations;
+pub use disks::Disks;
 pub use links::BrokenLink;
 pub use liveness::{Liveness, LivenessOf, OnRunning, Running};
 pub use properties::DELIVERIES_END;
@@ -83,9 +85,16 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// The safety properties that are checked both before and after stabilisation.
     #[doc(hidden)]
     pub throughout: Vec<&'static str>,
-    /// The properties that should be in `throughout`, but may read the messages in flight.
+    /// Those of `throughout` that may read the messages in flight, and so need every state.
     #[doc(hidden)]
-    pub skipped: Vec<&'static str>,
+    pub reading_network: Vec<&'static str>,
+    /// Whether safety is checked after stabilisation, if the user has chosen.
+    #[doc(hidden)]
+    pub late_safety: Option<bool>,
+    /// Whether states record the messages that have arrived, but that Stateright keeps in flight.
+    pub(crate) tracks_arrivals: bool,
+    /// If set, time passes between timeouts only in steps of this many ticks.
+    stride: Option<u64>,
     tally: Arc<Tally<A::Timer>>,
     /// The durations of the timers. If `None`, the timers take turns after stabilisation: every
     /// enabled timer fires once before any timer fires again.
@@ -116,6 +125,9 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// The links that deliver nothing after stabilisation.
     #[doc(hidden)]
     pub broken_links: Vec<BrokenLink>,
+    /// Whether those links count among the faults that a liveness property tolerates.
+    #[doc(hidden)]
+    pub links_replace_crashes: bool,
     /// Whether to omit `Drop` actions. Dropping a message usually has the same effect as never
     /// delivering it. There are two exceptions, in which the `Drop` is kept:
     /// * The system may stabilise later, and would then deliver the message.
@@ -263,7 +275,10 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             obsolete: Vec::new(),
             interchangeable: Vec::new(),
             throughout: Vec::new(),
-            skipped: Vec::new(),
+            reading_network: Vec::new(),
+            late_safety: None,
+            tracks_arrivals: false,
+            stride: None,
             tally: Arc::default(),
             durations: None,
             liveness: Vec::new(),
@@ -277,6 +292,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             starter: None,
             disks: ATOMIC_DISKS,
             broken_links: Vec::new(),
+            links_replace_crashes: false,
             omits_drops: false,
         }
     }
@@ -301,16 +317,25 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     pub fn narrowed(&self, stabilises: bool, hides_network: bool) -> Self {
         let is_ordered = matches!(self.model.init_network, Network::Ordered(_));
         Self {
-            stabilises: self.stabilises && stabilises,
             tally: Arc::default(),
             omits_drops: hides_network && !is_ordered,
-            ..self.clone()
+            ..self.stabilising(stabilises)
         }
     }
 
     pub(super) fn stabilising(&self, stabilises: bool) -> Self {
+        let stabilises = self.stabilises && stabilises;
+        let needs_arrivals = stabilises || self.own.iter().any(|it| it.name == NO_DEADLOCK);
         Self {
-            stabilises: self.stabilises && stabilises,
+            stabilises,
+            tracks_arrivals: self.tracks_arrivals && needs_arrivals,
+            ..self.clone()
+        }
+    }
+
+    pub(super) fn with_stride(&self, ticks: u64) -> Self {
+        Self {
+            stride: Some(ticks),
             ..self.clone()
         }
     }
@@ -320,6 +345,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Self {
             extends_history: true,
             is_timed_from_start,
+            tracks_arrivals: self.tracks_arrivals,
             ..self.narrowed(false, false)
         }
     }
@@ -367,7 +393,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         restarts.then_some(self.disks)
     }
 
-    pub(super) fn is_lossy(&self) -> bool {
+    pub(crate) fn is_lossy(&self) -> bool {
         self.model.lossy_network == LossyNetwork::Yes
     }
 
@@ -588,7 +614,10 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
         let mut next = Phased {
             actors: match &action {
                 PhasedAction::Actors(it) if !state.is_stable => {
-                    self.unstable_step(state, it.clone())?
+                    match self.unstable_step(state, it.clone()) {
+                        Some(actors) => actors,
+                        None => return self.after_ignoring(state, it),
+                    }
                 }
                 _ => state.actors.clone(),
             },

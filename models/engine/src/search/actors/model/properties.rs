@@ -7,12 +7,13 @@
 //! properties have been triggered and have not yet reached their goals.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use derive_where::derive_where;
 use stateright::actor::{ActorModel, ActorModelAction};
 
-use super::{Liveness, PartialSynchrony, PhasedAction, State, is_quiescent, running};
-use crate::properties::{Claimed, Condition, Fairness, OnState, Predicate, Property};
+use super::{Durations, Liveness, PartialSynchrony, PhasedAction, State, is_quiescent, running};
+use crate::properties::{Claimed, Condition, Fairness, NO_DEADLOCK, OnState, Predicate, Property};
 use crate::search::FingerprintBits::Bits64;
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 use crate::search::distinct::{Distinct, lock};
@@ -89,10 +90,9 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         let is_new = self.own.iter().all(|it| it.name != name)
             && self.liveness.iter().all(|it| it.name != name);
         assert!(is_new, "two properties are named {name:?}");
-        assert!(
-            self.durations.is_some() || deadline.is_none() && client.is_none(),
-            "{name:?} has a deadline or a client: call `ModelCheck::with_durations` before adding it"
-        );
+        if deadline.is_some() || client.is_some() {
+            self.demand_durations();
+        }
         let (actors, crashes_max) = (self.model.actors.len(), self.model.max_crashes);
         if let Some(id) = down.iter().flatten().find(|id| usize::from(**id) >= actors) {
             panic!("{name:?} tolerates {id:?}, but the model has only {actors} actors");
@@ -110,6 +110,12 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         );
         self.liveness.push(liveness);
         name
+    }
+
+    #[doc(hidden)]
+    pub fn demand_durations(&mut self) {
+        let durations = || Durations::new(Duration::from_millis(1), false);
+        self.durations.get_or_insert_with(durations);
     }
 
     /// Turns the declarations into properties, and makes the model track their obligations.
@@ -184,6 +190,9 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         self.stabilises |= property.condition.is_liveness();
         let name = property.name;
         let condition = match &property.condition {
+            Condition::Always(holds) if name == NO_DEADLOCK => {
+                Self::without_deadlock(holds.clone(), property.bound.clone())
+            }
             Condition::Always(holds) => {
                 let holds = holds.clone();
                 Condition::always(move |model: &Self, state| {
@@ -258,6 +267,30 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
             expected: property.expected,
             bound: property.bound.clone().map(on_state),
         }
+    }
+
+    /// Lifts the invariant "no deadlock". A message that has arrived need not arrive again, so the
+    /// invariant must also hold without it.
+    fn without_deadlock(
+        holds: OnState<ActorModel<A, C, H>>,
+        final_states: Option<OnState<ActorModel<A, C, H>>>,
+    ) -> Condition<Self> {
+        Condition::always(move |model: &Self, state| {
+            if state.is_stable && !model.throughout.contains(&NO_DEADLOCK) {
+                return true;
+            }
+            if !holds(&model.model, &state.actors) {
+                return false;
+            }
+            let is_final =
+                (final_states.as_ref()).is_some_and(|it| it(&model.model, &state.actors));
+            if is_final || !state.has_duplicates() {
+                return true;
+            }
+            let mut without_duplicates = state.clone();
+            Self::omit_duplicates(&mut without_duplicates);
+            holds(&model.model, &without_duplicates.actors)
+        })
     }
 
     pub(crate) fn deliveries_end() -> Property<Self> {

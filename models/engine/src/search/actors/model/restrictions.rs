@@ -137,6 +137,21 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         self.tally.has_changed.store(false, Relaxed);
     }
 
+    /// A line for each link that stays broken in some run.
+    #[doc(hidden)]
+    pub fn broken_links_in_words(&self) -> Vec<String> {
+        let name = |id: Id| {
+            let name = self.model.actors[usize::from(id)].name();
+            if name.is_empty() {
+                format!("actor {}", usize::from(id))
+            } else {
+                name
+            }
+        };
+        let links = self.broken_links.iter().filter(|_| self.stabilises);
+        links.map(|link| link.in_words(name)).collect()
+    }
+
     /// The effects of the restrictions on all searches of this model so far.
     pub(crate) fn restrictions(&self) -> Restrictions {
         let timers = self
@@ -173,16 +188,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
                 own => format!("{name} start at stabilisation: {own}"),
             });
         }
-        for link in self.broken_links.iter().filter(|_| self.stabilises) {
-            lines.push(link.in_words(|id| {
-                let name = self.model.actors[usize::from(id)].name();
-                if name.is_empty() {
-                    format!("actor {}", usize::from(id))
-                } else {
-                    name
-                }
-            }));
-        }
+        lines.extend(self.broken_links_in_words());
         let (earlier, later) = (
             Mark::Changed.bit() | Mark::Taken.bit(),
             Mark::TakenLater.bit(),

@@ -6,7 +6,6 @@
 //! clocks?*, 1992).
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 
 use itertools::Itertools;
@@ -253,13 +252,20 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         };
         let timeouts = (clocks.timers.iter())
             .map(|((id, timer), clock)| (*clock, ActorModelAction::Timeout(*id, timer.clone())));
-        let enabled = (timeouts.chain(requests)).filter(|(clock, _)| clock.left[0] <= most);
-        let fired = enabled.flat_map(|(clock, action)| {
+        let enabled = (timeouts.chain(requests)).filter(move |(clock, _)| clock.left[0] <= most);
+        let fired = enabled.flat_map(move |(clock, action)| {
             let times = [most, clock.left[0]].into_iter().dedup();
             times.map(move |after| timed(after, action.clone()))
         });
-        let waits = waits(self.durations().ticks(most) as Ticks)
-            .map(|ticks| PhasedAction::Wait(duration(ticks)));
+        let most = self.durations().ticks(most) as Ticks;
+        let lengths = match self.stride {
+            None => Vec::from_iter(waits(most)),
+            Some(stride) if (1..=most.into()).contains(&stride) => vec![stride as Ticks],
+            Some(_) => Vec::new(),
+        };
+        let waits = lengths
+            .into_iter()
+            .map(|it| PhasedAction::Wait(duration(it)));
         fired.chain(waits).collect()
     }
 
@@ -294,39 +300,6 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             state.actors.network = Network::new_ordered([]);
         }
         self.handle(state, action, react)
-    }
-
-    /// Guesses whether the model specifies how long its timers run. A Stateright model that ignores
-    /// time sets its timers to zero, so this function searches the first few states for a timer
-    /// whose minimum duration is positive.
-    pub(crate) fn sets_durations(&self) -> bool {
-        // The guess only adds a tip to a verdict.
-        const STATES_MAX: usize = 200;
-        let probe = Self {
-            durations: Some(Durations::new(Duration::from_nanos(1), false)),
-            stabilises: false,
-            postponed: Vec::new(),
-            tally: Arc::default(),
-            ..self.clone()
-        };
-        // `Durations::span` rounds a zero duration up to one tick, so a duration counts as positive
-        // only if it exceeds one tick.
-        let has_one = |state: &State<A, H>| {
-            let mut timers = state.clocks.iter().flat_map(|it| it.timers.values());
-            timers.any(|it| it.span.least > 1)
-        };
-        let mut states = probe.init_states();
-        for at in 0..STATES_MAX {
-            let Some(state) = states.get(at).filter(|it| !has_one(it)) else {
-                break;
-            };
-            for next in probe.next_states(state) {
-                if states.len() < STATES_MAX && !states.contains(&next) {
-                    states.push(next);
-                }
-            }
-        }
-        states.iter().any(has_one)
     }
 
     /// Returns the clocks if time may pass: the system must have stabilised and be quiescent.

@@ -12,8 +12,10 @@ use crate::properties::{
     Answer, Condition, End, Exploration, Memory, Parts, Progress, Property, Run, Verdict,
 };
 use crate::search::actors::erased::{ActorsState, State, Synchrony};
+use crate::search::actors::model::Durations;
 use crate::search::actors::model::{DELIVERIES_END, PhasedAction};
 use crate::search::actors::{Comparison, Declined, Opinion};
+use crate::search::arrivals::Ignored;
 
 const NEEDS_LOSS: &str = "a run from an empty network violates it, but this network loses nothing";
 
@@ -45,6 +47,8 @@ pub fn empty_exploration<M: stateright::Model>() -> Exploration<M> {
 /// Search results that supplement an [`Exploration`].
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
+    /// The ignored messages on which counterexamples rest.
+    pub ignored: Vec<Ignored>,
     /// The number of distinct states when messages are ignored. `None` with `--search full`.
     pub tuples: Option<usize>,
     /// Whether the states of each tuple were merged, so that the counts include unreachable ones.
@@ -317,7 +321,7 @@ impl Conclusions<'_> {
 
     /// Marks liveness properties undecided if a timer had an unsupported duration, such as zero.
     pub fn apply_refusal(&mut self, verdicts: &mut [Verdict<Synchrony>]) {
-        let Some(why) = (self.parts.0.durations.as_ref()).and_then(|it| it.refusal()) else {
+        let Some(why) = (self.parts.0.durations.as_ref()).and_then(Durations::advice) else {
             return;
         };
         let (facts, model) = (&mut self.facts, self.parts.0);

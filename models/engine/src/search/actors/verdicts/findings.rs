@@ -18,9 +18,9 @@ pub const GROWS_IN_TIME: &str = "After stabilisation, this run keeps reaching ne
     does if a term or a counter grows, but it meets the deadline. `simulate` follows such runs. If \
     the run does end, a higher --memory follows it further:";
 pub const GROWS_SAFELY: &str = "After stabilisation, this run keeps reaching new states, as it \
-    does if a term or a counter grows. To check safety only until then, omit \
-    `safety_after_stabilisation`, or add --early-safety to `cargo actors`. If the run does end, a \
-    higher --memory follows it further:";
+    does if a term or a counter grows. To check safety only until then, call \
+    `safety_only_before_stabilisation`, or add --early-safety to `cargo actors`. If the run does \
+    end, a higher --memory follows it further:";
 
 /// A step in the synchronous part of a run, as `(delay before the step, step)`. The delay is `Some`
 /// only if the step is a client request, or the expiry of a timer that has a duration.

@@ -182,8 +182,12 @@ impl<'a> Position<'a> {
         let exceeds_bound = reaction
             .state()
             .is_some_and(|new| !model.is_within_bound(new));
-        if exceeds_bound || model.is_no_op(old, action, &reaction) {
+        if exceeds_bound {
             return None;
+        }
+        if model.is_no_op(old, action, &reaction) {
+            self.state = model.after_ignoring(&self.state, action)?;
+            return Some(Vec::new());
         }
         if let Some(message) = delivered(action) {
             match &mut actors.network {

@@ -106,11 +106,21 @@ impl Walker<'_, '_> {
                 None,
             )));
         }
-        Ok(match self.graph.parts(node) {
-            Ok((own, ..)) if novelty > COUNTED_MAX[usize::from(all.safety.is_some())] => {
-                novelty + OVERHEAD + all.cache.model.size(all.encoded(own))
-            }
-            _ => novelty + 1,
-        })
+        let is_safety = all.safety.is_some();
+        let Ok((own, ..)) = self.graph.parts(node) else {
+            return Ok(novelty + 1);
+        };
+        if novelty <= COUNTED_MAX[usize::from(is_safety)] {
+            return Ok(novelty + 1);
+        }
+        let size_of = |configuration| all.cache.model.size(all.encoded(configuration));
+        let size = size_of(own);
+        // A history variable that grows makes each step dearer as well. A state that has outgrown
+        // the first state several times therefore counts that many times.
+        let weight = match is_safety {
+            true => (size / (OVERHEAD + size_of(0))).max(1),
+            false => 1,
+        };
+        Ok(novelty + OVERHEAD + size * weight)
     }
 }

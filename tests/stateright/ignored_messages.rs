@@ -1,0 +1,479 @@
+//! A message that its receiver ignores has arrived, although Stateright keeps it in flight.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::fmt::{self, Debug};
+use std::hash::Hash;
+use std::marker::PhantomData;
+
+use quorate_checker::check::AnyModel;
+use quorate_checker::{
+    Condition, Fairness, Liveness, ModelCheck, Property, Quorate, Running, Settings, actors,
+    explore,
+};
+use quorate_test_support::Text;
+use stateright::actor::{
+    Actor, ActorModel, ActorModelAction, ActorModelState, Envelope, Id, LossyNetwork, Network, Out,
+    model_timeout,
+};
+use stateright::util::HashableHashSet;
+use stateright::{Checker, Expectation, Model};
+
+use crate::duplicates::simulate;
+use crate::durations::GOAL;
+use crate::scripted::Do::*;
+use crate::scripted::On::*;
+use crate::scripted::{ANY, Scripted, Scripts, addressed, lossy, random, script};
+use crate::{panic_of, property};
+
+type State = ActorModelState<Scripted, BTreeSet<u8>>;
+type Action = <Scripts as Model>::Action;
+
+pub fn lossless(actors: impl IntoIterator<Item = Scripted>, duplicates: bool) -> Scripts {
+    let network = if duplicates {
+        Network::new_unordered_duplicating([])
+    } else {
+        Network::new_unordered_nonduplicating([])
+    };
+    lossy(actors)
+        .lossy_network(LossyNetwork::No)
+        .init_network(network)
+}
+
+pub fn is_served(_: &Scripts, state: &State) -> bool {
+    *state.actor_states[0] == 9
+}
+
+/// A server that ignores requests until it has booted. It then serves the `needed`th request. A
+/// patient client sends its requests again when the server announces itself.
+pub fn booting(duplicates: bool, needed: u8, is_patient: bool) -> Scripts {
+    let server = script(&[
+        (0, Start, &[Set(0)]),
+        (0, Timer(0), &[Become(9 - needed), Send(1, 1)]),
+        (7, Message(0), &[Become(8)]),
+        (8, Message(0), &[Become(9)]),
+    ]);
+    let requests = vec![Send(0, 0); needed.into()];
+    let mut client = script(&[(0, Start, &requests)]);
+    if is_patient {
+        client
+            .0
+            .insert((0, Message(1)), [vec![Become(1)], requests].concat());
+    }
+    lossless([server, client], duplicates)
+}
+
+fn builders(model: impl Fn() -> Scripts) -> [ModelCheck<Scripts>; 3] {
+    [
+        ModelCheck::new(model()),
+        actors(model()),
+        ModelCheck::erased(model()),
+    ]
+}
+
+#[test]
+fn a_request_that_a_booting_server_ignores_is_not_served_without_a_retry() {
+    for (duplicates, needed) in [(true, 1), (false, 1), (false, 2)] {
+        for is_patient in [false, true] {
+            let plain = || booting(duplicates, needed, is_patient);
+            let model = || plain().property(Expectation::Eventually, GOAL, is_served);
+            for check in builders(model) {
+                assert_eq!(property(&check.check(), GOAL).holds, Some(is_patient));
+            }
+            for check in builders(plain) {
+                let report = check.deadlock_free(is_served).check();
+                assert_eq!(property(&report, "no deadlock").holds, Some(is_patient));
+            }
+            let phased = actors(plain()).deadlock_free(is_served).partial_synchrony();
+            assert_eq!(
+                property(&phased.check(), "no deadlock").holds,
+                Some(is_patient)
+            );
+
+            let ours = model().quorate().spawn_bfs().join();
+            assert_eq!(ours.discovery(GOAL).is_none(), is_patient);
+            let all = model().property(Expectation::Always, "true", |_, _| true);
+            let theirs = all.checker().spawn_bfs().join();
+            assert_eq!(ours.unique_state_count(), theirs.unique_state_count());
+        }
+    }
+}
+
+#[test]
+fn a_counterexample_names_the_ignored_message_and_opens_in_the_explorer() {
+    for duplicates in [false, true] {
+        let model =
+            || booting(duplicates, 1, false).property(Expectation::Eventually, GOAL, is_served);
+        let check = actors(model()).actor_names(["the server", "the client"]);
+        let report = check.clone().check();
+        let verdict = property(&report, GOAL);
+        verdict.reason.concat().assert_contains_all(&[
+            "Before step 1, the server receives 0 from the client, and ignores it.",
+            "assume_redelivery",
+        ]);
+        assert!(
+            check
+                .exhibit(None)
+                .confirms(GOAL, verdict.address.as_ref().unwrap())
+        );
+        panic_of(|| model().quorate().spawn_bfs().join().assert_properties())
+            .assert_contains_all(&["After 0 actions, Deliver", "assume_redelivery"]);
+    }
+}
+
+#[test]
+fn a_copy_that_is_sent_after_an_ignored_one_must_still_arrive() {
+    // The server needs two equal requests. It may ignore the first, and only one more follows.
+    for later in [1, 2] {
+        let mut model = booting(false, 2, false);
+        let again = [vec![Become(1)], vec![Send(0, 0); later]].concat();
+        model.actors[1] = script(&[(0, Start, &[Send(0, 0)]), (0, Message(1), &again)]);
+        let model = || {
+            model
+                .clone()
+                .property(Expectation::Eventually, GOAL, is_served)
+        };
+        for check in builders(model) {
+            assert_eq!(property(&check.check(), GOAL).holds, Some(later == 2));
+        }
+    }
+}
+
+#[test]
+fn an_actor_that_is_down_ignores_nothing() {
+    for duplicates in [false, true] {
+        let server = script(&[(0, Message(0), &[Become(9), Save])]);
+        let model = || {
+            let client = script(&[(0, Start, &[Send(0, 0), Become(1), Save])]);
+            let model = lossless([server.clone(), client], duplicates).max_crashes(1);
+            model.property(Expectation::Eventually, GOAL, is_served)
+        };
+        for check in builders(model) {
+            let report = check.with_strong_fairness().check();
+            assert_eq!(property(&report, GOAL).holds, Some(true), "{report:?}");
+        }
+    }
+}
+
+#[test]
+fn partial_synchrony_lets_a_message_be_ignored_before_its_sender_restarts() {
+    for (duplicates, is_prompt) in itertools::iproduct!([false, true], [false, true]) {
+        // The client sends at once, and again after the server is up. A restart cancels its timer.
+        let server = script(&[
+            (0, Start, &[Set(0)]),
+            (0, Timer(0), &[Become(8), Save, Send(1, 1)]),
+            (8, Start, &[Send(1, 1)]),
+            (8, Message(0), &[Become(9), Save]),
+        ]);
+        let mut client = script(&[
+            (0, Start, &[Send(0, 0), Become(1), Save]),
+            (1, Message(1), &[Set(0)]),
+            (1, Timer(0), &[Send(0, 0)]),
+        ]);
+        if is_prompt {
+            client.0.insert((1, Message(1)), vec![Send(0, 0)]);
+        }
+        let model = lossless([server, client], duplicates)
+            .max_crashes(1)
+            .within_boundary(|_, it| it.network.len() <= 3);
+        let is_served = |it: &Running<'_, Scripted>| *it[0].1 == 9;
+        let check = actors(model).partial_synchrony();
+        let check = check.liveness(Liveness::eventually_always(GOAL, is_served));
+        assert_eq!(
+            property(&check.clone().check(), GOAL).holds,
+            Some(is_prompt)
+        );
+        check.clone().assume_redelivery().assert_properties();
+        if is_prompt {
+            assert_ne!(property(&simulate(&check), GOAL).holds, Some(false));
+        }
+    }
+}
+
+/// A message of the protocols below.
+trait Request: Clone + Debug + Eq + Hash + Ord + std::marker::Send + Sync + 'static {
+    fn request() -> Self;
+    /// What the client sends in place of a retry.
+    fn other() -> Self;
+}
+
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
+enum Relayed {
+    Request,
+    Send(Id, Box<Relayed>),
+}
+
+impl Request for Relayed {
+    fn request() -> Self {
+        Self::Request
+    }
+
+    fn other() -> Self {
+        Self::Send(Id::from(1), Box::new(Self::Request))
+    }
+}
+
+impl Request for HashableHashSet<u32> {
+    fn request() -> Self {
+        (0..20).collect()
+    }
+
+    fn other() -> Self {
+        Self::new()
+    }
+}
+
+/// Different values print alike.
+#[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
+struct Secret(bool);
+
+impl Debug for Secret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Secret")
+    }
+}
+
+impl Request for Secret {
+    fn request() -> Self {
+        Self(true)
+    }
+
+    fn other() -> Self {
+        Self(false)
+    }
+}
+
+/// Actor 1 serves the second request that it receives. Actor 0 sends one, and then acts on a timer.
+struct Peer<M> {
+    retries: bool,
+    message: PhantomData<M>,
+}
+
+impl<M: Request> Actor for Peer<M> {
+    type Msg = M;
+    type Timer = M;
+    type State = u8;
+    type Storage = ();
+    type Random = ();
+
+    fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) -> u8 {
+        if id == Id::from(0) {
+            out.send(Id::from(1), M::request());
+            out.set_timer(M::other(), model_timeout());
+        }
+        0
+    }
+
+    fn on_timeout(&self, _: Id, phase: &mut Cow<u8>, timer: &M, out: &mut Out<Self>) {
+        *phase.to_mut() ^= 1;
+        let message = if self.retries {
+            M::request()
+        } else {
+            M::other()
+        };
+        out.send(Id::from(1), message);
+        out.set_timer(timer.clone(), model_timeout());
+    }
+
+    fn on_msg(&self, _: Id, count: &mut Cow<u8>, _: Id, message: M, _: &mut Out<Self>) {
+        if message == M::request() && **count < 2 {
+            *count.to_mut() += 1;
+        }
+    }
+}
+
+/// The verdicts with the model's text, and with its values.
+fn verdicts<M: Request>(retries: bool) -> [Option<bool>; 2] {
+    let model = || {
+        let message = PhantomData::<M>;
+        ActorModel::new((), ())
+            .actors([0, 1].map(|_| Peer { retries, message }))
+            .property(Expectation::Eventually, GOAL, |_, it| {
+                *it.actor_states[1] == 2
+            })
+    };
+    [ModelCheck::new(model()), actors(model())].map(|it| property(&it.check(), GOAL).holds)
+}
+
+#[test]
+fn a_timer_or_a_relayed_message_that_prints_like_a_retry_is_none() {
+    assert_eq!(verdicts::<Relayed>(false), [Some(false); 2]);
+    assert_eq!(verdicts::<Relayed>(true), [Some(true); 2]);
+}
+
+#[test]
+fn a_retry_of_a_hash_set_counts_in_whatever_order_it_prints() {
+    for _ in 0..10 {
+        assert_eq!(verdicts::<HashableHashSet<u32>>(true), [Some(true); 2]);
+    }
+    assert_eq!(verdicts::<HashableHashSet<u32>>(false), [Some(false); 2]);
+}
+
+#[test]
+fn different_messages_that_print_alike_leave_a_pass_undecided_unless_values_are_compared() {
+    assert_eq!(verdicts::<Secret>(false), [None, Some(false)]);
+}
+
+#[test]
+fn twenty_messages_of_which_any_reaches_the_goal_need_few_states() {
+    let model = || {
+        let mut server = script(&[]);
+        for message in 0..20 {
+            server.0.insert((ANY, Message(message)), vec![Become(9)]);
+        }
+        let requests = (0..20).map(|message| addressed(1, 0, message));
+        let model = lossless([server], true);
+        model.init_network(Network::new_unordered_duplicating(requests))
+    };
+    let eventually = || model().property(Expectation::Eventually, GOAL, is_served);
+    for check in builders(eventually) {
+        assert_eq!(check.state_limit(100).assert_properties().states.unique, 21);
+    }
+    let check = actors(model()).leads_to(GOAL, |_, _| true, is_served);
+    check.state_limit(100).assert_properties();
+}
+
+/// A real network without losses, which takes no shortcut. It keeps each message that may still
+/// arrive, and lists the copies that must.
+struct RealNetwork(Scripts);
+
+#[derive(Clone, Debug, Hash, PartialEq)]
+struct Real {
+    actors: State,
+    /// Sorted. On a duplicating network, equal messages count as one.
+    owed: Vec<Envelope<u8>>,
+}
+
+impl RealNetwork {
+    fn duplicates(&self) -> bool {
+        matches!(self.0.init_network, Network::UnorderedDuplicating(..))
+    }
+
+    /// Moves the messages of `actors` to `owed`, and keeps those of `kept` in a duplicating network.
+    fn settled(&self, mut actors: State, mut owed: Vec<Envelope<u8>>, kept: &Network<u8>) -> Real {
+        owed.extend(actors.network.iter_all().map(|it| it.to_cloned_msg()));
+        owed.sort();
+        if self.duplicates() {
+            owed.dedup();
+            let all = kept.iter_all().map(|it| it.to_cloned_msg());
+            actors.network = Network::new_unordered_duplicating(all.chain(owed.clone()));
+        } else {
+            actors.network = Network::new_unordered_nonduplicating(owed.clone());
+        }
+        Real { actors, owed }
+    }
+}
+
+impl Model for RealNetwork {
+    type State = Real;
+    /// An action, and whether it delivers a duplicate.
+    type Action = (Action, bool);
+
+    fn init_states(&self) -> Vec<Real> {
+        let initial = self.0.init_states().remove(0);
+        vec![self.settled(initial, Vec::new(), &Network::new_unordered_duplicating([]))]
+    }
+
+    fn actions(&self, state: &Real, actions: &mut Vec<Self::Action>) {
+        let mut all = Vec::new();
+        self.0.actions(&state.actors, &mut all);
+        for action in all {
+            let is_duplicate = matches!(action, ActorModelAction::Deliver { src, dst, msg }
+                if !state.owed.contains(&Envelope { src, dst, msg }));
+            actions.push((action, is_duplicate));
+        }
+    }
+
+    fn next_state(&self, state: &Real, (action, _): Self::Action) -> Option<Real> {
+        let (mut emptied, mut owed) = (state.actors.clone(), state.owed.clone());
+        emptied.network = Network::new_unordered_duplicating([]);
+        let mut next = self.0.next_state(&emptied, action.clone());
+        if let ActorModelAction::Deliver { src, dst, msg } = action {
+            if state.actors.crashed[usize::from(dst)] {
+                return None;
+            }
+            if let Some(at) = owed.iter().position(|it| *it == Envelope { src, dst, msg }) {
+                owed.remove(at);
+            }
+            next.get_or_insert(emptied);
+        }
+        Some(self.settled(next?, owed, &state.actors.network))
+    }
+}
+
+/// The verdicts of brute force on `goal`: eventually, and infinitely often.
+fn by_brute_force(model: Scripts, goal: fn(&State) -> bool) -> [Option<bool>; 2] {
+    let each = Fairness::weak("each", |_: &RealNetwork, (action, is_duplicate)| {
+        let [kind, one, other, value] = match *action {
+            ActorModelAction::Deliver { .. } if *is_duplicate => return None,
+            ActorModelAction::Deliver { src, dst, msg } => [0, src.into(), dst.into(), msg.into()],
+            ActorModelAction::Timeout(id, timer) => [1, id.into(), 0, timer.into()],
+            ActorModelAction::Recover(id) => [2, id.into(), 0, 0],
+            ActorModelAction::SelectRandom { actor, .. } => [3, actor.into(), 0, 0],
+            ActorModelAction::Crash(_) | ActorModelAction::Drop(_) => return None,
+        };
+        Some((kind << 24 | one << 16 | other << 8 | value) as u64)
+    });
+    let reached = move |_: &RealNetwork, it: &Real| goal(&it.actors);
+    let properties = [
+        Property::holds("eventually", Condition::eventually(reached)),
+        Property::holds("often", Condition::infinitely_often(reached)),
+    ];
+    let settings = Settings {
+        threads: 1,
+        states_max: 3000,
+        ..Settings::default()
+    };
+    let found = explore(&RealNetwork(model), &properties, &[each], &settings);
+    [0, 1].map(|at| found.exhausted().then(|| found.verdicts[at].holds()))
+}
+
+fn assert_agreement_with_brute_force(seeds: impl Iterator<Item = u64>) {
+    let goal = |state: &State| *state.actor_states[1] > 0;
+    let mut compared = BTreeSet::new();
+    for (seed, duplicates) in itertools::iproduct!(seeds, [false, true]) {
+        let model = || {
+            let request = [addressed(2, 0, 0)];
+            let network = if duplicates {
+                Network::new_unordered_duplicating(request)
+            } else {
+                Network::new_unordered_nonduplicating(request)
+            };
+            random(seed)
+                .lossy_network(LossyNetwork::No)
+                .init_network(network)
+        };
+        let expected = by_brute_force(model(), goal);
+        let reached = move |_: &Scripts, state: &State| goal(state);
+        let conditions = [
+            Condition::eventually(reached),
+            Condition::infinitely_often(reached),
+        ];
+        for (condition, expected) in conditions.into_iter().zip(expected) {
+            for check in [ModelCheck::new(model()), actors(model())] {
+                let check = check.property(Property::holds(GOAL, condition.clone()));
+                let report = check.state_limit(3000).thread_limit(1).check();
+                if let (Some(expected), Some(holds)) = (expected, property(&report, GOAL).holds) {
+                    assert_eq!(
+                        holds, expected,
+                        "seed {seed}, duplicates {duplicates}: {condition:?}"
+                    );
+                    compared.insert((duplicates, holds));
+                }
+            }
+        }
+    }
+    assert_eq!(compared.len(), 4, "{compared:?}");
+}
+
+#[test]
+fn the_search_of_arrivals_agrees_with_brute_force_on_random_models() {
+    // In the model of seed 294, the verdict depends on an ignored message.
+    assert_agreement_with_brute_force((0..12).chain([294]));
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn the_search_of_arrivals_agrees_with_brute_force_on_many_random_models() {
+    assert_agreement_with_brute_force(12..600);
+}
