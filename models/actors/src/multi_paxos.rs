@@ -17,14 +17,13 @@
 //!           ◀─ Accepted, Missing or Rejected ───────────
 //! ```
 //!
-//! The handlers are in `src/multi_paxos/`: [`candidate.rs`], [`leader.rs`], [`acceptor.rs`] and
+//! The handlers are in `src/multi_paxos/`: [`candidate.rs`], `leader.rs`, [`acceptor.rs`] and
 //! [`learner.rs`]. The conditions that they test are methods of [`Rules`].
 //!
 //! In this model, the client sends its commands to different servers, so the commands compete for
 //! the first slot. All models in this crate share the same [assumptions](crate#assumptions).
 //!
 //! [`candidate.rs`]: quorate::multi_paxos::candidate
-//! [`leader.rs`]: quorate::multi_paxos::leader
 //! [`acceptor.rs`]: quorate::multi_paxos::acceptor
 //! [`learner.rs`]: quorate::multi_paxos::learner
 

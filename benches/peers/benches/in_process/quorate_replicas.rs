@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use quorate::protocol::{Effect, Input, ProcessId};
 use quorate::raft::{
-    ClientId, Index, Limits, Message, Origin, Output, Proposal, Raft, Request, StateMachine, Timer,
+    ClientId, Index, Limits, Message, Origin, Output, Proposal, Raft, Request, State, StateMachine,
+    Timer,
 };
 use quorate_node::runtime::{Host, Process};
 use quorate_node::storage::Batch;
