@@ -43,7 +43,11 @@ fn every_check_loses_writes_at_its_own_size_or_at_a_smaller_one_unless_the_user_
         ("raft --servers 1 --any-terms --entries 1", &[ATOMIC, LAZY]),
         (
             "raft --commands 0 --safety --early-safety",
-            &[ATOMIC, LAZY, LAZY],
+            &[ATOMIC, LAZY, LAZY, LAZY],
+        ),
+        (
+            "raft --servers 1 --any-terms --entries 1 --lost-writes none",
+            &[ATOMIC],
         ),
         ("multi-paxos --servers 2 --commands 1", &[LAZY]),
         ("raft --scenario retries --servers 2", &[LAZY]),
@@ -55,6 +59,16 @@ fn every_check_loses_writes_at_its_own_size_or_at_a_smaller_one_unless_the_user_
     planted["disks"].as_str().unwrap().assert_contains(ATOMIC);
     let (_, resized) = report("paxos --mutant keeps-own-value --acceptors 1");
     resized["disks"].as_str().unwrap().assert_contains(LAZY);
+}
+
+#[test]
+fn the_smaller_sizes_catch_a_leader_that_counts_its_unsynced_writes() {
+    for line in [
+        "raft --mutant counts-unsynced-entries --commands 0 --terms 2 --early-safety",
+        "multi-paxos --mutant counts-unsynced-votes --commands 3 --ballots 3 --slots 1 --rounds",
+    ] {
+        exits_with(1, &format!("check {line}"));
+    }
 }
 
 #[test]

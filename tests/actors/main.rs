@@ -123,6 +123,10 @@ fn bad_arguments_are_refused_with_their_cause() {
             "check raft --any-terms --entries 1 --terms 2",
             "cannot be used with",
         ),
+        (
+            "check raft --any-terms --entries 1 --lost-writes",
+            "needs --lost-writes none",
+        ),
         ("check raft --entries 0", "--entries"),
         ("check raft --deep", "--deep extends the default run"),
         ("sample raft --lost-writes --sync-ms 1", "choose either"),

@@ -415,6 +415,9 @@ impl Model {
             if settings.election_max() < settings.timeouts().election {
                 return refuse("--election-max-milliseconds is below --election-milliseconds");
             }
+            if faults.lost_writes.is_some() && !self.can_lose_writes() {
+                return refuse("any number of terms or ballots needs --lost-writes none");
+            }
             if faults.deaf > Some(servers) {
                 return refuse("--deaf exceeds --servers");
             }

@@ -23,7 +23,7 @@ pub struct Size {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub slots: Option<u8>,
     /// Check safety for any number of ballots
-    #[arg(long, requires = "slots", conflicts_with_all = ["ballots", "lost_writes"])]
+    #[arg(long, requires = "slots", conflicts_with = "ballots")]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub any_ballots: bool,
     /// Let leaders also send heartbeats before stabilisation

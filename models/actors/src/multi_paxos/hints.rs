@@ -23,6 +23,10 @@ pub(super) fn with_hints(check: Phased, size: Size) -> Phased {
             |server| (server.log.clone(), server.commit),
         );
     if size.any_ballots {
+        assert!(
+            size.faults.lost_writes.is_none(),
+            "--any-ballots needs atomic disks"
+        );
         let mut rounds = AnyRounds::with_period(size.servers.into());
         rounds.jump_max = RAISE_MAX;
         check.any_rounds(rounds, renumbered)

@@ -23,7 +23,7 @@ pub struct Size {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub entries: Option<u8>,
     /// Check safety for any number of terms
-    #[arg(long, requires = "entries", conflicts_with_all = ["terms", "lost_writes"])]
+    #[arg(long, requires = "entries", conflicts_with = "terms")]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub any_terms: bool,
     /// Let leaders also send heartbeats before stabilisation

@@ -43,6 +43,10 @@ pub(super) fn with_hints(mut check: Phased, size: Size) -> Phased {
         .rounds(|server| server.term, |server| (log(server), server.commit))
         .history_key(|history| history.committed.clone());
     if size.any_terms {
+        assert!(
+            size.faults.lost_writes.is_none(),
+            "--any-terms needs atomic disks"
+        );
         let mut rounds = AnyRounds::with_period(1);
         rounds.jump_max = RAISE_MAX;
         check.any_rounds(rounds, |it| renumbered(it).history(History::renumbered))

@@ -83,7 +83,8 @@ impl Model {
         sizes
     }
 
-    /// Three servers with one term or ballot, and two servers with several.
+    /// Three servers with one term or ballot, two servers with several, and a change of leaders
+    /// among three servers.
     fn smaller_logs(&self) -> Vec<Self> {
         let (_, _, faults) = self.log().expect("the model is a log");
         let linked = faults.broken_links.map_or(0, |it| it.servers() as u8);
@@ -99,7 +100,28 @@ impl Model {
         } else if sizes[0].servers_and_rounds().0 == servers {
             sizes.remove(0);
         }
+        let (servers, rounds) = self.servers_and_rounds();
+        if servers >= 3 && rounds >= 2 && needed <= 3 {
+            sizes.push(self.change_of_leaders());
+        }
         sizes
+    }
+
+    /// A later leader may be elected without the server that has lost a write. That needs three
+    /// servers and several terms or ballots, so this size has the shortest logs and no liveness.
+    fn change_of_leaders(&self) -> Self {
+        let mut model = self.with_at_most(3, 3);
+        match (&mut model, self) {
+            (Self::Raft(Flags { size, .. }), _) => {
+                (size.terms, size.commands, size.rounds) = (2, 0, true);
+            }
+            (Self::MultiPaxos(Flags { size, .. }), Self::MultiPaxos(own)) => {
+                size.commands = own.size.commands.min(3);
+                (size.slots, size.rounds) = (Some(1), true);
+            }
+            _ => unreachable!("the model is a log"),
+        }
+        model
     }
 
     fn servers_and_rounds(&self) -> (u8, u8) {
