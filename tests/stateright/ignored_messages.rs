@@ -190,6 +190,34 @@ fn partial_synchrony_lets_a_message_be_ignored_before_its_sender_restarts() {
     }
 }
 
+#[test]
+fn a_goal_does_not_stay_reachable_by_a_copy_that_has_been_ignored() {
+    for (needed, is_patient) in itertools::iproduct!([1, 2], [false, true]) {
+        for check in builders(|| booting(false, needed, is_patient)) {
+            let report = check.stays_reachable(GOAL, is_served).check();
+            let verdict = property(&report, GOAL);
+            assert_eq!(verdict.holds, Some(is_patient));
+            assert_eq!(verdict.reason.concat().contains("ignores it"), !is_patient);
+        }
+    }
+}
+
+#[test]
+fn a_users_own_fairness_does_not_demand_an_ignored_message() {
+    for (duplicates, is_patient) in itertools::iproduct!([false, true], [false, true]) {
+        let deliveries = Fairness::weak("deliveries", |_, action: &Action| {
+            matches!(action, ActorModelAction::Deliver { dst, .. } if *dst == 0.into()).then_some(0)
+        });
+        let check = actors(booting(duplicates, 1, is_patient)).fairness(deliveries);
+        let check = check.property(Property::holds(GOAL, Condition::eventually(is_served)));
+        assert_eq!(
+            property(&check.clone().check(), GOAL).holds,
+            Some(is_patient)
+        );
+        check.assume_redelivery().assert_properties();
+    }
+}
+
 /// A message of the protocols below.
 trait Request: Clone + Debug + Eq + Hash + Ord + std::marker::Send + Sync + 'static {
     fn request() -> Self;

@@ -158,17 +158,23 @@ fn timers_obey_their_durations_without_being_asked() {
 }
 
 #[test]
-fn timers_take_turns_if_one_without_a_duration_is_set_only_after_many_states() {
+fn one_timer_without_a_duration_does_not_turn_off_the_durations_of_the_others() {
     let tick = SetFor(0, 1, 1);
-    let rules = script(&[
-        (0, Start, &[tick]),
-        (ANY, Timer(0), &[Increment, tick]),
-        (250, Timer(0), &[Set(1)]),
-        (250, Timer(1), &[Increment]),
-    ]);
-    let check = actors(lossy([rules])).partial_synchrony();
-    let report = check.liveness(first_reaches(251)).assert_properties();
-    (property(&report, GOAL).reason.concat()).assert_contains("timeouts");
+    for (count, unusable) in [(0, SetFor(1, 0, 5)), (0, Set(1)), (250, Set(1))] {
+        let rules = script(&[
+            (0, Start, &[tick]),
+            (ANY, Timer(0), &[Increment, tick]),
+            (count, Timer(0), &[unusable]),
+            (count, Timer(1), &[Increment]),
+        ]);
+        let check = actors(lossy([rules])).partial_synchrony();
+        let check = check.liveness(first_reaches(u32::from(count) + 1));
+        let report = check.clone().check();
+        assert_eq!(holds(&report, GOAL), None);
+        let reason = property(&report, GOAL).reason.concat();
+        reason.assert_contains_all(&["The timer 1 has no", "`ModelCheck::timers_take_turns`"]);
+        check.timers_take_turns().assert_properties();
+    }
 }
 
 #[test]

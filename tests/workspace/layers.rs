@@ -91,7 +91,8 @@ fn upward_imports(package: &str, layers: &[&str]) -> Vec<String> {
         } else {
             &[]
         };
-        forbidden_paths(&module, &[below, &layers[..=place]].concat())
+        // Every layer may use the macro `tell`, which imports nothing.
+        forbidden_paths(&module, &[&["tell"], below, &layers[..=place]].concat())
     };
     layers.iter().enumerate().flat_map(of_layer).collect()
 }

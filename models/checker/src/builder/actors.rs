@@ -266,8 +266,8 @@ where
     /// | timers | fire at any time | fire only while no message or random choice is pending |
     /// | `bound`, `within_boundary` | apply | are ignored |
     ///
-    /// After stabilisation, timers obey their [durations](ModelCheck::with_durations). If some timer
-    /// has none, as with `model_timeout()`, they all [take turns](ModelCheck::timers_take_turns). An
+    /// After stabilisation, timers obey their [durations](ModelCheck::with_durations). If no timer
+    /// has one, as with `model_timeout()`, they [take turns](ModelCheck::timers_take_turns). An
     /// endless chain of deliveries is a violation.
     ///
     /// The model's `eventually` properties and [`leads_to`](Self::leads_to) need a search of every
@@ -360,8 +360,8 @@ where
 
     /// Demands that each timer obeys the range of durations passed to `set_timer`. If a liveness
     /// property holds, the report then gives the exact worst-case time to reach its goal. A check of
-    /// liveness does this by default, but [lets timers take turns](Self::timers_take_turns) if one
-    /// of them has no duration.
+    /// liveness does this by default, but [lets timers take turns](Self::timers_take_turns) if none
+    /// of them has a duration.
     ///
     /// After stabilisation, a timer that is set with `a..b` expires at any time from `a` to `b`,
     /// both included. A timer that was set before stabilisation has between 0 and `b` left.

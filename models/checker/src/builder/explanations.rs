@@ -23,7 +23,7 @@ const NEEDS_MEMORY: &str = "This search keeps whole states, to compare them with
                             but it may merge different states.";
 const NEEDS_DEPTH: &str = "No run within the depth bound decides it: raise or remove the bound.";
 const HAS_DURATIONS: &str = "This verdict assumes that timers take turns. Their durations are checked \
-                             only if every timer has one, and without `timers_take_turns`.";
+                             only without `timers_take_turns`.";
 const NEEDS_ORDER: &str = "The code must not depend on the order of a hash set or a hash map, on a \
                            clock or on a random number. Use a `BTreeSet` or a `BTreeMap`, or sort.";
 const READS_STABLE_NETWORK: &str = "After stabilisation, the network holds only the messages that have \

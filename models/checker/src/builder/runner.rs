@@ -31,7 +31,7 @@ pub const NEEDS_HINTS: &str = "the model declares no rounds: call `ModelCheck::r
 #[derive(Clone)]
 pub struct Erased {
     pub make: Arc<dyn Fn() -> Check + Send + Sync>,
-    /// For a model in which the search meets a timer without a duration.
+    /// For a model in which the search meets only timers without a duration.
     pub make_with_turns: Arc<dyn Fn() -> Check + Send + Sync>,
     pub choices: Choices,
 }

@@ -14,9 +14,8 @@ use super::verdicts::note;
 use crate::properties::{Checkable, Fairness, Strength};
 use crate::search::FingerprintBits::Bits64;
 use crate::search::arrivals::text::{ByText, is_variant, scan};
-use crate::search::arrivals::{DELIVERIES, FIRST_COPIES, LosslessNetwork, Reader};
 use crate::search::distinct::Distinct;
-use crate::search::erased::{ErasedAction, ErasedState};
+use crate::search::erased::{ErasedAction, ErasedState, LosslessNetwork, Reader};
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 use crate::search::panics::probed;
 
@@ -25,6 +24,10 @@ use crate::search::panics::probed;
 const PROBED_MAX: usize = 10_000;
 
 const REDELIVERIES: &str = "delivery of each message in flight, even if it has arrived before";
+/// The name of the default assumption about deliveries on a duplicating network.
+const FIRST_COPIES: &str = "delivery of each message, but not of its duplicates";
+/// The name of the default assumption about deliveries on any other unordered network.
+const DELIVERIES: &str = "delivery of each message";
 
 type Projection<S> = dyn (Fn(&S) -> &dyn Debug) + Send + Sync;
 

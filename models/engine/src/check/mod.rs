@@ -152,10 +152,10 @@ impl Check {
             .is_some_and(|it| it.durations.is_none() && it.first_durations().divisor() > 0)
     }
 
-    /// Whether the check has used durations by default, but has met a timer that has none.
+    /// Whether the check has used durations by default, but has met only timers that have none.
     pub fn needs_turns(&self) -> bool {
         let durations = self.phases().and_then(|it| it.durations.as_ref());
-        durations.is_some_and(|it| it.is_inferred && it.has_zero())
+        durations.is_some_and(|it| it.is_inferred && it.has_only_zeros())
     }
 
     /// Each delivery in `run` that its receiver ignores before stabilisation, with its index.

@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use stateright::{Model, Path};
 
-use super::arrivals::LosslessNetwork;
 use super::simulate::{take_walks, variant};
 use super::stateright_engine::check_with_stateright;
 use super::{Settings, Walks};
@@ -303,6 +302,95 @@ impl Model for ErasedModel {
         let (states, actions): (Vec<_>, Vec<_>) = path.into_vec().into_iter().unzip();
         let actions: Vec<ErasedAction> = actions.into_iter().flatten().collect();
         self.steps.as_svg(states.first()?, &actions)
+    }
+}
+
+/// A type-erased network that neither orders nor loses messages.
+pub struct LosslessNetwork {
+    pub duplicates: bool,
+    /// Gives each delivery the id of its message, and any other action none.
+    pub identify: Box<Identify>,
+    pub reader: Arc<dyn Reader>,
+}
+
+pub type Identify = dyn Fn(&ErasedAction) -> Option<u64> + Send + Sync;
+
+/// Reads what `Model` does not tell. A method returns `None` if it cannot know the answer.
+pub trait Reader: Send + Sync {
+    /// The number by which [`Self::sent`] names the message that has this delivery and this id.
+    fn key(&self, delivery: &ErasedAction, id: u64) -> Option<u64>;
+
+    /// The keys of the messages that a step sends on a duplicating network.
+    fn sent(
+        &self,
+        model: &ErasedModel,
+        step: (&ErasedState, &ErasedAction),
+        identify: &Identify,
+    ) -> Option<Vec<u64>>;
+
+    /// How many copies of a message are in flight on a network that does not duplicate.
+    fn copies(&self, state: &ErasedState, delivery: &ErasedAction) -> Option<usize>;
+
+    /// For a delivery that is no step, whether its receiver is up and ignores it. `offered` has all
+    /// actions of the state.
+    fn ignores(
+        &self,
+        model: &ErasedModel,
+        step: (&ErasedState, &ErasedAction),
+        offered: &[ErasedAction],
+    ) -> Option<bool>;
+
+    /// True only if two states differ at most in the last delivered message.
+    fn are_alike(&self, state: &ErasedState, next: &ErasedState) -> bool;
+}
+
+impl LosslessNetwork {
+    /// The same network for a model that wraps this network's model in another [`ErasedModel`].
+    fn erased_again(self: &Arc<Self>) -> Self {
+        let inner = Arc::clone(self);
+        Self {
+            duplicates: self.duplicates,
+            identify: Box::new(move |action| (inner.identify)(action.revealed())),
+            reader: Arc::new(ErasedAgain(Arc::clone(self))),
+        }
+    }
+}
+
+/// Removes one layer of erasure, and asks the inner model's reader.
+struct ErasedAgain(Arc<LosslessNetwork>);
+
+impl Reader for ErasedAgain {
+    fn key(&self, delivery: &ErasedAction, id: u64) -> Option<u64> {
+        self.0.reader.key(delivery.revealed(), id)
+    }
+
+    fn sent(
+        &self,
+        model: &ErasedModel,
+        (state, action): (&ErasedState, &ErasedAction),
+        _: &Identify,
+    ) -> Option<Vec<u64>> {
+        let step = (state.revealed(), action.revealed());
+        self.0.reader.sent(model.revealed(), step, &self.0.identify)
+    }
+
+    fn copies(&self, state: &ErasedState, delivery: &ErasedAction) -> Option<usize> {
+        self.0.reader.copies(state.revealed(), delivery.revealed())
+    }
+
+    fn ignores(
+        &self,
+        model: &ErasedModel,
+        (state, delivery): (&ErasedState, &ErasedAction),
+        offered: &[ErasedAction],
+    ) -> Option<bool> {
+        let offered: Vec<ErasedAction> = offered.iter().map(ErasedAction::cloned).collect();
+        let step = (state.revealed(), delivery.revealed());
+        self.0.reader.ignores(model.revealed(), step, &offered)
+    }
+
+    fn are_alike(&self, state: &ErasedState, next: &ErasedState) -> bool {
+        self.0.reader.are_alike(state.revealed(), next.revealed())
     }
 }
 

@@ -7,12 +7,11 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use stateright::Model;
 
-use super::network::LosslessNetwork;
 use super::text::is_fault;
 use crate::properties::Fairness;
 use crate::search::FingerprintBits::Bits64;
 use crate::search::distinct::{Distinct, lock};
-use crate::search::erased::{ErasedAction, ErasedModel, ErasedState};
+use crate::search::erased::{ErasedAction, ErasedModel, ErasedState, LosslessNetwork};
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 
 /// A state of the model.

@@ -9,6 +9,8 @@
 //! them. Its violations are real, because it assumes more. Its passes are checked again on
 //! [`Tracking`], which pairs each state with the messages that have arrived.
 
+use std::hash::Hash;
+
 use stateright::Model;
 
 use super::Settings;
@@ -17,21 +19,22 @@ use super::identities::Comparison;
 use super::model_stepper::explore_model;
 use crate::properties::validate::{Treated, treated, validate};
 use crate::properties::{
-    Answer, Condition, End, Exploration, Fairness, NO_DEADLOCK, Parts, Property, Run,
+    Answer, Condition, End, Exploration, Fairness, NO_DEADLOCK, Parts, Property, Run, Verdict,
 };
 
+mod consuming;
 mod graph;
-mod network;
 pub mod text;
 mod tracking;
+mod values;
 
-pub use network::{ByValue, LosslessNetwork, Reader};
+use consuming::Consuming;
 use tracking::Tracking;
+pub use values::ByValue;
 
-/// The name of the default assumption about deliveries on a duplicating network.
-pub const FIRST_COPIES: &str = "delivery of each message, but not of its duplicates";
-/// The name of the default assumption about deliveries on any other unordered network.
-pub const DELIVERIES: &str = "delivery of each message";
+/// Liveness is decided only when a search ends, but most counterexamples are short. The search of
+/// arrivals therefore first looks for one among this many states.
+const EARLY_STATES: usize = 2048;
 
 const HIDES_STEPS: &str = "It holds only if a message that has arrived is sent again, or if a \
     delivery that the model refuses is not an ignored message. The model's text does not show \
@@ -65,10 +68,6 @@ pub struct Remarks {
     pub ignored: Vec<Ignored>,
 }
 
-fn is_delivery_assumption(it: &Fairness<ErasedModel>) -> bool {
-    [FIRST_COPIES, DELIVERIES].contains(&it.name)
-}
-
 fn is_eventually(property: &Property<ErasedModel>) -> bool {
     matches!(property.condition, Condition::Eventually(_))
 }
@@ -87,17 +86,16 @@ pub fn check_again(
     if !matches!(found.end, End::Exhausted | End::Boundary(_)) {
         return remarks;
     }
-    let demands_deliveries = fairness.iter().any(is_delivery_assumption);
-    let mut open = Vec::new();
-    for verdict in found
-        .verdicts
-        .iter()
-        .filter(|it| it.answer != Answer::Fails)
-    {
-        let condition = &verdict.property.condition;
-        let needs_fairness = condition.is_liveness() && !condition.is_stays_reachable();
-        if (needs_fairness && demands_deliveries) || verdict.property.name == NO_DEADLOCK {
-            open.push(verdict.property.clone());
+    let (mut open, mut reachable) = (Vec::new(), Vec::new());
+    for verdict in &found.verdicts {
+        let (property, condition) = (&verdict.property, &verdict.property.condition);
+        if verdict.answer == Answer::Fails {
+            continue;
+        }
+        if condition.is_stays_reachable() {
+            reachable.push(property.clone());
+        } else if condition.is_liveness() || property.name == NO_DEADLOCK {
+            open.push(property.clone());
         }
     }
     let mut settings = settings.clone();
@@ -113,7 +111,68 @@ pub fn check_again(
     } else {
         search(&tracking, &open, &settings, found, &mut remarks);
     }
+    // On a network that duplicates, a run can really deliver any message again.
+    if let Some(consuming) = Consuming::of(model).filter(|_| !reachable.is_empty()) {
+        search_reachability(&consuming, &reachable, &settings, found, &mut remarks);
+    }
     remarks
+}
+
+/// What a second search has found about one property, in terms of the original model.
+struct Second {
+    property: &'static str,
+    answer: Answer,
+    witness: Option<Run<ErasedModel>>,
+    ignored: Vec<Ignored>,
+    /// Whether the counterexample needs something that the model does not show.
+    rests_on_guess: bool,
+    is_ambiguous: bool,
+    meets_limit: bool,
+}
+
+impl Second {
+    /// Replaces the first search's verdict, unless this one confirms it.
+    fn correct(self, found: &mut Exploration<ErasedModel>, remarks: &mut Remarks) {
+        let why_undecided = match self.answer {
+            Answer::Fails if self.rests_on_guess => Some(HIDES_STEPS),
+            Answer::Fails => None,
+            _ if self.meets_limit => Some(MEETS_LIMIT),
+            _ if self.is_ambiguous => Some(AMBIGUOUS),
+            Answer::Holds => return,
+            _ => None,
+        };
+        let mut verdicts = found.verdicts.iter_mut();
+        let verdict = verdicts.find(|it| it.property.name == self.property);
+        let verdict = verdict.expect("the first search has the property");
+        (verdict.answer, verdict.witness) = (self.answer, self.witness);
+        verdict.is_vacuous = false;
+        if let Some(why) = why_undecided {
+            (verdict.answer, verdict.witness) = (Answer::Undecided, None);
+            remarks.undecided.push((self.property, why));
+        } else {
+            remarks.ignored.extend(self.ignored);
+        }
+    }
+}
+
+/// Searches within the time that `found` has left. Also returns whether a limit stops the search.
+fn explore_again<M>(
+    parts: Parts<'_, M>,
+    settings: &Settings<'_>,
+    found: &mut Exploration<ErasedModel>,
+) -> (Vec<Verdict<M>>, bool)
+where
+    M: Model<State: Clone + Hash + PartialEq + Send, Action: Clone + Send> + Sync,
+{
+    let mut settings = settings.clone();
+    settings.time_max = (settings.time_max).map(|it| it.saturating_sub(found.progress.elapsed));
+    let again = explore_model(parts, None, &settings);
+    found.progress.elapsed += again.progress.elapsed;
+    let meets_limit = !matches!(again.end, End::Exhausted | End::Boundary(_) | End::Found);
+    if meets_limit {
+        found.end = again.end;
+    }
+    (again.verdicts, meets_limit)
 }
 
 /// Replaces each verdict in `found` that `tracking` does not confirm.
@@ -124,36 +183,57 @@ fn search(
     found: &mut Exploration<ErasedModel>,
     remarks: &mut Remarks,
 ) {
-    let mut settings = settings.clone();
-    settings.time_max = (settings.time_max).map(|it| it.saturating_sub(found.progress.elapsed));
     let lifted = Vec::from_iter(properties.iter().map(Tracking::property));
-    let again = explore_model((tracking, &lifted, &tracking.fairness()), None, &settings);
-    found.progress.elapsed += again.progress.elapsed;
-    let meets_limit = !matches!(again.end, End::Exhausted | End::Boundary(_) | End::Found);
-    if meets_limit {
-        found.end = again.end;
+    let parts = (tracking, &lifted[..], &tracking.fairness()[..]);
+    let early = explore_model(parts, None, &settings.clone().with_states_max(EARLY_STATES));
+    found.progress.elapsed += early.progress.elapsed;
+    let is_refuted = |it: &Verdict<Tracking>| {
+        (it.counterexample()).is_some_and(|run| !tracking.rests_on_guess(run))
+    };
+    let is_complete = matches!(early.end, End::Exhausted | End::Boundary(_));
+    let (verdicts, meets_limit) = if is_complete || early.verdicts.iter().all(is_refuted) {
+        (early.verdicts, false)
+    } else {
+        explore_again(parts, settings, found)
+    };
+    for verdict in verdicts {
+        let (property, run) = (verdict.property.name, verdict.counterexample());
+        let second = Second {
+            property,
+            answer: verdict.answer,
+            witness: verdict.witness.as_ref().map(|it| tracking.untracked(it)),
+            ignored: run.map_or_else(Vec::new, |it| tracking.ignored_in(property, it)),
+            rests_on_guess: run.is_some_and(|it| tracking.rests_on_guess(it)),
+            is_ambiguous: tracking.is_ambiguous(),
+            meets_limit,
+        };
+        second.correct(found, remarks);
     }
-    for verdict in &mut found.verdicts {
-        let property = verdict.property.name;
-        let Some(own) = again.verdict(property) else {
-            continue;
+}
+
+/// Like [`search`], for properties of the kind `stays_reachable`.
+fn search_reachability(
+    consuming: &Consuming,
+    properties: &[Property<ErasedModel>],
+    settings: &Settings<'_>,
+    found: &mut Exploration<ErasedModel>,
+    remarks: &mut Remarks,
+) {
+    let lifted = Vec::from_iter(properties.iter().map(Consuming::property));
+    let (verdicts, meets_limit) = explore_again((consuming, &lifted, &[]), settings, found);
+    for verdict in verdicts {
+        let (property, run) = (verdict.property.name, verdict.counterexample());
+        let (witness, ignored) = run.map(|it| consuming.original_run(property, it)).unzip();
+        let second = Second {
+            property,
+            answer: verdict.answer,
+            witness,
+            ignored: ignored.unwrap_or_default(),
+            rests_on_guess: run.is_some_and(|it| consuming.rests_on_guess(it)),
+            is_ambiguous: consuming.is_ambiguous(),
+            meets_limit,
         };
-        let why_undecided = match own.counterexample() {
-            Some(run) if tracking.rests_on_guess(run) => Some(HIDES_STEPS),
-            Some(_) => None,
-            None if meets_limit => Some(MEETS_LIMIT),
-            None if tracking.is_ambiguous() => Some(AMBIGUOUS),
-            None if own.holds() => continue,
-            None => None,
-        };
-        (verdict.answer, verdict.is_vacuous) = (own.answer, false);
-        verdict.witness = own.witness.as_ref().map(|it| tracking.untracked(it));
-        if let Some(why) = why_undecided {
-            (verdict.answer, verdict.witness) = (Answer::Undecided, None);
-            remarks.undecided.push((property, why));
-        } else if let Some(run) = own.counterexample() {
-            remarks.ignored.extend(tracking.ignored_in(property, run));
-        }
+        second.correct(found, remarks);
     }
 }
 

@@ -6,9 +6,8 @@ use std::fmt::{self, Debug, Write};
 use itertools::Itertools;
 use stateright::Model;
 
-use super::network::{Identify, Reader};
 use crate::search::FingerprintBits::Bits64;
-use crate::search::erased::{ErasedAction, ErasedModel, ErasedState};
+use crate::search::erased::{ErasedAction, ErasedModel, ErasedState, Identify, Reader};
 use crate::search::fingerprint::fingerprint;
 
 /// Formats `value` with `Debug`, and calls `take` on each string that the formatter writes, such as

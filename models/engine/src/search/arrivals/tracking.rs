@@ -1,6 +1,6 @@
 //! A model whose states also say which messages in flight have already arrived.
 //!
-//! Such a message may be delivered again, but the default fairness does not demand that. More
+//! Such a message may be delivered again, but no fairness assumption demands that. More
 //! arrived messages therefore mean fewer obligations, and allow the same steps. For that reason, a
 //! message whose delivery would change nothing counts as arrived at once, without a step. Every run
 //! of this model is thus also a path of the original one.
@@ -12,8 +12,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use derive_where::derive_where;
 use stateright::Model;
 
+use super::Ignored;
 use super::graph::{Edge, Graph, Message};
-use super::{Ignored, is_delivery_assumption};
 use crate::properties::validate::steps;
 use crate::properties::{
     Condition, Fairness, NO_DEADLOCK, OnCase, OnState, OnStep, Predicate, Property, Run,
@@ -207,13 +207,11 @@ impl Tracking {
 
     pub fn fairness(&self) -> Vec<Fairness<Self>> {
         let lifted = |(at, it): (usize, &Fairness<ErasedModel>)| -> Fairness<Self> {
-            // A user's own assumption about deliveries covers what it says.
-            let covers_optional = !is_delivery_assumption(it);
             Fairness {
                 name: it.name,
                 strength: it.strength,
                 class: Arc::new(move |own, step| {
-                    own.edge(step).classes[at].filter(|_| covers_optional || !step.is_optional)
+                    own.edge(step).classes[at].filter(|_| !step.is_optional)
                 }),
             }
         };

@@ -38,7 +38,8 @@ impl Synchrony {
         }
         if self.durations.is_none() && !assumed.timers_take_turns {
             let seen = self.first_durations();
-            if !seen.has_zero() {
+            // If only some timers have durations, the search is undecided and names another one.
+            if !seen.has_only_zeros() {
                 self.durations = Some(Durations::inferred_from(&seen));
             }
         }
@@ -46,8 +47,8 @@ impl Synchrony {
 
     /// The durations that timers get in the first few states, at a resolution of 1 ns.
     ///
-    /// The limit hides nothing: a search starts again if it meets a timer without a duration, and
-    /// is undecided if it needs a finer resolution.
+    /// The limit hides nothing: a search starts again if no timer that it meets has a duration, and
+    /// is undecided if only some have one, or if it needs a finer resolution.
     pub(crate) fn first_durations(&self) -> Durations {
         const STATES_MAX: usize = 200;
         let seen = Durations::new(Duration::from_nanos(1), false);

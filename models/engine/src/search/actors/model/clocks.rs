@@ -62,9 +62,9 @@ impl Durations {
         self.seen.divisor.load(Ordering::Relaxed)
     }
 
-    /// Whether some timer has had no positive least duration, as with `model_timeout()`.
-    pub(crate) fn has_zero(&self) -> bool {
-        self.seen.has_zero.load(Ordering::Relaxed)
+    /// Whether timers have been set, and all without a duration, as with `model_timeout()`.
+    pub(crate) fn has_only_zeros(&self) -> bool {
+        self.seen.has_zero.load(Ordering::Relaxed) && self.divisor() == 0
     }
 
     /// The [refusal](Self::refusal), with the way around it.
