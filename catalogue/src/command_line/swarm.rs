@@ -262,6 +262,7 @@ pub fn print_summary(swarms: &[ShortSwarm<'_>]) {
 #[cfg(test)]
 mod tests {
     use clap::{ArgAction, Args};
+    use quorate_test_support::with_captured_output;
     use serde::Serialize;
     use stateright::Model;
 
@@ -348,59 +349,66 @@ mod tests {
 
     #[test]
     fn the_default_run_fails_on_a_bug_that_needs_two_features_which_no_instance_combines() {
-        for (words, expected) in [
-            ("check counter --instance default", Outcome::AsExpected),
-            ("simulate counter", Outcome::AsExpected),
-            ("", Outcome::NotAsExpected),
-            ("simulate counter --swarm", Outcome::NotAsExpected),
-        ] {
-            assert_eq!(
-                outcome(&[&Counters::<4>], words).expect(words),
-                expected,
-                "{words}"
-            );
-            assert_eq!(
-                outcome(&[&Counters::<5>], words).expect(words),
-                Outcome::AsExpected,
-                "{words}"
-            );
-        }
+        with_captured_output(|| {
+            for (words, expected) in [
+                ("check counter --instance default", Outcome::AsExpected),
+                ("simulate counter", Outcome::AsExpected),
+                ("", Outcome::NotAsExpected),
+                ("simulate counter --swarm", Outcome::NotAsExpected),
+            ] {
+                assert_eq!(
+                    outcome(&[&Counters::<4>], words).expect(words),
+                    expected,
+                    "{words}"
+                );
+                assert_eq!(
+                    outcome(&[&Counters::<5>], words).expect(words),
+                    Outcome::AsExpected,
+                    "{words}"
+                );
+            }
+        });
     }
 
     #[test]
     fn the_first_failing_seed_is_the_same_for_any_threads_and_fails_alone() {
-        let [one, four] = [1, 4].map(|threads| {
-            let settings = Settings {
-                threads,
-                ..Settings::default()
-            };
-            let swarm = ShortSwarm::run(&Counters::<4>, false, &settings).expect("valid flags");
-            (swarm.walks() - 1, swarm.report.instance)
+        with_captured_output(|| {
+            let [one, four] = [1, 4].map(|threads| {
+                let settings = Settings {
+                    threads,
+                    ..Settings::default()
+                };
+                let swarm = ShortSwarm::run(&Counters::<4>, false, &settings).expect("valid flags");
+                (swarm.walks() - 1, swarm.report.instance)
+            });
+            assert_eq!(one, four);
+            assert_eq!(one.1, "default extra=3 fast=true");
+            let alone = format!("simulate counter --swarm --seed {} --seeds 1", one.0);
+            assert_eq!(
+                outcome(&[&Counters::<4>], &alone).expect("valid flags"),
+                Outcome::NotAsExpected
+            );
         });
-        assert_eq!(one, four);
-        assert_eq!(one.1, "default extra=3 fast=true");
-        let alone = format!("simulate counter --swarm --seed {} --seeds 1", one.0);
-        assert_eq!(
-            outcome(&[&Counters::<4>], &alone).expect("valid flags"),
-            Outcome::NotAsExpected
-        );
     }
 
     #[test]
     fn a_swarm_counts_the_walks_with_an_event_and_the_default_run_fails_without_one() {
-        let walks = |entry| {
-            let swarm = ShortSwarm::run(entry, false, &Settings::default()).expect("valid flags");
-            let event = swarm.report.properties.last().expect("the event");
-            let number = event.reason[0].split(' ').find_map(|it| it.parse().ok());
-            (swarm.outcome(), number.expect("a count"))
-        };
-        assert!(matches!(
-            walks(&Counters::<5>),
-            (Outcome::AsExpected, 5..25)
-        ));
-        assert_eq!(walks(&Counters::<6>), (Outcome::NotAsExpected, 0));
-        let failed = outcome(&[&Counters::<6>], "").expect("valid flags");
-        assert_eq!(failed, Outcome::NotAsExpected);
+        with_captured_output(|| {
+            let walks = |entry| {
+                let swarm =
+                    ShortSwarm::run(entry, false, &Settings::default()).expect("valid flags");
+                let event = swarm.report.properties.last().expect("the event");
+                let number = event.reason[0].split(' ').find_map(|it| it.parse().ok());
+                (swarm.outcome(), number.expect("a count"))
+            };
+            assert!(matches!(
+                walks(&Counters::<5>),
+                (Outcome::AsExpected, 5..25)
+            ));
+            assert_eq!(walks(&Counters::<6>), (Outcome::NotAsExpected, 0));
+            let failed = outcome(&[&Counters::<6>], "").expect("valid flags");
+            assert_eq!(failed, Outcome::NotAsExpected);
+        });
     }
 
     #[test]
