@@ -42,7 +42,14 @@ fn as_check(
     syntax: &Command,
     mut arguments: Vec<OsString>,
 ) -> Option<ArgMatches> {
-    if !arguments.get(1)?.as_encoded_bytes().starts_with(b"--") {
+    let starts_with_flag = arguments.get(1)?.as_encoded_bytes().starts_with(b"--");
+    let is_command = |word: &OsString| syntax.find_subcommand(word).is_some();
+    let asks_for_help = |word: &OsString| word == "--help" || word == "-h" || word == "--version";
+    if !starts_with_flag
+        || arguments[1..]
+            .iter()
+            .any(|it| is_command(it) || asks_for_help(it))
+    {
         return None;
     }
     arguments.insert(1, "check".into());
