@@ -18,6 +18,7 @@ pub fn trials() -> Vec<Trial> {
         a_workload_without_final_reads_is_undecided,
         each_read_of_a_counter_must_be_within_its_bounds,
         the_final_reads_of_a_counter_must_agree_on_a_possible_sum,
+        a_final_read_among_too_many_possible_sums_does_not_pass,
         a_queue_lists_its_lost_unexpected_and_duplicated_elements,
         a_drain_is_a_sequence_of_dequeues,
         each_key_has_its_own_verdict,
@@ -216,6 +217,22 @@ fn the_final_reads_of_a_counter_must_agree_on_a_possible_sum() {
     check(history(6, 3, 3), flags).expect(1, "6 on line 3 (expected 0 to 5)");
     check(history(0, 8, 8), flags).expect(1, "8 on line 9 (expected 3 or 13)");
     check(history(0, 3, 13), flags).expect(1, "2 divergent");
+}
+
+fn a_final_read_among_too_many_possible_sums_does_not_pass() {
+    let history = |unknown: u32, read: i32| {
+        let adds = (1..=unknown).map(|power| format!("{power} lose add {}; ", 1 << power));
+        edn(&format!(
+            "{}0 do read nil -> {read}",
+            adds.collect::<String>()
+        ))
+    };
+    let flags = "--workload g-counter";
+    // Every possible sum is even.
+    check(history(8, 2), flags).expect(0, "holds");
+    check(history(8, 3), flags).expect(1, "wrong-sum");
+    check(history(9, 3), flags).expect(3, "too many possible sums");
+    check(history(9, 5000), flags).expect(1, "wrong-sum");
 }
 
 fn a_queue_lists_its_lost_unexpected_and_duplicated_elements() {

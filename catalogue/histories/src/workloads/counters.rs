@@ -11,8 +11,9 @@ use crate::datum::Data;
 type Range = (i128, i128);
 
 /// The most ranges that `possible_sums` keeps. If there are more, it merges them all into one. The
-/// merged range includes impossible sums, so the check may then miss a wrong value.
+/// merged range includes impossible sums, so the check can then refute a read, but not confirm it.
 const RANGES_MAX: usize = 256;
+const TOO_MANY_SUMS: &str = "the adds with unknown outcomes have too many possible sums";
 
 /// Running totals of a counter's `add` operations, in time order. Each `Range` is
 /// `(sum of the negative amounts so far, sum of the positive amounts so far)`.
@@ -51,8 +52,13 @@ fn result(call: &Call<Counter>) -> Option<i128> {
 }
 
 /// The counter's possible values. Each value includes every `add` acknowledged before `moment`,
-/// plus some subset of the other `add` operations.
-fn possible_sums(initial: i128, operations: &[Call<Counter>], moment: Moment) -> Vec<Range> {
+/// plus some subset of the other `add` operations. Also returns whether the ranges are exact.
+fn possible_sums(
+    initial: i128,
+    operations: &[Call<Counter>],
+    moment: Moment,
+) -> (Vec<Range>, bool) {
+    let mut is_exact = true;
     let mut certain = initial;
     let mut ranges = vec![(0, 0)];
     for call in operations {
@@ -74,10 +80,12 @@ fn possible_sums(initial: i128, operations: &[Call<Counter>], moment: Moment) ->
         ranges = joined.collect();
         if ranges.len() > RANGES_MAX {
             ranges = vec![(ranges[0].0, ranges[ranges.len() - 1].1)];
+            is_exact = false;
         }
     }
     let ranges = ranges.into_iter();
-    (ranges.map(|(low, high)| (low + certain, high + certain))).collect()
+    let sums = ranges.map(|(low, high)| (low + certain, high + certain));
+    (sums.collect(), is_exact)
 }
 
 impl Workloads for Counter {
@@ -139,9 +147,13 @@ fn check_final_reads(
     let finals = final_reads(operations, origins, &CounterRequest::Read);
     summary.counts.push(("final read", finals.len()));
     summary.has_guessed_final_reads = finals.iter().any(|at| !origins[*at].is_final);
-    summary.undecided = finals.is_empty().then_some(NO_FINAL_READ);
     let first = finals.iter().map(|at| operations[*at].invoked).min();
-    let sums = possible_sums(initial, operations, first.unwrap_or(0));
+    let (sums, is_exact) = possible_sums(initial, operations, first.unwrap_or(0));
+    if finals.is_empty() {
+        summary.undecided = Some(NO_FINAL_READ);
+    } else if !is_exact {
+        summary.undecided = Some(TOO_MANY_SUMS);
+    }
     let expected = sums.iter().map(|(low, high)| match low == high {
         true => low.to_string(),
         false => format!("{low} to {high}"),
