@@ -7,7 +7,7 @@
 //!
 //! A search of the model itself comes first, so that its states are counted as Stateright counts
 //! them. Its violations are real, because it assumes more. Its passes are checked again on
-//! [`Tracking`], which pairs each state with the messages that have arrived.
+//! `Tracking`, which pairs each state with the messages that have arrived.
 
 use std::hash::Hash;
 
@@ -263,7 +263,7 @@ pub fn is_witness(
     })
 }
 
-/// How the cycle of `run` treats each fairness assumption. Unlike [`treated`], this knows that a
+/// How the cycle of `run` treats each fairness assumption. Unlike `treated`, this knows that a
 /// message need not arrive again.
 pub fn treatment(
     parts @ (model, _, fairness): Parts<'_, ErasedModel>,
