@@ -39,7 +39,8 @@ fn result(arguments: &str) -> (i32, Vec<Value>) {
 fn every_flag_means_the_same_before_and_after_the_model() {
     let values = [
         ("--engine", "stateright"),
-        ("--search", "full"),
+        // After stabilisation, a full search takes many seconds.
+        ("--search", "full --early-safety"),
         ("--property", "forgets"),
         ("--threads", "1"),
         ("--time", "600"),

@@ -46,9 +46,15 @@ fn command(arguments: &str) -> std::process::Command {
     command
 }
 
-/// The exit status, and the standard output followed by the standard error.
+/// The exit status, and the standard output followed by the standard error. The lines of progress
+/// are left out, because their number depends on the machine's speed.
 fn run(arguments: &str) -> (i32, String) {
-    status_and_text(&mut command(arguments))
+    let (status, text) = status_and_text(&mut command(arguments));
+    let is_progress = |line: &str| {
+        line.contains(" per second, frontier ") || line.ends_with(" states generated\n")
+    };
+    let lines = text.split_inclusive('\n').filter(|line| !is_progress(line));
+    (status, lines.collect())
 }
 
 /// Asserts the exit status of a command, and returns its output.
