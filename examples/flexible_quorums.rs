@@ -6,7 +6,7 @@ use std::time::Duration;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{Configuration, Published, Purpose, Raft, Rules};
 use quorate::replicated_log::{ClientId, Limits, Output, Proposal, Register, Request};
-use quorate_actors::{adapter::Code, raft};
+use quorate_actors::Variant;
 use quorate_node::deployment::{Bench, Deployment, Error, Measurement};
 
 /// An election needs three of the four servers, and every other decision needs two.
@@ -21,14 +21,15 @@ impl Rules for Flexible {
     }
 }
 
-fn check(rules: &'static dyn Rules) -> ExitCode {
-    // The fields are the flags of `cargo actors check raft`.
-    let mut size = raft::Size::default();
-    size.servers = 4;
-    size.commands = 0;
-    size.rounds = true;
-    raft::check(size, Code::with_rules(rules)).main_with_args(["flexible-quorums"])
-}
+/// The flags of `cargo actors check raft`, for three searches with four servers.
+const CHECKS: [&str; 3] = [
+    // A crash loses the writes that are not synced yet.
+    "--servers 4 --terms 2 --commands 0 --entries 1 --rounds",
+    // Figure 8 of Raft's paper needs four terms, and one entry in each message.
+    "--servers 4 --terms 4 --commands 0 --entries 2 --single-entries --rounds --lost-writes none",
+    // Liveness, also with a server down.
+    "--servers 4 --terms 1 --commands 0 --early-safety --lost-writes none",
+];
 
 fn measure(rules: &'static dyn Rules) -> Result<Measurement, Error> {
     let raft = Raft::<Register>::new(4, Limits::default()).expect("4 is valid");
@@ -51,8 +52,8 @@ fn answers(sent: &Request<Register>, output: &Output<Register>) -> bool {
 }
 
 fn main() -> Result<ExitCode, Error> {
-    let status = check(&Flexible);
-    if status == ExitCode::SUCCESS {
+    let status = Variant::raft(&Flexible).checks(CHECKS).main();
+    if status == ExitCode::SUCCESS && std::env::args_os().len() == 1 {
         println!("majorities: {}", measure(&Published)?);
         println!("flexible:   {}", measure(&Flexible)?);
     }

@@ -169,7 +169,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
     fn start(&mut self, durable: Durable) {
         let epoch = self.protocol.rules.epoch(durable.epoch);
         self.state.epoch = epoch;
-        self.persist(Record::Started { epoch });
+        self.write(Record::Started { epoch });
         for (transaction, participants) in durable.committed {
             self.emit(Output::Decided(transaction, Decision::Commit));
             self.await_acknowledgements(transaction, participants);
@@ -266,7 +266,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
         unacknowledged.remove(&from);
         if self.protocol.rules.forgets(unacknowledged.len()) {
             self.state.transactions.remove(&transaction);
-            self.append(Record::End { transaction });
+            self.write(Record::End { transaction });
         }
     }
 
@@ -291,7 +291,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
 
     /// Commits by forcing a Commit record. No process learns the decision before it is durable.
     fn commit(&mut self, transaction: TransactionId, participants: BTreeSet<ProcessId>) {
-        self.persist(Record::Commit {
+        self.write(Record::Commit {
             transaction,
             participants: participants.clone(),
         });

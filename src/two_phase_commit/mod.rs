@@ -200,6 +200,17 @@ impl<R: Rules> TwoPhaseCommit<R> {
     }
 }
 
+impl<R: Rules, S> Step<'_, TwoPhaseCommit<R>, S> {
+    /// Forces the record or writes it lazily, as [`Rules::forces`] says.
+    fn write(&mut self, record: Record) {
+        if self.protocol.rules.forces(&record) {
+            self.persist(record);
+        } else {
+            self.append(record);
+        }
+    }
+}
+
 impl State {
     /// The transaction whose timer the input may change. `None` if the input may affect several
     /// transactions, or affects none.

@@ -194,7 +194,7 @@ impl<R: Rules> ParticipantStep<'_, R> {
         };
         match vote {
             Vote::Yes if standing != Standing::Prepared => {
-                self.persist(Record::Prepared {
+                self.write(Record::Prepared {
                     transaction,
                     peers: peers.clone(),
                 });
@@ -213,7 +213,7 @@ impl<R: Rules> ParticipantStep<'_, R> {
     fn on_decision(&mut self, transaction: TransactionId, decision: Decision) {
         match (decision, self.standing(transaction)) {
             (Decision::Commit, Standing::Prepared) => {
-                self.persist(Record::Committed { transaction });
+                self.write(Record::Committed { transaction });
                 self.send(COORDINATOR, Message::Acknowledge { transaction });
                 self.finish(transaction, decision);
             }
@@ -225,7 +225,7 @@ impl<R: Rules> ParticipantStep<'_, R> {
             // prepared participant asks for the outcome again, and an unprepared participant
             // forgets the transaction.
             (Decision::Abort, Standing::Prepared | Standing::Working) => {
-                self.append(Record::Aborted { transaction });
+                self.write(Record::Aborted { transaction });
                 self.finish(transaction, decision);
             }
             // Ignore an Abort if there is nothing to abort. Ignore a Commit if this participant has
@@ -273,10 +273,14 @@ impl<R: Rules> ParticipantStep<'_, R> {
         self.send(peer, outcome);
     }
 
-    /// Aborts unilaterally, and forces the record to disk. If a crash could erase the abort, the
-    /// participant might redo the work and vote Yes on a delayed Prepare.
+    /// Aborts unilaterally.
     fn abort_alone(&mut self, transaction: TransactionId) {
-        self.persist(Record::Aborted { transaction });
+        let record = Record::Aborted { transaction };
+        if self.protocol.rules.forces_own_abort() {
+            self.persist(record);
+        } else {
+            self.append(record);
+        }
         self.finish(transaction, Decision::Abort);
     }
 
@@ -301,7 +305,7 @@ impl<R: Rules> ParticipantStep<'_, R> {
         let below = below.max(self.state.watermark);
         let mut older = self.state.statuses.range(..below);
         if older.any(|(_, status)| status.is_finished()) {
-            self.append(Record::Retired { below });
+            self.write(Record::Retired { below });
             forget_finished(&mut self.state.statuses, below);
             self.state.watermark = below;
         }

@@ -3,7 +3,7 @@
 //! The default methods are the published protocol. Mutants override them to show that the model
 //! checker detects the resulting bugs.
 
-use super::{Decision, Phase, Standing, TransactionId, Vote};
+use super::{Decision, Phase, Record, Standing, TransactionId, Vote};
 use auto_impl::auto_impl;
 
 /// The rules of two-phase commit, as pure functions.
@@ -100,6 +100,29 @@ pub trait Rules: Send + Sync {
     /// ids below its watermark, because it may have finished and forgotten those transactions.
     fn retired(&self, transaction: TransactionId, watermark: TransactionId) -> bool {
         transaction < watermark
+    }
+
+    /// Whether a record is *forced*: the process sends and reports nothing more until the record is
+    /// durable. Other records are written lazily, so a crash can lose them.
+    ///
+    /// A record is forced if another process relies on it. Under presumed abort, nobody relies on
+    /// the record of an abort that a participant was told, because a participant that loses it asks
+    /// again and gets the same answer (Mohan, Lindsay, Obermarck 1986, §3).
+    /// [`Rules::forces_own_abort`] covers the other aborts.
+    fn forces(&self, record: &Record) -> bool {
+        match record {
+            Record::Started { .. }
+            | Record::Commit { .. }
+            | Record::Prepared { .. }
+            | Record::Committed { .. } => true,
+            Record::End { .. } | Record::Aborted { .. } | Record::Retired { .. } => false,
+        }
+    }
+
+    /// Whether a participant forces the record of an abort that it has decided itself. If a crash
+    /// could erase that abort, the participant might redo the work and vote Yes on a delayed Prepare.
+    fn forces_own_abort(&self) -> bool {
+        true
     }
 }
 

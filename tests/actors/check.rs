@@ -16,7 +16,8 @@ fn a_check_prints_its_bounds_its_times_and_the_expected_blocking() {
         "5 participants, 1 restart of the coordinator",
         "✓ safety    agreement, stability, validity",
         "before and after stabilisation",
-        "assumption  an actor does not restart if that would exceed the model's size",
+        "assumption  steps that would exceed the model's size are left out:",
+        "restarting an actor",
         "symmetry    120 permutations",
         "within 4,000 ms of stabilisation; deadline 4,200 ms",
         "✗ liveness  nobody blocks if the coordinator stays down (expected)",
@@ -312,7 +313,7 @@ fn a_bound_on_the_logs_leaves_liveness_unchecked_and_says_so() {
         text.assert_contains_all(&[
             "all servers apply a full log",
             "not checked all running",
-            "is not delivered",
+            "delivering ",
         ]);
     }
 }

@@ -77,7 +77,10 @@ fn a_test_confirms_a_model_with_one_call() {
     size.participants = 3;
     let report = two_phase_commit::check(size, Code::default()).assert_with_stateright();
     let comparison = report.properties.last().unwrap();
-    assert_eq!(comparison.reason, ["569 states, if messages are ignored"]);
+    assert_eq!(
+        comparison.reason,
+        ["569 states, apart from their messages in flight"]
+    );
     assert!(report.unchecked.contains(&"nobody stays in doubt"));
 }
 

@@ -10,7 +10,7 @@ use quorate_test_support::Text;
 use crate::{exits_with, report};
 
 const ATOMIC: &str = "disks are atomic";
-const LAZY: &str = "a forced write is synced at once";
+const LAZY: &str = "a sync takes no time";
 const ALL: &str = "a crash loses every write that is not synced yet";
 
 /// The disks of each search of a check that passes.
@@ -80,13 +80,10 @@ fn a_sample_from_the_start_needs_no_goal_that_only_faults_make_false() {
 #[test]
 fn each_command_prints_the_disks_that_it_assumed() {
     for (command, disks) in [
-        (
-            "check 2pc --participants 1",
-            "a crash loses unsynced writes",
-        ),
+        ("check 2pc --participants 1", "a crash loses the writes"),
         ("check raft --servers 1 --lost-writes none", ATOMIC),
-        ("sample paxos --runs 2", "a crash loses unsynced writes"),
-        ("simulate paxos --seeds 2", "a crash loses unsynced writes"),
+        ("sample paxos --runs 2", "a crash loses the writes"),
+        ("simulate paxos --seeds 2", "a crash loses the writes"),
         ("sample paxos --runs 2 --lost-writes all", ALL),
         ("simulate 2pc --seeds 2 --lost-writes all", ALL),
         ("simulate raft --seeds 4 --steps 10", ATOMIC),

@@ -59,6 +59,7 @@ fn every_flag_means_the_same_before_and_after_the_model() {
         ("--percent", "50"),
         ("--sync-ms", "3"),
         ("--plot", "order.svg"),
+        ("--svg", "order-of-flags.svg"),
         ("--address", "no-address"),
         ("--walk", "1"),
     ];
@@ -102,6 +103,14 @@ fn a_report_that_cannot_be_written_is_an_error() {
         .unwrap();
     assert_eq!(output.status.code(), Some(2));
     String::from_utf8_lossy(&output.stderr).assert_contains("the output cannot be written");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_help_that_cannot_be_written_is_an_error() {
+    let mut help = command("--help");
+    let status = help.stdout(File::create("/dev/full").unwrap()).status();
+    assert_eq!(status.unwrap().code(), Some(2));
 }
 
 #[test]

@@ -47,7 +47,7 @@ fn each_help_ends_with_two_or_three_examples_that_work() {
 #[test]
 fn the_short_help_has_only_the_common_flags() {
     let (short, long) = (flags("check raft -h"), flags("check raft --help"));
-    assert!(short.len() <= 14 && long.len() > 35, "{short:?} {long:?}");
+    assert!(short.len() <= 15 && long.len() > 35, "{short:?} {long:?}");
     assert!(short.iter().all(|it| long.contains(it)));
     assert!(short.iter().any(|it| it == "mutant"));
 }
@@ -55,7 +55,7 @@ fn the_short_help_has_only_the_common_flags() {
 #[test]
 fn a_help_omits_the_flags_that_do_not_apply() {
     for (command, omitted) in [
-        ("check paxos", "verbose deep list"),
+        ("check paxos", "deep"),
         ("check multi-paxos", "next-voters"),
         (
             "spawn raft",

@@ -7,11 +7,14 @@ use serde_json::Value;
 
 mod check;
 mod confirmation;
+mod diagrams;
 mod disks;
 mod explore;
 mod flags;
 mod guide;
 mod help;
+mod one_model;
+mod own_rules;
 mod pace;
 mod reports;
 mod sample;
@@ -120,7 +123,15 @@ fn bad_arguments_are_refused_with_their_cause() {
             "no property 'blocks'",
         ),
         ("check paxos --stateright", "--engine stateright"),
-        ("check raft --list", "--list describes the default run"),
+        (
+            "check raft --list --terms 1",
+            "--list describes the default run",
+        ),
+        ("check raft --list --svg run.svg", "cannot be used with"),
+        (
+            "check 2pc --participants 1 --svg no/where.svg",
+            "cannot be written",
+        ),
         ("--verbose --format json", "omit --format"),
         ("check raft --deaf 4", "--deaf exceeds --servers"),
         ("check raft --deaf 1 --servers 2", "needs three servers"),

@@ -52,7 +52,7 @@ fn a_counterexample_ends_with_the_conflict_in_words() {
 
 #[test]
 fn a_run_of_multi_paxos_speaks_of_ballots_and_syncs() {
-    let text = failure("multi-paxos --mutant transfer-is-a-promise");
+    let text = failure("multi-paxos --mutant transfer-is-a-promise --verbose");
     text.assert_contains("leads in ballot");
     text.assert_lacks("term ");
     let text = failure("multi-paxos --mutant compaction-counts-as-a-sync");
@@ -62,7 +62,7 @@ fn a_run_of_multi_paxos_speaks_of_ballots_and_syncs() {
 
 #[test]
 fn a_run_of_raft_names_each_leader_and_each_committed_entry_with_its_term() {
-    failure("raft --mutant votes-for-stale-logs").assert_contains_all(&[
+    failure("raft --mutant votes-for-stale-logs --verbose").assert_contains_all(&[
         "sends Committed(entry 1.1 in term 1)",
         "leaders gains server 2 in term 1",
         "committed gains entry 1.1 in term 1",
@@ -73,4 +73,59 @@ fn a_run_of_raft_names_each_leader_and_each_committed_entry_with_its_term() {
 fn a_panic_has_its_message_and_its_place() {
     failure("raft --mutant omits-a-chunk")
         .assert_contains("must accept the stored snapshot (at src/raft/election.rs:");
+}
+
+#[test]
+fn a_counterexample_has_its_steps_and_final_states_and_verbose_adds_the_rest() {
+    let line = "check raft --mutant votes-twice";
+    let (brief, verbose) = (
+        exits_with(1, line),
+        failure("raft --mutant votes-twice --verbose"),
+    );
+    brief.assert_contains_all(&["6. server 3 receives Vote", "Final state:", "both elected"]);
+    assert!(brief.lines().count() <= 26, "{brief}");
+    for detail in ["server 1 sends RequestVote", "in flight", "assumption"] {
+        brief.assert_lacks(detail);
+        verbose.assert_contains(detail);
+    }
+}
+
+#[test]
+fn a_run_that_violates_an_invariant_and_a_goal_reports_the_invariant_first() {
+    // Any part of a property's name selects it, so this checks safety and liveness together.
+    let text = failure("paxos --mutant adopts-the-lowest-vote --proposers 2 --property a");
+    let (before, after) = text.split_once("✗ liveness").unwrap();
+    before.assert_contains_all(&["✗ safety agreement (violated)", "'A' and 'B' were chosen"]);
+    after.assert_contains("? undecided validity");
+    after.assert_lacks(" 1. ");
+}
+
+#[test]
+fn a_violation_of_liveness_alone_leaves_the_invariants_undecided() {
+    let text = failure("paxos --mutant promises-once --property a");
+    text.assert_contains_all(&["✗ liveness", "? undecided agreement; validity"]);
+    text.assert_lacks("✗ safety");
+}
+
+#[test]
+fn a_report_needs_no_second_reading() {
+    let unwrapped = |arguments| {
+        let text = exits_with(0, arguments);
+        Vec::from_iter(text.split_whitespace()).join(" ")
+    };
+    let commit = unwrapped("check 2pc --participants 1");
+    let raft = unwrapped("check raft --servers 2 --terms 1 --entries 1");
+    commit.assert_lacks("votes do not split");
+    raft.assert_contains_all(&["votes do not split", "are left out: delivering Propose, "]);
+    for awkward in [
+        "lazy writes",
+        "synced at once",
+        "messages are ignored",
+        "named above",
+        "is not delivered",
+        "stabilisation: Heartbeat",
+    ] {
+        commit.assert_lacks(awkward);
+        raft.assert_lacks(awkward);
+    }
 }

@@ -131,7 +131,7 @@ fn a_pass_is_vacuous_if_the_boundary_removes_every_step() {
     assert!(property(&report, "below 3").vacuous);
     assert_eq!(
         report.restrictions[0],
-        "the timer 0 does not fire if that would leave the model's boundary"
+        "steps that would leave the model's boundary are left out: firing the timer 0"
     );
 }
 
@@ -150,7 +150,7 @@ fn a_pass_is_not_vacuous_if_only_the_history_changes() {
 fn a_pass_is_vacuous_if_the_restrictions_remove_every_step() {
     let bounded = checked(&below_3().bound(|count| *count == 0));
     let postponed = checked(&below_3().postpone("ticks", |_| true));
-    bounded.restrictions[0].assert_contains("the timer 0 does not fire if that would exceed");
+    bounded.restrictions[0].assert_contains("size are left out: firing the timer 0");
     postponed.restrictions[0].assert_contains("ticks start at stabilisation");
     for report in [bounded, postponed] {
         assert!(property(&report, "below 3").vacuous);

@@ -79,7 +79,7 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("own-abort-not-forced")
         .summary("a unilateral abort is reported before it is durable")
         .violates(atomic_commit::AGREEMENT, "small-buffered")
-        .bug(not_forced!(Record::Aborted { .. })),
+        .bug(constant_rule!(fn forces_own_abort() -> bool = false)),
     mutant::named("outcome-forgotten-too-early")
         .summary("a late Prepare is accepted after the outcome was forgotten")
         .violates(atomic_commit::STABILITY, "successive")
@@ -222,7 +222,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("commit-not-forced")
         .summary("a commit is acknowledged before it is durable")
         .violates(atomic_commit::STABILITY, "small-buffered")
-        .bug(not_forced!(Record::Committed { .. })),
+        .bug(rule!(
+            fn forces(&self, record: &Record) -> bool {
+                !matches!(record, Record::Committed { .. }) && Published.forces(record)
+            }
+        )),
     mutant::named("promise-forgotten")
         .summary("a participant loses its prepare records in a crash")
         .violates(atomic_commit::AGREEMENT, "small")

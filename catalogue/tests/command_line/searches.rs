@@ -38,7 +38,7 @@ fn a_model_is_summarised_before_the_next_one_is_reported() {
 fn a_report_names_subsumption_and_a_flag_turns_it_off() {
     let (status, text) = interleaved("check raft --terms 1");
     assert_eq!(status, Some(0), "{text}");
-    text.assert_contains(" if messages are ignored)");
+    text.assert_contains(" distinct apart from their messages in flight)");
     let (status, text) = interleaved("--search full check raft --terms 1");
     assert!(
         status == Some(0) && !text.contains("maximal") && !text.contains("symmetr"),

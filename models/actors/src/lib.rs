@@ -17,6 +17,8 @@
 //! check.assert_properties(); // also liveness
 //! ```
 //!
+//! [`Variant`] runs the checks of `cargo actors` on a protocol with rules of your own.
+//!
 //! Each model uses only public items, so you can edit a copy in your own package. Copy its file,
 //! such as `raft.rs`, and the directory `raft/`, which has its flags, search hints and explanations.
 //!
@@ -39,8 +41,8 @@
 //! two-phase commit and Paxos, and for one scenario. With five or more servers, each link also
 //! delivers in order after stabilisation, because there would be too many delivery orders.
 //!
-//! **Disks are atomic**, unless the size has `lost_writes`. The command `check` sets that for
-//! two-phase commit and Paxos, up to their default sizes.
+//! **Disks are atomic**, unless the size has `lost_writes`. The commands of `cargo actors` set
+//! that by default.
 //!
 //! Raft and Multi-Paxos run as in their papers, unless `--deployed` adds the options of real
 //! nodes, such as Pre-Vote. [`faults`] adds lost writes and broken links.
@@ -56,6 +58,8 @@ extern crate self as quorate_actors;
 use quorate_checker::{ModelCheck, PartialSynchrony};
 
 pub mod adapter;
+#[doc(hidden)]
+pub mod command;
 pub mod faults;
 pub mod multi_paxos;
 pub mod mutants;
@@ -74,6 +78,8 @@ pub mod spawn;
 pub mod state_machine;
 pub mod two_phase_commit;
 
+#[doc(inline)]
+pub use command::Variant;
 pub use protocol_model::{Outputs, ProtocolModel};
 
 /// A model of the protocol `P` with its properties and bounds. `H` is Stateright's history type.

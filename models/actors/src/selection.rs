@@ -22,6 +22,7 @@ use crate::{multi_paxos, paxos, raft, two_phase_commit};
 
 mod disks;
 mod lines;
+mod own_rules;
 mod pace;
 mod rows;
 mod scenarios;
@@ -30,6 +31,7 @@ mod tally;
 mod walks;
 
 pub use lines::SampledLine;
+pub use own_rules::OwnRules;
 pub use pace::Pace;
 pub use rows::{Method, Row};
 use scenarios::{NoScenarios, ScenarioFlags};
@@ -64,6 +66,8 @@ pub struct Flags<S: Args, C: Args = NoScenarios> {
     /// Plant a bug from `cargo actors mutants`, by default at a size that detects the bug
     #[arg(long, value_name = "NAME")]
     mutant: Option<String>,
+    #[arg(skip)]
+    rules: Option<OwnRules>,
 }
 
 impl<S: Args + Default, C: Args + Default> Flags<S, C> {
@@ -139,8 +143,8 @@ fn faults(faults: Faults) -> String {
 
 fn disks(disks: Disks) -> &'static str {
     match disks {
-        Some(LostWrites::All) => ", crashes lose unsynced writes",
-        Some(LostWrites::Lazy) => ", lazy writes are lost",
+        Some(LostWrites::All) => ", crashes lose unsynced writes and may precede any sync",
+        Some(LostWrites::Lazy) => ", crashes lose unsynced writes",
         None => "",
     }
 }
@@ -245,6 +249,13 @@ impl Model {
             Self::Paxos(_) => ["paxos", "paxos", "Paxos"],
             Self::Raft(_) => ["raft", "raft", "Raft"],
             Self::MultiPaxos(_) => ["multi-paxos", "multi-paxos", "Multi-Paxos"],
+        };
+        let heading = match (self.rules(), self) {
+            (None, _) => heading,
+            (Some(_), Self::TwoPhaseCommit(_)) => "A variant of two-phase commit",
+            (Some(_), Self::Paxos(_)) => "A variant of Paxos",
+            (Some(_), Self::Raft(_)) => "A variant of Raft",
+            (Some(_), Self::MultiPaxos(_)) => "A variant of Multi-Paxos",
         };
         Names {
             report,
@@ -360,6 +371,10 @@ impl Model {
         | Self::Paxos(Flags { mutant, .. })
         | Self::Raft(Flags { mutant, .. })
         | Self::MultiPaxos(Flags { mutant, .. })) = self;
+        if mutant.is_some() && self.rules().is_some() {
+            let why = "a variant has no planted bugs: omit --mutant";
+            return Err(UsageError(why.to_owned()));
+        }
         let mut known = self.mutants();
         known.extend(self.sampled_lines().into_iter().map(|it| it.mutant));
         known.extend(self.walked_mutants());
@@ -387,6 +402,7 @@ impl Model {
     /// `", as in its paper"` if the model has none of the options that the nodes use, and otherwise nothing.
     pub fn plain(&self) -> &'static str {
         match self.log() {
+            _ if self.rules().is_some() => "",
             Some((_, settings, _))
                 if options(settings, false, false).is_empty() && self.scenario().is_none() =>
             {
@@ -443,7 +459,7 @@ impl Model {
             .find(|it| Some(it.name) == name);
         match (chosen, name) {
             (Some(mutant), _) => Ok(mutant.code),
-            (None, None) => Ok(Code::default()),
+            (None, None) => Ok(self.code_without_mutant()),
             (None, Some(name)) if self.walked_mutants().iter().any(|it| it.mutant == name) => {
                 Err(UsageError(format!("the mutant {name} needs `simulate`")))
             }

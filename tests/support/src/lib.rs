@@ -11,7 +11,7 @@ mod program;
 mod text;
 mod waiting;
 
-pub use captured::{output_of_test, with_captured_output};
+pub use captured::{checking_output, output_of_test, with_captured_output};
 pub use cluster::{Cluster, cluster_file, mesh};
 pub use commands::{
     command_of, fails, in_shell, json_rows, output_with_input, status_and_text, succeeds, words,

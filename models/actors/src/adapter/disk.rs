@@ -26,10 +26,9 @@ type Action<P> = ActorModelAction<MessageOf<P>, <P as Protocol>::Timer, ()>;
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum LostWrites {
-    /// Every write
+    /// Every write that is not synced yet
     All,
-    /// Those that no message waits for: a forced write is synced at once, unless its step has
-    /// already sent a message
+    /// The same, but a sync takes no time if the process waits for it before sending anything
     Lazy,
 }
 
@@ -40,8 +39,8 @@ impl LostWrites {
         match self {
             Self::All => "a crash loses every write that is not synced yet",
             Self::Lazy => {
-                "a crash loses unsynced writes, but a forced write is synced at once unless its \
-                 step has already sent a message"
+                "a crash loses the writes that are not synced yet; a sync takes no time if the \
+                 process waits for it before sending anything"
             }
         }
     }

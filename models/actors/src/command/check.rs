@@ -1,6 +1,7 @@
 //! The command `check`, which prints a few lines for each model.
 
 use std::num::{NonZeroU16, NonZeroU64};
+use std::path::PathBuf;
 use std::slice;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -9,7 +10,6 @@ use std::time::Duration;
 use clap::Args;
 use console::style;
 use itertools::Itertools;
-use quorate_actors::selection::{INSTANCE, Method, Model, Row};
 use quorate_checker::cli::arguments::refusal_of_confirm_liveness;
 use quorate_checker::cli::plan::named_by;
 use quorate_checker::cli::progress::Watch;
@@ -19,14 +19,32 @@ use quorate_checker::report::{Outcome, Report};
 use quorate_checker::tell;
 use quorate_checker::{Engine, Progress, Settings};
 
-use super::report::{kind, print_report, print_worst_run};
+use super::diagram;
+use super::report::{Detail, kind, print_report, print_worst_run};
+use crate::selection::{INSTANCE, Method, Model, Row};
 
 /// The default of `--memory`, in MiB.
 const MEMORY: NonZeroU64 = NonZeroU64::new(8192).expect("it is not 0");
 
-const ASSUMPTIONS: &str = "Until the system stabilises, messages are lost, duplicated and reordered, \
-    processes restart, and timers fire at any moment, apart from those named above. Then faults and \
-    bounds end, and timers have the nodes' durations. Messages then take no time, so votes do not split.";
+/// The most checks that run at a time. Each needs its own memory.
+const LANES_MAX: usize = 4;
+
+/// Introduces the report of a smaller size.
+pub const SMALLER_SIZE: &str = "\nThe same options, at a size at which a crash can lose writes:";
+
+/// What the checks of `models` assume, besides the assumptions that their reports list.
+pub fn assumptions(models: &[Model]) -> String {
+    let consequence = if models.iter().any(Model::is_log) {
+        ", so votes do not split"
+    } else {
+        ""
+    };
+    format!(
+        "Until the system stabilises, messages are lost, duplicated and reordered, processes \
+         restart, and a running timer may fire at any moment. Then faults and bounds end, and timers \
+         have the nodes' durations. Messages then take no time{consequence}."
+    )
+}
 
 /// The flags of the search.
 #[derive(Args, Clone)]
@@ -67,12 +85,15 @@ pub struct Search {
     /// Add the sizes that take minutes to the default run
     #[arg(long, global = true)]
     pub deep: bool,
-    /// Print each check of the default run as a command, with its verdict, states and seconds
+    /// List each check as it ends, and show the effects of each step of a counterexample
     #[arg(long, global = true)]
     pub verbose: bool,
-    /// Print the commands of the default run, one on each line, and run none
+    /// Print the command of each check, one on each line, and run none
     #[arg(long, global = true)]
     pub list: bool,
+    /// Draw the counterexample as a sequence diagram
+    #[arg(long, global = true, value_name = "FILE", conflicts_with = "list")]
+    pub svg: Option<PathBuf>,
     /// Stops the search in place of Ctrl-C.
     #[arg(skip)]
     pub stop: Option<Arc<AtomicBool>>,
@@ -96,9 +117,14 @@ impl Search {
         }
     }
 
-    /// Whether the user has limited the time or the memory.
-    pub fn has_limits(&self) -> bool {
-        self.time.is_some() || self.memory != MEMORY
+    /// The number of checks that run at a time. A limit on time or memory assumes that a search has
+    /// the whole machine, as the large ones do.
+    pub fn lanes(&self) -> usize {
+        if self.time.is_some() || self.memory != MEMORY {
+            1
+        } else {
+            self.limits().threads.min(LANES_MAX)
+        }
     }
 
     /// The same flags, with the threads of one of `lanes` searches that run at a time.
@@ -180,6 +206,26 @@ impl Search {
             || self.search == "full"
     }
 
+    fn refuse_conflicts(&self) -> Result<(), String> {
+        if self.worst_run && (self.format == Format::Json || self.engine != Engine::Quorate) {
+            return Err("--worst-run needs the default --format and --engine".to_owned());
+        }
+        if self.confirm_liveness
+            && let Some(why) = refusal_of_confirm_liveness(self.engine, self.safety)
+        {
+            return Err(why.to_owned());
+        }
+        Ok(())
+    }
+
+    /// Refuses flags that contradict each other or `model`.
+    pub fn validate(&self, model: &Model) -> Result<(), String> {
+        self.refuse_conflicts()?;
+        model.check().map_err(|error| error.0)?;
+        self.select(slice::from_ref(model))?;
+        Ok(())
+    }
+
     fn selects(&self) -> bool {
         self.safety || !self.property.is_empty()
     }
@@ -227,30 +273,23 @@ impl Search {
 
 /// Checks `models`. If they pass, also checks `smaller`, whose disks lose writes.
 pub fn run(models: &[Model], smaller: &[Model], search: &Search) -> Result<Outcome, String> {
-    if search.worst_run && (search.format == Format::Json || search.engine != Engine::Quorate) {
-        return Err("--worst-run needs the default --format and --engine".to_owned());
-    }
-    if search.confirm_liveness
-        && let Some(why) = refusal_of_confirm_liveness(search.engine, search.safety)
-    {
+    search.refuse_conflicts()?;
+    if search.deep {
+        let why = "--deep extends the default run: omit the model, and the flags that select \
+                   properties or a search";
         return Err(why.to_owned());
     }
-    let flags = [
-        (search.deep, "--deep extends"),
-        (search.verbose, "--verbose describes"),
-        (search.list, "--list describes"),
-    ];
-    if let Some((_, flag)) = flags.iter().find(|it| it.0) {
-        return Err(format!(
-            "{flag} the default run: omit the model, and the flags that select properties or a search"
-        ));
+    if search.list {
+        let why = "--list describes the default run, or `check MODEL`: omit the flags that select \
+                   a size, properties or a search";
+        return Err(why.to_owned());
     }
     interrupt::listen();
     interrupt::begin("model", models.len() + smaller.len());
-    let mut reports = check_each(models, search, models.len() == 1)?;
-    let is_passed = |report: &Report| report.outcome() == Outcome::AsExpected;
+    let mut checked = check_each(models, search, models.len() == 1)?;
+    let is_passed = |it: &Checked| it.report.outcome() == Outcome::AsExpected;
     for model in smaller {
-        if interrupt::is_set() || !reports.iter().all(is_passed) {
+        if interrupt::is_set() || !checked.iter().all(is_passed) {
             break;
         }
         let search = search.for_lost_writes();
@@ -259,20 +298,42 @@ pub fn run(models: &[Model], smaller: &[Model], search: &Search) -> Result<Outco
             continue;
         }
         if search.format == Format::Table {
-            paragraph("\nThe same options, at a size at which a crash can lose writes:");
+            paragraph(SMALLER_SIZE);
         }
-        reports.extend(check_each(slice::from_ref(model), &search, false)?);
+        checked.extend(check_each(slice::from_ref(model), &search, false)?);
     }
-    let outcome = reports.iter().map(Report::outcome).max();
-    let has_stopped = reports.iter().any(is_cut_short);
+    let reports = || checked.iter().map(|it| &it.report);
+    let outcome = reports().map(Report::outcome).max();
+    let has_stopped = reports().any(is_cut_short);
     let outcome = outcome.unwrap_or(Outcome::AsExpected);
-    Ok(conclude(search, ASSUMPTIONS, outcome, has_stopped))
+    let is_refuted = reports().all(Report::shows_bug) && !search.verbose;
+    let assumptions = assumptions(models);
+    let assumptions = (!is_refuted).then_some(assumptions.as_str());
+    let outcome = conclude(search, assumptions, outcome, has_stopped);
+    if let Some(file) = &search.svg {
+        let mut drawings = Vec::new();
+        for Checked { model, report } in &checked {
+            drawings.extend(diagram::Drawing::of_search(model, report)?);
+        }
+        diagram::write_first(drawings, file)?;
+    }
+    Ok(outcome)
+}
+
+/// A model with the report of its check.
+struct Checked {
+    model: Model,
+    report: Report,
 }
 
 /// Checks each model, and prints its report. Only a model that `is_alone` shows an expected run.
-fn check_each(models: &[Model], search: &Search, is_alone: bool) -> Result<Vec<Report>, String> {
+fn check_each(models: &[Model], search: &Search, is_alone: bool) -> Result<Vec<Checked>, String> {
+    let detailed = Detail {
+        is_alone,
+        is_verbose: search.verbose,
+    };
     let models = models.iter().map(|it| search.scoped(it)).collect_vec();
-    let mut reports = Vec::new();
+    let mut checked = Vec::new();
     for (model, properties) in search.select(&models)? {
         if interrupt::is_set() {
             break;
@@ -289,7 +350,7 @@ fn check_each(models: &[Model], search: &Search, is_alone: bool) -> Result<Vec<R
         match search.format {
             Format::Json => json(&report),
             Format::Table => {
-                print_report(model, &report, is_alone);
+                print_report(model, &report, detailed);
                 report
                     .worst_cases
                     .iter()
@@ -297,9 +358,12 @@ fn check_each(models: &[Model], search: &Search, is_alone: bool) -> Result<Vec<R
                     .for_each(print_worst_run);
             }
         }
-        reports.push(report);
+        checked.push(Checked {
+            model: model.clone(),
+            report,
+        });
     }
-    Ok(reports)
+    Ok(checked)
 }
 
 /// Whether the search ended early. A refusal does not count, because no limit would change it.
@@ -317,7 +381,7 @@ pub fn print_heading(model: &Model) {
 
 pub fn conclude(
     search: &Search,
-    assumptions: &str,
+    assumptions: Option<&str>,
     outcome: Outcome,
     has_stopped: bool,
 ) -> Outcome {
@@ -329,7 +393,9 @@ pub fn conclude(
         return interrupt::outcome();
     }
     if search.format == Format::Table {
-        paragraph(assumptions);
+        if let Some(assumptions) = assumptions {
+            paragraph(assumptions);
+        }
         print_conclusion(search, outcome, has_stopped);
     }
     outcome

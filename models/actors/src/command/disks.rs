@@ -1,11 +1,11 @@
 //! Lets every command lose unsynced writes, unless the user chooses the disks.
 
 use clap::ArgMatches;
-use quorate_actors::selection::Model;
 use quorate_checker::report::Outcome;
 
 use super::check::{self, Search};
 use super::simulate::given_flags;
+use crate::selection::Model;
 
 /// Whether `--lost-writes` or the size of a mutant has chosen the disks. A mutant's size applies
 /// only as a whole, so any other flag of the model lifts its atomic disks.
@@ -38,12 +38,9 @@ pub fn check(model: Model, search: &Search, matches: &ArgMatches) -> Result<Outc
 pub fn check_with_lost_writes(mut models: Vec<Model>, search: &Search) -> Result<Outcome, String> {
     let mut smaller = Vec::new();
     for model in &mut models {
-        let (sizes, whole) = (model.sizes_for_lost_writes(), model.clone().losing_writes());
-        if search.has_own_engine() && sizes[0].parameters() == whole.parameters() {
-            *model = whole;
-        } else {
-            smaller.extend(sizes);
-        }
+        let (first, others) = model.searches(search.has_own_engine());
+        *model = first;
+        smaller.extend(others);
     }
     check::run(&models, &smaller, search)
 }

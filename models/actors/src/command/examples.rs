@@ -74,6 +74,14 @@ pub fn of_program() -> String {
     section(&examples)
 }
 
+pub fn of_variant(model: &str) -> String {
+    section(&[
+        (String::new(), "runs all checks"),
+        (format!("check {}", parts(model).small), "checks one size"),
+        ("explore".to_owned(), SERVES),
+    ])
+}
+
 pub fn of_command(verb: &str) -> String {
     if verb == "mutants" {
         let listing = ("mutants paxos".to_owned(), "");

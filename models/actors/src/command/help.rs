@@ -3,9 +3,7 @@
 use clap::{Arg, Command};
 
 use super::examples;
-
-/// The flags of `check` that describe the default run, and which a model therefore rejects.
-const OF_DEFAULT_RUN: [&str; 3] = ["deep", "verbose", "list"];
+use crate::selection::Model;
 
 /// The flags that only shape a search, so that `spawn` ignores them.
 pub const IGNORED_BY_SPAWN: [&str; 12] = [
@@ -30,7 +28,7 @@ const OF_SAFETY: [&str; 5] = ["rounds", "entries", "slots", "any_terms", "any_ba
 const SCENARIOS: &str = "Scenarios with clients";
 
 /// The flags that `-h` lists for a model. `--help` lists all that apply.
-const COMMON: [&str; 30] = [
+const COMMON: [&str; 31] = [
     // Sizes
     "participants",
     "transactions",
@@ -52,6 +50,7 @@ const COMMON: [&str; 30] = [
     "property",
     "time",
     "format",
+    "svg",
     // The other commands
     "seed",
     "seeds",
@@ -71,7 +70,8 @@ const COMMON: [&str; 30] = [
 fn applies(verb: &str, model: &str, flag: &Arg) -> bool {
     let id = flag.get_id().as_str();
     let is_log = ["raft", "multi-paxos"].contains(&model);
-    if OF_DEFAULT_RUN.contains(&id) || id == "next_voters" && model != "raft" {
+    // Only the default run has deep checks.
+    if id == "deep" || id == "next_voters" && model != "raft" {
         return false;
     }
     match verb {
@@ -93,6 +93,34 @@ pub fn completed(root: Command) -> Command {
         command
             .after_help(examples::of_command(&verb))
             .mut_subcommands(|model| of_model(&verb, model, &shared))
+    })
+}
+
+/// Adapts the completed help to a variant of `model`, which has no planted bugs.
+pub fn of_variant(root: Command, model: &Model) -> Command {
+    let names = model.names();
+    let about = format!(
+        "{}: checks a variant for safety and liveness",
+        names.heading
+    );
+    let root = root.about(about).long_about(None);
+    let root = root.after_help(examples::of_variant(names.command));
+    root.mut_subcommands(|command| {
+        if command.get_name() == "mutants" {
+            return command.hide(true);
+        }
+        let command = command.after_help(None);
+        let command = command.mut_subcommands(|other| {
+            let is_own = other.get_name() == names.command;
+            let other = other.mut_arg("mutant", |flag| flag.hide(true));
+            other.after_help(None).hide(!is_own)
+        });
+        match command.get_name() {
+            "check" => command
+                .about("Run the checks (the default), or check one size")
+                .long_about(None),
+            _ => command,
+        }
     })
 }
 

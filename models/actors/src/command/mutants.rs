@@ -1,7 +1,8 @@
 //! The command `mutants`, which lists the planted bugs.
 
 use clap::ValueEnum;
-use quorate_actors::selection::Model;
+
+use crate::selection::Model;
 use quorate_checker::cli::{Format, Table, json, print};
 
 /// The name of a model.

@@ -1,6 +1,6 @@
 //! Explains the abbreviations in a model's counterexamples.
 
-use quorate_actors::selection::Model;
+use crate::selection::Model;
 
 const IN_FLIGHT: &str = "a message stays in flight after its delivery, because it may arrive again";
 
@@ -24,7 +24,8 @@ const SERVICE: [&str; 3] = [
     "the timers Silence and LateSilence fire if a follower has not heard from its leader",
 ];
 
-pub fn of(model: &Model) -> Vec<&'static str> {
+/// `is_verbose` says whether the counterexample shows the messages in flight.
+pub fn of(model: &Model, is_verbose: bool) -> Vec<&'static str> {
     let has_clients = model.scenario().is_some();
     let mut lines = match model {
         Model::TwoPhaseCommit(_) => vec![TWO_PHASE_COMMIT],
@@ -37,6 +38,8 @@ pub fn of(model: &Model) -> Vec<&'static str> {
     } else if matches!(model, Model::MultiPaxos(_)) {
         lines.push(SUBMITTED);
     }
-    lines.push(IN_FLIGHT);
+    if is_verbose {
+        lines.push(IN_FLIGHT);
+    }
     lines
 }

@@ -2,20 +2,30 @@
 
 use console::style;
 use itertools::Itertools;
-use quorate_actors::selection::Model;
 use quorate_checker::cli::layout::wrap;
 use quorate_checker::cli::output::search_line;
 use quorate_checker::cli::printed_runs::PrintedRuns;
 use quorate_checker::cli::{paragraph, print};
+use quorate_checker::facts::listed;
 use quorate_checker::panics::with_place;
 use quorate_checker::report::{
     Outcome, PropertyReport, Report, RunReport, SAME_STATES, SAME_WORST_CASES, WorstCase,
 };
 
 use super::notation;
+use crate::selection::Model;
 
 /// The column at which the names of properties begin.
 const INDENT: usize = 14;
+
+/// How much a report shows.
+#[derive(Clone, Copy)]
+pub struct Detail {
+    /// Only a report that stands alone shows the run of an expected violation.
+    pub is_alone: bool,
+    /// Whether a counterexample has each step's effects, the messages in flight and the assumptions.
+    pub is_verbose: bool,
+}
 
 /// The word for the properties with this temporal operator.
 pub fn kind(operator: &str) -> &'static str {
@@ -27,10 +37,10 @@ pub fn kind(operator: &str) -> &'static str {
     }
 }
 
-/// Wraps a text at commas and semicolons, so that the indented lines fit into 80 columns.
+/// Wraps a text at commas, semicolons and colons, so that the indented lines fit into 80 columns.
 fn lines(text: &str) -> impl Iterator<Item = String> {
     let words = text.split(' ').map(str::to_owned);
-    let parts = words.coalesce(|part, word| match part.ends_with([',', ';']) {
+    let parts = words.coalesce(|part, word| match part.ends_with([',', ';', ':']) {
         true => Err((part, word)),
         false => Ok(format!("{part} {word}")),
     });
@@ -58,7 +68,7 @@ pub fn detail(text: &str) {
 }
 
 /// Prints the verdicts, and any panic.
-pub fn print_findings(model: &Model, report: &Report, is_alone: bool) {
+pub fn print_findings(model: &Model, report: &Report, detailed: Detail) {
     let has_failed = report.outcome() == Outcome::NotAsExpected;
     // If a property failed, show only the failures. The search stopped at the violation, and the
     // other verdicts would only distract the user.
@@ -67,6 +77,7 @@ pub fn print_findings(model: &Model, report: &Report, is_alone: bool) {
         let has_time = it.holds.is_some() && kind(it.kind) == "liveness";
         it.holds != Some(false) && !it.vacuous && it.expected && !has_time
     };
+    let is_unsafe = counterexample_shown(report).is_some_and(|it| kind(it.kind) == "safety");
     let mut printed = PrintedRuns::default();
     for wanted in ["safety", "liveness", "witness"] {
         let properties = report
@@ -90,15 +101,17 @@ pub fn print_findings(model: &Model, report: &Report, is_alone: bool) {
             print_verdict(property, &names, is_expected);
             match &property.counterexample {
                 None => property.reason.iter().for_each(|line| detail(line)),
-                Some(_) if is_expected && !is_alone => {
+                Some(_) if is_expected && !detailed.is_alone => {
                     let command = format!("{} check {}", super::name(), model.names().command);
                     print(&format!("{:INDENT$}{}", "", style(command).dim()));
                 }
+                Some(_) if wanted == "liveness" && is_unsafe && !detailed.is_verbose => {
+                    detail("--verbose prints this run too.");
+                }
                 Some(run) => {
                     let lines = printed.reference(property, property.name);
-                    for line in
-                        lines.unwrap_or_else(|| narration(model, property, run, is_expected))
-                    {
+                    let narrate = || narration(model, property, run, detailed.is_verbose);
+                    for line in lines.unwrap_or_else(narrate) {
                         paragraph(&format!("  {line}"));
                     }
                 }
@@ -112,7 +125,7 @@ pub fn print_findings(model: &Model, report: &Report, is_alone: bool) {
     }
     let mut unexpected = report.properties.iter().filter(|it| it.expected);
     if unexpected.any(|it| it.counterexample.is_some()) {
-        for line in notation::of(model) {
+        for line in notation::of(model, detailed.is_verbose) {
             labelled("notation", wrap(line, 80 - INDENT).into_iter());
         }
     }
@@ -137,8 +150,44 @@ fn print_comparison(comparison: &PropertyReport) {
     comparison.reason.iter().for_each(|line| detail(line));
 }
 
-pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
-    print_findings(model, report, is_alone);
+pub fn print_report(model: &Model, report: &Report, detailed: Detail) {
+    print_findings(model, report, detailed);
+    if report.outcome() == Outcome::NotAsExpected {
+        print_undecided(report);
+    }
+    // A counterexample stands whatever else the search has assumed.
+    if detailed.is_verbose || !report.shows_bug() {
+        print_assumptions(model, report);
+    }
+    let mut counts = report.clone();
+    if !detailed.is_verbose {
+        counts.tuples = None;
+    }
+    paragraph(&format!("  search      {}", search_line(&counts)));
+}
+
+/// The property whose run a report prints first: an unexpected violation of safety, else one of
+/// liveness, else an expected violation.
+pub fn counterexample_shown(report: &Report) -> Option<&PropertyReport> {
+    let has_failed = report.outcome() == Outcome::NotAsExpected;
+    let violated = report
+        .properties
+        .iter()
+        .filter(|property| property.counterexample.is_some() && (property.expected || !has_failed));
+    violated.min_by_key(|property| (!property.expected, kind(property.kind) != "safety"))
+}
+
+/// Names the properties that a violation has left without a verdict.
+fn print_undecided(report: &Report) {
+    let properties = report.properties.iter();
+    let undecided = properties.filter(|it| it.holds.is_none() && kind(it.kind) != "reduction");
+    let names = undecided.map(|it| it.name).join("; ");
+    if !names.is_empty() {
+        item("? undecided", &names);
+    }
+}
+
+fn print_assumptions(model: &Model, report: &Report) {
     if !report.unchecked.is_empty() {
         item("not checked", &report.unchecked.join("; "));
         if model.scenario().is_some_and(|(_, it)| !it.live) {
@@ -165,7 +214,6 @@ pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
         .for_each(|it| item("reduction", it));
     report.symmetry.iter().for_each(|it| item("symmetry", it));
     report.rounds.iter().for_each(|it| item("rounds", it));
-    paragraph(&format!("  search      {}", search_line(report)));
 }
 
 pub fn print_worst_run(worst: &WorstCase) {
@@ -200,7 +248,7 @@ fn narration(
     model: &Model,
     property: &PropertyReport,
     run: &RunReport,
-    is_expected: bool,
+    is_verbose: bool,
 ) -> Vec<String> {
     // With broken links, a run lasts for seconds, and most of its steps are heartbeats.
     if kind(property.kind) == "liveness" && model.has_broken_links() {
@@ -213,10 +261,17 @@ fn narration(
         ]
         .concat();
     }
-    let steps = if is_expected {
-        run.actions()
-    } else {
+    let mut lines = if is_verbose {
         run.narrated()
+    } else if property.expected && run.cycle.is_none() {
+        [run.actions(), listed("Final state:", [run.final_state()])].concat()
+    } else {
+        // The reason of an infinite run lists the states that stay.
+        run.actions()
     };
-    [steps, property.reason.clone()].concat()
+    lines.extend_from_slice(&property.reason);
+    if !is_verbose {
+        lines.retain(|line| !line.trim_start().starts_with("in flight "));
+    }
+    lines
 }

@@ -6,8 +6,6 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, Subcommand};
 use console::style;
 use itertools::Itertools;
-use quorate_actors::selection::{Flags, Model, Simulation, Tally};
-use quorate_actors::{paxos, two_phase_commit};
 use quorate_checker::cli::layout::count;
 use quorate_checker::cli::progress::Watch;
 use quorate_checker::cli::{Format, interrupt, json, paragraph, print};
@@ -17,7 +15,9 @@ use quorate_checker::{Progress, Walks};
 use serde_json::Value;
 
 use super::check::Search;
-use super::report::{detail, item, print_findings};
+use super::report::{Detail, detail, item, print_findings};
+use crate::selection::{Flags, Model, OwnRules, Simulation, Tally};
+use crate::{paxos, two_phase_commit};
 
 /// A model with the flags that a walk leaves to the user.
 #[derive(Subcommand)]
@@ -58,6 +58,8 @@ pub struct WalkFlags {
     /// Fail unless each witness occurs in this many walks, and all walks reach their goals
     #[arg(long, global = true, value_name = "COUNT")]
     witnesses: Option<u64>,
+    #[arg(skip)]
+    pub rules: Option<OwnRules>,
 }
 
 /// A simulation as the user has asked for it.
@@ -101,7 +103,7 @@ pub fn given_flags(matches: &ArgMatches) -> Vec<String> {
 
 impl Job {
     pub fn new(subject: Subject, walk: &WalkFlags, flags: Vec<String>) -> Result<Self, String> {
-        let (model, servers) = match subject {
+        let (mut model, servers) = match subject {
             Subject::TwoPhaseCommit(own) => (Model::TwoPhaseCommit(own), None),
             Subject::Paxos(own) => (Model::Paxos(own), None),
             Subject::Raft(own) => (Model::Raft(Flags::planting(own.mutant)), own.servers),
@@ -109,6 +111,9 @@ impl Job {
                 (Model::MultiPaxos(Flags::planting(own.mutant)), own.servers)
             }
         };
+        if let Some(rules) = &walk.rules {
+            model.follow(rules);
+        }
         let seeds_left = (u64::MAX - walk.seed).saturating_add(1);
         let count = walk.seeds.map_or(seeds_left, NonZeroU64::get);
         if count > seeds_left {
@@ -146,7 +151,7 @@ impl Job {
         match search.format {
             Format::Json => self.print_json(&tally),
             Format::Table => {
-                self.print(&tally);
+                self.print(&tally, search.verbose);
                 let conclusion = match outcome {
                     Outcome::AsExpected => style(
                         "No walk found an unexpected violation, which is evidence and no proof.",
@@ -211,9 +216,13 @@ impl Job {
         json(&line);
     }
 
-    pub fn print(&self, tally: &Tally) {
+    pub fn print(&self, tally: &Tally, is_verbose: bool) {
+        let detailed = Detail {
+            is_alone: true,
+            is_verbose,
+        };
         match &tally.violation {
-            Some(report) => print_findings(&self.simulation.model, report, true),
+            Some(report) => print_findings(&self.simulation.model, report, detailed),
             None => self.print_counts(tally),
         }
         for (disks, &walks) in &tally.disks {
@@ -284,7 +293,8 @@ impl Job {
     }
 
     fn command(&self, verb: &str) -> String {
-        let words = [super::name(), verb, self.simulation.model.names().command];
+        let name = super::name();
+        let words = [&name, verb, self.simulation.model.names().command];
         words
             .into_iter()
             .chain(self.flags.iter().map(String::as_str))

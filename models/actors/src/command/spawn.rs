@@ -7,9 +7,10 @@ use std::time::{Duration, SystemTime};
 
 use clap::Args;
 use itertools::Itertools;
-use quorate_actors::selection::Model;
 use quorate_checker::cli::print;
 use quorate_checker::tell;
+
+use crate::selection::Model;
 
 /// The client's pause before sending or resending. Raft usually elects a leader within this time.
 const PAUSE: Duration = Duration::from_secs(1);

@@ -42,8 +42,21 @@ impl Model {
         self
     }
 
+    /// The searches of a check whose disks the user has not chosen. The first has this size, and
+    /// loses writes if that is affordable and `can_lose` allows it. If not, smaller sizes follow.
+    pub(crate) fn searches(&self, can_lose: bool) -> (Self, Vec<Self>) {
+        let (smaller, whole) = (self.sizes_for_lost_writes(), self.clone().losing_writes());
+        if can_lose && smaller[0].parameters() == whole.parameters() {
+            (whole, Vec::new())
+        } else {
+            (self.clone(), smaller)
+        }
+    }
+
     /// The largest sizes up to this one that take only seconds with lost writes. They keep the
     /// model's other options. Such disks disable the symmetry and `spent`, which larger sizes need.
+    ///
+    /// A variant keeps its servers or acceptors, because its quorums may need all of them.
     pub fn sizes_for_lost_writes(&self) -> Vec<Self> {
         let sizes = match self.clone() {
             // Scenarios use no symmetry.
@@ -62,12 +75,16 @@ impl Model {
                 let size = &mut flags.size;
                 size.proposers = size.proposers.min(2);
                 let acceptors_max = size.quorums.map_or(0, |it| it.largest()).max(3);
-                size.acceptors = size.acceptors.min(acceptors_max);
+                if self.rules().is_none() {
+                    size.acceptors = size.acceptors.min(acceptors_max);
+                }
                 let mut more_ballots = flags.clone();
                 flags.size.ballots = 1;
                 let mut sizes = vec![Self::Paxos(flags)];
                 if more_ballots.size.ballots > 1 && more_ballots.size.quorums.is_none() {
-                    more_ballots.size.acceptors = more_ballots.size.acceptors.min(2);
+                    if self.rules().is_none() {
+                        more_ballots.size.acceptors = more_ballots.size.acceptors.min(2);
+                    }
                     more_ballots.size.ballots = 2;
                     sizes.push(Self::Paxos(more_ballots));
                 }
@@ -88,29 +105,32 @@ impl Model {
     fn smaller_logs(&self) -> Vec<Self> {
         let (_, _, faults) = self.log().expect("the model is a log");
         let linked = faults.broken_links.map_or(0, |it| it.servers() as u8);
-        let needed = linked.max(faults.deaf.map_or(0, |deaf| deaf.max(3)));
+        let (servers, own_rounds) = self.servers_and_rounds();
+        let needed = match self.rules() {
+            Some(_) => servers,
+            None => linked.max(faults.deaf.map_or(0, |deaf| deaf.max(3))),
+        };
         let mut sizes = vec![self.with_at_most(needed.max(3), 1)];
         if needed <= 2 {
             sizes.push(self.with_at_most(2, 3));
         }
-        let [(_, rounds), (servers, more_rounds)] =
+        let [(_, rounds), (fewer_servers, more_rounds)] =
             [&sizes[0], &sizes[sizes.len() - 1]].map(Self::servers_and_rounds);
         if more_rounds == rounds {
             sizes.truncate(1);
-        } else if sizes[0].servers_and_rounds().0 == servers {
+        } else if sizes[0].servers_and_rounds().0 == fewer_servers {
             sizes.remove(0);
         }
-        let (servers, rounds) = self.servers_and_rounds();
-        if servers >= 3 && rounds >= 2 && needed <= 3 {
-            sizes.push(self.change_of_leaders());
+        if servers >= 3 && own_rounds >= 2 && (needed <= 3 || self.rules().is_some()) {
+            sizes.push(self.change_of_leaders(needed.max(3)));
         }
         sizes
     }
 
     /// A later leader may be elected without the server that has lost a write. That needs three
     /// servers and several terms or ballots, so this size has the shortest logs and no liveness.
-    fn change_of_leaders(&self) -> Self {
-        let mut model = self.with_at_most(3, 3);
+    fn change_of_leaders(&self, servers: u8) -> Self {
+        let mut model = self.with_at_most(servers, 3);
         match (&mut model, self) {
             (Self::Raft(Flags { size, .. }), _) => {
                 (size.terms, size.commands, size.rounds) = (2, 0, true);

@@ -35,6 +35,8 @@ pub enum Method {
     Sample(usize),
     /// Long random walks check every property.
     Walks,
+    /// The flags say everything, including the disks.
+    AsGiven,
 }
 
 impl Row {
@@ -50,6 +52,19 @@ impl Row {
             method,
             seconds,
         }
+    }
+
+    /// The one search that `check MODEL` runs with these flags, which must choose the disks.
+    pub(crate) fn as_given(model: &'static str, flags: String) -> Self {
+        Self::new(model, flags.leak(), Method::AsGiven, 1.0)
+    }
+
+    /// One protocol's checks of the default run, from the cheapest.
+    pub(crate) fn of_model(model: &str) -> Vec<Self> {
+        let mut rows = Self::default_run();
+        rows.retain(|row| row.model == model);
+        rows.sort_by(|one, other| one.rank().total_cmp(&other.rank()));
+        rows
     }
 
     /// The checks of `--deep` that `.ci/run` runs on every change.
@@ -134,6 +149,7 @@ impl Row {
             ""
         };
         let command = match self.method {
+            Method::AsGiven => format!("check {model} {flags}"),
             Method::Search => format!("check {model} {flags} {early}"),
             Method::SafetySearch => format!("check {model} {flags} --safety {early}"),
             Method::Stateright => format!("check {model} {flags} --engine=stateright"),

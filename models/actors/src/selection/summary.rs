@@ -122,7 +122,7 @@ impl Row {
     }
 
     /// Walks find most of their bugs with their first seeds, so they count as cheap.
-    fn rank(&self) -> f32 {
+    pub(super) fn rank(&self) -> f32 {
         match self.method {
             Method::Walks => 1.0,
             _ => self.seconds,

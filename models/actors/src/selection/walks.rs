@@ -106,7 +106,7 @@ impl Simulation {
     where
         Code<L, L::Rules>: Default,
     {
-        let mut code = Code::default();
+        let mut code = self.model.code_without_mutant();
         if let Some(MutantSummary { mutant: name, .. }) = self.model.mutant()? {
             let Some(mutant) = mutants.into_iter().find(|it| it.name == name) else {
                 return Err(UsageError(format!(

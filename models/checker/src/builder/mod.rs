@@ -26,6 +26,7 @@ mod choices;
 mod collector;
 mod deadlock;
 mod explanations;
+mod invariants;
 mod opinions;
 mod rounds;
 mod runner;

@@ -50,7 +50,7 @@ fn add_states(report: &mut Report, comparison: &Comparison) {
     let agrees = reason.is_empty();
     if agrees {
         let states = counted(comparison.tuples, "state");
-        reason.push(format!("{states}, if messages are ignored"));
+        reason.push(format!("{states}, apart from their messages in flight"));
     }
     add_verdict(report, SAME_STATES, reason, agrees);
 }

@@ -8,6 +8,7 @@ use quorate_engine::check::{Check, Early, selected};
 
 use super::choices::{Choices, Flags};
 use super::explanations::Explanation;
+use super::invariants::check_along_counterexamples;
 use super::sampler::sample;
 use crate::cli::AddedCommand;
 use crate::cli::program::{Confirmed, Program};
@@ -115,6 +116,7 @@ impl AnyModel for Erased {
             check = self.with_choices((self.make_with_turns)());
             checked = check.run(settings, None);
         }
+        check_along_counterexamples(&check, &mut checked);
         let (check, checked) = (&check, &checked);
         let unused = self.choices.unused(check, Some(checked.method), settings);
         if !unused.is_empty() {

@@ -31,7 +31,10 @@ pub fn search_line(report: &Report) -> String {
     if report.is_merged {
         size += " (merged if only their messages differ)";
     } else if let Some(tuples) = report.tuples {
-        size += &format!(" ({} if messages are ignored)", count(tuples));
+        size += &format!(
+            " ({} distinct apart from their messages in flight)",
+            count(tuples)
+        );
     }
     format!(
         "{size}{}, {:.1} s{}",

@@ -112,7 +112,8 @@ impl RunReport {
         last.map_or(&self.initial, |last| &self.steps[last].state)
     }
 
-    pub(crate) fn final_state(&self) -> &[String] {
+    /// The state after the last step.
+    pub fn final_state(&self) -> &[String] {
         self.state(self.steps.len())
     }
 

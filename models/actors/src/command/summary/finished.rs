@@ -2,24 +2,38 @@
 //! command repeats the check exactly.
 
 use std::cell::RefCell;
+use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use clap::FromArgMatches;
-use quorate_actors::selection::{INSTANCE, Model, Row, Tally};
-use quorate_checker::SampleReport;
+use clap::ArgMatches;
+use console::style;
 use quorate_checker::cli::layout::count;
 use quorate_checker::cli::sample::print_sample;
+use quorate_checker::cli::{json, print};
 use quorate_checker::report::{Outcome, Report, Stop};
+use quorate_checker::{SampleReport, tell};
 
-use crate::check::{self, Search};
-use crate::report::print_report;
-use crate::simulate::{Job, given_flags};
-use crate::{Arguments, Command, parser};
+use super::command_of;
+use crate::command::arguments::{Arguments, Command, parser};
+use crate::command::check::{self, Search};
+use crate::command::diagram::{self, Drawing};
+use crate::command::report::{Detail, counterexample_shown, print_report};
+use crate::command::simulate::{Job, given_flags};
+use crate::selection::{INSTANCE, Model, OwnRules, Row, Tally};
 
 thread_local! {
     /// Building the parser takes as long as a small check, so each thread does that once.
     static PARSER: RefCell<clap::Command> = RefCell::new(parser());
+}
+
+/// Parses the command of a check.
+pub fn parse(command: &str, rules: Option<&OwnRules>) -> Result<(Arguments, ArgMatches), String> {
+    let words = std::iter::once("").chain(command.split(' '));
+    let matches = PARSER.with_borrow_mut(|it| it.try_get_matches_from_mut(words));
+    let matches = matches.map_err(|error| error.to_string())?;
+    let arguments = Arguments::of(&matches, rules).map_err(|error| error.to_string())?;
+    Ok((arguments, matches))
 }
 
 /// A check with its result.
@@ -41,14 +55,12 @@ pub enum Found {
 }
 
 impl Finished {
-    /// `limits` has the user's flags, of which the threads, the time and the memory apply.
-    pub fn run(row: &Row, limits: &Search) -> Result<Self, String> {
+    /// `rules` are those of a variant. `limits` has the user's flags, of which the threads, the time
+    /// and the memory apply.
+    pub fn run(row: &Row, rules: Option<&OwnRules>, limits: &Search) -> Result<Self, String> {
         let begun = Instant::now();
         let command = limits.arguments_of(row);
-        let words = std::iter::once("").chain(command.split(' '));
-        let matches = PARSER.with_borrow_mut(|it| it.try_get_matches_from_mut(words));
-        let matches = matches.map_err(|error| error.to_string())?;
-        let arguments = Arguments::from_arg_matches(&matches).map_err(|error| error.to_string())?;
+        let (arguments, matches) = parse(&command, rules)?;
         let result = match arguments.command {
             Some(Command::Check {
                 model: Some(model),
@@ -139,22 +151,62 @@ impl Finished {
             Found::Walks(_, tally) => tally.violation.as_ref()?,
             Found::Sample(_) => return None,
         };
-        let mut properties = report.properties.iter();
-        let property = properties.find(|it| it.expected && it.counterexample.is_some())?;
+        let property = counterexample_shown(report).filter(|it| it.expected)?;
         Some(property.name)
     }
 
+    /// Prints the verdict, the size, the time and the command. The line is not wrapped, so that
+    /// the command can be copied.
+    pub fn print_line(&self, search: &Search) {
+        let verdict = match self.outcome {
+            Outcome::AsExpected => style("passed   ").green(),
+            Outcome::NotAsExpected => style("FAILED   ").red(),
+            Outcome::NotExhausted => style("UNDECIDED").yellow(),
+        };
+        print(&format!(
+            "{verdict} {:>16} {:>5.1} s  {}",
+            self.extent(),
+            self.elapsed.as_secs_f64(),
+            command_of(&self.row, search),
+        ));
+    }
+
+    /// Each line of JSON must describe a search, so samples and walks are mentioned only if they
+    /// fail.
+    pub fn print_json(&self, search: &Search) {
+        if let Found::Search(_, report) = &self.result {
+            json(report);
+        } else if self.is_abandoned {
+            tell!("`{}` did not finish.", command_of(&self.row, search));
+        } else if self.outcome != Outcome::AsExpected {
+            tell!("`{}` did not pass.", command_of(&self.row, search));
+        }
+    }
+
     /// Prints what the check's own command would.
-    pub fn print_in_full(&self) {
+    pub fn print_in_full(&self, detailed: Detail) {
         match &self.result {
             Found::Search(model, report) => {
                 check::print_heading(model);
-                print_report(model, report, false);
+                print_report(model, report, detailed);
             }
             Found::Sample(report) => print_sample(report, false),
-            Found::Walks(job, tally) => job.print(tally),
+            Found::Walks(job, tally) => job.print(tally, detailed.is_verbose),
         }
     }
+}
+
+/// Writes the first counterexample of `checks` to `file`.
+pub fn draw_first(checks: &[Finished], file: &Path) -> Result<(), String> {
+    let mut drawings = Vec::new();
+    for check in checks {
+        match &check.result {
+            Found::Search(model, report) => drawings.extend(Drawing::of_search(model, report)?),
+            Found::Walks(job, tally) => drawings.extend(Drawing::of_walks(&job.simulation, tally)?),
+            Found::Sample(_) => {}
+        }
+    }
+    diagram::write_first(drawings, file)
 }
 
 /// Whether a limit has ended the walks before they found a violation.

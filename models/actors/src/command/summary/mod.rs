@@ -3,8 +3,6 @@
 use std::ops::ControlFlow;
 
 use console::style;
-use quorate_actors::selection::summary::ASSUMPTIONS;
-use quorate_actors::selection::{Model, Pace, Row};
 use quorate_checker::cli::lanes::as_finished;
 use quorate_checker::cli::progress::print_between;
 use quorate_checker::cli::{Format, interrupt, paragraph, print};
@@ -14,22 +12,21 @@ use super::check::{self, Search};
 use super::disks;
 
 mod finished;
+mod one_model;
+mod plan;
 mod printer;
 mod watchdog;
 
-use finished::Finished;
+pub use one_model::run as of_model;
 use printer::Printer;
 use watchdog::Watchdog;
 
-/// The most checks that run at a time. Each needs its own memory.
-const LANES_MAX: usize = 4;
+use crate::selection::summary::ASSUMPTIONS;
+use crate::selection::{Model, Pace, Row};
 
 pub fn run(search: &Search) -> Result<Outcome, String> {
     if search.is_special() {
         return disks::check_with_lost_writes(Model::all().into(), search);
-    }
-    if search.format == Format::Json && (search.verbose || search.list) {
-        return Err("--verbose and --list print text: omit --format".to_owned());
     }
     let usual = Row::default_run();
     let deep = if search.deep { Row::deep() } else { Vec::new() };
@@ -43,12 +40,7 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     interrupt::listen();
     interrupt::begin("check", usual.len() + deep.len());
     let mut printer = Printer::new(search, [usual.as_slice(), &deep].concat());
-    // A limit on time or memory assumes that a search has the whole machine, as the large ones do.
-    let lanes = if search.has_limits() {
-        1
-    } else {
-        search.limits().threads.min(LANES_MAX)
-    };
+    let lanes = search.lanes();
     let watchdog = Watchdog::new(Pace::new(&usual, lanes));
     watchdog.during(|| {
         run_rows(&usual, lanes, search, &watchdog, &mut printer)?;
@@ -56,6 +48,14 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
         run_rows(&deep, 1, search, &watchdog, &mut printer)
     })?;
     let (outcome, has_stopped) = printer.finish();
+    let outcome = conclude(search, outcome, has_stopped);
+    if let Some(file) = &search.svg {
+        finished::draw_first(printer.finished(), file)?;
+    }
+    Ok(outcome)
+}
+
+fn conclude(search: &Search, outcome: Outcome, has_stopped: bool) -> Outcome {
     if outcome == Outcome::AsExpected && search.format == Format::Table && !interrupt::is_set() {
         paragraph(ASSUMPTIONS);
         let hint = if search.verbose {
@@ -64,9 +64,9 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
             "--verbose lists each check with its size."
         };
         paragraph(&format!("{} {hint}", style("Passed.").green()));
-        return Ok(outcome);
+        return outcome;
     }
-    Ok(check::conclude(search, ASSUMPTIONS, outcome, has_stopped))
+    check::conclude(search, Some(ASSUMPTIONS), outcome, has_stopped)
 }
 
 /// The command that repeats a check.
@@ -82,15 +82,7 @@ fn run_rows(
     printer: &mut Printer<'_>,
 ) -> Result<(), String> {
     let shared = search.sharing_threads(lanes);
-    let run = |index: usize| {
-        if interrupt::is_set() {
-            return Ok(None);
-        }
-        let row = &rows[index];
-        let finished = Finished::run(row, &shared.clone().stopping_at(watchdog.begin(row)))?;
-        watchdog.end(&finished);
-        Ok(Some(finished))
-    };
+    let run = |index: usize| watchdog.run(&rows[index], None, &shared);
     let mut result = Ok(());
     as_finished(rows.len(), lanes, run, |_, finished| match finished {
         Ok(Some(finished)) => {

@@ -5,15 +5,15 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use console::style;
-use quorate_actors::selection::summary::{FURTHER, Line, SECTIONS, TOPICS};
-use quorate_actors::selection::{Model, Row};
-use quorate_checker::cli::{Format, interrupt, json, paragraph, print};
+use quorate_checker::cli::{Format, interrupt, paragraph, print};
 use quorate_checker::report::Outcome;
-use quorate_checker::tell;
 
 use super::command_of;
-use super::finished::{Finished, Found};
-use crate::check::Search;
+use super::finished::Finished;
+use crate::command::check::Search;
+use crate::command::report::Detail;
+use crate::selection::summary::{FURTHER, Line, SECTIONS, TOPICS};
+use crate::selection::{Model, Row};
 
 pub struct Printer<'a> {
     search: &'a Search,
@@ -66,7 +66,7 @@ impl<'a> Printer<'a> {
         } else if finished.outcome != Outcome::AsExpected {
             self.print_failure(&finished);
         } else if self.lists_checks {
-            self.print_check(&finished);
+            finished.print_line(self.search);
         }
         self.finished.push(finished);
         if !self.search.verbose {
@@ -83,7 +83,7 @@ impl<'a> Printer<'a> {
     }
 
     /// Returns the outcome of the run, and whether a check has ended early.
-    pub fn finish(mut self) -> (Outcome, bool) {
+    pub fn finish(&mut self) -> (Outcome, bool) {
         if self.search.format == Format::Table {
             self.print_summary_so_far();
             self.print_abandoned();
@@ -91,6 +91,11 @@ impl<'a> Printer<'a> {
         let outcome = self.finished.iter().map(|it| it.outcome).max();
         let has_stopped = self.finished.iter().any(|it| it.has_stopped);
         (outcome.unwrap_or(Outcome::NotExhausted), has_stopped)
+    }
+
+    /// The checks in the order in which they have ended.
+    pub fn finished(&self) -> &[Finished] {
+        &self.finished
     }
 
     fn print_abandoned(&self) {
@@ -111,29 +116,17 @@ impl<'a> Printer<'a> {
         self.finished.iter().find(|it| it.row == *row)
     }
 
-    /// The command is not wrapped, so that it can be copied.
-    fn print_check(&self, finished: &Finished) {
-        let verdict = match finished.outcome {
-            Outcome::AsExpected => style("passed   ").green(),
-            Outcome::NotAsExpected => style("FAILED   ").red(),
-            Outcome::NotExhausted => style("UNDECIDED").yellow(),
-        };
-        print(&format!(
-            "{verdict} {:>16} {:>5.1} s  {}",
-            finished.extent(),
-            finished.elapsed.as_secs_f64(),
-            command_of(&finished.row, self.search),
-        ));
-    }
-
     /// One bug fails many checks, so only the first counterexample to a property is printed.
     fn print_failure(&mut self, finished: &Finished) {
-        self.print_check(finished);
+        finished.print_line(self.search);
         match finished.violated() {
             Some(property) if !self.shown.insert((finished.row.model, property)) => {
                 paragraph(&format!("  This check also violates “{property}”."));
             }
-            _ => finished.print_in_full(),
+            _ => finished.print_in_full(Detail {
+                is_alone: false,
+                is_verbose: self.search.verbose,
+            }),
         }
     }
 
@@ -183,19 +176,12 @@ impl<'a> Printer<'a> {
         self.has_counted_further = true;
     }
 
-    /// Programs get the lines in a fixed order. Each line must describe a search, so samples and
-    /// walks are mentioned only if they fail.
+    /// Programs get the lines in a fixed order.
     fn print_json_so_far(&mut self) {
         while let Some(row) = self.rows.get(self.printed)
             && let Some(finished) = self.result_of(row)
         {
-            if let Found::Search(_, report) = &finished.result {
-                json(report);
-            } else if finished.is_abandoned {
-                tell!("`{}` did not finish.", command_of(row, self.search));
-            } else if finished.outcome != Outcome::AsExpected {
-                tell!("`{}` did not pass.", command_of(row, self.search));
-            }
+            finished.print_json(self.search);
             self.printed += 1;
         }
     }

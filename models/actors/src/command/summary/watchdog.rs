@@ -6,11 +6,12 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-use quorate_actors::selection::{Pace, Row};
 use quorate_checker::cli::interrupt;
 use quorate_checker::report::Outcome;
 
 use super::finished::Finished;
+use crate::command::check::Search;
+use crate::selection::{OwnRules, Pace, Row};
 
 /// The time between two looks at the running checks.
 const INTERVAL: Duration = Duration::from_millis(20);
@@ -23,6 +24,8 @@ pub struct Watchdog {
 struct Watched {
     pace: Pace,
     has_failed: bool,
+    /// Whether the results of the remaining checks are not needed.
+    is_over: bool,
     running: Vec<Running>,
 }
 
@@ -37,6 +40,7 @@ impl Watchdog {
         let watched = Watched {
             pace,
             has_failed: false,
+            is_over: false,
             running: Vec::new(),
         };
         Self {
@@ -59,8 +63,23 @@ impl Watchdog {
         })
     }
 
+    /// Performs the check of `row`, unless Ctrl-C was pressed. See [`Finished::run`].
+    pub fn run(
+        &self,
+        row: &Row,
+        rules: Option<&OwnRules>,
+        limits: &Search,
+    ) -> Result<Option<Finished>, String> {
+        if interrupt::is_set() {
+            return Ok(None);
+        }
+        let finished = Finished::run(row, rules, &limits.clone().stopping_at(self.begin(row)))?;
+        self.end(&finished);
+        Ok(Some(finished))
+    }
+
     /// Returns the flag at which the check of `row` must stop. It may be set already.
-    pub fn begin(&self, row: &Row) -> Arc<AtomicBool> {
+    fn begin(&self, row: &Row) -> Arc<AtomicBool> {
         let stop = Arc::new(AtomicBool::new(false));
         self.watched().running.push(Running {
             row: *row,
@@ -71,7 +90,7 @@ impl Watchdog {
         stop
     }
 
-    pub fn end(&self, finished: &Finished) {
+    fn end(&self, finished: &Finished) {
         let mut watched = self.watched();
         watched.running.retain(|it| it.row != finished.row);
         match finished.outcome {
@@ -81,6 +100,12 @@ impl Watchdog {
         }
     }
 
+    /// Stops every check, including those that begin later.
+    pub fn stop_all(&self) {
+        self.watched().is_over = true;
+        self.look();
+    }
+
     fn look(&self) {
         let watched = self.watched();
         for check in &watched.running {
@@ -88,7 +113,7 @@ impl Watchdog {
             let is_overdue = watched
                 .pace
                 .is_overdue(&check.row, elapsed, self.begun.elapsed());
-            if interrupt::is_set() || watched.has_failed && is_overdue {
+            if interrupt::is_set() || watched.is_over || watched.has_failed && is_overdue {
                 check.stop.store(true, Ordering::Relaxed);
             }
         }

@@ -6,8 +6,10 @@
 
 mod drawing;
 mod style;
+mod title;
 
 pub(crate) use style::style;
+pub use title::with_title;
 
 /// The contents of a diagram. A *lane* is a process's lifeline, and a *beat* is a row of events.
 /// Both are numbered from 0.

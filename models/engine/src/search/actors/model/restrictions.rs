@@ -48,7 +48,7 @@ pub struct Tally<T> {
     /// What happened to each timer during the search, such as firing or being postponed. The `u8`
     /// has one bit for each variant of `Mark`.
     timers: RwLock<BTreeMap<T, u8>>,
-    /// Descriptions of the removed steps, such as "Vote is not delivered". The first set is for steps
+    /// Descriptions of the removed steps, such as "delivering Vote". The first set is for steps
     /// that exceed a bound on an actor's state. The second is for steps that fail
     /// `within_boundary`.
     removed: Mutex<[BTreeSet<String>; 2]>,
@@ -112,15 +112,13 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
         if matches!(mark, Mark::Disabled | Mark::Outside) {
             let steps = match action {
-                ActorModelAction::Deliver { msg, .. } => format!("{} is not delivered", kind(msg)),
-                ActorModelAction::Drop(_) => "no message is lost".to_owned(),
-                ActorModelAction::Timeout(_, timer) => {
-                    format!("the timer {} does not fire", kind(timer))
-                }
+                ActorModelAction::Deliver { msg, .. } => format!("delivering {}", kind(msg)),
+                ActorModelAction::Drop(_) => "losing a message".to_owned(),
+                ActorModelAction::Timeout(_, timer) => format!("firing the timer {}", kind(timer)),
                 ActorModelAction::Crash(_) | ActorModelAction::Recover(_) => {
-                    "an actor does not restart".to_owned()
+                    "restarting an actor".to_owned()
                 }
-                ActorModelAction::SelectRandom { .. } => "a random choice is not made".to_owned(),
+                ActorModelAction::SelectRandom { .. } => "making a random choice".to_owned(),
             };
             lock(&self.tally.removed)[usize::from(mark == Mark::Outside)].insert(steps);
         }
@@ -170,22 +168,26 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         };
         let ([disabled, outside], mut lines) = (&*lock(&self.tally.removed), Vec::new());
         if !disabled.is_empty() {
-            let steps = disabled.iter().join(" and ");
-            lines.push(format!("{steps} if that would exceed the model's size"));
+            let steps = disabled.iter().join(", ");
+            lines.push(format!(
+                "steps that would exceed the model's size are left out: {steps}"
+            ));
         } else if !self.bounds.is_empty() {
             lines.push("no step would exceed the model's size".to_owned());
         }
         if !outside.is_empty() {
-            let steps = outside.iter().join(" and ");
-            lines.push(format!("{steps} if that would leave the model's boundary"));
+            let steps = outside.iter().join(", ");
+            lines.push(format!(
+                "steps that would leave the model's boundary are left out: {steps}"
+            ));
         }
         for (name, is_it) in &self.postponed {
             let own = timers
                 .iter()
                 .filter(|it| it.1 & Mark::Postponed.bit() != 0 && is_it(it.0));
-            lines.push(match own.map(|it| kind(it.0)).unique().join(", ") {
+            lines.push(match own.map(|it| kind(it.0)).unique().join(" or ") {
                 own if own.is_empty() => format!("postponing {name} delays no timer"),
-                own => format!("{name} start at stabilisation: {own}"),
+                own => format!("{name} start at stabilisation, so no {own} timer fires earlier"),
             });
         }
         lines.extend(self.broken_links_in_words());
