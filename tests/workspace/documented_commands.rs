@@ -11,7 +11,7 @@ fn every_documented_command_that_no_test_runs_says_why() {
         }
         for example in examples {
             let is_run = example
-                .arguments_of(&["cargo actors", "cargo catalogue"])
+                .arguments_of(&["cargo actors", "cargo catalogue", "cargo plain"])
                 .is_some()
                 || example.arguments_of(&QUORATE).is_some()
                 || example.is_fault();

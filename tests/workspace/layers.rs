@@ -8,6 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
+use crate::metadata::{list, packages, text};
+
 const CHECKER: [&str; 5] = ["reports", "families", "explorer", "cli", "builder"];
 const ENGINE: [&str; 3] = ["properties", "search", "check"];
 const SYSTEM: [&str; 7] = [
@@ -248,4 +250,14 @@ fn the_model_of_actors_does_not_import_its_erasure() {
     };
     assert_eq!(count("actors/model/", "actors/erased/"), 0);
     assert_ne!(count("actors/erased/", "actors/model/"), 0);
+}
+
+#[test]
+fn the_plain_models_depend_only_on_the_protocols_and_on_stateright() {
+    let packages = packages();
+    let plain = packages.iter().find(|it| it["name"] == "quorate-plain");
+    let dependencies = list(&plain.unwrap()["dependencies"]).iter();
+    let compiled = dependencies.filter(|it| it["kind"] != "dev");
+    let names = Vec::from_iter(compiled.map(|it| text(&it["name"])));
+    assert_eq!(names, ["quorate", "stateright"]);
 }

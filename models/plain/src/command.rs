@@ -1,0 +1,181 @@
+//! The command line of `cargo plain`.
+
+use std::fmt::{Debug, Display};
+use std::hash::Hash;
+use std::io::{self, Write};
+use std::net::TcpListener;
+use std::process::ExitCode;
+
+use quorate::protocol::Protocol;
+use stateright::Model;
+use stateright::actor::ActorModel;
+
+use crate::adapter::Process;
+use crate::check::check;
+use crate::{paxos, raft, two_phase_commit};
+
+const USAGE: &str = "\
+Usage: cargo plain [PROTOCOL] [--bug]
+       cargo plain PROTOCOL explore [HOST:PORT] [--bug]
+
+Checks PROTOCOL with Stateright alone. PROTOCOL is 2pc, paxos or raft. The default is all three.
+
+  explore   Serve Stateright's Explorer, by default on 127.0.0.1:3000.
+  --bug     Plant a bug in the protocol.
+
+The models and their sizes are in models/plain/src/.
+The exit status is 1 if a property fails, and 2 after any other error.";
+
+const OMISSIONS: &str = "\
+Left out: duplicates, lost writes, most timers, Raft's restarts, and liveness after faults. \
+`cargo actors` adds them.";
+
+const DEFAULT_ADDRESS: &str = "127.0.0.1:3000";
+
+#[derive(Clone, Copy)]
+enum ProtocolName {
+    TwoPhaseCommit,
+    Paxos,
+    Raft,
+}
+
+struct Arguments {
+    protocols: Vec<ProtocolName>,
+    /// The Explorer's address, or `None` for a check.
+    explorer: Option<String>,
+    has_bug: bool,
+    wants_help: bool,
+}
+
+/// Runs the command with the program's arguments, and returns its exit status.
+pub fn main() -> ExitCode {
+    let words: Vec<String> = std::env::args_os()
+        .skip(1)
+        .map(|word| word.to_string_lossy().into_owned())
+        .collect();
+    let error = match parse(&words) {
+        Ok(arguments) => match run(&arguments) {
+            Ok(status) => return status,
+            Err(error) => error.to_string(),
+        },
+        Err(cause) => format!("{cause}\n\n{USAGE}"),
+    };
+    // If standard error is closed, the status still reports the failure.
+    let _ = writeln!(io::stderr(), "error: {error}");
+    ExitCode::from(2)
+}
+
+fn parse(words: &[String]) -> Result<Arguments, String> {
+    let mut has_bug = false;
+    let mut wants_help = false;
+    let mut operands = Vec::new();
+    for word in words {
+        match word.as_str() {
+            "--bug" => has_bug = true,
+            "--help" | "-h" => wants_help = true,
+            flag if flag.starts_with('-') => return Err(format!("unknown flag '{flag}'")),
+            operand => operands.push(operand),
+        }
+    }
+    let protocols = match operands.first().copied() {
+        None => vec![
+            ProtocolName::TwoPhaseCommit,
+            ProtocolName::Paxos,
+            ProtocolName::Raft,
+        ],
+        Some("2pc") => vec![ProtocolName::TwoPhaseCommit],
+        Some("paxos") => vec![ProtocolName::Paxos],
+        Some("raft") => vec![ProtocolName::Raft],
+        Some(other) => return Err(format!("unknown protocol '{other}'")),
+    };
+    let explorer = match operands[..] {
+        [] | [_] => None,
+        [_, "explore"] => Some(DEFAULT_ADDRESS.to_owned()),
+        [_, "explore", address] => Some(address.to_owned()),
+        [_, "explore", _, other, ..] | [_, other, ..] => {
+            return Err(format!("unexpected argument '{other}'"));
+        }
+    };
+    Ok(Arguments {
+        protocols,
+        explorer,
+        has_bug,
+        wants_help,
+    })
+}
+
+fn run(arguments: &Arguments) -> io::Result<ExitCode> {
+    if arguments.wants_help {
+        writeln!(io::stdout(), "{USAGE}")?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    let mut status = ExitCode::SUCCESS;
+    for name in &arguments.protocols {
+        if !run_protocol(*name, arguments)? {
+            status = ExitCode::FAILURE;
+        }
+    }
+    writeln!(io::stdout(), "{OMISSIONS}")?;
+    Ok(status)
+}
+
+/// Returns whether all properties of the protocol hold.
+fn run_protocol(name: ProtocolName, arguments: &Arguments) -> io::Result<bool> {
+    match name {
+        ProtocolName::TwoPhaseCommit => {
+            let rules: &dyn quorate::two_phase_commit::Rules = if arguments.has_bug {
+                &two_phase_commit::Bug
+            } else {
+                &quorate::two_phase_commit::Published
+            };
+            let models = two_phase_commit::SIZES.map(|size| two_phase_commit::model(size, rules));
+            run_models(models, arguments)
+        }
+        ProtocolName::Paxos => {
+            let rules: &dyn quorate::paxos::Rules = if arguments.has_bug {
+                &paxos::Bug
+            } else {
+                &quorate::paxos::Published
+            };
+            let models = paxos::SIZES.map(|size| paxos::model(size, rules));
+            run_models(models, arguments)
+        }
+        ProtocolName::Raft => {
+            let rules: &dyn quorate::raft::Rules = if arguments.has_bug {
+                &raft::Bug
+            } else {
+                &quorate::raft::Published
+            };
+            let models = raft::SIZES.map(|size| raft::model(size, rules));
+            run_models(models, arguments)
+        }
+    }
+}
+
+/// Explores the first model, or checks the models in order until one fails. Returns whether all
+/// properties hold.
+fn run_models<P, C, H>(
+    models: impl IntoIterator<Item = ActorModel<Process<P>, C, H>>,
+    arguments: &Arguments,
+) -> io::Result<bool>
+where
+    P: Protocol<State: Send + Sync, Durable: Sync> + Clone + Send + Sync + 'static,
+    C: Clone + Display + Send + Sync + 'static,
+    H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+{
+    for model in models {
+        if let Some(address) = &arguments.explorer {
+            // Try the address first, because Stateright panics if it cannot listen there.
+            let address = TcpListener::bind(address)
+                .and_then(|listener| listener.local_addr())
+                .map_err(|error| io::Error::other(format!("cannot serve {address}: {error}")))?;
+            writeln!(io::stdout(), "http://{address} shows {}", model.cfg)?;
+            model.checker().serve(address);
+            break;
+        }
+        if !check(model, &mut io::stdout())? {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}

@@ -1,0 +1,141 @@
+//! The program behind `cargo plain`.
+
+use std::net::{TcpListener, TcpStream};
+use std::path::Path;
+
+use quorate_test_support::{
+    Running, Text, command_of, documentation, eventually, free_address, http, status_and_text,
+    words,
+};
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate-plain");
+const MANUAL: &str = include_str!("../../docs/checking/plain.md");
+
+fn run(arguments: &str) -> (i32, String) {
+    status_and_text(&mut command_of(PROGRAM, words(arguments)))
+}
+
+/// Starts the Explorer on a free port. Returns its process and its address.
+fn explore(arguments: &str) -> (Running, String) {
+    let address = free_address();
+    let mut command = command_of(PROGRAM, words(arguments));
+    command.arg(&address);
+    let mut server = Running::watch_stdout(command);
+    server
+        .line()
+        .assert_starts_with(&format!("http://{address} "));
+    eventually(|| {
+        server.assert_is_running();
+        TcpStream::connect(&address).is_ok()
+    });
+    (server, address)
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn all_plain_models_pass_with_the_states_that_the_manual_shows() {
+    let (status, text) = run("");
+    assert_eq!(status, 0, "{text}");
+    MANUAL.assert_contains(&format!("```text\n{text}```\n"));
+}
+
+#[test]
+fn the_bug_in_two_phase_commit_gets_the_counterexample_that_the_manual_shows() {
+    let (status, text) = run("2pc --bug");
+    assert_eq!(status, 1, "{text}");
+    text.assert_contains("  ✗ always: a commit needs every Yes\n");
+    let (counterexample, last_line) = text.trim_end().rsplit_once('\n').unwrap();
+    MANUAL.assert_contains(counterexample);
+    last_line.assert_ends_with("`cargo actors` adds them.");
+}
+
+#[test]
+fn each_planted_bug_is_found_and_no_property_is_said_to_hold() {
+    let (status, text) = run("--bug");
+    assert_eq!(status, 1, "{text}");
+    text.assert_contains_all(&[
+        "  ✗ always: a commit needs every Yes\n",
+        "  ✗ always: at most one value is chosen\n",
+        "  ✗ always: Leader Completeness\n",
+        "1. server 1's timer Election fires\n",
+    ]);
+    text.assert_lacks("✓");
+}
+
+#[test]
+fn explore_serves_staterights_explorer_for_each_protocol() {
+    for (protocol, property, first_step) in [
+        ("2pc", "a commit needs every Yes", "Request(Commit("),
+        ("paxos", "a value is learned", "Peer(Prepare("),
+        ("raft", "Leader Completeness", "Election"),
+    ] {
+        let (_server, address) = explore(&format!("{protocol} explore"));
+        http::get(&address, "/").assert_contains("Stateright Explorer");
+        http::get(&address, "/.status").assert_contains(property);
+        http::get(&address, "/.states/0").assert_contains(first_step);
+    }
+}
+
+#[test]
+fn an_address_that_cannot_be_served_is_named() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let taken = listener.local_addr().unwrap().to_string();
+    for address in [&taken, "3000"] {
+        let (status, text) = run(&format!("paxos explore {address}"));
+        assert_eq!(status, 2, "{text}");
+        text.assert_starts_with(&format!("error: cannot serve {address}: "));
+    }
+}
+
+#[test]
+fn bad_arguments_get_their_cause_and_the_usage() {
+    for (arguments, cause) in [
+        ("zab", "unknown protocol 'zab'"),
+        ("explore", "unknown protocol 'explore'"),
+        ("paxos raft", "unexpected argument 'raft'"),
+        ("paxos explore 127.0.0.1:0 now", "unexpected argument 'now'"),
+        ("paxos --acceptors 5", "unknown flag '--acceptors'"),
+        ("--bugs --help", "unknown flag '--bugs'"),
+    ] {
+        let (status, text) = run(arguments);
+        assert_eq!(status, 2, "{text}");
+        text.assert_starts_with(&format!("error: {cause}\n\nUsage: cargo plain "));
+    }
+}
+
+#[test]
+fn help_prints_the_usage() {
+    let (status, text) = run("raft --help");
+    assert_eq!(status, 0, "{text}");
+    text.assert_starts_with("Usage: cargo plain ");
+}
+
+#[test]
+fn a_report_that_cannot_be_written_gets_status_2() {
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    let mut command = command_of(PROGRAM, ["2pc"]);
+    let (status, text) = status_and_text(command.stdout(writer));
+    assert_eq!(status, 2, "{text}");
+    text.assert_starts_with("error: ");
+}
+
+#[test]
+fn the_documented_commands_work() {
+    let mut count = 0;
+    for (_, examples) in documentation::pages() {
+        for example in examples {
+            let Some(arguments) = example.arguments_of(&["cargo plain"]) else {
+                continue;
+            };
+            count += 1;
+            if example.is_server() {
+                let (_server, address) = explore(arguments.trim());
+                http::get(&address, "/.status").assert_contains("properties");
+            } else {
+                example.assert_works(PROGRAM, arguments, Path::new("."));
+            }
+        }
+    }
+    assert!(count >= 4, "only {count} commands were found");
+}
