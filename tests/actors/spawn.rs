@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 use std::collections::VecDeque;
+use std::fs::File;
+use std::io::read_to_string;
 use std::net::UdpSocket;
 use std::time::{Duration, Instant};
 
@@ -73,6 +75,57 @@ fn the_command_is_also_a_client() {
     let mut cluster = start(&format!("spawn paxos --port {}", free_udp_ports(6)));
     let mut lines = std::iter::repeat_with(|| cluster.line()).take(100);
     assert!(lines.any(|line| line.contains("→ client: {\"Chosen\"")));
+}
+
+/// Starts Paxos with its records in `directory`, and repeats a proposal until it has a response.
+/// Then kills the processes.
+fn propose_and_kill(directory: &str, port: u16, proposer: u16, value: char) -> String {
+    let mut cluster = start(&format!(
+        "spawn paxos --port {port} --directory {directory} --no-client"
+    ));
+    let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
+    socket
+        .set_read_timeout(Some(Duration::from_millis(100)))
+        .unwrap();
+    let request = format!(r#"{{"Propose":"{value}"}}"#);
+    let (start, mut response) = (Instant::now(), [0; 64]);
+    while start.elapsed() < PATIENCE {
+        cluster.assert_is_running();
+        let address = ("127.0.0.1", port + proposer);
+        socket.send_to(request.as_bytes(), address).unwrap();
+        if let Ok(length) = socket.recv(&mut response) {
+            cluster.kill();
+            return String::from_utf8_lossy(&response[..length]).into_owned();
+        }
+    }
+    panic!("proposer {proposer} does not respond");
+}
+
+#[test]
+fn paxos_keeps_its_value_across_a_kill_and_never_rewrites_a_file_in_place() {
+    let port = free_udp_ports(6);
+    let directory = format!("spawn-killed-{port}");
+    let path = format!("{SCRATCH}/{directory}");
+    // An earlier run of this test may have failed.
+    let _ = std::fs::remove_dir_all(&path);
+    let response = propose_and_kill(&directory, port, 0, 'X');
+    assert_eq!(response, r#"{"Chosen":"X"}"#);
+
+    let mut files = Vec::new();
+    for port in port..port + 6 {
+        let name = format!("{path}/127.0.0.1:{port}.storage");
+        if let Ok(file) = File::open(&name) {
+            files.push((file, std::fs::read_to_string(&name).unwrap()));
+        }
+    }
+    assert!(files.len() >= 3, "a proposer and a quorum have records");
+    let response = propose_and_kill(&directory, port, 1, 'Y');
+    assert_eq!(response, r#"{"Chosen":"X"}"#);
+    for (file, before) in files {
+        let after = read_to_string(file).unwrap();
+        assert_eq!(after, before, "a kill could have truncated this file");
+    }
+    std::fs::remove_dir_all(path).unwrap();
 }
 
 #[test]

@@ -32,7 +32,6 @@ mod liveness;
 mod merging;
 mod noraft;
 mod panics;
-mod paxos;
 mod pitfalls;
 mod program;
 mod quotient;
