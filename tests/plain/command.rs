@@ -5,20 +5,19 @@ use std::path::Path;
 
 use quorate_test_support::{
     Running, Text, command_of, documentation, eventually, free_address, http, status_and_text,
-    words,
 };
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate-plain");
 const MANUAL: &str = include_str!("../../docs/checking/plain.md");
 
 fn run(arguments: &str) -> (i32, String) {
-    status_and_text(&mut command_of(PROGRAM, words(arguments)))
+    status_and_text(&mut command_of(PROGRAM, arguments.split_whitespace()))
 }
 
 /// Starts the Explorer on a free port. Returns its process and its address.
 fn explore(arguments: &str) -> (Running, String) {
     let address = free_address();
-    let mut command = command_of(PROGRAM, words(arguments));
+    let mut command = command_of(PROGRAM, arguments.split_whitespace());
     command.arg(&address);
     let mut server = Running::watch_stdout(command);
     server
@@ -130,7 +129,7 @@ fn the_documented_commands_work() {
             };
             count += 1;
             if example.is_server() {
-                let (_server, address) = explore(arguments.trim());
+                let (_server, address) = explore(arguments);
                 http::get(&address, "/.status").assert_contains("properties");
             } else {
                 example.assert_works(PROGRAM, arguments, Path::new("."));
