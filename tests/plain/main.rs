@@ -15,10 +15,12 @@ use quorate_plain::adapter::Process;
 use stateright::actor::ActorModel;
 use stateright::{Checker, Expectation, Model};
 
+type PlainModel<P, C, H> = ActorModel<Process<P>, C, H>;
+
 /// Asserts that each property of `correct` fails in the broken model that is listed with its name.
 fn assert_each_property_fails<P, C, H>(
-    correct: ActorModel<Process<P>, C, H>,
-    broken: Vec<(&str, ActorModel<Process<P>, C, H>)>,
+    correct: PlainModel<P, C, H>,
+    broken: Vec<(&str, PlainModel<P, C, H>)>,
 ) where
     P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
     C: Send + Sync + 'static,

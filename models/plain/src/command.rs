@@ -24,7 +24,7 @@ Checks PROTOCOL with Stateright alone. PROTOCOL is 2pc, paxos or raft. The defau
   --bug     Plant a bug in the protocol.
 
 The models and their sizes are in models/plain/src/.
-The exit status is 1 if a property fails, and 2 after any other error.";
+The exit status is 1 if a property fails, and 2 if an argument is wrong.";
 
 const OMISSIONS: &str = "\
 Left out: duplicates, lost writes, most timers, Raft's restarts, and liveness after faults. \

@@ -90,6 +90,7 @@ pub fn model(size: Size, rules: &'static dyn Rules) -> PaxosModel {
     let processes = (0..paxos.processes()).map(|index| Process {
         protocol: paxos.clone(),
         first_request: PROPOSALS.get(index).copied().map(Request::Propose),
+        // Without timeouts, nothing is resent and no ballot is retried.
         may_fire: Arc::new(|_, _| false),
     });
 

@@ -82,6 +82,7 @@ pub type Leaders = BTreeMap<Term, BTreeSet<Id>>;
 
 type Server = State<Register>;
 type RaftActor = Process<Raft<Register, &'static dyn Rules>>;
+type RaftMsg = Msg<Message<Register>, Request<Register>>;
 type RaftModel = ActorModel<RaftActor, Size, Leaders>;
 type RaftState = ActorModelState<RaftActor, Leaders>;
 
@@ -97,20 +98,13 @@ pub fn model(size: Size, rules: &'static dyn Rules) -> RaftModel {
         }),
     });
 
-    // Only a leader accepts a command. The commands differ, so that two leaders would disagree.
-    let mut requests = Vec::new();
-    if size.commands {
-        for candidate in 0..CANDIDATES {
-            let proposal = Proposal::Command {
-                origin: None,
-                command: candidate + 1,
-            };
-            let server = ProcessId(candidate.into());
-            requests.push(request(server, Request::Propose(vec![proposal])));
-        }
-    }
+    let requests = if size.commands {
+        commands()
+    } else {
+        Vec::new()
+    };
 
-    // The properties that always hold are those of the paper's Figure 3.
+    // The properties that always hold are from the paper's Figure 3.
     let mut model = ActorModel::new(size, Leaders::new())
         .actors(processes)
         .init_network(Network::new_unordered_nonduplicating(requests))
@@ -134,10 +128,7 @@ pub fn model(size: Size, rules: &'static dyn Rules) -> RaftModel {
             .property(
                 Expectation::Sometimes,
                 "all servers commit an entry of each term",
-                |model, state| {
-                    let is_everywhere = |term| servers(state).all(|it| has_committed(it, term));
-                    (1..=model.cfg.terms).all(is_everywhere)
-                },
+                all_commit_each_term,
             );
     } else {
         // With more terms, the last election can fail because the candidate's log is outdated.
@@ -159,12 +150,23 @@ pub fn model(size: Size, rules: &'static dyn Rules) -> RaftModel {
     model
 }
 
+/// A command for each candidate, which accepts it only as the leader. The commands differ, so that
+/// two leaders of one term would disagree.
+fn commands() -> Vec<Envelope<RaftMsg>> {
+    let mut requests = Vec::new();
+    for candidate in 0..CANDIDATES {
+        let proposal = Proposal::Command {
+            origin: None,
+            command: candidate + 1,
+        };
+        let server = ProcessId(candidate.into());
+        requests.push(request(server, Request::Propose(vec![proposal])));
+    }
+    requests
+}
+
 /// A server sends `AppendEntries` in the step in which it becomes the leader.
-fn record_leader(
-    _: &Size,
-    leaders: &Leaders,
-    envelope: Envelope<&Msg<Message<Register>, Request<Register>>>,
-) -> Option<Leaders> {
+fn record_leader(_: &Size, leaders: &Leaders, envelope: Envelope<&RaftMsg>) -> Option<Leaders> {
     let Msg::Peer(Message::AppendEntries { term, .. }) = envelope.msg else {
         return None;
     };
@@ -201,8 +203,11 @@ fn leader_is_complete(leader: &Server, other: &Server) -> bool {
     log(leader).take(other.commit as usize).eq(committed(other))
 }
 
-fn has_committed(server: &Server, term: Term) -> bool {
-    committed(server).any(|entry| entry.term == term)
+fn all_commit_each_term(model: &RaftModel, state: &RaftState) -> bool {
+    servers(state).all(|server| {
+        let terms: BTreeSet<Term> = committed(server).map(|entry| entry.term).collect();
+        (1..=model.cfg.terms).all(|term| terms.contains(&term))
+    })
 }
 
 #[derive(PartialEq)]
