@@ -16,6 +16,23 @@ fn claims(model: &Model, is_witness: bool) -> Vec<&'static str> {
     wanted.map(|it| it.name).collect()
 }
 
+/// The mutants that a line detects although they have another size as their default.
+fn also_detected(flags: &str) -> &'static [&'static str] {
+    let is_small = flags.contains("--servers=") && flags.ends_with("--lost-writes=lazy");
+    if flags.contains("--live --lost-writes") {
+        // These lines are for the forgotten syncs that `tools/mutants actors` plants.
+        &["idles-after-compaction"]
+    } else if !is_small {
+        &[]
+    } else if flags.contains("--scenario=membership") {
+        &["stays-joint", "old-majority-commits"]
+    } else if flags.contains("--live") {
+        &["restores-no-sessions", "ignores-applied-retries"]
+    } else {
+        &["restores-no-sessions"]
+    }
+}
+
 #[test]
 #[ignore = "slow: .ci/nightly runs it"]
 fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fail() {
@@ -27,10 +44,7 @@ fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fai
             let mut mutants = model.mutant_sizes();
             mutants.retain(|it| it.1.contains("--scenario"));
             expected.extend(mutants.iter().map(|it| (log, it.0)));
-            // These lines are for the forgotten syncs that `tools/mutants actors` plants.
-            let loses_snapshots = flags.contains("--live --lost-writes");
-            mutants
-                .retain(|it| it.1 == flags || loses_snapshots && it.0 == "idles-after-compaction");
+            mutants.retain(|it| it.1 == flags || also_detected(flags).contains(&it.0));
             assert!(!mutants.is_empty(), "{log} {flags} has no mutant");
             for (mutant, _) in mutants {
                 let planted = model.at(&format!("{flags} --mutant={mutant}"));
@@ -145,11 +159,41 @@ fn stateright_gives_the_same_verdicts_on_a_small_scenario() {
 #[test]
 fn a_scenario_with_one_or_two_servers_demands_only_the_situations_that_it_can_have() {
     for log in ["raft", "multi-paxos"] {
-        for size in ["--servers 1 --owners 1", "--servers 2"] {
+        for size in ["--servers 1", "--servers 2"] {
             for name in ["reads", "snapshots"] {
                 exits_with(0, &format!("check {log} --scenario {name} {size}"));
             }
         }
+    }
+}
+
+#[test]
+fn the_defaults_of_a_scenario_follow_its_number_of_servers() {
+    let [_, _, raft, _] = Model::all();
+    let scenario = |flags: &str| raft.at(flags).scenario().unwrap().1.clone();
+    assert_eq!(scenario("--scenario=reads --servers=1").owners, [1]);
+    assert_eq!(scenario("--scenario=reads --servers=2").owners, [1, 2]);
+    let transfer = scenario("--scenario=transfer --servers=2");
+    assert_eq!(transfer.transfer_to, Some(2));
+    for (servers, next_voters, absent) in [
+        (1, &[2][..], None),
+        (2, &[2, 3], None),
+        (3, &[2, 3, 4], Some(3)),
+    ] {
+        let flags = format!("--scenario=membership --servers={servers}");
+        let membership = scenario(&flags);
+        assert_eq!(membership.next_voters, next_voters);
+        assert_eq!(membership.absent, absent);
+        assert!(raft.at(&flags).check().is_ok());
+    }
+}
+
+#[test]
+fn only_late_messages_show_a_follower_that_restarts_its_log() {
+    for model in Model::all().into_iter().filter(Model::is_log) {
+        let flags = "--scenario=snapshots --servers=2 --mutant=restarts-its-log";
+        assert!(!detects(&model.at(flags)));
+        assert!(detects(&model.at(&format!("{flags} --late-messages"))));
     }
 }
 
@@ -165,7 +209,9 @@ fn only_an_election_during_faults_shows_a_candidate_that_never_campaigns_again()
 #[test]
 fn a_bad_scenario_is_refused_with_its_cause() {
     for (flags, cause) in [
-        ("--servers 1", "names server 2"),
+        ("--servers 1 --owners 1,2", "names server 2"),
+        ("--absent 4", "names server 4"),
+        ("--next-voters 1,2,5 --absent 4", "server 4 is absent"),
         (
             "--servers 2 --owners 1 --absent 2",
             "first voters have no majority",
@@ -192,6 +238,14 @@ fn a_bad_scenario_is_refused_with_its_cause() {
     }
     for (arguments, cause) in [
         ("check raft --scenario nothing", "eviction"),
+        (
+            "check raft --scenario transfer --servers 1",
+            "names server 2",
+        ),
+        (
+            "check multi-paxos --scenario reads --one-batch",
+            "use --batches",
+        ),
         ("check raft --live", "--live needs --scenario"),
         ("check multi-paxos --scenario membership", "only Raft"),
         ("sample raft --scenario reads --sync-ms 1", "omit --sync-ms"),

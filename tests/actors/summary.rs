@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use quorate_actors::selection::summary::SECTIONS;
 use quorate_actors::selection::{INSTANCE, Method, Model, Row};
 use quorate_checker::Settings;
 use quorate_test_support::Text;
@@ -12,6 +13,9 @@ const ALSO_DETECTED: &str = "
 2pc --participants=2: aborts-in-doubt reuses-ids
 multi-paxos --deployed --servers=2 --ballots=2 --commands=1 --lost-writes=lazy: adopts-no-ops
 raft --commands=1: votes-twice overwrites-its-log compares-no-terms votes-for-stale-logs commits-alone ignores-commit-index needs-all-servers no-timer-reset refusal-resets-timer slow-heartbeat leaks-window
+raft --rounds --terms=4 --commands=1 --entries=2 --single-entries: votes-twice overwrites-its-log compares-no-terms votes-for-stale-logs commits-alone
+raft --deployed --servers=2 --lost-writes=lazy: counts-unsynced-entries ignores-commit-index
+multi-paxos --deployed --servers=2 --lost-writes=lazy: adopts-no-ops
 raft --deployed --terms=1: sticks-to-a-dead-leader
 raft --rounds --deployed --commands=0 --lost-writes=lazy: counts-pre-votes
 multi-paxos --deployed --commands=0: no-timer-reset refusal-resets-timer slow-heartbeat
@@ -34,6 +38,68 @@ pub fn detects(model: &Model) -> bool {
     );
     let report = model.check().unwrap().check_instance(named, &settings);
     (report.properties.iter()).any(|it| it.name == name[0] && it.counterexample.is_some())
+}
+
+/// The model of a check of the default run, with a planted bug.
+fn planted(row: &Row, mutant: &str) -> Model {
+    let flags = format!("{} --mutant={mutant}", row.flags);
+    row.sized_model().at(&flags).with_early_safety(true)
+}
+
+#[test]
+fn the_headline_of_rafts_safety_fails_for_figure_8_and_for_electing_the_longest_log() {
+    let raft = SECTIONS.iter().find(|it| it.name == "Raft").unwrap();
+    let headline = &raft.lines[0];
+    headline.text.assert_contains("Safety, in 4 terms");
+    let [row] = headline.rows else {
+        panic!("a sentence claims only what one check shows");
+    };
+    for mutant in ["figure-8", "elects-the-longest-log"] {
+        assert!(detects(&planted(row, mutant)), "{mutant}");
+    }
+}
+
+#[test]
+fn the_default_run_detects_the_bugs_that_need_small_clusters_or_rare_combinations() {
+    let rows = Row::default_run();
+    for (model, mutant) in [
+        ("2pc", "forgets-its-no"),
+        ("2pc", "retires-the-watermark"),
+        ("paxos", "uses-phase-1-quorums"),
+        ("paxos", "uses-phase-2-quorums"),
+        ("raft", "sole-voter-skips-sync"),
+        ("raft", "sole-voter-reads-alone"),
+        ("raft", "promotes-at-once"),
+        ("raft", "restarts-its-log"),
+        ("raft", "commits-without-answering"),
+        ("multi-paxos", "sole-voter-skips-sync"),
+        ("multi-paxos", "restarts-its-log"),
+        ("multi-paxos", "commits-without-answering"),
+        ("multi-paxos", "drops-the-rest-of-a-batch"),
+    ] {
+        let has_its_size = |row: &&Row| {
+            row.model == model
+                && row.method == Method::Search
+                && row
+                    .sized_model()
+                    .mutant_sizes()
+                    .contains(&(mutant, row.flags))
+        };
+        let row = rows.iter().find(has_its_size).expect(mutant);
+        assert!(detects(&planted(row, mutant)), "{model} {mutant}");
+    }
+}
+
+#[test]
+fn a_witness_shows_a_promise_whose_batch_partly_overlaps_the_candidates_votes() {
+    let rows = Row::default_run();
+    let row = rows.iter().find(|it| it.flags.contains("--one-batch"));
+    let text = crate::exits_with(0, &row.unwrap().command());
+    let text = Vec::from_iter(text.split_whitespace()).join(" ");
+    text.assert_contains_all(&[
+        "a promise reports a batch that only partly overlaps the candidate's votes",
+        "server 2 gets all commands but the first in one request",
+    ]);
 }
 
 const MANUAL: &str = include_str!("../../docs/checking/actor-model.md");
@@ -116,7 +182,7 @@ fn each_mutant_is_detected_at_its_default_size_and_each_deep_line_can_fail() {
 fn the_manual_has_the_output_of_the_default_run() {
     let printed = String::from_utf8(crate::command("").output().unwrap().stdout).unwrap();
     assert!(
-        printed.contains("Passed") && printed.lines().count() <= 28,
+        printed.contains("Passed") && printed.lines().count() <= 31,
         "{printed}"
     );
     assert!(

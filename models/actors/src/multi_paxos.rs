@@ -28,6 +28,7 @@
 //! [`learner.rs`]: quorate::multi_paxos::learner
 
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use itertools::Itertools;
@@ -41,6 +42,7 @@ use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
+mod batch;
 mod explanations;
 mod flags;
 mod hints;
@@ -79,8 +81,7 @@ pub fn model(
     let protocol = paxos::MultiPaxos::new(size.servers.into(), limits);
     let protocol = protocol.expect("there is a server").by_rules(code.rules);
     let protocol = size.settings.apply_to_multi_paxos(protocol);
-    let owners = (0..size.servers.min(size.ballots).into()).map(ProcessId);
-    let requests = owners.cycle().zip((1..=size.commands).map(propose));
+    let requests = requests(size).into_iter();
     let nodes = code.planted(Node::all(&protocol, admits, size.settings));
     let network = Network::new_unordered_duplicating(envelopes(&nodes, requests));
     ActorModel::new((), History::default())
@@ -108,7 +109,11 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
 
 /// What no run may violate, and the witnesses that the bounds allow the interesting runs.
 fn safety(mut check: Unphased, size: Size) -> Unphased {
-    let fitting = size.commands.min(size.slots.unwrap_or(u8::MAX));
+    let mut fitting = size.commands.min(size.slots.unwrap_or(u8::MAX));
+    if size.one_batch && size.commands - fitting > 1 {
+        // The batch is too long, so a log is full with the first command.
+        fitting = 1;
+    }
     let all_apply = match fitting < size.commands {
         true => "all servers apply a full log",
         false => "all servers apply all commands",
@@ -124,7 +129,7 @@ fn safety(mut check: Unphased, size: Size) -> Unphased {
             it.some_actor(has_adopted, |has, _| *has)
         });
     }
-    check
+    batch::add_witness(check, size)
 }
 
 /// What must happen after stabilisation, and by when. A client repeats `new_requests` from then on.
@@ -216,23 +221,47 @@ fn record_request(
     let Message::Request(Request::Propose(proposals)) = taken.msg else {
         return None;
     };
-    let &[Proposal::Command { origin, command }] = &proposals[..] else {
-        return None;
-    };
-    Some(history | &History::from([(SUBMITTED, Entry::Command { origin, command })]))
+    let mut next = history.clone();
+    for proposal in proposals {
+        if let Proposal::Command { origin, command } = *proposal {
+            next.insert((SUBMITTED, Entry::Command { origin, command }));
+        }
+    }
+    Some(next)
+}
+
+/// The client's requests. They go to the servers that own a ballot, in turn.
+fn requests(size: Size) -> Vec<(ProcessId, Request<Register>)> {
+    let mut requests = Vec::from_iter((1..=size.commands).map(propose));
+    if size.one_batch && size.commands > 1 {
+        requests = vec![propose(1), propose_all(2..=size.commands)];
+    }
+    let owners = (0..size.servers.min(size.ballots).into()).map(ProcessId);
+    owners.cycle().zip(requests).collect()
 }
 
 /// The model passes a command only to a leader whose log lacks it. This keeps the logs finite.
 fn admits(server: &Server, request: &Request<Register>) -> bool {
-    let is_logged = (server.log.votes()).any(
-        |(_, _, it)| matches!(it, Entry::Command { command, .. } if *request == propose(*command)),
-    );
-    leads(server) && matches!(request, Request::Propose(_)) && !is_logged
+    let Request::Propose(proposals) = request else {
+        return false;
+    };
+    let is_logged = server.log.votes().any(|(_, _, entry)| match *entry {
+        Entry::Command { origin, command } => {
+            proposals.contains(&Proposal::Command { origin, command })
+        }
+        _ => false,
+    });
+    leads(server) && !is_logged
 }
 
 fn propose(command: u8) -> Request<Register> {
+    propose_all(command..=command)
+}
+
+fn propose_all(commands: RangeInclusive<u8>) -> Request<Register> {
     let origin = None;
-    Request::Propose(vec![Proposal::Command { origin, command }])
+    let proposals = commands.map(|command| Proposal::Command { origin, command });
+    Request::Propose(proposals.collect())
 }
 
 fn minority(size: Size) -> usize {

@@ -13,6 +13,44 @@ pub const COOPERATIVE: &str = "--participants=2 --transactions=2 --cooperative";
 /// A proposer gets a promise for its earlier ballot.
 pub const TWO_BALLOTS: &str = "--acceptors=2 --ballots=2";
 pub const THREE_PROPOSERS: &str = "--proposers=3";
+/// Majorities would hide a process that uses the quorums of the other phase.
+pub const SMALL_PHASE_1: &str = "--acceptors=2 --quorums=1,2 --lost-writes=lazy";
+pub const SMALL_PHASE_2: &str = "--acceptors=2 --quorums=2,1 --lost-writes=lazy";
+
+/// Each size with each of its numbers of servers, and with lost writes. A result has the flags and
+/// the approximate processor seconds.
+macro_rules! with_servers {
+    ($($size:literal: $($servers:literal in $seconds:literal),+;)+) => {
+        [$($((concat!($size, " --servers=", $servers, " --lost-writes=lazy"), $seconds)),+),+]
+    };
+}
+
+/// A log's model and its scenarios with one and two servers, and the given further sizes.
+macro_rules! small_clusters {
+    ($($further:tt)+) => {
+        with_servers! {
+            "--deployed": 1 in 0.1, 2 in 0.6;
+            "--scenario=reads --live": 1 in 0.1, 2 in 0.4;
+            "--scenario=retries --live": 1 in 0.1, 2 in 0.4;
+            "--scenario=snapshots --late-messages --live": 1 in 0.1, 2 in 0.6;
+            "--scenario=transfer --live": 2 in 0.2;
+            $($further)+
+        }
+    };
+}
+
+pub const SMALL_RAFT: [(&str, f32); 14] = small_clusters! {
+    "--scenario=eviction --live": 1 in 0.2;
+    // Liveness with two servers and two clients takes several seconds, so `--deep` has that.
+    "--scenario=eviction": 2 in 0.1;
+    "--scenario=eviction --clients=wow --live": 2 in 0.2;
+    "--scenario=membership --owners=1 --compacting=0 --live": 1 in 0.2, 2 in 1.5;
+};
+pub const SMALL_MULTI_PAXOS: [(&str, f32); 11] = small_clusters! {
+    "--scenario=eviction --live": 1 in 0.2, 2 in 0.8;
+};
+/// The first size of both lists.
+pub const SOLE_VOTER: &str = SMALL_RAFT[0].0;
 
 /// A size with each single broken link among three servers.
 macro_rules! with_each_link {
@@ -33,7 +71,8 @@ pub const BROKEN_LINKS: [&str; 9] = with_each_link!("--deployed --terms=1 --comm
 pub const LOST_WRITES: &str = "--rounds --deployed --commands=0 --lost-writes=lazy";
 pub const HEARTBEATS: &str = "--rounds --entries=2 --early-timers";
 pub const FIVE_SERVERS: &str = "--rounds --servers=5 --commands=0 --entries=1";
-pub const FOUR_TERMS: &str = "--rounds --terms=4 --commands=0 --entries=2 --single-entries";
+/// The smallest size that has the run of Figure 8 in Raft's paper, and a command.
+pub const FOUR_TERMS: &str = "--rounds --terms=4 --commands=1 --entries=2 --single-entries";
 
 // Multi-Paxos
 
@@ -45,6 +84,8 @@ pub const LOST_VOTES: &str = "--rounds --deployed --commands=3 --slots=1 --lost-
 pub const LOST_COMMITS: &str = "--deployed --servers=2 --ballots=2 --commands=1 --lost-writes=lazy";
 pub const FIVE_ACCEPTORS: &str = "--servers=5 --ballots=1 --commands=1";
 pub const FIVE_BALLOTS: &str = "--rounds --ballots=5 --slots=1";
+/// Server 1 campaigns again, with a vote for the first slot of another leader's batch.
+pub const OVERLAPPING_BATCH: &str = "--rounds --ballots=4 --commands=3 --slots=2 --one-batch";
 
 /// The sizes of one model that `--deep` adds.
 pub struct Deep {
@@ -73,6 +114,7 @@ pub const DEEP_RAFT: Deep = Deep {
         "--any-terms --entries=2 --early-timers",
         "--any-terms --entries=2 --deployed",
         "--any-terms --entries=3",
+        "--scenario=eviction --servers=2 --lost-writes=lazy --live",
     ],
 };
 
@@ -176,5 +218,11 @@ pub mod scenarios {
     pub const REMOVAL: &str = "--scenario=membership --next-voters=1,2 --compacting=0 --absent=0";
     pub const GROWTH: &str = "--scenario=membership --servers=1 --next-voters=1,2 --clients=wr \
                               --owners=1 --compacting=0 --absent=0 --live";
+    pub const REPLACED_SOLE_VOTER: &str =
+        "--scenario=membership --servers=1 --clients=wr --compacting=0";
+    /// A sole voter adds a server that never starts.
+    pub const ABSENT_LEARNER: &str = "--scenario=membership --servers=1 --next-voters=1,2 \
+                                      --clients=w --owners=1 --compacting=0 --absent=2 --live";
+    pub const LATE_MESSAGES: &str = "--scenario=snapshots --owners=1 --late-messages";
     pub const LIVE_MEMBERSHIP: &str = "--scenario=membership --compacting=0 --owners=1 --live";
 }

@@ -33,7 +33,8 @@ use std::time::Duration;
 
 use itertools::Itertools;
 use quorate::two_phase_commit::{
-    COORDINATOR, Decision, Output, Request, Rules, State, Status, TransactionId,
+    self, COORDINATOR, Decision, Output, Refusal, Request, Rules, State, Status, TransactionId,
+    Vote,
 };
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
@@ -114,15 +115,22 @@ fn safety(mut check: Unphased, size: Size) -> Unphased {
         check = check.every_change("a participant in doubt remembers", remembers_its_votes);
     }
     if size.transactions > 1 {
-        check = check.witness("a participant forgets an outcome", |it| {
-            it.some_actor(has_forgotten, |has, _| *has)
-        });
+        check = check
+            .invariant("only decided transactions are retired", |it| {
+                it.history(|history| history.refused_early.is_empty())
+            })
+            .witness("a participant forgets an outcome", |it| {
+                it.some_actor(has_forgotten, |has, _| *has)
+            });
     }
     check
         .invariant("agreement", |it| it.history(agreement))
         .invariant("stability", |it| it.history(stability))
         .invariant("validity", |it| {
             it.history(move |history| validity(size, history))
+        })
+        .invariant("a No vote aborts", |it| {
+            it.history(|history| history.voted_no_early.is_empty())
         })
         .witness("all commit", |it| {
             it.history(move |history| all_commit(size, history))
@@ -185,9 +193,22 @@ fn bounds(mut check: Phased, size: Size) -> Phased {
 pub struct History {
     voted_yes: BTreeSet<(TransactionId, Id)>,
     decided: BTreeSet<(TransactionId, Id, Decision)>,
+    /// The No votes of participants that had not aborted, and might therefore vote Yes later.
+    voted_no_early: BTreeSet<(TransactionId, Id)>,
+    /// The transactions that a process has refused as finished before any had decided them.
+    refused_early: BTreeSet<(TransactionId, Id)>,
 }
 
 impl History {
+    fn is_decided(&self, transaction: TransactionId) -> bool {
+        self.decided.iter().any(|it| it.0 == transaction)
+    }
+
+    fn has_aborted(&self, transaction: TransactionId, process: Id) -> bool {
+        self.decided
+            .contains(&(transaction, process, Decision::Abort))
+    }
+
     /// The transactions that some process has decided in this way.
     fn transactions_with(&self, wanted: Decision) -> impl Iterator<Item = TransactionId> {
         let decided = self.decided.iter();
@@ -217,6 +238,17 @@ fn record(
         }
         Message::Output(Output::Decided(transaction, decision)) => {
             next.decided.insert((*transaction, envelope.src, *decision))
+        }
+        Message::Output(Output::Refused(transaction, Refusal::Finished))
+            if !history.is_decided(*transaction) =>
+        {
+            next.refused_early.insert((*transaction, envelope.src))
+        }
+        Message::Peer(two_phase_commit::Message::Vote {
+            transaction,
+            vote: Vote::No,
+        }) if !history.has_aborted(*transaction, envelope.src) => {
+            next.voted_no_early.insert((*transaction, envelope.src))
         }
         _ => return None,
     };

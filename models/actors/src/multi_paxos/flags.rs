@@ -18,6 +18,10 @@ pub struct Size {
     /// Number of distinct client commands
     #[arg(long, default_value_t = 2)]
     pub commands: u8,
+    /// Send all commands but the first to server 2 in one request
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub one_batch: bool,
     /// Maximum length of a log; only safety is checked
     #[arg(long, value_parser = clap::value_parser!(u8).range(1..))]
     #[serde(skip_serializing_if = "Option::is_none")]

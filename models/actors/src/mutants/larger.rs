@@ -141,5 +141,36 @@ pub fn multi_paxos<M: StateMachine>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_pax
             "a quorum needs all servers but one",
         )
         .at(sizes::FIVE_ACCEPTORS),
+        Code::<MultiPaxos<M>, _>::tampering(drop_rest_of_batch)
+            .named(
+                "drops-the-rest-of-a-batch",
+                "one value in each slot",
+                "a candidate whose votes end within a reported batch adopts only that part of it",
+            )
+            .at(sizes::OVERLAPPING_BATCH),
     ]
+}
+
+fn drop_rest_of_batch<M: StateMachine>(
+    server: &mut multi_paxos::State<M>,
+    input: &mut Input<MultiPaxos<M>>,
+) {
+    let Input::Receive { message, .. } = input else {
+        return;
+    };
+    let multi_paxos::Message::Promise {
+        after, votes, last, ..
+    } = message
+    else {
+        return;
+    };
+    let own = server.log.last();
+    let Some(batch) = votes.batches().next() else {
+        return;
+    };
+    if *after < own && own < *after + batch.len() as Index {
+        let overlap = batch[..(own - *after) as usize].to_vec();
+        *votes = raft::Batch::new(batch.term(), overlap).into();
+        *last = own;
+    }
 }

@@ -17,6 +17,7 @@ mod deployed;
 mod larger;
 mod links;
 pub(crate) mod scenarios;
+mod small;
 mod timers;
 pub(crate) mod walks;
 #[doc(hidden)]
@@ -91,9 +92,12 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
     where
         Self: Default,
     {
-        let mut code = Self::default();
-        code.bug.amend = amend;
-        code
+        Self::default().with_amend(amend)
+    }
+
+    fn with_amend(mut self, amend: Amend<P>) -> Self {
+        self.bug.amend = amend;
+        self
     }
 
     fn checkpointing(checkpoint: Checkpoint<P>) -> Self
@@ -188,6 +192,28 @@ fn forget<P: Protocol>(_: &mut P::State, input: &mut Input<P>) {
     }
 }
 
+/// A participant takes an unknown transaction for an aborted one, so it votes No without a record.
+fn presume_abort(state: &mut tpc::State, input: &mut Input<TwoPhaseCommit>) {
+    if let (tpc::State::Participant(own), Input::Receive { message, .. }) = (state, input)
+        && let tpc::Message::Prepare { transaction, .. } = *message
+        && transaction >= own.watermark
+    {
+        let status = own.statuses.entry(transaction);
+        status.or_insert(tpc::Status::Aborted);
+    }
+}
+
+/// Makes that transaction unknown again after the vote.
+fn forget_vote(before: &tpc::State, input: &Input<TwoPhaseCommit>, after: &mut tpc::State) {
+    if let (tpc::State::Participant(before), tpc::State::Participant(after)) = (before, after)
+        && let Input::Receive { message, .. } = input
+        && let tpc::Message::Prepare { transaction, .. } = message
+        && !before.statuses.contains_key(transaction)
+    {
+        after.statuses.remove(transaction);
+    }
+}
+
 /// The mutants of two-phase commit.
 pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
     let mut all = vec![
@@ -246,6 +272,23 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
                 "a participant treats a transaction that it has forgotten as a new one",
             )
             .at(crate::sizes::TWO_TRANSACTIONS),
+        with_rule!(
+            tpc::Rules,
+            fn retired(&self, id: tpc::TransactionId, watermark: tpc::TransactionId) -> bool {
+                id <= watermark
+            }
+        )
+        .named(
+            "retires-the-watermark",
+            "only decided transactions are retired",
+            "a participant also refuses the oldest transaction that is still in progress",
+        )
+        .at(crate::sizes::TWO_TRANSACTIONS),
+        Code::tampering(presume_abort).with_amend(forget_vote).named(
+            "forgets-its-no",
+            "a No vote aborts",
+            "a participant votes No on an unknown transaction, and Yes once its work has arrived",
+        ),
         with_constant!(tpc::Rules, fn keeps_for_peers(bool) -> bool = false)
             .named(
                 "retires-before-its-peers",
@@ -341,6 +384,7 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
         ),
     ];
     all.extend(larger::paxos());
+    all.extend(small::paxos());
     all.extend(timers::paxos());
     all
 }
@@ -422,6 +466,7 @@ fn raft_on<M: Forged>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
         ),
     ];
     all.extend(larger::raft());
+    all.extend(small::raft());
     all.extend(timers::raft());
     all.extend(deployed::raft());
     all.extend(links::raft());
@@ -502,6 +547,7 @@ fn multi_paxos_on<M: Forged>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_paxos::Rul
         ),
     ];
     all.extend(larger::multi_paxos());
+    all.extend(small::multi_paxos());
     all.extend(timers::multi_paxos());
     all.extend(deployed::multi_paxos());
     all.extend(links::multi_paxos());

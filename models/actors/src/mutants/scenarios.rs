@@ -1,12 +1,13 @@
 //! Bugs in reads, sessions, snapshots, transfers and membership changes. Each needs a scenario.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use quorate::protocol::{Input, ProcessId, ProcessSet, Protocol};
 use quorate::raft::{OrMembership, Purpose};
 use quorate::replicated_log::{
-    Applied, Batch, Chunk, Entry, Membership, Proposal, Request, SESSIONS_MAX, Sessions, Snapshot,
-    Stage, Timer,
+    Applied, Batch, Chunk, Entry, Membership, PendingReads, Proposal, Request, SESSIONS_MAX,
+    Sessions, Snapshot, Stage, Timer,
 };
 use quorate::{multi_paxos, raft};
 
@@ -36,6 +37,10 @@ trait Parts: Log<Machine = Versioned> {
     fn taken(state: &mut Self::State) -> &mut Saved;
     /// The leader's latest round, if exactly one read is pending.
     fn pending_round(state: &mut Self::State) -> Option<&mut u64>;
+    /// A leader's pending reads.
+    fn reads(state: &mut Self::State) -> Option<&mut VecDeque<PendingReads<Machine>>>;
+    /// The round that a follower echoes, if the message acknowledges entries.
+    fn acknowledged_round(message: &Self::Message) -> Option<u64>;
     fn snapshot(disk: &mut Self::Durable) -> &mut Saved;
     fn term(disk: &mut Self::Durable) -> &mut u64;
     /// Makes a leader believe that its whole log is on its disk.
@@ -43,7 +48,7 @@ trait Parts: Log<Machine = Versioned> {
 }
 
 macro_rules! parts {
-    ($log:ty, $protocol:ident, $term:ident) => {
+    ($log:ty, $protocol:ident, $term:ident, $acknowledgement:ident) => {
         impl Parts for $log {
             fn applied(state: &mut Self::State) -> &mut Applied<Machine> {
                 &mut state.applied
@@ -56,6 +61,20 @@ macro_rules! parts {
             fn pending_round(state: &mut Self::State) -> Option<&mut u64> {
                 match &mut state.role {
                     $protocol::Role::Leader(it) if it.reads.len() == 1 => Some(&mut it.round),
+                    _ => None,
+                }
+            }
+
+            fn reads(state: &mut Self::State) -> Option<&mut VecDeque<PendingReads<Machine>>> {
+                match &mut state.role {
+                    $protocol::Role::Leader(leader) => Some(&mut leader.reads),
+                    _ => None,
+                }
+            }
+
+            fn acknowledged_round(message: &Self::Message) -> Option<u64> {
+                match message {
+                    $protocol::Message::$acknowledgement { round, .. } => Some(*round),
                     _ => None,
                 }
             }
@@ -77,13 +96,41 @@ macro_rules! parts {
         }
     };
 }
-parts!(Raft, raft, term);
-parts!(MultiPaxos, multi_paxos, promised);
+parts!(Raft, raft, term, Appended);
+parts!(MultiPaxos, multi_paxos, promised, Accepted);
 
 /// After etcd#21399, where a retried read reused its id.
 fn reuses_round<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
     if let (Input::Submit(Request::Read(_)), Some(round)) = (input, L::pending_round(state)) {
         *round -= 1;
+    }
+}
+
+/// A leader's pending reads, if `input` acknowledges entries and echoes no new round.
+fn waiting_reads<'a, L: Parts>(
+    state: &'a L::State,
+    input: &Input<L>,
+) -> Option<&'a VecDeque<PendingReads<Machine>>> {
+    let Input::Receive { from, message } = input else {
+        return None;
+    };
+    let leader = L::view(ProcessId(0), state).leader?;
+    let is_old = L::acknowledged_round(message)? <= leader.progress[*from].round;
+    is_old.then_some(leader.pending_reads)
+}
+
+/// The step cannot answer the reads, and [`restore_reads`] puts them back after it.
+fn hide_reads<L: Parts>(state: &mut L::State, input: &mut Input<L>) {
+    if waiting_reads(state, input).is_some()
+        && let Some(reads) = L::reads(state)
+    {
+        reads.clear();
+    }
+}
+
+fn restore_reads<L: Parts>(before: &L::State, input: &Input<L>, after: &mut L::State) {
+    if let (Some(hidden), Some(reads)) = (waiting_reads(before, input), L::reads(after)) {
+        reads.clone_from(hidden);
     }
 }
 
@@ -210,6 +257,14 @@ where
                 "a read joins the round of a pending read, so late responses confirm it",
             )
             .at(sizes::TWO_READS),
+        Code::tampering(hide_reads::<L>)
+            .with_amend(restore_reads::<L>)
+            .named(
+                "commits-without-answering",
+                "a commit answers confirmed reads",
+                "a new leader leaves a confirmed read unanswered when its commit index advances",
+            )
+            .at(sizes::READS),
         Code::tampering(ignores_applied_retries::<L>)
             .named(
                 "ignores-applied-retries",
@@ -377,6 +432,46 @@ wrong_rule!(SoleVoterDecides for raft:
     }
 );
 
+wrong_rule!(SoleVoterReadsAlone for raft:
+    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
+        purpose == Purpose::Reading && membership.voters.len() == 1
+            || raft::Published.has_quorum(membership, purpose, servers)
+    }
+);
+
+wrong_rule!(PromotesAtOnce for raft:
+    fn is_caught_up(&self, _: u64, _: u64, _: u64) -> bool {
+        true
+    }
+);
+
+const RESTARTS_LOG: &str =
+    "a follower with a snapshot discards its log if the leader's very first entries arrive again";
+
+fn raft_restarts_log(server: &mut <Raft as Protocol>::State, input: &mut Input<Raft>) {
+    if let Input::Receive { message, .. } = input
+        && let raft::Message::AppendEntries { term, previous, .. } = message
+        && *term == server.term
+        && previous.index == 0
+    {
+        server.log.truncate(server.log.before().index);
+    }
+}
+
+fn multi_paxos_restarts_log(
+    server: &mut <MultiPaxos as Protocol>::State,
+    input: &mut Input<MultiPaxos>,
+) {
+    if let Input::Receive { message, .. } = input
+        && let multi_paxos::Message::Accept { ballot, after, .. } = message
+        && *ballot == server.promised
+        && *after == 0
+        && server.snapshot.is_some()
+    {
+        server.log = Default::default();
+    }
+}
+
 /// After openraft#1828.
 const IDLES: &str =
     "an idle leader with a fully compacted log sends a lagging follower no snapshot";
@@ -507,6 +602,23 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
                 "the only old voter commits a joint membership without the new voters",
             )
             .at(sizes::GROWTH),
+        Own::with_rules(&SoleVoterReadsAlone)
+            .named(
+                "sole-voter-reads-alone",
+                LINEARIZABLE,
+                "a leader confirms no read if there is one voter, even if that is another server",
+            )
+            .at(sizes::REPLACED_SOLE_VOTER),
+        Own::with_rules(&PromotesAtOnce)
+            .named(
+                "promotes-at-once",
+                RESPONDS,
+                "a new server becomes a voter although it has never responded",
+            )
+            .at(sizes::ABSENT_LEARNER),
+        Own::tampering(raft_restarts_log)
+            .named("restarts-its-log", QUORUM, RESTARTS_LOG)
+            .at(sizes::LATE_MESSAGES),
         Own::with_rules(&wrong::StaysJoint)
             .named(
                 "stays-joint",
@@ -595,6 +707,9 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
         Own::tampering(multi_paxos_idles)
             .named("idles-after-compaction", CATCHES_UP, IDLES)
             .at(sizes::LIVE_SNAPSHOTS),
+        Own::tampering(multi_paxos_restarts_log)
+            .named("restarts-its-log", QUORUM, RESTARTS_LOG)
+            .at(sizes::LATE_MESSAGES),
         Own::with_rules(&wrong::CompactsTheWholeLog)
             .named(
                 "compacts-the-whole-log",

@@ -13,10 +13,11 @@ use crate::service::{self, LogInvariants, Name, Scenario, Versioned, Workload};
 use crate::settings::LogSettings;
 
 /// The flags of the logs' own models that a scenario cannot honour, each with its advice.
-const REFUSED: [(&str, &str); 8] = [
+const REFUSED: [(&str, &str); 9] = [
     ("commands", "use --clients"),
     ("entries", "--clients and --copies bound its logs"),
     ("slots", "--clients and --copies bound its logs"),
+    ("one_batch", "use --batches"),
     ("rounds", "sorting a run by rounds would hide stale reads"),
     ("any_terms", "use --terms"),
     ("any_ballots", "use --ballots"),
@@ -60,7 +61,10 @@ struct Given {
     /// Pass the requests of two clients to the servers as one, as a node does under load
     #[arg(long)]
     batches: bool,
-    /// This follower is down until stabilisation; 0 means none
+    /// Keep the messages of the first election, and of the sessions' first entries, in flight
+    #[arg(long)]
+    late_messages: bool,
+    /// This follower is down until stabilisation, or this new server never starts; 0 means none
     #[arg(long, value_name = "SERVER")]
     absent: Option<u8>,
 }
@@ -106,6 +110,7 @@ impl Given {
         }
         scenario.live = self.live;
         scenario.batches = self.batches;
+        scenario.late_messages = self.late_messages;
         scenario.reads = self.reads.unwrap_or(scenario.reads);
         scenario.copies = self.copies.unwrap_or(scenario.copies);
         scenario.tail = self.tail.unwrap_or(scenario.tail);
@@ -123,7 +128,6 @@ fn apply_shared(matches: &ArgMatches, scenario: &mut Scenario) -> Result<(), Err
         ));
     }
     let number = |id: &str| *matches.get_one::<u8>(id).expect("the flag has a default");
-    scenario.servers = number("servers");
     scenario.early_heartbeats = matches.get_flag("early_timers");
     scenario.lost_writes = matches.get_one("lost_writes").copied().flatten();
     scenario.single_entries |= is_given(matches, "single_entries");
@@ -155,7 +159,8 @@ impl FromArgMatches for ScenarioFlags {
                 None => Ok(Self(None)),
             };
         };
-        let mut scenario = Scenario::named(name);
+        let servers = matches.get_one("servers").expect("the flag has a default");
+        let mut scenario = Scenario::with_servers(name, *servers);
         given.resize(&mut scenario);
         apply_shared(matches, &mut scenario)?;
         Ok(Self(Some((name, scenario))))
@@ -187,9 +192,12 @@ impl Model {
         }
     }
 
-    /// The restrictions of the scenario, if there is one, as lines for its report.
+    /// The restrictions of the clients and the operator, as lines for the model's report.
     pub fn assumptions(&self) -> Vec<String> {
         match (self, self.scenario()) {
+            (Self::MultiPaxos(flags), None) if flags.size.one_batch => {
+                vec!["server 2 gets all commands but the first in one request".to_owned()]
+            }
             (_, None) => Vec::new(),
             (Self::Raft(_), Some((_, scenario))) => assumptions(scenario, "term"),
             (_, Some((_, scenario))) => assumptions(scenario, "ballot"),
@@ -287,7 +295,14 @@ pub fn bounds(name: Name, scenario: &Scenario) -> String {
         parts.push(format!("the voters change to {{{voters}}}"));
     }
     if let Some(absent) = scenario.absent {
-        parts.push(format!("server {absent} is down during faults"));
+        if scenario.has_absent_learner() {
+            parts.push(format!("server {absent} never starts"));
+        } else {
+            parts.push(format!("server {absent} is down during faults"));
+        }
+    }
+    if scenario.late_messages {
+        parts.push("the very first messages may arrive again".to_owned());
     }
     if scenario.single_entries {
         parts.push("a message has 1 entry".to_owned());
@@ -314,6 +329,9 @@ fn assumptions(scenario: &Scenario, term: &str) -> Vec<String> {
          client, which is the limit, and compacted the logs"
             .to_owned(),
     ];
+    if !scenario.late_messages {
+        lines.push("no message of that run is still in flight".to_owned());
+    }
     lines.push(match &scenario.owners[1..] {
         [] => format!("until stabilisation, no timeout begins a {term}"),
         later => format!(

@@ -39,8 +39,8 @@ pub const ASSUMPTIONS: &str = "Each ✓ is an exhaustive search, by our own chec
     worst cases from then on.";
 
 /// What the checks of [`FURTHER`] cover.
-pub const TOPICS: &str = "They add servers, heartbeats, clients, snapshots, membership changes, \
-    lost writes, broken links and the options of Raft on real nodes.";
+pub const TOPICS: &str = "They add other numbers of servers, heartbeats, clients, snapshots, \
+    membership changes, lost writes, broken links and the options of Raft on real nodes.";
 
 const fn search(model: &'static str, flags: &'static str, seconds: f32) -> Row {
     Row::new(model, flags, Method::Search, seconds)
@@ -81,17 +81,33 @@ const fn each_link(model: &'static str, sizes: [&'static str; 9]) -> [Row; 9] {
     rows
 }
 
+const fn each_size<const N: usize>(
+    model: &'static str,
+    sizes: [(&'static str, f32); N],
+) -> [Row; N] {
+    let mut rows = [search(model, "", 0.0); N];
+    let mut index = 0;
+    while index < N {
+        let (flags, seconds) = sizes[index];
+        rows[index] = search(model, flags, seconds);
+        index += 1;
+    }
+    rows
+}
+
 const TWO_PHASE_COMMIT: Row = search("2pc", "", 6.0);
 const PAXOS: Row = search("paxos", "", 5.0);
-const RAFT: Row = raft("--commands=1", 9.0);
+const SAFE_RAFT: Row = raft(sizes::FOUR_TERMS, 5.0);
+const LIVE_RAFT: Row = raft("--commands=1", 9.0);
 const CONFIRMED_COMMIT: Row = stateright("2pc", "--participants=4", 1.3);
 const CONFIRMED_PAXOS: Row = stateright("paxos", "--proposers=2", 7.0);
 
 /// The checks that start first, because the summary's first lines wait for them.
-const FIRST: [Row; 5] = [
+const FIRST: [Row; 6] = [
     TWO_PHASE_COMMIT,
     PAXOS,
-    RAFT,
+    SAFE_RAFT,
+    LIVE_RAFT,
     CONFIRMED_COMMIT,
     CONFIRMED_PAXOS,
 ];
@@ -187,17 +203,19 @@ pub const SECTIONS: &[Section] = &[
     },
     Section {
         name: "Raft",
-        size: " as in its paper, with 3 servers, 2 terms and 1 command",
+        size: " as in its paper, with 3 servers and 1 command",
         lines: &[
             Line {
                 mark: '✓',
-                text: "Safety: a term has at most one leader, and no committed entry is lost.",
-                rows: &[RAFT],
+                text: "Safety, in 4 terms with logs of 2 entries that are sent one at a time: a \
+                       term has at most one leader, and no committed entry is lost.",
+                rows: &[SAFE_RAFT],
             },
             Line {
                 mark: '✓',
-                text: "Liveness: a new command is applied within {time}, even with a server down.",
-                rows: &[RAFT],
+                text: "Liveness, after 2 terms: a new command is applied within {time}, even with \
+                       a server down.",
+                rows: &[LIVE_RAFT],
             },
             Line {
                 mark: '✓',
@@ -300,16 +318,25 @@ pub const FURTHER: &[Section] = &[
             Line {
                 mark: '✓',
                 text: "Safety holds at larger sizes, without the options of real nodes. Paxos has 3 \
-                       proposers or 2 ballots. Raft has 4 terms or 5 servers and no command, or \
-                       heartbeats during faults. Multi-Paxos has 5 ballots and 1 slot, or 5 servers.",
+                       proposers or 2 ballots. Raft has 5 servers and no command, or heartbeats \
+                       during faults. Multi-Paxos has 5 ballots and 1 slot, or 4 ballots and a \
+                       batch of 2 commands, or 5 servers.",
                 rows: &[
                     Row::new("paxos", sizes::THREE_PROPOSERS, Method::SafetySearch, 6.3),
                     Row::new("paxos", sizes::TWO_BALLOTS, Method::SafetySearch, 0.5),
-                    raft(sizes::FOUR_TERMS, 4.4),
                     raft(sizes::FIVE_SERVERS, 1.7),
                     raft(sizes::HEARTBEATS, 2.2),
                     multi_paxos(sizes::FIVE_BALLOTS, 4.8),
+                    multi_paxos(sizes::OVERLAPPING_BATCH, 1.0),
                     multi_paxos(sizes::FIVE_ACCEPTORS, 0.7),
+                ],
+            },
+            Line {
+                mark: '✓',
+                text: "Paxos with 2 acceptors is safe and live if either phase needs only one.",
+                rows: &[
+                    search("paxos", sizes::SMALL_PHASE_1, 0.2),
+                    search("paxos", sizes::SMALL_PHASE_2, 0.2),
                 ],
             },
             Line {
@@ -331,6 +358,36 @@ pub const FURTHER: &[Section] = &[
                     raft(scenarios::REMOVAL, 0.1),
                     raft(scenarios::LIVE_MEMBERSHIP, 2.3),
                     raft(scenarios::GROWTH, 2.0),
+                ],
+            },
+            Line {
+                mark: '✓',
+                text: "With 1 or 2 servers and lost writes, Raft is safe and live. Separate checks \
+                       cover reads, retries, sessions, snapshots, leadership transfers and \
+                       membership changes.",
+                rows: &each_size("raft", sizes::SMALL_RAFT),
+            },
+            Line {
+                mark: '✓',
+                text: "So is Multi-Paxos, whose members are fixed.",
+                rows: &each_size("multi-paxos", sizes::SMALL_MULTI_PAXOS),
+            },
+            Line {
+                mark: '✓',
+                text: "Raft's replies are linearizable while its sole voter is replaced.",
+                rows: &[raft(scenarios::REPLACED_SOLE_VOTER, 2.1)],
+            },
+            Line {
+                mark: '✓',
+                text: "Raft's sole voter keeps serving a client if it adds a server that is down.",
+                rows: &[raft(scenarios::ABSENT_LEARNER, 0.1)],
+            },
+            Line {
+                mark: '✓',
+                text: "Both logs are safe if their very first messages arrive again after a snapshot.",
+                rows: &[
+                    raft(scenarios::LATE_MESSAGES, 0.6),
+                    multi_paxos(scenarios::LATE_MESSAGES, 0.3),
                 ],
             },
             Line {

@@ -111,10 +111,12 @@ fn stable_leader<'a, L: Log>(
     running: &'a Running<'_, Participant<L>>,
     scenario: &Scenario,
 ) -> Result<View<'a, L::Machine>, Unstable> {
-    if running
-        .iter()
-        .any(|(_, it)| matches!(it, State::Absent | State::Panicked(_)))
-    {
+    let is_awaited = |state: &State<L>| match state {
+        State::Absent => !scenario.has_absent_learner(),
+        State::Panicked(_) => true,
+        State::Server(..) | State::Client(_) | State::Batcher(_) => false,
+    };
+    if running.iter().any(|(_, it)| is_awaited(it)) {
         return Err(Unstable::NotRunning);
     }
     let servers: Vec<View<'_, L::Machine>> = running

@@ -47,6 +47,7 @@ mod operator;
 mod participant;
 mod prefix;
 mod quorums;
+mod reads;
 mod safety;
 mod scenario;
 mod server;
@@ -110,12 +111,15 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
     let servers = Server::all(scenario, code, &prefix);
     let clients = Client::all(scenario, workload, &prefix.sessions)?;
     let batcher = scenario.batches.then(|| Batcher::new(scenario));
-    let requests = operator::requests(scenario);
+    let mut in_flight = operator::requests(scenario);
+    if scenario.late_messages {
+        in_flight.extend(prefix.late_messages(scenario));
+    }
     let model = ActorModel::new((), H::new())
         .actors(servers.into_iter().map(Participant::Server))
         .actors(clients.into_iter().map(Participant::Client))
         .actors(batcher.map(Participant::Batcher))
-        .init_network(Network::new_unordered_duplicating(requests))
+        .init_network(Network::new_unordered_duplicating(in_flight))
         .lossy_network(LossyNetwork::Yes)
         .max_crashes(scenario.minority().max(1))
         .record_msg_out(|(), history, sent| history.after_sending(sent))
@@ -133,6 +137,7 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
         .describe_history(|history: &H| [L::conflicts(history.log()), history.describe()].concat());
     check = liveness::describe_goals(check, scenario);
     check = safety::add_invariants(check, scenario, prefix.last);
+    check = reads::add_invariant(check, scenario);
     Ok((L::add_invariants(check), prefix.last))
 }
 
@@ -184,7 +189,7 @@ fn add_bounds<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
             matches!(timer, Timer::Retry | Timer::LastRetry)
         })
         .spent(State::ignores_forever);
-    if scenario.absent.is_some() {
+    if scenario.absent.is_some() && !scenario.has_absent_learner() {
         check = check.postpone("absent servers", |timer| *timer == Timer::Return);
     }
     if !scenario.early_heartbeats {

@@ -5,13 +5,15 @@ use std::ops::Range;
 use std::time::Duration;
 
 use derive_where::derive_where;
-use quorate::cluster::Cluster;
+use quorate::cluster::{self, Cluster};
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Index, Proposal, Request, Timer};
 use quorate::timing::Timeouts;
+use stateright::actor::{Envelope, Id};
 
 use super::logs::Log;
 use super::scenario::{FIRST_LEADER, Scenario};
+use super::state::Message;
 use super::tickets::{first_ticket, identity};
 
 /// The result of the run.
@@ -21,6 +23,8 @@ pub struct Prefix<L: Log> {
     pub sessions: Vec<Index>,
     /// The index of the last entry.
     pub last: Index,
+    /// The messages that the servers have exchanged.
+    delivered: Vec<cluster::Envelope<L::Message>>,
 }
 
 /// A server at the end of the run.
@@ -34,22 +38,23 @@ pub struct Start<L: Log> {
 impl<L: Log> Prefix<L> {
     pub fn run(scenario: &Scenario, rules: &'static L::Rules) -> Self {
         let mut cluster = Cluster::new(L::of_server(FIRST_LEADER, scenario, rules), 0);
+        let mut delivered = Vec::new();
         cluster.expire(FIRST_LEADER, Timer::Election);
-        cluster.settle();
+        settle(&mut cluster, &mut delivered);
 
         let mut sessions = Vec::new();
         for ticket in (1..).map(first_ticket).take(scenario.scripts.len()) {
             let client = identity(ticket);
             let open = Proposal::OpenSession { client, ticket };
             cluster.submit(FIRST_LEADER, Request::Propose(vec![open]));
-            cluster.settle();
+            settle(&mut cluster, &mut delivered);
             sessions.push(last_index(&cluster));
         }
 
         for id in cluster.ids() {
             cluster.submit(id, Request::Compact);
         }
-        cluster.settle();
+        settle(&mut cluster, &mut delivered);
         Self {
             servers: cluster
                 .ids()
@@ -57,7 +62,31 @@ impl<L: Log> Prefix<L> {
                 .collect(),
             sessions,
             last: last_index(&cluster),
+            delivered,
         }
+    }
+
+    /// A copy of each of the run's messages, unless a partition has cut its link.
+    pub fn late_messages(&self, scenario: &Scenario) -> Vec<Envelope<Message<L>>> {
+        let mut copies = Vec::new();
+        for sent in &self.delivered {
+            if scenario.has_link(sent.from, sent.to) {
+                copies.push(Envelope {
+                    src: Id::from(sent.from.index()),
+                    dst: Id::from(sent.to.index()),
+                    msg: Message::Peer(sent.message.clone()),
+                });
+            }
+        }
+        copies
+    }
+}
+
+/// Delivers messages until none is in flight, and appends each to `delivered`.
+fn settle<L: Log>(cluster: &mut Cluster<L>, delivered: &mut Vec<cluster::Envelope<L::Message>>) {
+    while let Some(envelope) = cluster.in_flight.pop_front() {
+        delivered.push(envelope.clone());
+        cluster.deliver(envelope);
     }
 }
 

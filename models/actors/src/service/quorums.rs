@@ -163,6 +163,13 @@ fn end_of_joint_membership(
     )
 }
 
+/// Whether `servers` are a majority of the voters, and also of the next voters while both decide.
+pub fn is_quorum(servers: ProcessSet, membership: Membership) -> bool {
+    let is_majority_of = |voters: ProcessSet| 2 * servers.both(voters).len() > voters.len();
+    is_majority_of(membership.voters)
+        && (membership.stage != Stage::Joint || is_majority_of(membership.next))
+}
+
 fn those(all: &[&Voter], holds: impl Fn(&Voter) -> bool) -> ProcessSet {
     all.iter().filter(|it| holds(it)).map(|it| it.id).collect()
 }

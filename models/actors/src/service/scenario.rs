@@ -68,12 +68,15 @@ pub struct Scenario {
     /// The voters after a membership change, which the first leader may begin. Numbers above
     /// `servers` are new servers. If this is empty, the members are fixed.
     pub next_voters: Vec<u8>,
-    /// A follower that is down until stabilisation. This makes far longer runs affordable.
+    /// A follower that is down until stabilisation. This makes far longer runs affordable. If the
+    /// number is that of a new server, that server never starts, so it must remain a learner.
     pub absent: Option<u8>,
     /// Whether each message has at most one entry.
     pub single_entries: bool,
     /// Whether the clients' requests reach the servers in pairs.
     pub batches: bool,
+    /// Whether the messages that have led to the initial state are still in flight.
+    pub late_messages: bool,
     /// The writes that a crash can lose. If this is `None`, disks are atomic.
     pub lost_writes: Option<LostWrites>,
     /// Whether leaders send periodic heartbeats before stabilisation too.
@@ -133,6 +136,8 @@ pub enum ScenarioError {
     ServersOfWalk(u8),
     #[error("server {0} is absent, so the first voters have no majority")]
     AbsentFirstVoter(u8),
+    #[error("server {0} is absent, but it is neither a first nor a next voter")]
+    AbsentStranger(u8),
 }
 
 pub fn server_id(number: u8) -> ProcessId {
@@ -142,10 +147,16 @@ pub fn server_id(number: u8) -> ProcessId {
 impl Scenario {
     /// A scenario at its default size, which checks only safety.
     pub fn named(name: Name) -> Self {
+        Self::with_servers(name, 3)
+    }
+
+    /// The same with another number of voters. The other settings name only servers that exist,
+    /// except that a transfer needs two.
+    pub fn with_servers(name: Name, servers: u8) -> Self {
         let mut settings = quorate_actors::raft::Size::default().settings;
         settings.deployed = true;
         let base = Self {
-            servers: 3,
+            servers,
             scripts: vec!["w".to_owned()],
             owners: vec![1, 2],
             reads: 1,
@@ -157,6 +168,7 @@ impl Scenario {
             absent: None,
             single_entries: false,
             batches: false,
+            late_messages: false,
             lost_writes: None,
             early_heartbeats: false,
             live: false,
@@ -164,7 +176,7 @@ impl Scenario {
             settings,
             walk: None,
         };
-        match name {
+        let mut scenario = match name {
             Name::Reads => Self {
                 scripts: vec!["wwr".to_owned()],
                 single_entries: true,
@@ -182,17 +194,21 @@ impl Scenario {
                 ..base
             },
             Name::Transfer => Self {
-                transfer_to: Some(3),
+                transfer_to: Some(servers.clamp(2, 3)),
                 ..base
             },
             Name::Membership => Self {
                 scripts: Vec::new(),
                 compacting: vec![1],
-                next_voters: vec![2, 3, 4],
-                absent: Some(3),
+                next_voters: (2..=servers.saturating_add(1)).collect(),
+                absent: base.has_spare_voter().then_some(3),
                 ..base
             },
+        };
+        if scenario.all_servers() == 1 {
+            scenario.owners = vec![1];
         }
+        scenario
     }
 
     /// Whether the check of liveness assumes FIFO links, because more than three servers have too
@@ -218,7 +234,7 @@ impl Scenario {
                 self.next_voters.as_slice(),
                 2 * self.servers.max(2),
             ),
-            ("absent", self.absent.as_slice(), self.servers),
+            ("absent", self.absent.as_slice(), all),
         ] {
             if let Some(&server) = named.iter().find(|it| !(1..=last).contains(*it)) {
                 return Err(ScenarioError::UnknownServer {
@@ -240,14 +256,22 @@ impl Scenario {
             return Err(ScenarioError::Absent(absent));
         }
         if let Some(absent) = self.absent
+            && !self.has_absent_learner()
             && !self.has_spare_voter()
         {
             return Err(ScenarioError::AbsentFirstVoter(absent));
+        }
+        if let Some(absent) = self.absent
+            && absent > self.servers
+            && !self.has_absent_learner()
+        {
+            return Err(ScenarioError::AbsentStranger(absent));
         }
         if self.changes_members() && self.last_voters() == self.first_voters() {
             return Err(ScenarioError::SameVoters);
         }
         if let Some(absent) = self.absent
+            && !self.has_absent_learner()
             && self.next_voters.contains(&absent)
             && self.minority() == 0
         {
@@ -284,6 +308,12 @@ impl Scenario {
     /// Whether the operator requests a membership change.
     pub fn changes_members(&self) -> bool {
         !self.next_voters.is_empty()
+    }
+
+    /// Whether the membership change adds a server that never starts, so that it cannot end.
+    pub fn has_absent_learner(&self) -> bool {
+        self.absent
+            .is_some_and(|it| it > self.servers && self.next_voters.contains(&it))
     }
 
     pub(super) fn last_voters(&self) -> ProcessSet {
@@ -402,9 +432,14 @@ impl Terms {
     /// The bound applies to pre-candidates, so it disables timeouts. Liveness could not be checked
     /// if it disabled a delivery.
     pub fn allow<M: Machine>(&self, server: &View<'_, M>) -> bool {
+        if server.is_candidate || server.leader.is_some() {
+            // A transfer begins a term without a timeout, and a sole voter needs no pre-votes. A
+            // new server may take over from a leader that has used up those terms.
+            let is_new = server.id.index() >= self.servers.into();
+            return server.term <= self.last + Term::from(self.servers) + Term::from(is_new);
+        }
         if !server.is_pre_candidate {
-            // A transfer begins a term without a timeout, and a sole voter needs no pre-votes.
-            return server.term <= self.last + Term::from(self.servers);
+            return true;
         }
         let next = (self.next_term)(server.term, server.id, self.servers);
         self.owned.contains(&(next, server.id))

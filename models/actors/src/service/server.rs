@@ -99,7 +99,9 @@ impl<L: Log> Server<L> {
     /// The server continues from the end of the prefix, unless it is absent.
     fn begin(&self, out: &mut Out<Self>) -> State<L> {
         if self.scenario.absent.map(server_id) == Some(self.id) {
-            out.set_timer(Timer::Return, PAUSE..PAUSE);
+            if !self.scenario.has_absent_learner() {
+                out.set_timer(Timer::Return, PAUSE..PAUSE);
+            }
             return State::Absent;
         }
         if self.scenario.walk.is_some() && self.id == FIRST_LEADER {

@@ -247,12 +247,20 @@ fn transfer<L: Log>(mut check: Check<L>, scenario: &Scenario) -> Check<L> {
 fn membership<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
     if !scenario.changes_members() {
         check
+    } else if scenario.has_absent_learner() {
+        let name = "a server that is down becomes a learner";
+        some_server(check, name, Box::new(has_committed_a_learner))
     } else if scenario.successor().is_some() {
         let name = "the voters are replaced while the leader changes";
         some_server(check, name, Box::new(is_replaced_by_a_later_leader))
     } else {
         some_server(check, "the voters are replaced", Box::new(is_replaced))
     }
+}
+
+fn has_committed_a_learner<M: Machine>(server: &View<'_, M>) -> bool {
+    let committed = server.membership_at(server.commit);
+    committed.is_some_and(|it| !it.learners().is_empty())
 }
 
 /// Only the first leader gets the operator's request, so a later leader has finished its work.

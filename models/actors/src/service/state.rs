@@ -21,7 +21,7 @@ pub enum State<L: Log> {
     Client(Progress),
     /// The request that the batcher holds.
     Batcher(Option<Request<L::Machine>>),
-    /// The server is down until stabilisation.
+    /// The server is down until stabilisation, or is a new server that never starts.
     Absent,
     /// The server's code has panicked, with this message.
     Panicked(String),

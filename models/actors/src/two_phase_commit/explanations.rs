@@ -42,5 +42,17 @@ fn conflicts(size: Size, history: &History) -> Vec<String> {
             ));
         }
     }
+    for &(transaction, id) in &history.voted_no_early {
+        lines.push(format!(
+            "{transaction:?} got a No from {}, which has not aborted it and may still vote Yes.",
+            name(id)
+        ));
+    }
+    for &(transaction, id) in &history.refused_early {
+        lines.push(format!(
+            "{transaction:?} was refused as finished by {}, although no process had decided it.",
+            name(id)
+        ));
+    }
     lines
 }

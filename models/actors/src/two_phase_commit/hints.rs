@@ -17,6 +17,12 @@ pub(super) fn with_hints(check: Phased, size: Size) -> Phased {
             for &(transaction, id, decision) in &history.decided {
                 renamed.decided.insert((transaction, to.of(id), decision));
             }
+            for &(transaction, id) in &history.voted_no_early {
+                renamed.voted_no_early.insert((transaction, to.of(id)));
+            }
+            for &(transaction, id) in &history.refused_early {
+                renamed.refused_early.insert((transaction, to.of(id)));
+            }
             renamed
         })
     })

@@ -14,6 +14,8 @@ pub struct Conditions {
     pub(super) unmarked_max: u64,
     pub(super) reads_max: usize,
     pub lost_writes: Option<LostWrites>,
+    /// Whether the messages that have led to the initial state are still in flight.
+    pub(super) late_messages: bool,
     /// This server receives nothing after stabilisation.
     pub deaf: Option<u8>,
     /// Whether only a bare majority is connected. Server 1 is outside it, but reaches server 2.

@@ -72,6 +72,7 @@ pub fn draw(
             random,
             [None, None, Some(LostWrites::Lazy), Some(LostWrites::All)],
         ),
+        late_messages: false,
         deaf: None,
         partial_partition: false,
     };
@@ -87,6 +88,8 @@ pub fn draw(
         _ => {}
     }
     scenario.batches = random.u8(..3) == 0;
+    conditions.late_messages = random.u8(..4) == 0;
+    scenario.late_messages = conditions.late_messages;
     scenario.lost_writes = conditions.lost_writes;
     scenario.walk = Some(conditions);
     Ok(scenario)

@@ -3,13 +3,14 @@
 //! rarely have either, so these properties look at the leader's count itself.
 
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::replicated_log::{Membership, Progress, Sending, Stage};
+use quorate::replicated_log::{Membership, Progress, Sending};
 use quorate_checker::ModelCheck;
 
 use super::super::Model;
 use super::super::history::Record;
 use super::super::logs::Log;
 use super::super::machine::{Machine, Replicated};
+use super::super::quorums::is_quorum;
 use super::super::scenario::Scenario;
 use super::super::state::State;
 use super::super::view::{Leader, View};
@@ -83,9 +84,7 @@ impl<'a, M: Machine> Step<'a, M> {
     /// Whether the leader and these followers are a quorum.
     fn is_quorum(&self, mut servers: ProcessSet, membership: Membership) -> bool {
         servers.insert(self.id);
-        let is_majority_of = |voters: ProcessSet| 2 * servers.both(voters).len() > voters.len();
-        is_majority_of(membership.voters)
-            && (membership.stage != Stage::Joint || is_majority_of(membership.next))
+        is_quorum(servers, membership)
     }
 
     /// The leader notes each follower that responds, and counts no heartbeat as unanswered if the
