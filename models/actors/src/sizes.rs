@@ -71,7 +71,7 @@ pub const BROKEN_LINKS: [&str; 9] = with_each_link!("--deployed --terms=1 --comm
 pub const LOST_WRITES: &str = "--rounds --deployed --commands=0 --lost-writes=lazy";
 pub const HEARTBEATS: &str = "--rounds --entries=2 --early-timers";
 pub const FIVE_SERVERS: &str = "--rounds --servers=5 --commands=0 --entries=1";
-/// The smallest size that has the run of Figure 8 in Raft's paper, and a command.
+/// The run of Figure 8 in Raft's paper needs four terms, and one entry in each message.
 pub const FOUR_TERMS: &str = "--rounds --terms=4 --commands=1 --entries=2 --single-entries";
 
 // Multi-Paxos
@@ -162,6 +162,7 @@ pub mod scenarios {
         "--scenario=reads --clients=wr --owners=1,2,1",
         "--scenario=reads --clients=wr --owners=1,2,3",
         "--scenario=reads --clients=wr --early-timers --heartbeat-milliseconds=600",
+        "--scenario=reads --clients=w --live",
         "--scenario=reads --clients=wr --live",
         "--scenario=retries --owners=1,2,1",
         "--scenario=retries --live",
@@ -185,7 +186,7 @@ pub mod scenarios {
     pub const TWO_READS: &str = "--scenario=reads --clients=rwr";
     /// The summary checks this size's safety after stabilisation too.
     pub const LIVE_READS: &str = "--scenario=reads --clients=wr --owners=1 --live";
-    pub const LIVE_ELECTION: &str = "--scenario=reads --clients=w --live";
+    pub const LIVE_ELECTION: &str = "--scenario=reads --clients=w --absent=3 --live";
     pub const RETRIES: &str = "--scenario=retries";
     pub const LATE_RETRIES: &str = "--scenario=retries --clients=ww --absent=3";
     pub const EVICTION: &str = "--scenario=eviction";

@@ -39,7 +39,7 @@ pub const ASSUMPTIONS: &str = "Each ✓ is an exhaustive search, by our own chec
     worst cases from then on.";
 
 /// What the checks of [`FURTHER`] cover.
-pub const TOPICS: &str = "They add other numbers of servers, heartbeats, clients, snapshots, \
+pub const TOPICS: &str = "They add cluster sizes, heartbeats, clients, snapshots, \
     membership changes, lost writes, broken links and the options of Raft on real nodes.";
 
 const fn search(model: &'static str, flags: &'static str, seconds: f32) -> Row {
@@ -97,7 +97,7 @@ const fn each_size<const N: usize>(
 
 const TWO_PHASE_COMMIT: Row = search("2pc", "", 6.0);
 const PAXOS: Row = search("paxos", "", 5.0);
-const SAFE_RAFT: Row = raft(sizes::FOUR_TERMS, 5.0);
+const SAFE_RAFT: Row = raft(sizes::FOUR_TERMS, 7.0);
 const LIVE_RAFT: Row = raft("--commands=1", 9.0);
 const CONFIRMED_COMMIT: Row = stateright("2pc", "--participants=4", 1.3);
 const CONFIRMED_PAXOS: Row = stateright("paxos", "--proposers=2", 7.0);
@@ -297,12 +297,13 @@ pub const FURTHER: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "Liveness: after faults with at most 1 election, a client is served within {time}.",
+                text: "Liveness: after faults, a client is served within {time}. Those faults have \
+                       at most 1 election, and a server is down during it.",
                 rows: &[
                     raft(scenarios::LIVE_READS, 1.0),
                     multi_paxos(scenarios::LIVE_READS, 1.8),
-                    raft(scenarios::LIVE_ELECTION, 3.0),
-                    multi_paxos(scenarios::LIVE_ELECTION, 6.0),
+                    raft(scenarios::LIVE_ELECTION, 0.4),
+                    multi_paxos(scenarios::LIVE_ELECTION, 0.5),
                     raft(scenarios::LIVE_SNAPSHOTS, 0.6),
                     multi_paxos(scenarios::LIVE_SNAPSHOTS, 0.8),
                     raft(scenarios::LIVE_TRANSFER, 0.4),
