@@ -268,7 +268,7 @@ fn a_history_names_its_servers() {
 
 #[test]
 fn a_flag_overrides_the_size_of_a_mutant_and_figure_8_needs_four_terms() {
-    let text = exits_with(0, "check raft --mutant figure-8 --terms 3");
+    let text = exits_with(0, "check raft --mutant figure-8 --terms 3 --commands 0");
     text.assert_contains("3 terms, logs of length 2, 0 commands");
     assert!(text.contains("finished up to round 3"), "{text}");
 }

@@ -26,10 +26,12 @@ fn also_detected(flags: &str) -> &'static [&'static str] {
         &[]
     } else if flags.contains("--scenario=membership") {
         &["stays-joint", "old-majority-commits"]
-    } else if flags.contains("--live") {
-        &["restores-no-sessions", "ignores-applied-retries"]
+    } else if !flags.contains("--live") {
+        &["evicts-early"]
+    } else if flags.contains("--scenario=eviction") {
+        &["evicts-early", "ignores-applied-retries"]
     } else {
-        &["restores-no-sessions"]
+        &["restores-no-sessions", "ignores-applied-retries"]
     }
 }
 

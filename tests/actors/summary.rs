@@ -14,7 +14,7 @@ const ALSO_DETECTED: &str = "
 multi-paxos --deployed --servers=2 --ballots=2 --commands=1 --lost-writes=lazy: adopts-no-ops
 raft --commands=1: votes-twice overwrites-its-log compares-no-terms votes-for-stale-logs commits-alone ignores-commit-index needs-all-servers no-timer-reset refusal-resets-timer slow-heartbeat leaks-window
 raft --rounds --terms=4 --commands=1 --entries=2 --single-entries: votes-twice overwrites-its-log compares-no-terms votes-for-stale-logs commits-alone
-raft --deployed --servers=2 --lost-writes=lazy: counts-unsynced-entries ignores-commit-index
+raft --deployed --servers=2 --lost-writes=lazy: overwrites-its-log ignores-commit-index
 multi-paxos --deployed --servers=2 --lost-writes=lazy: adopts-no-ops
 raft --deployed --terms=1: sticks-to-a-dead-leader
 raft --rounds --deployed --commands=0 --lost-writes=lazy: counts-pre-votes

@@ -28,7 +28,6 @@
 //! [`learner.rs`]: quorate::multi_paxos::learner
 
 use std::collections::BTreeSet;
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use itertools::Itertools;
@@ -82,6 +81,11 @@ pub fn model(
     let protocol = protocol.expect("there is a server").by_rules(code.rules);
     let protocol = size.settings.apply_to_multi_paxos(protocol);
     let requests = requests(size).into_iter();
+    let admits = if size.one_batch {
+        batch::admits
+    } else {
+        admits
+    };
     let nodes = code.planted(Node::all(&protocol, admits, size.settings));
     let network = Network::new_unordered_duplicating(envelopes(&nodes, requests));
     ActorModel::new((), History::default())
@@ -234,7 +238,7 @@ fn record_request(
 fn requests(size: Size) -> Vec<(ProcessId, Request<Register>)> {
     let mut requests = Vec::from_iter((1..=size.commands).map(propose));
     if size.one_batch && size.commands > 1 {
-        requests = vec![propose(1), propose_all(2..=size.commands)];
+        requests = vec![propose(1), batch::request(size)];
     }
     let owners = (0..size.servers.min(size.ballots).into()).map(ProcessId);
     owners.cycle().zip(requests).collect()
@@ -242,26 +246,15 @@ fn requests(size: Size) -> Vec<(ProcessId, Request<Register>)> {
 
 /// The model passes a command only to a leader whose log lacks it. This keeps the logs finite.
 fn admits(server: &Server, request: &Request<Register>) -> bool {
-    let Request::Propose(proposals) = request else {
-        return false;
-    };
-    let is_logged = server.log.votes().any(|(_, _, entry)| match *entry {
-        Entry::Command { origin, command } => {
-            proposals.contains(&Proposal::Command { origin, command })
-        }
-        _ => false,
-    });
-    leads(server) && !is_logged
+    let is_logged = (server.log.votes()).any(
+        |(_, _, it)| matches!(it, Entry::Command { command, .. } if *request == propose(*command)),
+    );
+    leads(server) && matches!(request, Request::Propose(_)) && !is_logged
 }
 
 fn propose(command: u8) -> Request<Register> {
-    propose_all(command..=command)
-}
-
-fn propose_all(commands: RangeInclusive<u8>) -> Request<Register> {
     let origin = None;
-    let proposals = commands.map(|command| Proposal::Command { origin, command });
-    Request::Propose(proposals.collect())
+    Request::Propose(vec![Proposal::Command { origin, command }])
 }
 
 fn minority(size: Size) -> usize {

@@ -1,12 +1,33 @@
-//! The witness of `--one-batch`: a candidate must merge a batch that only partly overlaps its votes.
+//! With `--one-batch`, the client sends several commands in one request. A candidate may then have
+//! to merge a reported batch that only partly overlaps its own votes.
 
 use quorate::multi_paxos::{Ballot, Role, Slot};
-use quorate::replicated_log::Entry;
+use quorate::replicated_log::{Entry, Proposal, Register, Request};
 
-use super::{Server, Size, Unphased};
+use super::{Server, Size, Unphased, leads};
 
 /// The first command of the batch.
 const FIRST: u8 = 2;
+
+pub(super) fn request(size: Size) -> Request<Register> {
+    let origin = None;
+    let proposals = (FIRST..=size.commands).map(|command| Proposal::Command { origin, command });
+    Request::Propose(proposals.collect())
+}
+
+/// A leader gets a request only if its log lacks all of the commands.
+pub(super) fn admits(server: &Server, request: &Request<Register>) -> bool {
+    let Request::Propose(proposals) = request else {
+        return false;
+    };
+    let is_logged = server.log.votes().any(|(_, _, entry)| match *entry {
+        Entry::Command { origin, command } => {
+            proposals.contains(&Proposal::Command { origin, command })
+        }
+        _ => false,
+    });
+    leads(server) && !is_logged
+}
 
 pub(super) fn add_witness(check: Unphased, size: Size) -> Unphased {
     let has_batch = size.one_batch && size.commands > FIRST;
