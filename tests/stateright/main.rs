@@ -49,6 +49,7 @@ mod symmetry;
 mod synchrony;
 mod three_models;
 mod timed_runs;
+mod variants;
 mod verdicts;
 mod view;
 mod walks;

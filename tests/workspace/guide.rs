@@ -21,7 +21,7 @@ fn each_listing_of_the_guide_occurs_in_the_file_that_was_linked_last() {
             listings += 1;
         }
     }
-    assert_eq!(listings, 9);
+    assert_eq!(listings, 11);
 }
 
 #[test]

@@ -3,4 +3,3 @@
 mod cluster;
 mod deployment;
 mod page;
-mod variant;

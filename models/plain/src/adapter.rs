@@ -110,7 +110,7 @@ impl<P: Protocol> Actor for Process<P> {
         if (self.may_fire)(&state.memory, timer) {
             self.step(id, state, Input::Timeout(timer.clone()), out);
         } else {
-            // Stateright skips a timeout that only sets its own timer again.
+            // This suppresses the timeout, because Stateright skips one that only sets its own timer.
             out.set_timer(timer.clone(), model_timeout());
         }
     }

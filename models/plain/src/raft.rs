@@ -5,11 +5,13 @@
 //! The leader appends a no-op and the clients' commands to its log, and sends them to the others.
 //! An entry of the leader's term is committed once a majority has stored it.
 //!
-//! In this model, only some servers time out, and messages arrive in any order. The model leaves
-//! out restarts, heartbeats, duplicated messages, commands across terms, the nodes' options such as
-//! Pre-Vote, snapshots and membership changes. `cargo actors` adds them.
+//! In this model, only some servers time out. Messages arrive in any order, and none is lost. The
+//! model leaves out restarts, heartbeats, duplicated messages, the nodes' options such as Pre-Vote,
+//! snapshots and membership changes. Its logs are too short to diverge after a common prefix.
+//! `cargo actors`, Quorate's own checker, adds all of that.
 //!
-//! Raft prints its servers from 1, so server 1 is Stateright's `Id(0)`.
+//! A server's fields are those of `State` in `src/raft/mod.rs`. Raft prints its servers from 1, so
+//! server 1 is Stateright's `Id(0)`. It prints a position in the log as `term.index`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Display};
@@ -39,7 +41,8 @@ pub const SIZES: [Size; 2] = [
 
 const SERVERS: usize = 3;
 
-/// The number of servers that may time out. With 3, a split vote can leave a term without a leader.
+/// The number of servers that may time out. With 3, the search of two terms takes minutes. A split
+/// vote can then also leave a term without a leader, which violates the `eventually` property.
 const CANDIDATES: u8 = 2;
 
 /// The size of a model.
@@ -88,6 +91,7 @@ type RaftState = ActorModelState<RaftActor, Leaders>;
 
 /// Builds the model. The nodes use the rules [`quorate::raft::Published`].
 pub fn model(size: Size, rules: &'static dyn Rules) -> RaftModel {
+    // The replicated state machine, `Register`, only records the commands that it has applied.
     let raft = Raft::with_rules(SERVERS, Limits::default(), rules).expect("the size is valid");
     let processes = (0..SERVERS).map(|index| Process {
         protocol: raft.clone(),
@@ -131,7 +135,7 @@ pub fn model(size: Size, rules: &'static dyn Rules) -> RaftModel {
                 all_commit_each_term,
             );
     } else {
-        // With more terms, the last election can fail because the candidate's log is outdated.
+        // This goal needs a single term. With more, the last candidate's log may be outdated.
         model = model.property(
             Expectation::Eventually,
             "all servers commit an entry",
@@ -139,8 +143,7 @@ pub fn model(size: Size, rules: &'static dyn Rules) -> RaftModel {
         );
     }
     if size.commands {
-        // This is not `eventually`, because a follower may need a heartbeat to learn of the commit,
-        // and because a client must repeat a command that arrives before the election ends.
+        // This is not `eventually`, because the model has no heartbeat that announces a commit.
         model = model.property(
             Expectation::Sometimes,
             "all servers apply a command",
@@ -195,7 +198,7 @@ fn applied_entries_match(first: &Server, second: &Server) -> bool {
     pairs.all(|(ours, theirs)| ours == theirs)
 }
 
-/// A leader has every entry that a server has committed in the leader's term or an earlier one.
+/// A leader has every entry that another server has committed, unless that server is in a later term.
 fn leader_is_complete(leader: &Server, other: &Server) -> bool {
     if !matches!(leader.role, Role::Leader(_)) || leader.term < other.term {
         return true;
