@@ -385,7 +385,8 @@ pub const FURTHER: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "Both logs are safe if their very first messages arrive again after a snapshot.",
+                text: "Both logs are safe if their very first messages arrive again after a \
+                       snapshot.",
                 rows: &[
                     raft(scenarios::LATE_MESSAGES, 0.6),
                     multi_paxos(scenarios::LATE_MESSAGES, 0.3),
