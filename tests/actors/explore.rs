@@ -113,15 +113,6 @@ fn the_progress_names_the_round_or_the_phase() {
 }
 
 #[test]
-fn a_single_step_is_served_without_its_alternatives() {
-    let mut server = start("explore paxos --acceptors 1 --address 127.0.0.1:0");
-    let host = server.announced_host();
-    let [all, one] = ["/.states/0", "/.step/0/1"]
-        .map(|path| serde_json::from_str::<Vec<Value>>(&http::get(&host, path)).unwrap());
-    assert_eq!((one.len(), &one[0]["svg"]), (1, &all[1]["svg"]));
-}
-
-#[test]
 fn the_slowest_sampled_run_opens_and_does_not_look_exhaustive() {
     let mut server = start(
         "sample paxos --runs 5 --property leads --format json --explore --address 127.0.0.1:0",
@@ -171,6 +162,8 @@ fn a_browser_follows_the_counterexample_of_figure_8() {
             .stdout,
     )
     .unwrap();
+    // The guide names this step.
+    assert!(page.contains("was committed in step 14"), "{page}");
     let (_, path) = page.split_once("<ol class=\"path-list").expect(&page);
     let (path, _) = path.split_once("</ol>").unwrap();
     // The path begins with "Pre-init" and "Init".
@@ -182,13 +175,42 @@ fn a_browser_follows_the_counterexample_of_figure_8() {
 }
 
 #[test]
-fn a_single_step_has_the_same_diagram_and_text_as_in_the_list_of_all_steps() {
+fn a_state_is_also_served_in_the_models_own_text_and_picture() {
     let mut server = start("explore 2pc --participants 1 --address 127.0.0.1:0");
-    let host = server.announced_host();
-    let get = |path| serde_json::from_str::<Value>(&http::get(&host, path)).unwrap();
-    let (single, all) = (get("/.step/0/1"), get("/.states/0"));
-    for field in ["svg", "outcome"] {
-        assert!(all[0][field].is_string() && all[1][field].is_string());
-        assert_eq!(single[0][field], all[1][field]);
+    let plain = http::get(server.announced_host(), "/api/plain/0/1");
+    let plain: Value = serde_json::from_str(&plain).unwrap();
+    for field in ["state", "svg", "outcome"] {
+        assert!(plain[field].is_string(), "{plain}");
     }
+}
+
+#[test]
+fn the_page_opens_the_counterexample_that_check_prints() {
+    let size = "raft --broken-links 1-3 --lost-writes none";
+    let report = crate::exits_with(1, &format!("check {size} --format json"));
+    let report: Value = serde_json::from_str(&report).unwrap();
+    let mut properties = report["properties"].as_array().unwrap().iter();
+    let violated = properties.find(|it| it["holds"] == false).unwrap();
+    let mut server = start(&format!("explore {size} --address 127.0.0.1:0"));
+    let host = server.announced_host();
+    let opened = loop {
+        let status: Value = serde_json::from_str(&http::get(&host, "/.status")).unwrap();
+        if let Some(run) = status["opens"].as_str() {
+            break run.to_owned();
+        }
+        assert_eq!(status["is_running"], true);
+    };
+    let address = violated["address"].as_str().unwrap();
+    assert_eq!(address.split_once("#/steps/").unwrap().1, opened);
+}
+
+#[test]
+fn the_limits_also_apply_to_quorates_page() {
+    let mut server = start("explore raft --terms 9 --quorate --memory 8 --address 127.0.0.1:0");
+    let host = server.announced_host();
+    http::send(&host, &format!("POST /api/search HTTP/1.1\r\nHost: {host}"));
+    assert_eq!(
+        status_at_end(&host)["search"]["stopped"],
+        "at the memory limit"
+    );
 }

@@ -273,7 +273,7 @@ fn each_client_has_a_lifeline() {
         ("raft --scenario transfer", &[">client 1<", ">operator<"]),
     ] {
         let mut server = start(&format!("explore {model} --address 127.0.0.1:0"));
-        http::get(server.announced_host(), "/.states").assert_contains_all(names);
+        http::get(server.announced_host(), "/api/diagram/0").assert_contains_all(names);
     }
 }
 

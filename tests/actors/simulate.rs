@@ -88,12 +88,12 @@ fn a_violation_prints_the_commands_that_repeat_it_and_open_it_in_both_explorers(
             after(&exits_with(1, arguments(&text, "Repeat:")), "#/steps/"),
             run
         );
-        for (label, route) in [("Explore:", ".states"), ("  or:", "api/run")] {
+        for label in ["Explore:", "  or:"] {
             let mut server = start(&format!(
                 "{} --address 127.0.0.1:0",
                 arguments(&text, label)
             ));
-            let page = http::get(server.announced_host(), &format!("/{route}/{run}"));
+            let page = http::get(server.announced_host(), &format!("/api/run/{run}"));
             assert!(
                 serde_json::from_str::<Value>(&page).is_ok_and(|it| it["error"].is_null()),
                 "{page}"

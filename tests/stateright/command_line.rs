@@ -102,7 +102,8 @@ fn staterights_explorer_shows_the_models_name_and_its_diagram() {
     http::get(&host, "/").assert_contains("Stateright Explorer");
     let status = http::get(&host, "/.status");
     status.assert_contains_all(&["election (default)", "at most one leader"]);
-    http::get(&host, "/.states/0").assert_contains_all(&["node 0's timer Campaign fires", "<svg"]);
+    http::get(&host, "/api/run/0").assert_contains("node 0's timer Campaign fires");
+    http::get(&host, "/api/plain/0").assert_contains("<svg");
 }
 
 #[test]

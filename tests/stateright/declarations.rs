@@ -18,7 +18,8 @@ pub use model::heads;
 use program::phased;
 
 /// These start a check, or only say where its output goes.
-const NO_DECLARATIONS: &str = "new erased actors main main_with_args check assert_properties sample \
+const NO_DECLARATIONS: &str = "show_actors show_history describe_run \
+    new erased actors main main_with_args check assert_properties sample \
     for_stateright assert_with_stateright assert_liveness_with_stateright hosted \
     with_disks counting --help --plot --explore --address";
 

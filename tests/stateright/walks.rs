@@ -191,17 +191,13 @@ fn the_hints_of_a_walk_open_it_in_both_explorers() {
     for (variant, step) in last_steps {
         let text = output(&format!("{variant} simulate"), 1);
         let (explore, run) = (after(&text, "Explore: log "), after(&text, "#/steps/"));
-        let pages = [
-            ("", format!("/api/run/{run}")),
-            (" --stateright", format!("/.step/{run}")),
-        ];
-        for (flag, page) in pages {
+        for flag in ["", " --stateright"] {
             let words = format!("{variant} {explore}{flag} --address 127.0.0.1:0");
             let mut server = Running::watch_stdout(command(&words));
             let mut lines = std::iter::repeat_with(|| server.line());
             let line = lines.find(|line| line.contains("http://")).unwrap();
             let host = after(&line, "http://").trim_end_matches('/');
-            http::get(host, &page).assert_contains(step);
+            http::get(host, &format!("/api/run/{run}")).assert_contains(step);
         }
     }
 }

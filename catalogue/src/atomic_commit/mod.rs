@@ -3,10 +3,7 @@
 //! AC1–AC4 are the conditions of Bernstein, Hadzilacos, Goodman: *Concurrency Control and Recovery
 //! in Database Systems*, 1987, §7.3.
 
-use std::collections::BTreeSet;
-use std::iter;
-
-use quorate::atomic_commit::{Output, Request, name};
+use quorate::atomic_commit::{Output, Request};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate_checker::shown::Fact;
 use quorate_system::PROCESSES_MAX;
@@ -30,6 +27,12 @@ pub trait Shown {
     fn facts(&self) -> Vec<Fact>;
 }
 
+impl Shown for quorate::two_phase_commit::State {
+    fn facts(&self) -> Vec<Fact> {
+        quorate_actors::shown::two_phase_commit::facts(self)
+    }
+}
+
 /// Validates `--participants` and `--transactions`.
 pub(crate) fn validate_size(participants: u16, transactions: u8) -> Result<(), String> {
     if participants == 0 {
@@ -45,18 +48,6 @@ pub(crate) fn validate_size(participants: u16, transactions: u8) -> Result<(), S
         return Err("--transactions must be at least 1".into());
     }
     Ok(())
-}
-
-/// Formats `phase` on one line, then a "name: status" line per participant.
-pub(crate) fn each(
-    phase: &str,
-    participants: &BTreeSet<ProcessId>,
-    standing: impl Fn(&ProcessId) -> &'static str,
-) -> Vec<String> {
-    let participants = participants.iter();
-    let lines = participants
-        .map(|participant| format!("{}: {}", name(*participant), standing(participant)));
-    iter::once(phase.to_owned()).chain(lines).collect()
 }
 
 properties! {

@@ -11,6 +11,7 @@ use quorate::raft::{
     ClientId, Configuration, Durable, Index, Members, Membership, Message, OrMembership, Origin,
     Output, Proposal, Request, Role, Rules, Stage, State, Term, Ticket, Timer,
 };
+use quorate_actors::shown::raft as shown;
 use quorate_checker::shown::Fact;
 use quorate_system::{
     Action, Application, Envelope, Environment, Event, Knowledge, Process, Timers,
@@ -20,7 +21,6 @@ use super::parameters::Parameters;
 use super::{Machine, ModelState, MutatedRaft};
 use crate::logs::features::is_exercised;
 use crate::raft::predicates::record;
-use crate::raft::shown;
 use crate::raft::spent::{is_late, is_rejected};
 use crate::register::{History, Operation, Register};
 use crate::steps;

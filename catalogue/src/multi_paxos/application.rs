@@ -11,11 +11,12 @@ use quorate::multi_paxos::{
 use quorate::protocol::{DiskState, ProcessId};
 use quorate::raft::Raft;
 use quorate::replicated_log::{self, Batch, Entry, Register, Request, Timer};
+use quorate_actors::shown::multi_paxos as shown;
 use quorate_checker::shown::Fact;
 use quorate_system::{Action, Application, Envelope, Event, Knowledge, Process};
 
 use super::parameters::Parameters;
-use super::{Paxos, shown, situations};
+use super::{Paxos, situations};
 use crate::raft::{application as raft, batches};
 use crate::register;
 

@@ -14,7 +14,6 @@ mod mutants;
 mod parameters;
 mod promises;
 mod properties;
-mod shown;
 mod situations;
 
 /// The correct protocol and its mutants share this type, so that the model is compiled only once.

@@ -10,6 +10,7 @@ use quorate::paxos::{
     Ballot, Durable, Message, Output, Progress, Proposer, Published, Request, Rules, State, Timer,
 };
 use quorate::protocol::{Permute, ProcessId, Protocol};
+use quorate_actors::shown::paxos as shown;
 use quorate_checker::shown::Fact;
 use quorate_system::framework::RequestOrder;
 use quorate_system::{Action, Application, Envelope, Event, Interned, Knowledge, Process};
@@ -17,7 +18,6 @@ use quorate_system::{Action, Application, Envelope, Event, Interned, Knowledge, 
 use super::letters::{self, Letter};
 use super::other_ballots::with_other_ballots;
 use super::parameters::Parameters;
-use super::shown;
 use crate::register::{self, History, Operation, Register};
 use crate::steps;
 

@@ -21,7 +21,6 @@ pub mod parameters;
 mod promises;
 pub mod properties;
 mod settling;
-pub(crate) mod shown;
 
 use application::{Clients, Value};
 use liveness::Unbounded;

@@ -10,6 +10,7 @@ use quorate::raft::{
     Batch, ClientId, Durable, Entry, Index, Message, Origin, Output, Proposal, Register, Request,
     Role, State, Term, Ticket, Timer,
 };
+use quorate_actors::shown::raft as shown;
 use quorate_checker::shown::Fact;
 use quorate_system::framework::RequestOrder;
 use quorate_system::{
@@ -20,7 +21,6 @@ use quorate_system::{
 use super::other_terms::with_other_terms;
 use super::parameters::Parameters;
 use super::predicates::{indexed, record};
-use super::shown;
 use super::spent::{is_late, is_rejected};
 use crate::register::{self, History, Operation};
 use crate::steps;

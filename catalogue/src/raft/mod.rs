@@ -27,7 +27,6 @@ pub(crate) mod predicates;
 pub(crate) mod promises;
 pub mod properties;
 mod settling;
-pub(crate) mod shown;
 pub(crate) mod sole_candidate;
 pub(crate) mod spent;
 pub(crate) mod steadiness;

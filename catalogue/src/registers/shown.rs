@@ -2,10 +2,10 @@
 
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::registers::{Register, Role, State};
+use quorate_actors::shown::paxos as shown;
 use quorate_checker::shown::Fact;
 use quorate_checker::words::words;
 
-use crate::paxos::shown;
 use crate::register::Value;
 use crate::replication::Key;
 

@@ -3,10 +3,11 @@
 use itertools::Itertools;
 use quorate::atomic_commit::name;
 use quorate::three_phase_commit::{Progress, Round, State, Undecided};
+use quorate_actors::shown::two_phase_commit::each;
 use quorate_checker::shown::Fact;
 use quorate_checker::words::words;
 
-use crate::atomic_commit::{Shown, each};
+use crate::atomic_commit::Shown;
 
 impl Shown for State {
     fn facts(&self) -> Vec<Fact> {

@@ -12,7 +12,6 @@ mod new_work;
 pub mod parameters;
 mod promises;
 pub mod properties;
-mod shown;
 
 use parameters::Parameters;
 use properties::AnyTwoPhaseCommit;

@@ -21,9 +21,16 @@ fn explored<const N: usize>(arguments: &str, paths: [&str; N]) -> [String; N] {
 
 #[test]
 fn staterights_explorer_opens_the_instance_actor_three_if_a_parameter_is_given() {
-    let [page, script, status, states] = explored(
+    let [page, script, status, run, plain, svg] = explored(
         "explore paxos --stateright --crashes 1",
-        ["/", "/app.js", "/.status", "/.states/0/0"],
+        [
+            "/",
+            "/app.js",
+            "/.status",
+            "/api/run/0/0",
+            "/api/plain/0/0",
+            "/api/diagram/0/0",
+        ],
     );
     assert!(
         page.contains("Stateright Explorer") && script.contains("/.states"),
@@ -33,18 +40,8 @@ fn staterights_explorer_opens_the_instance_actor_three_if_a_parameter_is_given()
     assert_eq!(status["model"], "paxos (actor-three)");
     let first = status["properties"][0][1].as_str().expect("a name");
     assert!(first.starts_with("Agreement"), "{first}");
-    let states: Value = serde_json::from_str(&states).expect("JSON");
-    let mut steps = states.as_array().expect("a list").iter();
-    let action = |step: &Value| step["action"].as_str().expect("text").to_owned();
-    let delivery = steps.find(|step| action(step).starts_with("acceptor 2 receives Prepare"));
-    let delivery = delivery.unwrap_or_else(|| panic!("{states:#}"));
-    assert!(
-        delivery["state"]
-            .as_str()
-            .expect("text")
-            .starts_with("ActorModelState {")
-    );
-    let svg = delivery["svg"].as_str().expect("a diagram");
+    run.assert_contains("acceptor 2 receives Prepare");
+    plain.assert_contains(r#""state":"ActorModelState {"#);
     svg.assert_contains(">acceptor 4</text>");
     svg.assert_lacks("Timeout(");
 }

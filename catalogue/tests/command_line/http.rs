@@ -90,7 +90,7 @@ fn a_wrong_method_is_refused_with_the_right_ones_and_has_no_effect() {
         ("DELETE /api/run/0", 405, both),
         ("TRACE /.status", 405, read),
         ("GET /api/stop", 405, write),
-        ("HEAD /stateright/.runtocompletion", 405, write),
+        ("HEAD /api/stop", 405, write),
         ("OPTIONS /api/search", 200, both),
         ("OPTIONS *", 200, both),
         ("POST /api/run/0", 200, None),

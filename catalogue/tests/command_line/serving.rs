@@ -49,7 +49,7 @@ impl Explorer {
 #[test]
 fn a_foreign_host_or_origin_starts_no_search_unless_the_host_is_allowed() {
     let explorer = Explorer::start("2pc --instance small --allow-host lab.example");
-    for request in ["POST /api/search", "POST /.runtocompletion", "GET /"] {
+    for request in ["POST /api/search", "GET /.status", "GET /"] {
         let refused = explorer.send(request, "Host: other.example");
         assert!(refused.starts_with("HTTP/1.1 403"), "{refused}");
         assert!(refused.contains("--allow-host other.example"), "{refused}");
@@ -65,19 +65,18 @@ fn a_foreign_host_or_origin_starts_no_search_unless_the_host_is_allowed() {
 }
 
 #[test]
-fn the_limits_of_the_command_line_stop_both_searches() {
+fn the_limits_of_the_command_line_stop_the_search_of_both_pages() {
     for (flags, why) in [
         ("--threads 1 --time 1", "at the time limit"),
         ("--memory 4", "at the memory limit"),
     ] {
         let explorer = Explorer::start(&format!("{HUGE} {flags}"));
-        explorer.json("POST /.runtocompletion");
+        explorer.json("POST /api/search");
         let has_stopped = |status: &Value| status["recent_path"].to_string().contains("stopped");
         let status = explorer.poll("GET /.status", has_stopped);
         assert_eq!(status["recent_path"], format!("The search stopped {why}."));
         assert_eq!(status["done"], false, "it must not say that safety holds");
 
-        explorer.json("POST /api/search");
         let search = explorer.poll("GET /api/search", |search| search["running"] == false);
         assert_eq!(search["stopped"], why);
     }

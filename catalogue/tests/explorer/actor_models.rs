@@ -66,8 +66,6 @@ async fn loses_a_goal(page: &Page) -> Result {
     explore(page, check.clone(), None).await?;
     assert_eq!(open_run(page, "Counterexample found").await?.len(), 1);
     page.browser.see("Always reachable: in flight").await?;
-    // Stateright's page has no icon. Reading the console discards that error.
-    page.browser.console_errors().await?;
     let (site, about) = (Site::claim("127.0.0.1:0")?, About::default());
     let (url, exhibit) = (site.url(), check.exhibit(None));
     std::thread::spawn(move || site.serve(Opened { about, exhibit }, &[]));
@@ -144,7 +142,8 @@ async fn complete(page: &Page, query: &str) -> Result {
     page.open(query).await?;
     page.browser.see("Not checked yet").await?;
     page.browser.click("Run to completion").await?;
-    page.browser.see("Done").await
+    let has_ended = "/Done|The search ended/.test(document.body.innerText)";
+    page.browser.wait_until(has_ended).await
 }
 
 /// Clicks the first property whose line has this text, and returns the actions of its run.
@@ -194,8 +193,8 @@ async fn elects(page: &Page) -> Result {
     complete(page, "?model=raft&instance=actor-progress").await?;
     page.browser.see("Liveness holds").await?;
     assert_eq!(open_run(page, "a leader is elected").await?.len(), 3);
-    page.browser.see("role: leader").await?;
-    page.browser.see("matchIndex[server 2]: 0").await?;
+    page.browser.see("term 1: no-op").await?;
+    page.browser.texts("#logs tbody tr").await?[0].assert_contains("leader");
     Ok(())
 }
 
@@ -218,7 +217,7 @@ async fn opens_in_words(page: &Page) -> Result {
         let lanes = page.browser.texts(".quorate-name").await?;
         assert!(lanes.iter().any(|lane| lane == third), "{lanes:?}");
         let text = page.browser.texts(".main-flex-right").await?.concat();
-        text.assert_contains("in flight: nothing");
+        text.assert_contains("messages in flight (0)");
         text.assert_lacks("ActorModelState");
     }
     Ok(())

@@ -51,7 +51,8 @@ async fn reports(page: &Page) -> Result {
         "--instance",
         "gone-for-good",
     ];
-    assert_eq!(line.run(arguments.map(Into::into)), ExitCode::SUCCESS);
+    let status = quorate_models::command_line::run(&line, arguments.map(Into::into));
+    assert_eq!(status, ExitCode::SUCCESS);
     let index = Url::from_file_path(path.join("index.html")).map_err(|()| "absolute")?;
     browser.resize(390, 844, Scheme::Dark).await?;
     browser.client.goto(index.as_str()).await?;
@@ -147,7 +148,7 @@ async fn centres_the_graph(page: &Page) -> Result {
     for (width, height, scheme) in [(390, 844, Scheme::Dark), (1440, 900, Scheme::Light)] {
         browser.resize(width, height, scheme).await?;
         page.show(FIGURE_8).await?;
-        let last_step = page.text("#steps [aria-current] span:last-child").await?;
+        let last_step = page.text("#events b").await?.replace("18. ", "");
         browser.click("state graph").await?;
         browser.see("its nearest successors").await?;
         let current = page.text("#graph .bad[aria-current]").await?;

@@ -31,6 +31,7 @@ use stateright::Model as _;
 
 mod actor_models;
 mod browser;
+mod cargo_actors;
 mod first_minute;
 mod free_play;
 mod handing_on;
@@ -44,6 +45,9 @@ type TheModel = Model<TwoPhaseCommit>;
 type TheState = SystemState<TwoPhaseCommit, Clients>;
 
 fn main() -> ExitCode {
+    if std::env::var_os(cargo_actors::AS_CARGO_ACTORS).is_some() {
+        return quorate_actors::command::main();
+    }
     let arguments = Arguments::from_args();
     let tools = Tools::find();
     if let Err(missing) = &tools {
@@ -113,6 +117,7 @@ fn trials(tools: Option<&Tools>) -> Vec<Trial> {
         zoom::TESTS,
         properties::TESTS,
         actor_models::TESTS,
+        cargo_actors::TESTS,
     ]
     .concat();
     let of_page = of_page.into_iter();
@@ -179,7 +184,7 @@ async fn a_click_takes_a_step(page: &Page) -> Result {
     page.wait_for_path(3).await?;
     let address = browser.client.current_url().await?;
     assert_eq!(address.fragment(), Some("/steps/0/0"));
-    let lanes = browser.texts(".quorate-diagram .quorate-name").await?;
+    let lanes = browser.texts(".hscroll > svg .quorate-name").await?;
     assert_eq!(lanes[0], "application");
     assert_eq!(lanes[1..], page.model.names());
     assert_eq!(page.drawn("request").await?, 1);

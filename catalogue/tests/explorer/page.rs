@@ -237,12 +237,12 @@ async fn moves(page: &Page) -> Result {
     assert_eq!(page.browser.value(here).await?, json!(true));
     page.browser.click("play").await?;
     page.wait_for_step(18, 18).await?;
-    // A key abandons the load of another run, so the address still names what is shown.
+    // A key applies to the run that is being loaded.
     let both = "document.querySelector('#next button').click();
         document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 'ArrowLeft', bubbles: true }))";
     page.browser.value(both).await?;
-    page.wait_for_step(17, 18).await?;
-    assert!(FIGURE_8.ends_with(page.fragment().await?.trim_end_matches("?at=17")));
+    page.wait_for_step(18, 19).await?;
+    assert!(page.fragment().await?.ends_with("?at=18"));
     Ok(())
 }
 
@@ -280,14 +280,14 @@ async fn shows_logs(page: &Page) -> Result {
     assert_eq!(
         rows,
         json!([
-            "log index|1|2|commit|server 2’s matchIndex|server 2’s nextIndex|server 3’s matchIndex|server 3’s nextIndex",
-            "server 1|term 1: no-op||0|1|3|0|2",
-            "server 2|term 1: no-op|term 3: no-op|1|||0|2",
-            "server 3|term 2: no-op|term 4: no-op|0|0|2||",
+            "|role|term|index 1|index 2|commit|server 2’s matchIndex|server 2’s nextIndex|server 3’s matchIndex|server 3’s nextIndex",
+            "server 1|follower|4|term 1: no-op||0|1|3|0|2",
+            "server 2|leader|3|term 1: no-op|term 3: no-op|1|||0|2",
+            "server 3|leader|4|term 2: no-op|term 4: no-op|0|0|2||",
         ])
     );
     let columns = "return new Set([...document.querySelectorAll('#logs tbody tr')]
-        .map((row) => row.cells[1].getBoundingClientRect().left)).size";
+        .map((row) => row.cells[3].getBoundingClientRect().left)).size";
     assert_eq!(page.browser.value(columns).await?, json!(1));
 
     page.show("?model=multi-paxos&mutant=skips-phase-1").await?;

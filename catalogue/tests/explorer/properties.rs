@@ -99,7 +99,8 @@ async fn reaches_despite_a_mutant(page: &Page) -> Result {
 const MISS_THE_RUN: &str = "
     const [plain, properties] = [fetch, document.querySelectorAll('#claims > li').length];
     const verdicts = Array(properties).fill({ holds: true, vacuous: false, states: 1 });
-    const search = { running: false, claim: null, states: 1, depth: 1, seconds: 0, exhausted: true, stopped: null, verdicts };
+    const search = { running: false, claim: null, states: 1, depth: 1, seconds: 0, exhausted: true, stopped: null, verdicts,
+        reasons: Array(properties).fill([]) };
     window.fetch = async (url, options) => (url.startsWith('/api/search') ? Response.json(search) : plain(url, options))";
 
 async fn overrules_the_search(page: &Page) -> Result {

@@ -73,6 +73,8 @@ mod sampling;
 pub mod selection;
 pub mod service;
 pub mod settings;
+#[doc(hidden)]
+pub mod shown;
 mod sizes;
 pub mod spawn;
 pub mod state_machine;

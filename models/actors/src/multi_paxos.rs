@@ -46,8 +46,8 @@ mod explanations;
 mod flags;
 mod hints;
 
-pub use explanations::disagreements;
 use explanations::with_explanations;
+pub use explanations::{disagreements, in_words};
 pub use flags::Size;
 pub use hints::is_spent;
 use hints::with_hints;

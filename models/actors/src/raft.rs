@@ -48,7 +48,7 @@ mod flags;
 mod hints;
 
 use explanations::with_explanations;
-pub use explanations::{INCOMPLETE_LEADER, MISMATCHED_LOGS};
+pub use explanations::{INCOMPLETE_LEADER, MISMATCHED_LOGS, lost_entries};
 pub use flags::Size;
 pub use hints::is_spent;
 use hints::with_hints;

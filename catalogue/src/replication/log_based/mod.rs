@@ -6,6 +6,7 @@ use quorate::protocol::{Driver, ProcessId};
 use quorate::raft::{self, Durable, Role, Term};
 use quorate::replication::log_based::{LogBased, Message, Replica, Rules, State, Timer, Write};
 use quorate::replication::{Operation, Ticket};
+use quorate_actors::shown::raft as shown;
 use quorate_checker::shown::Fact;
 use quorate_system::mutant::Mutated;
 use quorate_system::other_words::hold_back_in_other_words;
@@ -14,7 +15,6 @@ use quorate_system::{Application, Envelope, Knowledge, Process, System, SystemSt
 use super::{BY_COPIES, BY_REQUEST, Key, Replicated, Value, object};
 use crate::raft::cut::canonical_on_each_side;
 use crate::raft::other_terms::{HaveTerms, Rename, renamed, renamed_record};
-use crate::raft::shown;
 use crate::raft::spent::is_late;
 
 pub mod mutants;

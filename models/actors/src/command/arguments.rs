@@ -60,7 +60,7 @@ pub enum Command {
         #[arg(long, global = true, value_name = "HOST:PORT", default_value = DEFAULT_ADDRESS)]
         address: String,
         /// Use Quorate's own Explorer instead of Stateright's
-        #[arg(long, global = true, conflicts_with_all = ["threads", "time", "memory"])]
+        #[arg(long, global = true)]
         quorate: bool,
         /// Open the service that `simulate` draws for this seed (Raft and Multi-Paxos)
         #[arg(long, global = true, value_name = "SEED")]

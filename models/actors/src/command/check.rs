@@ -63,7 +63,7 @@ pub struct Search {
     safety: bool,
     /// Run several times as fast by not checking safety after faults stop
     #[arg(long, global = true)]
-    early_safety: bool,
+    pub early_safety: bool,
     /// Check only this property: all or part of its name; may be repeated
     #[arg(long, global = true, value_name = "NAME")]
     property: Vec<String>,

@@ -1,19 +1,16 @@
 //! The command `explore`, which serves a model to the browser.
 
 use clap::ArgMatches;
-use quorate_checker::explorer::{About, Opened, Site};
+use quorate_checker::explorer::{About, Front, Notes, Opened, Site};
 use quorate_checker::report::Outcome;
-use quorate_checker::{Settings, tell};
+use quorate_checker::tell;
 
-use super::simulate;
-use crate::selection::{INSTANCE, Instance, Model, Simulation};
+use super::check::Search;
+use super::{disks, notation, simulate};
+use crate::selection::{Instance, Model, Simulation};
 
 /// The model of `explore --walk`. `matches` are the program's.
-pub fn instance_of_walk(
-    model: &Model,
-    seed: u64,
-    matches: &ArgMatches,
-) -> Result<Instance, String> {
+fn instance_of_walk(model: &Model, seed: u64, matches: &ArgMatches) -> Result<Instance, String> {
     if !model.is_log() {
         return Err("all walks of this model have the same size: omit --walk".to_owned());
     }
@@ -28,42 +25,45 @@ pub fn instance_of_walk(
     simulation.instance(seed).map_err(|error| error.0)
 }
 
+/// Serves `model`, or else the service of the walk with this seed. `matches` are the program's.
 pub fn run(
     model: &Model,
-    walk: Option<Result<Instance, String>>,
+    walk: Option<u64>,
     address: &str,
-    is_quorate: bool,
-    limits: Settings<'static>,
+    front: Front,
+    search: &Search,
+    matches: &ArgMatches,
 ) -> Result<Outcome, String> {
     let mutant = model.mutant().map_err(|error| error.0)?;
-    let (exhibit, bounds) = match walk.transpose()? {
-        Some(walk) => (
-            walk.check.exhibit(None),
-            simulate::in_words(&walk.parameters),
-        ),
-        None => (
-            model
-                .check()
-                .map_err(|error| error.0)?
-                .exhibit(mutant.as_ref()),
-            model.bounds(),
-        ),
+    let mut flags = simulate::given_flags(matches);
+    let (check, bounds) = match walk {
+        Some(seed) => {
+            flags.push(format!("--walk {seed}"));
+            let walk = instance_of_walk(model, seed, matches)?;
+            (walk.check, simulate::in_words(&walk.parameters))
+        }
+        None => {
+            let model = search.scoped(&disks::by_default(model.clone(), matches));
+            (model.check().map_err(|error| error.0)?, model.bounds())
+        }
     };
+    if search.early_safety {
+        flags.push("--early-safety".to_owned());
+    }
+    let exhibit = check.exhibit(mutant.as_ref()).with_notes(Notes {
+        notation: notation::of(model, true),
+        assumptions: model.assumptions(),
+    });
     let site = Site::claim(address).map_err(|error| error.to_string())?;
-    tell!(
-        "{}: {}; Ctrl-C stops the Explorer",
-        model.names().heading,
-        bounds
-    );
+    let names = model.names();
+    tell!("{}: {bounds}; Ctrl-C stops the Explorer", names.heading);
     site.announce().map_err(|error| error.to_string())?;
     let about = About {
-        model: model.names().report,
+        model: names.report,
         instance: bounds,
-        summary: INSTANCE,
+        summary: "",
         mutant,
     };
-    if is_quorate {
-        site.serve(Opened { about, exhibit }, &[]);
-    }
-    site.serve_stateright(Opened { about, exhibit }, limits)
+    let launch = super::launch(model, &flags);
+    site.serve_launched(Opened { about, exhibit }, launch, front, search.limits())
 }

@@ -10,7 +10,10 @@ use std::process::ExitCode;
 use clap::ArgMatches;
 use quorate_checker::cli::{Format, exit_code};
 use quorate_checker::entry::UsageError;
+use quorate_checker::explorer::{Front, Launch};
 use quorate_checker::report::Outcome;
+
+use crate::selection::Model;
 
 mod arguments;
 mod check;
@@ -46,6 +49,19 @@ fn name() -> String {
     match std::env::var_os("CARGO_PKG_NAME") {
         Some(package) if package == PACKAGE => "cargo actors".to_owned(),
         _ => PACKAGE.to_owned(),
+    }
+}
+
+/// The command line that a link of the Explorer names. `flags` are those that shape the model.
+fn launch(model: &Model, flags: &[String]) -> Launch {
+    let program = PathBuf::from(std::env::args_os().next().unwrap_or_default());
+    let program = program.file_stem().unwrap_or_default().to_string_lossy();
+    let mut words = vec![model.names().command];
+    words.extend(flags.iter().map(String::as_str));
+    Launch {
+        command: format!("{} explore", name()),
+        size: words.join(" "),
+        variant: model.rules().map(|_| program.into_owned()),
     }
 }
 
@@ -107,13 +123,14 @@ fn run(
             address,
             quorate,
             walk,
-        }) => explore::run(
-            &search.scoped(&disks::by_default(model.clone(), matches)),
-            walk.map(|seed| explore::instance_of_walk(&model, seed, matches)),
-            &address,
-            quorate,
-            search.limits(),
-        ),
+        }) => {
+            let front = if quorate {
+                Front::Model
+            } else {
+                Front::Stateright
+            };
+            explore::run(&model, walk, &address, front, &search, matches)
+        }
         Some(Command::Simulate { subject, flags }) => {
             let mut job = simulate::Job::new(subject, &flags, simulate::given_flags(matches))?;
             // The walks of a log draw their own disks.

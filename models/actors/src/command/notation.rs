@@ -11,12 +11,7 @@ const PAXOS: &str = "b2.0 is the ballot of proposer 0 in round 2";
 const RAFT: &str =
     "2.3 is the entry of term 2 at index 3, and [2:1] is a log with command 1 from term 2";
 
-const MULTI_PAXOS: [&str; 2] = [
-    "[2:1] is a log with a vote for command 1 in ballot 2",
-    "the history pairs each slot with its chosen value",
-];
-
-const SUBMITTED: &str = "slot 0 stands for the commands that the client has proposed";
+const MULTI_PAXOS: &str = "[2:1] is a log with a vote for command 1 in ballot 2";
 
 const SERVICE: [&str; 3] = [
     "a log begins with “..” and the end of its snapshot",
@@ -31,12 +26,10 @@ pub fn of(model: &Model, is_verbose: bool) -> Vec<&'static str> {
         Model::TwoPhaseCommit(_) => vec![TWO_PHASE_COMMIT],
         Model::Paxos(_) => vec![PAXOS],
         Model::Raft(_) => vec![RAFT],
-        Model::MultiPaxos(_) => MULTI_PAXOS.to_vec(),
+        Model::MultiPaxos(_) => vec![MULTI_PAXOS],
     };
     if has_clients {
         lines.extend(SERVICE);
-    } else if matches!(model, Model::MultiPaxos(_)) {
-        lines.push(SUBMITTED);
     }
     if is_verbose {
         lines.push(IN_FLIGHT);

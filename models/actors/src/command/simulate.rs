@@ -311,16 +311,19 @@ impl Job {
 
     /// The commands are not wrapped, so that they can be copied.
     fn print_commands(&self, report: &Report, seed: u64) {
-        let mut explore = self.command("explore");
+        let mut flags = self.flags.clone();
         if self.simulation.model.is_log() {
             item("drawn", &in_words(&report.parameters));
-            explore += &format!(" --walk {seed}");
+            flags.push(format!("--walk {seed}"));
         }
+        let launch = super::launch(&self.simulation.model, &flags);
+        let explore = format!("{} {}", launch.command, launch.size);
         self.print_repeat(seed);
         let mut unexpected = report.properties.iter().filter(|it| it.expected);
         if let Some(address) = unexpected.find_map(|it| it.address.as_ref()) {
             print(&format!("  Explore: {explore} --time 1"));
             print(&format!("       or: {explore} --quorate"));
+            let address = address.replacen('#', &format!("?{}#", launch.query()), 1);
             print(&format!("  Open:    {address}"));
         }
     }

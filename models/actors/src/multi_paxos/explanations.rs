@@ -4,6 +4,7 @@ use std::fmt::Debug;
 
 use itertools::Itertools;
 use quorate_actors::adapter::{Node, names};
+use quorate_actors::shown;
 use quorate_checker::ModelCheck;
 use stateright::actor::ActorModel;
 
@@ -23,6 +24,15 @@ pub fn disagreements<C: Debug>(history: &Chosen<C>) -> Vec<String> {
         }
     }
     lines
+}
+
+/// A phrase for each value that was proposed or chosen.
+pub fn in_words<C: Debug>(history: &Chosen<C>) -> Vec<String> {
+    let phrases = history.iter().map(|(slot, value)| match *slot {
+        SUBMITTED => format!("{value:?} was proposed"),
+        slot => format!("{value:?} was chosen for slot {slot}"),
+    });
+    phrases.collect()
 }
 
 fn conflicts(history: &History) -> Vec<String> {
@@ -46,6 +56,8 @@ pub(super) fn with_explanations(
     let names = names(&model.actors);
     ModelCheck::erased(model)
         .actor_names(names)
+        .show_actors(shown::multi_paxos::of_actor)
+        .show_history(in_words)
         .describe_history(conflicts)
         .describe_violation(settles, move |running| {
             office(size).describe(running, "ballot", |leader, server| {

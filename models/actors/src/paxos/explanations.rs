@@ -1,7 +1,9 @@
 //! Says in sentences why a run violates a property.
 
 use itertools::Itertools;
+use quorate::protocol::ProcessId;
 use quorate_actors::adapter::{Node, names};
+use quorate_actors::shown;
 use quorate_checker::ModelCheck;
 use stateright::actor::ActorModel;
 
@@ -11,7 +13,17 @@ use super::{Chosen, Paxos, Unphased, agreement};
 pub(super) fn with_explanations(model: ActorModel<Node<Paxos>, (), Chosen>) -> Unphased {
     let names = names(&model.actors);
     ModelCheck::erased(model)
-        .actor_names(names)
+        .actor_names(names.clone())
+        .show_actors(move |_, state, _| {
+            let name = |process: ProcessId| names[process.index()].clone();
+            state.map_or_else(Vec::new, |state| shown::paxos::facts(&name, state))
+        })
+        .show_history(|chosen| {
+            chosen
+                .iter()
+                .map(|it| format!("{it:?} was chosen"))
+                .collect()
+        })
         .describe_history(conflicts)
         .describe_violation("validity", |_| {
             vec!["No proposer has received the chosen value from the client.".to_owned()]

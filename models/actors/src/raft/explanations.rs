@@ -3,11 +3,13 @@
 use std::fmt::{self, Debug};
 
 use itertools::Itertools;
+use quorate::raft::{Log, Term};
 use quorate_actors::adapter::{Node, names};
+use quorate_actors::shown;
 use quorate_checker::ModelCheck;
-use stateright::actor::ActorModel;
+use stateright::actor::{ActorModel, Id};
 
-use super::{History, Raft, Size, Unphased, goals, is_level, new_command, office};
+use super::{History, Raft, Size, Unphased, goals, is_level, leader, new_command, office};
 
 /// What a violation of Leader Completeness means.
 pub const INCOMPLETE_LEADER: &str =
@@ -38,6 +40,41 @@ impl History {
         }
         lines
     }
+}
+
+/// A sentence for each committed entry that the server `id` lacks. `leader` has its term and its log
+/// if it leads, and `histories[n]` is the history after `n` steps.
+pub fn lost_entries<C>(
+    id: Id,
+    leader: Option<(Term, Log<C>)>,
+    histories: &[&History],
+) -> Vec<String> {
+    let (Some((own_term, log)), Some(last)) = (leader, histories.last()) else {
+        return Vec::new();
+    };
+    let server = usize::from(id) + 1;
+    let mut lines = Vec::new();
+    for (entry @ &(index, term), &by) in &last.committed {
+        if own_term <= by || index < log.before().index || log.term(index) == Some(term) {
+            continue;
+        }
+        let moment = match histories
+            .iter()
+            .position(|it| it.committed.contains_key(entry))
+        {
+            Some(0) | None => "before step 1".to_owned(),
+            Some(step) => format!("in step {step}"),
+        };
+        let instead = match log.term(index) {
+            Some(other) => format!("has an entry of term {other} there"),
+            None => "has no entry there".to_owned(),
+        };
+        lines.push(format!(
+            "The entry of term {term} at index {index} was committed {moment}, during term {by}. \
+             Server {server} now leads term {own_term}, and {instead}."
+        ));
+    }
+    lines
 }
 
 impl Debug for History {
@@ -72,7 +109,15 @@ pub(super) fn with_explanations(
     let names = names(&model.actors);
     ModelCheck::erased(model)
         .actor_names(names)
+        .show_actors(shown::raft::of_actor)
         .describe_history(History::conflicts)
+        .describe_run("Leader Completeness", |servers, histories| {
+            let mut lines = Vec::new();
+            for (id, server) in servers {
+                lines.extend(lost_entries(*id, leader(server), histories));
+            }
+            lines
+        })
         .describe_violation("Log Matching", |_| vec![MISMATCHED_LOGS.to_owned()])
         .describe_violation("Leader Completeness", |_| {
             vec![INCOMPLETE_LEADER.to_owned()]

@@ -230,7 +230,7 @@ impl<L: Log> Debug for History<L> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("History")
             .field("requests", &self.calls)
-            .field("log", &self.log)
+            .field("log", &format_args!("{}", L::show_history(&self.log)))
             .finish()
     }
 }

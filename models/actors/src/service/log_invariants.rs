@@ -65,6 +65,14 @@ impl<M: Machine> LogInvariants for Raft<M> {
             })
             .describe_violation("Log Matching", says(raft_model::MISMATCHED_LOGS))
             .describe_violation("Leader Completeness", says(raft_model::INCOMPLETE_LEADER))
+            .describe_run("Leader Completeness", move |actors, histories| {
+                let logs = Vec::from_iter(histories.iter().map(|history| history.log()));
+                let mut lines = Vec::new();
+                for (id, state) in actors {
+                    lines.extend(raft_model::lost_entries(*id, leader(state), &logs));
+                }
+                lines
+            })
             .invariant("State Machine Safety", |it| {
                 it.history(|history| raft_model::commits_agree(history.log()))
             })

@@ -9,7 +9,9 @@ use quorate::protocol::{ProcessId, Protocol};
 use quorate::replicated_log::{Index, Position, Term, Timer};
 use quorate::timing::Timeouts;
 use quorate::{multi_paxos, raft};
+use quorate_actors::shown;
 use quorate_actors::{multi_paxos as paxos_model, raft as raft_model};
+use quorate_checker::shown::Fact;
 use stateright::actor::Id;
 
 use super::machine::{Entry, Machine, Output, Replicated, Request};
@@ -79,6 +81,12 @@ pub trait Log:
 
     /// Forgets all elections.
     fn forget_leaders(history: &mut Self::History);
+
+    /// Formats the history for a counterexample.
+    fn show_history(history: &Self::History) -> String;
+
+    /// What the Explorer shows of the server `id`. A server that is down has no `state`.
+    fn facts(id: Id, state: Option<&Self::State>, disk: Option<&Self::Durable>) -> Vec<Fact>;
 }
 
 impl<M: Machine> Log for Raft<M> {
@@ -100,6 +108,14 @@ impl<M: Machine> Log for Raft<M> {
         scenario: &Scenario,
     ) -> impl Timeouts<Self::State, Timer> + Debug + RefUnwindSafe + Send + Sync + 'static {
         scenario.settings
+    }
+
+    fn show_history(history: &Self::History) -> String {
+        format!("{history:?}")
+    }
+
+    fn facts(id: Id, state: Option<&Self::State>, disk: Option<&Self::Durable>) -> Vec<Fact> {
+        shown::raft::of_actor(id, state, disk)
     }
 
     fn next_term(term: Term, _: ProcessId, _: u8) -> Term {
@@ -183,6 +199,14 @@ impl<M: Machine> Log for MultiPaxos<M> {
         scenario: &Scenario,
     ) -> impl Timeouts<Self::State, Timer> + Debug + RefUnwindSafe + Send + Sync + 'static {
         scenario.settings
+    }
+
+    fn show_history(history: &Self::History) -> String {
+        format!("{{{}}}", paxos_model::in_words(history).join(", "))
+    }
+
+    fn facts(id: Id, state: Option<&Self::State>, disk: Option<&Self::Durable>) -> Vec<Fact> {
+        shown::multi_paxos::of_actor(id, state, disk)
     }
 
     fn next_term(term: Term, id: ProcessId, servers: u8) -> Term {

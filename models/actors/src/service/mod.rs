@@ -134,6 +134,7 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
     let mut check = ModelCheck::erased(model)
         .stop_early(true)
         .actor_names(names)
+        .show_actors(state::facts)
         .describe_history(|history: &H| [L::conflicts(history.log()), history.describe()].concat());
     check = liveness::describe_goals(check, scenario);
     check = safety::add_invariants(check, scenario, prefix.last);

@@ -5,6 +5,8 @@ use std::fmt::{self, Debug};
 use derive_where::derive_where;
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Origin, Ticket};
+use quorate_checker::shown::Fact;
+use stateright::actor::Id;
 
 use super::logs::Log;
 use super::machine::{Output, Request};
@@ -139,6 +141,23 @@ impl<L: Log> State<L> {
             (Self::Client(progress), _) => progress.is_finished(),
             _ => false,
         }
+    }
+}
+
+/// What the Explorer shows of a server. Other actors have no facts, and are shown as text.
+pub(super) fn facts<L: Log>(
+    id: Id,
+    state: Option<&State<L>>,
+    saved: Option<&Storage<L>>,
+) -> Vec<Fact> {
+    let disk = match saved {
+        Some(Storage::Server(disk) | Storage::Behind(disk)) => Some(disk),
+        Some(Storage::Client(_)) | None => None,
+    };
+    match state {
+        Some(State::Server(_, server)) => L::facts(id, Some(server), disk),
+        None if disk.is_some() => L::facts(id, None, disk),
+        _ => Vec::new(),
     }
 }
 

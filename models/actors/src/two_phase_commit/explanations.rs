@@ -2,6 +2,7 @@
 
 use quorate::two_phase_commit::Decision;
 use quorate_actors::adapter::{Node, names};
+use quorate_actors::shown;
 use quorate_checker::ModelCheck;
 use stateright::actor::{ActorModel, Id};
 
@@ -15,6 +16,8 @@ pub(super) fn with_explanations(
     let names = names(&model.actors);
     ModelCheck::erased(model)
         .actor_names(names)
+        .show_actors(|_, state, _| state.map_or_else(Vec::new, shown::two_phase_commit::facts))
+        .show_history(in_words)
         .describe_history(move |history| conflicts(size, history))
 }
 
@@ -24,6 +27,21 @@ fn name(id: Id) -> String {
         0 => "the coordinator".to_owned(),
         number => format!("participant {number}"),
     }
+}
+
+fn in_words(history: &History) -> Vec<String> {
+    let mut phrases = Vec::new();
+    for &(transaction, id) in &history.voted_yes {
+        phrases.push(format!("{} voted Yes on {transaction:?}", name(id)));
+    }
+    for &(transaction, id, decision) in &history.decided {
+        let verb = match decision {
+            Decision::Commit => "committed",
+            Decision::Abort => "aborted",
+        };
+        phrases.push(format!("{} {verb} {transaction:?}", name(id)));
+    }
+    phrases
 }
 
 fn conflicts(size: Size, history: &History) -> Vec<String> {

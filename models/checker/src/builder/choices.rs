@@ -1,5 +1,6 @@
 //! Holds the search options that a user sets through the builder or through flags.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use clap::{ArgAction, Args};
@@ -7,6 +8,8 @@ use quorate_engine::check::{Check, LATE_SAFETY, Method};
 use serde::Serialize;
 
 use crate::properties::Strength;
+use crate::reports::actors::OwnViews;
+use crate::search::actors::erased::Split;
 use crate::search::identities::Comparison;
 use crate::search::{FingerprintBits, Settings};
 
@@ -51,10 +54,16 @@ impl Flags {
     }
 }
 
+/// Describes a whole counterexample. It receives each state of the run.
+pub type RunDescription = Arc<dyn Fn(&[Split<'_>]) -> Vec<String> + Send + Sync>;
+
 #[derive(Clone, Default)]
 pub struct Choices {
     pub name: Option<&'static str>,
     pub actor_names: Vec<String>,
+    pub views: OwnViews,
+    /// Each describes the counterexamples of the property of that name.
+    pub run_descriptions: Vec<(&'static str, RunDescription)>,
     /// Whether the full search stores states compactly, as that of `actors` does.
     pub interns: bool,
     /// Whether the user gave the `ActorModel` a `representative` function for symmetry reduction.

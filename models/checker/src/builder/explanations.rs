@@ -1,14 +1,18 @@
 //! Adds reasons and advice to the verdicts on a user's model.
 
 use itertools::Itertools;
-use quorate_engine::check::{Check, Checked, Coverage, IGNORED_ADVICE, Kind, LATE_SAFETY, Method};
+use quorate_engine::check::{
+    Check, Checked, Coverage, IGNORED_ADVICE, Kind, LATE_SAFETY, Method, selected,
+};
 use stateright::Model;
 
 use super::choices::Choices;
+use super::views::Describer;
 use super::{opinions, settling};
-use crate::properties::{DETERMINISTIC, End, NO_DEADLOCK, SYMMETRIC, Strength};
+use crate::families::request::{Request, run};
+use crate::properties::{DETERMINISTIC, End, NO_DEADLOCK, Run, SYMMETRIC, Strength};
 use crate::reports::actors::{self, ActorView};
-use crate::reports::report::{PropertyReport, Report, Stop, WorstCase, is_liveness};
+use crate::reports::report::{PropertyReport, Report, RunReport, Stop, WorstCase, is_liveness};
 use crate::search::actors::erased::State;
 use crate::search::erased::ErasedModel;
 use crate::search::{Engine, Settings};
@@ -35,6 +39,33 @@ const INSTANT: &str =
     "After stabilisation, messages take no time: they all arrive before the next timeout.";
 const DECLARED: &str = "the properties and the boundary ignore the network (declared, and compared \
                         on an empty and a full one)";
+
+/// The report of a search. `settings` are those of the request, with the builder's `choices`.
+pub fn report(
+    check: &Check,
+    checked: &Checked,
+    choices: &Choices,
+    request: &Request<'_>,
+    settings: &Settings<'_>,
+) -> Report {
+    let view = &|| ActorView::of(check, &choices.actor_names, &choices.views);
+    let describe = |model: &ErasedModel, run: &Run<_>| match view() {
+        Some(view) => view.describe(model, run),
+        None => RunReport::of(model, run),
+    };
+    let (properties, fairness) = selected(check.claimed.parts(), &check.names(settings));
+    let parts = (&check.claimed.model, &properties[..], fairness);
+    let mut report = run(request, parts, describe, |_| checked.searched());
+    let explanation = Explanation {
+        check,
+        checked,
+        choices,
+        settings,
+        view,
+    };
+    explanation.add_to(&mut report);
+    report
+}
 
 pub struct Explanation<'a> {
     pub check: &'a Check,
@@ -118,13 +149,12 @@ impl Explanation<'_> {
             if let Some(run) = run
                 && let Some(view) = (self.view)()
             {
-                let last_states = run.states().skip(run.cycle.unwrap_or(run.steps.len()));
-                let mut described = (last_states.collect_vec().into_iter().rev())
-                    .map(|state| self.check.describe_violation(it.name, state));
-                let lines = described.find(|lines| !lines.is_empty());
-                it.reason.extend(lines.unwrap_or_default());
-                it.reason
-                    .extend(self.check.blame(it.name, run.last(), view.names()));
+                let describer = Describer {
+                    check: self.check,
+                    run_descriptions: &self.choices.run_descriptions,
+                    actor_names: view.names(),
+                };
+                it.reason.extend(describer.describe(it.name, run));
             }
         }
     }

@@ -25,6 +25,7 @@ mod actors;
 mod choices;
 mod collector;
 mod deadlock;
+mod exhibit;
 mod explanations;
 mod invariants;
 mod opinions;
@@ -33,6 +34,7 @@ mod runner;
 mod sampler;
 mod sampling;
 mod settling;
+mod views;
 
 use choices::Choices;
 use runner::Erased;

@@ -4,26 +4,23 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use quorate_engine::check::{Check, Early, selected};
+use quorate_engine::check::Check;
 
 use super::choices::{Choices, Flags};
-use super::explanations::Explanation;
+use super::exhibit::exhibit;
+use super::explanations::report;
 use super::invariants::check_along_counterexamples;
 use super::sampler::sample;
 use crate::cli::AddedCommand;
 use crate::cli::program::{Confirmed, Program};
 use crate::cli::sample::SampleCommand;
 use crate::families::check::AnyModel;
-use crate::families::request::{Request, run};
-use crate::properties::Run;
-use crate::reports::actors::ActorView;
-use crate::reports::exhibit::{Exhibit, Found, Watched};
+use crate::families::request::Request;
+use crate::reports::exhibit::Exhibit;
 use crate::reports::listed::MutantSummary;
 use crate::reports::presentation::Presentation;
-use crate::reports::report::{Report, RunReport, Stop};
+use crate::reports::report::Report;
 use crate::reports::samples::Sampling;
-use crate::reports::shown::AsTree;
-use crate::search::erased::ErasedModel;
 use crate::tell;
 
 pub const NEEDS_HINTS: &str = "the model declares no rounds: call `ModelCheck::rounds` first";
@@ -122,70 +119,10 @@ impl AnyModel for Erased {
         if !unused.is_empty() {
             tell!("note: this search does not use {}", unused.join(" or "));
         }
-        let view = &|| ActorView::of(check, &self.choices.actor_names);
-        let describe = |model: &ErasedModel, run: &Run<_>| match view() {
-            Some(view) => view.describe(model, run),
-            None => RunReport::of(model, run),
-        };
-        let (properties, fairness) = selected(check.claimed.parts(), &check.names(settings));
-        let parts = (&check.claimed.model, &properties[..], fairness);
-        let mut report = run(request, parts, describe, |_| checked.searched());
-        let choices = &self.choices;
-        Explanation {
-            check,
-            checked,
-            choices,
-            settings,
-            view,
-        }
-        .add_to(&mut report);
-        report
+        report(check, checked, &self.choices, request, settings)
     }
 
     fn exhibit(&self, _: Option<&MutantSummary>) -> Exhibit {
-        let (mut check, mut choices) = (self.with_choices((self.make)()), self.choices.clone());
-        // Only the Explorer decides when its search stops.
-        choices.flags.stop_early = None;
-        let drops_symmetry =
-            std::mem::take(&mut check.has_representative) && choices.flags.symmetry == Some(true);
-        let (properties, fairness) =
-            selected(check.claimed.parts(), &check.names(&Default::default()));
-        let (model, fairness) = (Arc::new(check.claimed.model.clone()), fairness.to_vec());
-        let view = ActorView::of(&check, &choices.actor_names);
-        let search = move |model: &ErasedModel, properties: &[_], _: &[_], watched: Watched<'_>| {
-            if drops_symmetry {
-                tell!("note: the Explorer searches without symmetry");
-            }
-            let early = |it| _ = watched.early.map(|early| early(Found::of(model, &it)));
-            let early: Early<'_> = watched.early.and(Some(&early));
-            let checked = check.run(&choices.applied_to(watched.settings), early);
-            for it in checked.facts.settled.iter().map(|it| &it.measured) {
-                it.time.inspect(|time| (watched.worst_case)(it.name, *time));
-            }
-            let mut found = Found::of(model, &checked.found);
-            if let Some(stop) = checked.stop {
-                found.stopped = Some(stop.to_string());
-                found.is_bounded = matches!(stop, Stop::Depth(_));
-            }
-            // The check may have appended a built-in property: after stabilisation, the
-            // actors must not exchange messages forever without a timer firing.
-            //
-            // If there are more verdicts than user properties, the search could not confirm the
-            // built-in property. The Explorer shows only the user's properties, so drop the last
-            // verdict and report the search as incomplete instead.
-            if let Some(added) = checked.found.verdicts.get(properties.len()) {
-                found.verdicts.truncate(properties.len());
-                (found.exhausted, found.is_bounded) = (false, false);
-                found.stopped = Some(format!(
-                    "because it cannot confirm that {}",
-                    added.property.name
-                ));
-            }
-            found
-        };
-        match view {
-            Some(view) => Exhibit::of_shared(model, properties, fairness, view, search),
-            None => Exhibit::of_shared(model, properties, fairness, AsTree, search),
-        }
+        exhibit(self.with_choices((self.make)()), self.choices.clone())
     }
 }

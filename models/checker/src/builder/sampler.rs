@@ -72,7 +72,7 @@ fn sample_selected(
         .chain(skipped.into_iter().map_into())
         .unique())
     .collect();
-    let view = ActorView::of(check, &choices.actor_names);
+    let view = ActorView::of(check, &choices.actor_names, &choices.views);
     report.recording.names = view.expect("the model has actors").names().to_vec();
     let collector = Collector {
         check,

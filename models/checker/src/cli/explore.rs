@@ -60,6 +60,7 @@ pub fn run(
         limits,
         allowed_hosts: arguments::allowed_hosts(matches),
         first: Some(Selection::of_matches(entry, subject, &parameters)),
+        launch: None,
     };
     site.serve_with(opened, line.models, settings)
 }

@@ -3,17 +3,29 @@
 use itertools::Itertools;
 
 pub const INDEX: &str = include_str!("page/index.html");
-pub const STYLE: &str = include_str!("page/page.css");
+pub const STYLE: &str = concat!(
+    include_str!("page/state.css"),
+    include_str!("page/page.css")
+);
+pub const STYLE_FOR_STATERIGHT: &str = concat!(
+    include_str!("page/state.css"),
+    include_str!("page/stateright.css"),
+);
 
 macro_rules! modules {
     ($($name:literal),* $(,)?) => { [$(include_str!(concat!("page/", $name, ".js"))),*] };
 }
 
-/// The page's JavaScript modules. A module must come after all modules that it imports.
+/// The JavaScript modules of both pages. A module must come after all modules that it imports.
+const SHARED: &[&str] = &modules![
+    "dom", "address", "source", "cards", "logs", "findings", "lanes"
+];
+
+/// The further modules of Stateright's page.
+const OF_STATERIGHT: &[&str] = &modules!["stateright-steps", "stateright"];
+
+/// The further modules of Quorate's page.
 const MODULES: &[&str] = &modules![
-    "dom",
-    "address",
-    "source",
     "store",
     "navigation",
     "search",
@@ -25,7 +37,6 @@ const MODULES: &[&str] = &modules![
     "placement",
     "menu",
     "picture",
-    "logs",
     "panels",
     "properties",
     "diagram",
@@ -37,11 +48,21 @@ const MODULES: &[&str] = &modules![
     "main",
 ];
 
-/// Joins the modules into one classic script, because browsers load no modules from `file:` URLs.
+/// The script of Quorate's page.
+pub fn script() -> String {
+    joined(MODULES)
+}
+
+/// The code that runs before the script of Stateright's page.
+pub fn script_for_stateright() -> String {
+    joined(OF_STATERIGHT)
+}
+
+/// Joins modules into one classic script, because browsers load no modules from `file:` URLs.
 ///
 /// An import must fit on one line, and an exported name must be unique among all modules.
-pub fn script() -> String {
-    let modules = MODULES.iter().map(|module| {
+fn joined(own: &[&str]) -> String {
+    let modules = SHARED.iter().chain(own).map(|module| {
         let (mut code, mut exported) = (String::new(), Vec::new());
         for line in module.lines().filter(|line| !line.starts_with("import ")) {
             let declaration = line.strip_prefix("export ");
@@ -54,5 +75,6 @@ pub fn script() -> String {
         let names = exported.join(", ");
         format!("const {{ {names} }} = (() => {{\n{code}return {{ {names} }};\n}})();\n")
     });
-    format!("\"use strict\";\n{{\n{}}}\n", { modules }.join("\n"))
+    let code = { modules }.join("\n");
+    format!("(() => {{\n\"use strict\";\n{code}}})();\n")
 }

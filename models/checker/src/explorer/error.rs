@@ -23,8 +23,8 @@ pub enum ServeError {
     /// The URL could not be written to standard output.
     #[error("cannot print the Explorer's address ({0}): check that standard output is open")]
     Output(io::Error),
-    /// Stateright's Explorer could not start on a local port.
-    #[error("cannot find a free port for Stateright's Explorer ({0}): try again")]
+    /// The files of Stateright's page could not be fetched from a local port.
+    #[error("cannot load Stateright's page from a local port ({0}): try again")]
     Stateright(io::Error),
 }
 

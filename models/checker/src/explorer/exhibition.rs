@@ -1,24 +1,20 @@
 //! Holds a model that the Explorer is serving, with its background search and cached results.
 
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 
 use serde_json::{Value, json};
 
 use super::bounds::{Bound, Relaxed, relaxations};
-use super::error::ServeError;
 use super::free_play::{self, Free};
 use super::parameters::parameters;
 use super::searches::Searches;
 use super::state_graph::{STEPS_BEFORE, StateGraph};
-use super::stateright_page::StaterightPage;
 use super::trail::Trail;
 use crate::families::entry::Entry;
 use crate::families::selection::Selection;
 use crate::properties::Run;
 use crate::reports::address::{NoSuchRun, RunNumbers};
 use crate::reports::opened::Opened;
-use crate::search::Settings;
-use crate::search::distinct::lock;
 use crate::search::erased::ErasedModel;
 
 pub struct Exhibition {
@@ -28,7 +24,6 @@ pub struct Exhibition {
     /// The settings of free play, the mode that lifts the model's bounds. `None` outside that mode.
     pub free: Option<Free>,
     pub searches: Arc<Searches>,
-    stateright: Mutex<Option<StaterightPage>>,
     relaxations: OnceLock<Vec<Relaxed>>,
     /// The cached graph of all reachable states, or `None` if the instance is too large.
     whole_graph: OnceLock<Option<StateGraph>>,
@@ -46,25 +41,10 @@ impl Exhibition {
             opened,
             origin,
             free,
-            stateright: Mutex::default(),
             relaxations: OnceLock::new(),
             whole_graph: OnceLock::new(),
             trail: Trail::default(),
         })
-    }
-
-    /// Returns Stateright's Explorer for this model. The first call starts its server.
-    pub fn stateright(&self, limits: &Settings<'static>) -> Result<StaterightPage, ServeError> {
-        let mut page = lock(&self.stateright);
-        match &*page {
-            // Reuse Stateright's server only if it is still running. It exits when it runs out of
-            // file descriptors.
-            Some(page) if !page.has_ended() => Ok(page.clone()),
-            _ => {
-                let opened = StaterightPage::serve(&self.opened.exhibit, limits)?;
-                Ok(page.insert(opened).clone())
-            }
-        }
     }
 
     pub fn bounds(&self, numbers: &RunNumbers) -> Result<Vec<Bound>, NoSuchRun> {
@@ -81,6 +61,18 @@ impl Exhibition {
     /// See [`Trail::follow`].
     pub fn follow(&self, numbers: &RunNumbers, from: usize) -> Result<Run<ErasedModel>, NoSuchRun> {
         self.trail.follow(&self.opened.exhibit, numbers, from)
+    }
+
+    /// Replays a whole run, with its cycle.
+    pub fn replay(&self, numbers: &RunNumbers) -> Result<Run<ErasedModel>, NoSuchRun> {
+        let mut run = self.follow(numbers, 0)?;
+        if let Some(begins) = numbers.cycle
+            && run.states().nth(begins) != Some(run.last())
+        {
+            return Err(NoSuchRun::Cycle(begins));
+        }
+        run.cycle = numbers.cycle;
+        Ok(run)
     }
 
     /// Builds the state graph for `/api/graph`. `numbers` identifies the run that the user is

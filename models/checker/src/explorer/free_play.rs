@@ -12,11 +12,12 @@ use crate::families::selection::Selection;
 use crate::properties::validate::steps;
 use crate::properties::{Condition, Run};
 use crate::reports::claims::along;
-use crate::reports::exhibit::{Exhibit, Next, ShownState};
+use crate::reports::exhibit::Exhibit;
 use crate::reports::listed::UsageError;
 use crate::reports::opened::Opened;
 use crate::reports::presentation::FreePlay;
 use crate::reports::shown::{ActionKind, Intervention, Scene};
+use crate::reports::shown_run::{Next, ShownState};
 use crate::search::erased::ErasedModel;
 
 /// The part of a URL's query that selects free play.

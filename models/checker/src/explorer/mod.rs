@@ -14,6 +14,7 @@ mod free_play;
 pub(crate) mod hosts;
 mod http;
 pub(crate) mod itf;
+mod launch;
 mod listing;
 mod parameters;
 #[doc(hidden)]
@@ -32,9 +33,12 @@ mod trail;
 pub use crate::reports::address::{DEFAULT_ADDRESS, NoSuchRun, RunNumbers, address_of_run};
 pub use crate::reports::claims::{Here, Kept, Standing};
 pub use crate::reports::exhibit::{
-    Exhibit, Found, FoundVerdict, Next, ShownClaim, ShownRun, ShownState,
+    Exhibit, Found, FoundVerdict, Notes, Qualifications, ShownClaim,
 };
 pub use crate::reports::listed::About;
 pub use crate::reports::opened::Opened;
+pub use crate::reports::shown_run::{Next, ShownRun, ShownState, Violation};
 pub use error::ServeError;
+pub use launch::Launch;
+pub use server::Front;
 pub use site::Site;

@@ -41,7 +41,8 @@ impl RecordedPage {
         numbers: &RunNumbers,
     ) -> Result<(), NoSuchRun> {
         let exhibit = &opened.exhibit;
-        let (mut run, mut scenes) = (exhibit.run(numbers)?, exhibit.scenes(numbers)?);
+        let replayed = numbers.follow(&exhibit.claimed.model)?;
+        let (mut run, mut scenes) = (exhibit.describe(&replayed, 0), exhibit.scenes(&replayed, 0));
         // Each state lists its enabled actions, but the user of a static page cannot take them.
         // Keep only the deliveries, which the page needs to draw the cluster.
         for (state, picture) in run.states.iter_mut().zip(&mut scenes) {

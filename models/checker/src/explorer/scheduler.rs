@@ -29,6 +29,8 @@ enum Class {
     Partition,
     /// Message loss, and any other fault.
     Loss,
+    /// An action that leads to an equal state, such as the delivery of most duplicates.
+    Idle,
 }
 
 /// The reason why the scheduler stopped before taking all requested steps.
@@ -115,6 +117,7 @@ impl Scheduler<'_> {
             Class::Request => 800,
             Class::Timer if !is_busy => 100,
             Class::Repair => 20,
+            Class::Idle => 0,
             _ if !self.injects_faults => 0,
             Class::Timer | Class::Crash | Class::Partition => 6,
             Class::Disruption | Class::Loss => 15,
@@ -138,25 +141,29 @@ impl Scheduler<'_> {
                 stuck.remove(&link(message));
             }
         }
-        let classes = successors.iter().zip(effects).map(|((action, _), effect)| {
-            let is_disruptive = typed.is_disruptive(state, action);
-            match effect {
-                Some(Intervention::Drop(it)) if stuck.contains_key(&link(&it)) => Class::Work,
-                Some(Intervention::Deliver(_)) => Class::Work,
-                Some(Intervention::Drop(_)) => Class::Loss,
-                Some(Intervention::Crash) => Class::Crash,
-                Some(Intervention::Partition { .. }) => Class::Partition,
-                Some(Intervention::Recover | Intervention::Heal) => Class::Repair,
-                None => match typed.action(state, action).kind {
-                    ActionKind::Fault if is_disruptive => Class::Loss,
-                    ActionKind::Fault => Class::Repair,
-                    _ if is_disruptive => Class::Disruption,
-                    ActionKind::Request => Class::Request,
-                    ActionKind::Timer => Class::Timer,
-                    ActionKind::Delivery | ActionKind::Flush | ActionKind::Other => Class::Work,
-                },
-            }
-        });
+        let classes = successors
+            .iter()
+            .zip(effects)
+            .map(|((action, next), effect)| {
+                let is_disruptive = typed.is_disruptive(state, action);
+                match effect {
+                    _ if next == state => Class::Idle,
+                    Some(Intervention::Drop(it)) if stuck.contains_key(&link(&it)) => Class::Work,
+                    Some(Intervention::Deliver(_)) => Class::Work,
+                    Some(Intervention::Drop(_)) => Class::Loss,
+                    Some(Intervention::Crash) => Class::Crash,
+                    Some(Intervention::Partition { .. }) => Class::Partition,
+                    Some(Intervention::Recover | Intervention::Heal) => Class::Repair,
+                    None => match typed.action(state, action).kind {
+                        ActionKind::Fault if is_disruptive => Class::Loss,
+                        ActionKind::Fault => Class::Repair,
+                        _ if is_disruptive => Class::Disruption,
+                        ActionKind::Request => Class::Request,
+                        ActionKind::Timer => Class::Timer,
+                        ActionKind::Delivery | ActionKind::Flush | ActionKind::Other => Class::Work,
+                    },
+                }
+            });
         classes.collect()
     }
 

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
 use crate::properties::Progress;
-use crate::reports::exhibit::{Exhibit, Found, FoundVerdict, Watched};
+use crate::reports::exhibit::{Exhibit, Found, FoundVerdict, Qualifications, Watched};
 use crate::search::Settings;
 use crate::search::distinct::lock;
 use crate::search::panics::panic_message;
@@ -19,9 +19,41 @@ pub struct Searches {
     pub exhibit: Arc<Exhibit>,
     /// The most recently started search.
     search: Mutex<Option<Arc<Search>>>,
-    /// The verdict on each property, once there is one.
-    verdicts: Mutex<Vec<Option<FoundVerdict>>>,
+    known: Mutex<Known>,
     worst_cases: Mutex<BTreeMap<&'static str, Duration>>,
+}
+
+/// What all searches so far have found.
+#[derive(Clone, Default, Serialize)]
+pub struct Known {
+    /// The verdict on each property, once there is one.
+    pub verdicts: Vec<Option<FoundVerdict>>,
+    /// For each property, the lines that explain its verdict, or why it has none.
+    pub reasons: Vec<Vec<String>>,
+    #[serde(flatten)]
+    pub qualifications: Qualifications,
+}
+
+impl Known {
+    /// Adds the findings of a search, except for the properties that are `settled`.
+    fn add(&mut self, found: Found, settled: &[bool]) {
+        let mut reasons = found.reasons.into_iter();
+        for (claim, verdict) in found.verdicts.into_iter().enumerate().take(settled.len()) {
+            let reason = reasons.next().unwrap_or_default();
+            if !settled[claim] && (verdict.is_some() || self.verdicts[claim].is_none()) {
+                self.verdicts[claim] = verdict;
+                self.reasons[claim] = reason;
+            }
+        }
+        let Qualifications {
+            unchecked,
+            assumptions,
+        } = found.qualifications;
+        if !unchecked.is_empty() || !assumptions.is_empty() {
+            self.qualifications.unchecked = unchecked;
+            self.qualifications.assumptions = assumptions;
+        }
+    }
 }
 
 #[derive(Default)]
@@ -44,7 +76,8 @@ pub struct SearchView {
     pub seconds: f64,
     pub exhausted: bool,
     pub stopped: Option<String>,
-    pub verdicts: Vec<Option<FoundVerdict>>,
+    #[serde(flatten)]
+    pub known: Known,
     #[serde(skip)]
     pub is_bounded: bool,
     #[serde(skip)]
@@ -63,11 +96,17 @@ impl Search {
 
 impl Searches {
     pub fn of(exhibit: &Exhibit) -> Arc<Self> {
+        let count = exhibit.claims().len();
+        let known = Known {
+            verdicts: vec![None; count],
+            reasons: vec![Vec::new(); count],
+            ..Known::default()
+        };
         Arc::new(Self {
             exhibit: exhibit.shared(),
             search: Mutex::default(),
             worst_cases: Mutex::default(),
-            verdicts: Mutex::new(vec![None; exhibit.claims().len()]),
+            known: Mutex::new(known),
         })
     }
 
@@ -89,30 +128,61 @@ impl Searches {
         search
     }
 
-    fn search(&self, search: &Search, limits: Settings<'static>) {
+    /// A search of all properties first stops at a violation, as `check` does. It thus shows the
+    /// same counterexample as early. A second pass then decides the other properties.
+    fn search(&self, search: &Search, mut limits: Settings<'static>) {
+        limits.started = Some(Instant::now());
+        let mut found = self.pass(search, &limits, search.claim.is_none());
+        if search.claim.is_none() && found.as_ref().is_ok_and(|it| self.has_failed_early(it)) {
+            found = self.pass(search, &limits, false);
+        }
+        *lock(&search.found) = Some(found);
+    }
+
+    fn has_failed_early(&self, found: &Found) -> bool {
+        let mut properties = self.exhibit.claimed.properties.iter().zip(&found.verdicts);
+        let has_failed = properties.any(|(property, verdict)| {
+            (verdict.as_ref()).is_some_and(|it| it.holds != property.expected && it.run.is_some())
+        });
+        has_failed && !found.exhausted && found.verdicts.iter().any(Option::is_none)
+    }
+
+    /// Returns the result of one search, or the message of its panic.
+    fn pass(
+        &self,
+        search: &Search,
+        limits: &Settings<'static>,
+        fails_fast: bool,
+    ) -> Result<Found, String> {
         let note_phase = |phase: &str| phase.clone_into(&mut lock(&search.phase));
         let settings = Settings {
             stop_at: search
                 .claim
                 .map(|it| self.exhibit.claimed.properties[it].name),
+            fails_fast,
             interrupt: Some(&search.interrupt),
             progress: Some(&|progress| *lock(&search.progress) = *progress),
             phases: Some(&note_phase),
-            ..limits
+            ..limits.clone()
         };
-        let note = |found: Found| {
-            for (known, found) in lock(&self.verdicts).iter_mut().zip(found.verdicts) {
-                *known = found.or(known.take());
-            }
-        };
+        // The user may be reading an earlier counterexample, so that one stays.
+        let is_violated = |it: &Option<FoundVerdict>| it.as_ref().is_some_and(|it| !it.holds);
+        let settled = Vec::from_iter(lock(&self.known).verdicts.iter().map(is_violated));
+        let note = |found: Found| lock(&self.known).add(found, &settled);
         let watched = Watched {
             settings: &settings,
             early: Some(&note),
             worst_case: &|name, time| _ = lock(&self.worst_cases).insert(name, time),
         };
         let found = catch_unwind(AssertUnwindSafe(|| self.exhibit.typed.search(watched)));
-        found.iter().cloned().for_each(note);
-        *lock(&search.found) = Some(found.map_err(|panic| panic_message(&*panic)));
+        let found = found.map_err(|panic| panic_message(&*panic))?;
+        note(found.clone());
+        Ok(found)
+    }
+
+    /// Whether some search has started.
+    pub fn has_begun(&self) -> bool {
+        lock(&self.search).is_some()
     }
 
     pub fn stop(&self) {
@@ -139,7 +209,7 @@ impl Searches {
             is_bounded: false,
             phase: lock(&search.phase).clone(),
             worst_cases: lock(&self.worst_cases).clone(),
-            verdicts: lock(&self.verdicts).clone(),
+            known: lock(&self.known).clone(),
         };
         match &*found {
             None => view,

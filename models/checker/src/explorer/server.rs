@@ -8,8 +8,10 @@
 //! * `GET /api/tour?model=raft&tour=log` returns a tour.
 //! * `GET /api/subject` and `/api/parameters` describe the selected model.
 //! * `GET /api/run/RUN` returns each state, with its enabled actions and the status of each
-//!   property.
-//! * `GET /api/scenes/RUN` returns each state's messages, blocked links and timers.
+//!   property. With `from=N`, it omits the first N states.
+//! * `GET /api/scenes/RUN` returns each state's messages, blocked links and timers, and also
+//!   accepts `from`.
+//! * `GET /api/plain/RUN` returns the last state as Stateright's own server would show it.
 //! * `GET /api/bounds/RUN` returns the bounds that disable an action in the last state.
 //! * `GET /api/diagram/RUN?width=800&colours=light` returns SVG. With `missing=empty`, the response
 //!   is empty if the model has no diagrams.
@@ -20,8 +22,8 @@
 //! * `POST /api/search` starts a search. With `claim=2`, the search ends when property 2 is
 //!   decided.
 //! * `GET /api/search` reports the search's progress, and `POST /api/stop` stops it.
-//! * Quorate adds the field `verdicts` to Stateright's `/.status`. That field can mark a property
-//!   as *undecided*.
+//! * `GET /.status` has the form of Stateright's own status, with further fields. Its `verdicts` can
+//!   mark a property as *undecided*.
 //!
 //! By default, a request refers to the model on the command line. The query can select:
 //!
@@ -29,11 +31,14 @@
 //! * free play, with `play=free`;
 //! * an infinite run, with `cycle=N`: all steps after the first N repeat forever.
 //!
+//! A query with `explore=…` names the command line that has made the link. Another Explorer refuses
+//! it with status 409.
+//!
 //! The server closes the connection after each response. A request must arrive within 10 seconds
 //! and have at most 100 header fields. Its request line, headers and body are each limited to 256
 //! KiB.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::net::TcpListener;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::str::FromStr;
@@ -50,9 +55,11 @@ use super::exhibition::Exhibition;
 use super::free_play::Free;
 use super::hosts::Hosts;
 use super::http::{self, Request, Response};
+use super::launch::{self, Launch};
 use super::listing::{card, listed};
 use super::scheduler::Scheduler;
 use super::searches::Search;
+use super::stateright_page::{Plain, Verdicts, files};
 use crate::families::entry::{Entry, find};
 use crate::families::selection::{Selection, query_value};
 use crate::reports::address::RunNumbers;
@@ -90,6 +97,8 @@ pub struct ServerSettings {
     pub allowed_hosts: Vec<String>,
     /// Selects the default model, which serves the HTTP requests that name no model.
     pub first: Option<Selection>,
+    /// The command line, if the server has only one model.
+    pub launch: Option<Launch>,
 }
 
 pub struct Server {
@@ -106,6 +115,9 @@ pub struct Server {
     front: Front,
     limits: Settings<'static>,
     hosts: Hosts,
+    launch: Option<Launch>,
+    /// The files of Stateright's page, once a request has needed them.
+    files: Mutex<BTreeMap<&'static str, files::File>>,
 }
 
 /// The status and the message of an error response.
@@ -134,6 +146,8 @@ impl Server {
             front: settings.front,
             limits: settings.limits,
             hosts,
+            launch: settings.launch,
+            files: Mutex::default(),
         }
     }
 
@@ -166,6 +180,7 @@ impl Server {
             ("GET", "/api/models") => self.listed(query_value(query, "model")),
             ("GET", "/api/front") => json_response(&json!({
                 "shows_cards": self.front == Front::Cards,
+                "query": self.first_query(),
                 "cards": Vec::from_iter(self.models.iter().map(|model| card(*model))),
             })),
             ("GET", "/api/tour") => {
@@ -181,6 +196,14 @@ impl Server {
                 Some(path) => self.stateright(request, path),
                 None => self.route_of_model(request, &self.exhibition(query)?),
             },
+        }
+    }
+
+    /// The query that names the default model, if one does.
+    fn first_query(&self) -> Option<String> {
+        match &self.first.origin {
+            Some((_, selection)) => Some(selection.query()),
+            None => self.launch.as_ref().map(Launch::query),
         }
     }
 
@@ -209,12 +232,15 @@ impl Server {
             Some(cycle) => format!("{run}?cycle={cycle}").parse::<RunNumbers>(),
             None => run.parse(),
         };
+        let replayed = || exhibition.replay(&numbers()?);
+        let from = || parsed(query, "from", "a number of states").map(Option::unwrap_or_default);
         match (request.method.as_str(), route, run) {
-            (_, "run", _) => json_response(&opened.exhibit.run(&numbers()?)?),
+            (_, "run", _) => json_response(&opened.exhibit.describe(&replayed()?, from()?)),
+            ("GET", "plain", _) => json_response(&Plain::of(&opened.exhibit, &replayed()?)),
             (_, "diagram", _) => diagram(exhibition, &numbers()?, query),
             ("GET", "window", _) => window(exhibition, &numbers()?, query),
             ("GET", "play", _) => play(exhibition, &numbers()?, query),
-            ("GET", "scenes", _) => json_response(&opened.exhibit.scenes(&numbers()?)?),
+            ("GET", "scenes", _) => json_response(&opened.exhibit.scenes(&replayed()?, from()?)),
             ("GET", "bounds", _) => json_response(&exhibition.bounds(&numbers()?)?),
             ("GET", "itf", _) => json_response(&opened.itf(&numbers()?)?),
             ("GET", "graph", _) => json_response(&exhibition.graph(&numbers()?)?),
@@ -222,7 +248,7 @@ impl Server {
             ("GET", "parameters", "") => json_response(&exhibition.parameters()),
             ("GET", "search", "") => json_response(&exhibition.searches.view()),
             ("POST", "search", "") => {
-                self.search(exhibition, query_value(query, "claim"))?;
+                self.search(exhibition, claim_of(exhibition, query)?)?;
                 json_response(&exhibition.searches.view())
             }
             ("POST", "stop", "") => {
@@ -235,6 +261,7 @@ impl Server {
 
     /// Returns the model that `query` names, or the default model if `query` names none.
     fn exhibition(&self, query: &str) -> Result<Arc<Exhibition>, Refused> {
+        launch::admit(self.launch.as_ref(), query).map_err(|why| Refused(409, why))?;
         let is_free = match query_value(query, "play").as_deref() {
             None => false,
             Some("free") => true,
@@ -246,6 +273,9 @@ impl Server {
             }
         };
         let selection = match (Selection::of_query(query), &self.first.origin) {
+            (Some(selection), Some((_, first))) if selection == *first && !is_free => {
+                return Ok(Arc::clone(&self.first));
+            }
             (Some(selection), _) => selection,
             (None, _) if !is_free => return Ok(Arc::clone(&self.first)),
             (None, Some((_, first))) => first.clone(),
@@ -269,60 +299,60 @@ impl Server {
     }
 
     /// Starts a search, and stops the previous one.
-    fn search(&self, exhibition: &Arc<Exhibition>, claim: Option<String>) -> Result<(), Refused> {
+    fn search(&self, exhibition: &Exhibition, claim: Option<usize>) -> Result<(), Refused> {
         refuse_free_play(exhibition)?;
-        let count = exhibition.opened.exhibit.claims().len();
-        let claim = claim.map(|claim| {
-            let position = claim.parse().ok().filter(|position| *position < count);
-            position.ok_or_else(|| Refused(400, format!("there is no property {claim}")))
-        });
         // Take the lock before starting the search. Otherwise two concurrent requests could store
         // their searches in the wrong order, and the older search would replace the newer one.
         let mut latest = lock(&self.search);
-        let started = exhibition.searches.start(claim.transpose()?, &self.limits);
+        let started = exhibition.searches.start(claim, &self.limits);
         if let Some(previous) = latest.replace(started) {
             previous.stop();
         }
         Ok(())
     }
 
-    /// Forwards a request to Stateright's Explorer. The query string selects the model. Requests
-    /// from Stateright's page have no query string, so the one in `Referer` is used instead.
+    /// Serves a file of Stateright's page, or the status of the model that the query selects.
     fn stateright(&self, request: &Request, path: &str) -> Result<Response, Refused> {
-        let referrer = request
-            .header("Referer")
-            .and_then(|url| url.split_once('?'));
-        let exhibition = self.exhibition(match (request.query.as_str(), referrer) {
-            ("", Some((_, query))) | (query, _) => query,
-        })?;
-        refuse_free_play(&exhibition)?;
-        let page = exhibition.stateright(&self.limits)?;
-        let about = &exhibition.opened.about;
-        let mutant = about.mutant.as_ref();
-        if self.front == Front::Stateright {
-            page.begin(mutant.map(|it| it.breaks));
+        if files::is_file(path) {
+            let mut files = lock(&self.files);
+            if files.is_empty() {
+                *files = files::fetch()?;
+            }
+            let file = files[path].clone();
+            return Ok(Response::new(file.content_type, file.text));
         }
-        let mutant = mutant.map_or_else(String::new, |it| format!(", mutant {}", it.mutant));
-        // Each property has a name and a more readable title. Show the titles only if Stateright's
-        // Explorer is the front page. Otherwise keep the names, because programs that read
-        // `/stateright/` may look properties up by name.
-        let shows_titles = self.front == Front::Stateright;
-        let model = format!("{} ({}{mutant})", about.model, about.instance);
-        let answered = match request.method.as_str() {
-            "POST" => page.post(path),
-            _ => page.get(path, &model, shows_titles),
-        }?;
-        let content_type = match path.rsplit('.').next() {
-            _ if answered.status >= 400 => "text/plain",
-            Some("css") => "text/css",
-            Some("js") => "text/javascript",
-            Some("/") => "text/html",
-            _ => "application/json",
+        if path != "/.status" {
+            return Err(Refused(404, format!("not found: {}", request.path)));
+        }
+        let exhibition = self.exhibition(&request.query)?;
+        refuse_free_play(&exhibition)?;
+        let Opened { about, exhibit } = &exhibition.opened;
+        let mutant = about.mutant.as_ref();
+        let is_front = self.front == Front::Stateright;
+        if is_front && !exhibition.searches.has_begun() {
+            let target = mutant.map(|it| it.breaks);
+            let claim = (exhibit.claims().iter()).position(|it| Some(it.name) == target);
+            self.search(&exhibition, claim)?;
+        }
+        let verdicts = Verdicts {
+            exhibit,
+            search: exhibition.searches.view(),
+            // Programs that read `/stateright/` may look properties up by name.
+            shows_titles: is_front,
         };
-        let mut response = Response::new(content_type, answered.body);
-        response.status = answered.status;
-        Ok(response)
+        let mutant = mutant.map_or_else(String::new, |it| format!(", mutant {}", it.mutant));
+        json_response(&verdicts.status(&format!("{} ({}{mutant})", about.model, about.instance)))
     }
+}
+
+/// The index of the property that a query's `claim` names.
+fn claim_of(exhibition: &Exhibition, query: &str) -> Result<Option<usize>, Refused> {
+    let count = exhibition.opened.exhibit.claims().len();
+    let claim = query_value(query, "claim").map(|claim| {
+        let position = claim.parse().ok().filter(|position| *position < count);
+        position.ok_or_else(|| Refused(400, format!("there is no property {claim}")))
+    });
+    claim.transpose()
 }
 
 fn refuse_free_play(exhibition: &Exhibition) -> Result<(), Refused> {
@@ -413,7 +443,7 @@ fn diagram(
 /// because it is converted to `GET` first.
 fn methods(path: &str) -> &'static [&'static str] {
     match stateright_path(path).unwrap_or(path) {
-        "/api/stop" | "/.runtocompletion" => &["POST"],
+        "/api/stop" => &["POST"],
         "/api/search" => &["GET", "POST"],
         path if path.starts_with("/api/run/") || path.starts_with("/api/diagram/") => {
             &["GET", "POST"]
@@ -422,7 +452,7 @@ fn methods(path: &str) -> &'static [&'static str] {
     }
 }
 
-/// Returns the path to forward to Stateright's Explorer, if the request is for that Explorer.
+/// The path below Stateright's page, if the request is for that page.
 fn stateright_path(path: &str) -> Option<&str> {
     let below = path.strip_prefix("/stateright");
     let below = below.filter(|path| path.starts_with('/'));

@@ -447,7 +447,7 @@ fn the_api_tells_runs_searches_beside_and_passes_stateright_on() {
     for path in ["stateright/.status", ".status"] {
         assert_eq!(get(path).1["done"], false, "{path}");
     }
-    assert_eq!(get("stateright/.states/0/0").1[0]["action"], "\"on\"");
+    assert_eq!(get("api/plain/0/0").1["state"], "1");
     let page = get("stateright/").1;
     assert!(page.as_str().expect("text").contains("Stateright Explorer"));
 }

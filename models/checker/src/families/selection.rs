@@ -33,6 +33,11 @@ fn pairs(query: &str) -> impl Iterator<Item = (String, String)> {
     pairs.map(move |(key, value)| (decoded(key), decoded(value)))
 }
 
+/// A key or a value as it appears in a URL's query.
+pub(crate) fn encoded(text: &str) -> String {
+    utf8_percent_encode(text, ENCODED).to_string()
+}
+
 /// The first value of a key in a URL's query.
 pub(crate) fn query_value(query: &str, key: &str) -> Option<String> {
     pairs(query).find_map(|(other, value)| (other == key).then_some(value))
@@ -96,7 +101,6 @@ impl Selection {
         ];
         let names = (names.into_iter()).filter_map(|(key, name)| Some((key, name?)));
         let flags = (self.flags.iter()).map(|(flag, value)| (flag.as_str(), value));
-        let encoded = |text| utf8_percent_encode(text, ENCODED);
         let pairs = names.chain(flags);
         (pairs.map(|(key, value)| format!("{}={}", encoded(key), encoded(value)))).join("&")
     }

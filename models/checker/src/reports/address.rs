@@ -108,15 +108,6 @@ impl RunNumbers {
             _ => Ok(run),
         }
     }
-
-    /// Removes the cycle marker and the stuttering steps, which Stateright's Explorer cannot open.
-    pub(crate) fn for_stateright(mut self) -> Self {
-        self.actions.retain(|number| *number < STUTTERING);
-        Self {
-            cycle: None,
-            ..self
-        }
-    }
 }
 
 impl Display for RunNumbers {

@@ -27,8 +27,10 @@ pub enum Standing {
     Pending,
     /// The liveness property has reached its goal.
     Met,
-    /// The trigger of the *leads to* property has not occurred yet.
+    /// The liveness property demands nothing yet, for example before its trigger.
     Idle,
+    /// The liveness property demands nothing of this run, which has other faults than it tolerates.
+    Exempt,
 }
 
 /// The status of a property at one state of a run, with an explanation.
@@ -44,6 +46,15 @@ impl Here {
     fn new(standing: Standing, words: impl Into<String>) -> Self {
         let words = words.into();
         Self { standing, words }
+    }
+
+    pub(crate) fn not_due() -> Self {
+        Self::new(Standing::Idle, "applies only after stabilisation")
+    }
+
+    pub(crate) fn exempt() -> Self {
+        let words = "does not apply to this run, which has other crashes or another client";
+        Self::new(Standing::Exempt, words)
     }
 
     pub(crate) fn overdue() -> Self {

@@ -9,14 +9,11 @@ use quorate_engine::check::is_witness;
 use serde::Serialize;
 use stateright::Model;
 
-use super::address::{Leads, NoSuchRun, RunNumbers, numbered};
-use super::claims::{Here, Kept, along, kept};
+use super::address::{NoSuchRun, RunNumbers};
+use super::claims::kept;
 use super::presentation::Presentation;
-use super::shown::{Colours, Intervention, Panel, Scene, ShownAction, Shows};
-use crate::properties::validate::steps;
-use crate::properties::{
-    Answer, Checkable, Claimed, End, Exploration, Fairness, Property, Run, classes_of,
-};
+use super::shown::{Colours, Intervention, Panel, Scene, Scope, ShownAction, Shows};
+use crate::properties::{Answer, Checkable, Claimed, End, Exploration, Fairness, Property, Run};
 use crate::search::Settings;
 use crate::search::erased::{
     ErasedAction, ErasedModel, ErasedState, erased_fairness, erased_property, revealed_run,
@@ -34,55 +31,6 @@ pub struct ShownClaim {
     pub expected: bool,
     /// The property's title, or else its name.
     pub title: &'static str,
-}
-
-/// A run as the Explorer shows it.
-#[derive(Clone, Debug, Serialize)]
-pub struct ShownRun {
-    /// The states, beginning with the initial state.
-    pub states: Vec<ShownState>,
-    /// For an infinite run, the number of steps before its cycle.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub cycle: Option<usize>,
-    /// For an infinite run, whether it satisfies each fairness assumption.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub fairness: Vec<Kept>,
-    /// The number of initial states that the model has.
-    pub initial_states: usize,
-}
-
-/// A state of a run, and the step to it.
-#[derive(Clone, Debug, Serialize)]
-pub struct ShownState {
-    /// The action that led to this state. `None` for the initial state.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub action: Option<ShownAction>,
-    /// The events that `action` caused, as sentences.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub events: Vec<String>,
-    /// The state's contents, grouped into panels for display.
-    pub panels: Vec<Panel>,
-    /// The status of each property in this state, in the order of the properties.
-    pub claims: Vec<Here>,
-    /// The possible actions.
-    pub next: Vec<Next>,
-}
-
-/// A possible action.
-#[derive(Clone, Debug, Serialize)]
-pub struct Next {
-    /// The action.
-    #[serde(flatten)]
-    pub action: ShownAction,
-    /// The actions that change the current state are numbered from 0, and this is the action's
-    /// number. `None` if the action changes nothing.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub number: Option<usize>,
-    /// The panic message, if this action makes the model panic.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub panic: Option<String>,
-    /// Whether a fairness assumption covers the action.
-    pub fair: bool,
 }
 
 /// The result of a search.
@@ -104,6 +52,30 @@ pub struct Found {
     pub is_bounded: bool,
     /// One verdict for each of the model's properties, in the same order. `None` means undecided.
     pub verdicts: Vec<Option<FoundVerdict>>,
+    /// For each property, the lines with which a report explains or qualifies its verdict. The list
+    /// is empty if the model has none.
+    pub reasons: Vec<Vec<String>>,
+    /// What the verdicts leave out and assume.
+    pub qualifications: Qualifications,
+}
+
+/// What the verdicts of a search leave out and assume.
+#[derive(Clone, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct Qualifications {
+    /// The properties that the search has not checked.
+    pub unchecked: Vec<&'static str>,
+    /// The assumptions and the bounds.
+    pub assumptions: Vec<String>,
+}
+
+/// What a program tells the readers of its model, whatever a search finds.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Notes {
+    /// Explains the abbreviations in states and messages.
+    pub notation: Vec<&'static str>,
+    /// The assumptions that the checker cannot see, because the actors enforce them.
+    pub assumptions: Vec<String>,
 }
 
 /// The verdict on a property.
@@ -126,16 +98,7 @@ pub struct Exhibit {
     pub(crate) claimed: Claimed<ErasedModel>,
     pub(crate) typed: Arc<dyn Typed>,
     pub(crate) presentation: Presentation,
-}
-
-/// The data from which the Explorer draws the cluster in one state.
-#[derive(Serialize)]
-pub(crate) struct Picture {
-    scene: Option<Scene>,
-    /// The user can trigger some actions directly from the drawing: deliveries, faults and repairs.
-    /// This list has one element per action in [`ShownState::next`]. The element is `None` if the
-    /// drawing does not offer that action.
-    pub interventions: Vec<Option<Intervention>>,
+    pub(crate) notes: Notes,
 }
 
 /// The operations of an `Exhibit` that need the model's concrete types.
@@ -148,6 +111,9 @@ pub(crate) trait Typed: Send + Sync {
     fn is_disruptive(&self, state: &ErasedState, action: &ErasedAction) -> bool;
     fn limit(&self, state: &ErasedState) -> Option<&'static str>;
     fn is_overdue(&self, state: &ErasedState, property: &str) -> bool;
+    fn scope(&self, state: &ErasedState, property: &str) -> Scope;
+    fn exceeds_bounds(&self, state: &ErasedState, action: &ErasedAction) -> bool;
+    fn explain(&self, run: &Run<ErasedModel>, property: &str) -> Vec<String>;
     fn diagram(&self, run: &Run<ErasedModel>, width: u16, colours: Colours) -> Option<String>;
     fn search(&self, watched: Watched<'_>) -> Found;
 }
@@ -209,6 +175,19 @@ impl<M: Checkable, S: Shows<M>> Typed for TypedModel<M, S> {
         (self.shows).is_overdue(&self.model, state.revealed(), property)
     }
 
+    fn scope(&self, state: &ErasedState, property: &str) -> Scope {
+        self.shows.scope(&self.model, state.revealed(), property)
+    }
+
+    fn exceeds_bounds(&self, state: &ErasedState, action: &ErasedAction) -> bool {
+        let (state, action) = (state.revealed(), action.revealed());
+        self.shows.exceeds_bounds(&self.model, state, action)
+    }
+
+    fn explain(&self, run: &Run<ErasedModel>, property: &str) -> Vec<String> {
+        self.shows.explain(&revealed_run(run), property)
+    }
+
     fn diagram(&self, run: &Run<ErasedModel>, width: u16, colours: Colours) -> Option<String> {
         let run = revealed_run(run);
         self.shows.diagram(&self.model, &run, width, colours)
@@ -248,6 +227,8 @@ impl Found {
             },
             is_bounded: matches!(found.end, End::Boundary(_)),
             verdicts: verdicts.collect(),
+            reasons: Vec::new(),
+            qualifications: Qualifications::default(),
         }
     }
 }
@@ -308,6 +289,7 @@ impl Exhibit {
                 search: Box::new(search),
             }),
             presentation: Presentation::default(),
+            notes: Notes::default(),
         }
     }
 
@@ -317,6 +299,13 @@ impl Exhibit {
             presentation,
             ..self
         }
+    }
+
+    /// Lets the Explorer show `notes`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_notes(self, notes: Notes) -> Self {
+        Self { notes, ..self }
     }
 
     /// Returns a handle that lets another thread use this model.
@@ -330,6 +319,7 @@ impl Exhibit {
             },
             typed: Arc::clone(&self.typed),
             presentation: self.presentation.clone(),
+            notes: self.notes.clone(),
         })
     }
 
@@ -354,38 +344,6 @@ impl Exhibit {
             title: self.presentation.title(claim.name),
         });
         claims.collect()
-    }
-
-    /// Replays the run that `numbers` encodes, and describes each of its states.
-    ///
-    /// # Errors
-    ///
-    /// If there is no such run.
-    pub fn run(&self, numbers: &RunNumbers) -> Result<ShownRun, NoSuchRun> {
-        let model = &self.claimed.model;
-        let run = numbers.follow(model)?;
-        let mut claims = along(&self.claimed, &run);
-        for (state, claims) in run.states().zip(&mut claims) {
-            let named = self.claimed.properties.iter().zip(claims);
-            let late = named.filter(|(it, _)| self.typed.is_overdue(state, it.name));
-            late.for_each(|(_, here)| *here = Here::overdue());
-        }
-        let mut claims = claims.into_iter();
-        let mut state = |step: Option<(&ErasedState, &ErasedAction)>, state| ShownState {
-            action: step.map(|(from, action)| self.typed.action(from, action)),
-            events: step.map_or_else(Vec::new, |(from, action)| self.typed.events(from, action)),
-            panels: self.typed.panels(state),
-            claims: claims.next().expect("claims stand at each state"),
-            next: self.next(state),
-        };
-        let mut states = vec![state(None, &run.initial)];
-        states.extend(steps(&run).map(|(from, action, to)| state(Some((from, action)), to)));
-        Ok(ShownRun {
-            states,
-            cycle: run.cycle,
-            fairness: kept(&self.claimed, &self.presentation, &run),
-            initial_states: model.init_states().len(),
-        })
     }
 
     /// Converts a run to the numeric form used in the Explorer's URLs, such as `0/3/1`. `initial`
@@ -450,18 +408,6 @@ impl Exhibit {
         Some((action, next))
     }
 
-    /// Replays a run, and returns the data for drawing the cluster in each of its states.
-    pub(crate) fn scenes(&self, numbers: &RunNumbers) -> Result<Vec<Picture>, NoSuchRun> {
-        let run = numbers.follow(&self.claimed.model)?;
-        let pictures = run.states().map(|state| Picture {
-            scene: self.typed.scene(state),
-            interventions: (self.actions(state).iter())
-                .map(|action| self.typed.intervention(action))
-                .collect(),
-        });
-        Ok(pictures.collect())
-    }
-
     /// A sequence diagram of a run, as SVG. `None` if the model has no diagrams.
     ///
     /// # Errors
@@ -494,25 +440,6 @@ impl Exhibit {
             early: None,
             worst_case: &|_, _| (),
         })
-    }
-
-    pub(crate) fn next(&self, state: &ErasedState) -> Vec<Next> {
-        let Claimed {
-            model, fairness, ..
-        } = &self.claimed;
-        let next = numbered(model, state).map(|(action, leads)| Next {
-            action: self.typed.action(state, &action),
-            fair: !classes_of(fairness, model, &action).is_empty(),
-            number: match leads {
-                Leads::On(number) => Some(number),
-                Leads::Nowhere | Leads::ToPanic(_) => None,
-            },
-            panic: match leads {
-                Leads::ToPanic(message) => Some(message),
-                Leads::On(_) | Leads::Nowhere => None,
-            },
-        });
-        next.collect()
     }
 }
 

@@ -17,6 +17,7 @@ pub(crate) mod samples;
 pub mod sequence;
 pub mod settled;
 pub mod shown;
+pub(crate) mod shown_run;
 pub mod svg;
 pub(crate) mod times;
 pub mod tours;

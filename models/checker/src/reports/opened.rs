@@ -22,7 +22,7 @@ impl Opened {
         if let Some(mutant) = &self.about.mutant {
             about["mutant"] = mutant.with_title(self.exhibit.presentation.title(mutant.breaks));
         }
-        json!({ "about": about, "claims": self.exhibit.claims() })
+        json!({ "about": about, "claims": self.exhibit.claims(), "notes": self.exhibit.notes })
     }
 }
 

@@ -223,7 +223,8 @@ impl Check {
         }
     }
 
-    fn split<'a>(&self, state: &'a ErasedState) -> Option<Split<'a>> {
+    /// The actors' states and the history, unless the model hides them.
+    pub fn split<'a>(&self, state: &'a ErasedState) -> Option<Split<'a>> {
         let phased: Option<&State> = state.as_any().downcast_ref();
         let actors = phased.map(|it| &it.actors);
         let erased = actors.or(state.as_any().downcast_ref()).map(split);

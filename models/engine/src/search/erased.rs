@@ -166,7 +166,7 @@ impl ErasedState {
 }
 
 impl<V: Value + ?Sized> Erased<V> {
-    pub(crate) fn as_any(&self) -> &dyn Any {
+    pub fn as_any(&self) -> &dyn Any {
         V::as_any(&self.0)
     }
 

@@ -227,7 +227,7 @@ impl<L: Log> Debug for Recent<L> {
         f.debug_struct("History")
             .field("requests", &self.calls)
             .field("newest", &self.order.newest)
-            .field("log", &self.log)
+            .field("log", &format_args!("{}", L::show_history(&self.log)))
             .finish()
     }
 }

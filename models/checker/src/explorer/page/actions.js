@@ -1,6 +1,7 @@
 // The next actions: those that are enabled, and those that a bound disables.
 
-import { $, h, refill } from "./dom.js";
+import { $, h, isRepeatedClick, refill } from "./dom.js";
+import { makesProgress, remarkOn } from "./findings.js";
 import { continued, visit } from "./navigation.js";
 import { currentState, page, subscribe } from "./store.js";
 
@@ -12,7 +13,9 @@ const DISABLED_SHOWN = 3;
  * @param {string} label
  */
 export function actionButton(next, label = next.words) {
-  return h("button", { "data-key": next.words, onclick: () => visit(continued(next.number ?? 0)) }, label);
+  /** @param {Event} event */
+  const onclick = (event) => isRepeatedClick(event) || visit(continued(next.number ?? 0));
+  return h("button", { "data-key": next.words, class: !makesProgress(next) && "repeated", onclick }, label + remarkOn(next));
 }
 
 /**
@@ -52,6 +55,16 @@ export function waitingTimers(process) {
   return timers.length ? disabledActions(timers.map(([, words]) => words), why) : null;
 }
 
+/**
+ * The actions that the model's bounds disable, unless a parameter explains them.
+ * @param {(action: Next) => boolean} isWanted
+ */
+export function beyondBounds(isWanted) {
+  const explained = (page.bounds ?? []).flatMap(({ actions }) => actions).map(({ words }) => words);
+  const disabled = currentState().next.filter((next) => next.is_bounded && isWanted(next) && !explained.includes(next.words));
+  return disabled.length ? disabledActions(disabled.map(({ words }) => words), "This would exceed the size of the model.") : null;
+}
+
 /** @param {Bound} bound */
 function shortened(bound) {
   const words = bound.actions.map((action) => action.words);
@@ -70,13 +83,13 @@ const group = (name, items, kind) => items.some(Boolean) && h("fieldset", { clas
 
 function showActions() {
   const { next, panels } = currentState();
-  const enabled = next.filter(({ number }) => number != null);
+  const enabled = next.filter(({ number }) => number != null).toSorted((one, other) => Number(makesProgress(other)) - Number(makesProgress(one)));
   /** @param {(action: Next) => boolean} isWanted */
   const buttons = (isWanted) => enabled.filter(isWanted).map((action) => actionButton(action));
   /** @param {number | undefined} place */
   const ofProcess = (place) => buttons(({ kind, process }) => process === place && kind !== "fault");
   const panics = next.filter(({ panic }) => panic);
-  const idle = next.filter(({ number, panic }) => number == null && !panic);
+  const idle = next.filter(({ number, panic, is_bounded }) => number == null && !panic && !is_bounded);
   /** @param {Bound} bound */
   const rank = ({ actions: [{ kind }] }) => (kind === "timer" ? 0 : kind === "fault" ? 2 : 1);
   const bounds = (page.bounds ?? []).toSorted((one, other) => rank(one) - rank(other));
@@ -87,7 +100,7 @@ function showActions() {
     group("faults and recoveries", buttons(({ kind }) => kind === "fault"), "faults"),
     panics.map(({ words, panic }) => h("p", { class: "violated" }, `${words}: the model panics with “${panic}”`)),
     !enabled.length && !panics.length && h("p", {}, "No action changes this state."),
-    group("disabled by a bound", [waitingTimers(), ...bounds.map(shortened)], "bounds"),
+    group("disabled by a bound", [beyondBounds(() => true), waitingTimers(), ...bounds.map(shortened)], "bounds"),
     idle.length > 0 && h("details", {},
       h("summary", { "data-key": "idle" }, `actions without effect (${idle.length})`),
       idle.map(({ words }) => h("p", {}, words))));

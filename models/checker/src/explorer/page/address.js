@@ -19,6 +19,16 @@ export function readRun(text) {
   };
 }
 
+/**
+ * Reads the run of a fragment such as #/steps/0/3/1.
+ * @param {string} fragment
+ */
+export function runOfFragment(fragment) {
+  const run = readRun(fragment.replace(/^#(\/steps\/?)?/, ""));
+  if (run.numbers.some(Number.isNaN)) throw new Error(`Invalid run “${fragment}”: expected numbers such as #/steps/0/3/1.`);
+  return run;
+}
+
 /** @param {RunNumbers} run */
 export const writeRun = ({ numbers, cycle }) => numbers.join("/") + (cycle == null ? "" : `?cycle=${cycle}`);
 

@@ -9,7 +9,13 @@ type Panel = { name: string; belief?: string; around?: boolean; down?: boolean; 
 
 type Link = [from: number, to: number];
 type InFlight = { from: number; to: number; words: string };
-type Scene = { messages: InFlight[]; blocked: Link[]; timers: [process: number, action: string][] };
+type Scene = {
+  messages: InFlight[];
+  blocked: Link[];
+  breaking?: Link[];
+  outside?: string[];
+  timers: [process: number, action: string][];
+};
 type Intervention =
   | ({ type: "deliver" | "drop" } & InFlight)
   | { type: "crash" | "recover" | "heal" }
@@ -22,11 +28,19 @@ type Action = {
   process?: number;
   intervention?: Intervention | null;
 };
-type Next = Action & { number?: number; panic?: string; fair: boolean };
+type Next = Action & {
+  number?: number;
+  panic?: string;
+  fair: boolean;
+  is_idle?: boolean;
+  is_bounded?: boolean;
+  /** The page adds this, because it depends on the whole run. */
+  isRepetition?: boolean;
+};
 type Change = { flag: string; from: string | number | boolean | null; to: string };
 type Bound = { changes: Change[]; query: string; run: string; actions: Action[] };
 
-type Standing = "holds" | "violated" | "example" | "elsewhere" | "pending" | "met" | "idle";
+type Standing = "holds" | "violated" | "example" | "elsewhere" | "pending" | "met" | "idle" | "exempt";
 type State = {
   action?: Action;
   events?: string[];
@@ -45,7 +59,12 @@ type Run = {
   cycle?: number;
   fairness?: { title: string; strength: string; kept: boolean; words: string }[];
   initial_states: number;
+  violations?: Violation[];
 };
+type Violation = { claim: number; step: number; lines: string[] };
+/** What the table of the logs and the cards show. */
+type StateView = { state: State; previous: State | null; isFree: boolean };
+type Plain = { state: string; outcome: string | null; svg: string | null };
 type RunWindow = { states: (State & Picture)[]; initial_states: number };
 type Played = { actions: number[]; halt: "violation" | "idle" | null };
 
@@ -54,6 +73,7 @@ type Mutant = { mutant: string; summary: string; breaks: string; breaks_title: s
 type Subject = {
   about: { model: string; instance: string; summary: string; mutant?: Mutant };
   claims: Property[];
+  notes?: { notation: string[]; assumptions: string[] };
 };
 type Parameter = { flag: string; group: string | null; help: string; value: Change["from"]; choices: string[] };
 type ModelParameters = {
@@ -73,6 +93,17 @@ type Search = {
   exhausted: boolean;
   stopped: string | null;
   verdicts: (Verdict | null)[];
+  reasons: string[][];
+  unchecked: string[];
+  assumptions: string[];
+};
+/** The response of `/.status`. Its lists have the same order. */
+type StatusResponse = {
+  is_running: boolean;
+  opens: string | null;
+  search: Search;
+  claims: number[];
+  verdicts: string[];
 };
 
 type Stop = { subject: string; run: string; at: number; text: string };
@@ -90,7 +121,7 @@ type Card = {
   query: string;
   tours: { tour: string; title: string; stops: number }[];
 };
-type Front = { shows_cards: boolean; cards: Card[] };
+type Front = { shows_cards: boolean; query: string | null; cards: Card[] };
 
 type Point = [x: number, y: number];
 type GraphNode = {

@@ -1,6 +1,7 @@
 // The sequence diagram of the run.
 
-import { $, attempt, h, reveal } from "./dom.js";
+import { $, attempt, reveal } from "./dom.js";
+import { pinNames } from "./lanes.js";
 import { move } from "./navigation.js";
 import { fetchDiagram, runUrl } from "./source.js";
 import { isOpen, page, subscribe } from "./store.js";
@@ -26,7 +27,7 @@ async function draw() {
   $("diagram").innerHTML = diagram ?? "";
   $("export").setAttribute("href", runUrl("diagram", `${query}&colours=${look.colours}`, run));
   if (first) numberFrom(first);
-  pinNames();
+  pinNames($("diagram"));
   for (const row of rows()) row.addEventListener("click", () => move(Number(row.dataset.step)));
   markCurrentRow();
 }
@@ -37,19 +38,6 @@ const rows = () => /** @type {SVGElement[]} */ ([...$("diagram").querySelectorAl
 function numberFrom(first) {
   for (const row of rows()) row.dataset.step = `${first + Number(row.dataset.step)}`;
   for (const label of $("diagram").querySelectorAll(".quorate-step")) label.textContent = `${first + (Number(label.textContent) || 0)}`;
-}
-
-/** Lays a copy of the lanes' names over the diagram, which stays in view while it scrolls. */
-function pinNames() {
-  const original = $("diagram").querySelector("svg");
-  const lane = /** @type {SVGLineElement | null | undefined} */ (original?.querySelector(".quorate-lane"));
-  if (!original || !lane) return;
-  const names = /** @type {SVGSVGElement} */ (original.cloneNode(false));
-  names.setAttribute("height", `${lane.y1.baseVal.value}`);
-  names.setAttribute("viewBox", `0 0 ${original.viewBox.baseVal.width} ${lane.y1.baseVal.value}`);
-  names.setAttribute("aria-hidden", "true");
-  names.append(...[...original.querySelectorAll(".quorate-name")].map((name) => name.cloneNode(true)));
-  $("diagram").prepend(h("div", { class: "names" }, names));
 }
 
 function markCurrentRow() {

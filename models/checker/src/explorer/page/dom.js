@@ -99,6 +99,18 @@ export function complain(error) {
   $("error").hidden = !error;
 }
 
+/** @param {boolean} isLoading The style sheet shows the sign only after a moment. */
+export function showLoading(isLoading) {
+  $("loading").hidden = !isLoading;
+}
+
+/**
+ * Whether this is the second click of a double click. By then, the first has replaced the element
+ * under the pointer.
+ * @param {Event} event
+ */
+export const isRepeatedClick = (event) => /** @type {MouseEvent} */ (event).detail > 1;
+
 /**
  * Wraps a handler so that its errors appear on the page.
  * @param {() => unknown} act

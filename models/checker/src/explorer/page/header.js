@@ -1,5 +1,6 @@
 // The header: the choice of a model and an instance, and the links that export the run.
 
+import { fragmentOf } from "./address.js";
 import { $, attempt, fill, h } from "./dom.js";
 import { visit } from "./navigation.js";
 import { apiUrl, ask, recording, runUrl } from "./source.js";
@@ -25,6 +26,9 @@ async function showChoices() {
   const { about } = page.subject;
   const { model, instance, mutant } = about;
   if (!cards.length) ({ cards } = await ask("/api/front"));
+  // Without other models, there is no front page.
+  if (!cards.length) $("brand").setAttribute("href", "#/steps/0");
+  for (const choice of [modelChoice, subjectChoice]) choice.parentElement?.toggleAttribute("hidden", !cards.length);
   const isKnown = cards.some((it) => it.model === model);
   /** @type {(ListedModel | undefined)[]} */
   const [listed] = isKnown ? await ask(apiUrl("models", "", { model })) : [];
@@ -62,7 +66,7 @@ function showSubject() {
 
 function showLinks() {
   const selection = page.selection ?? "";
-  $("stateright").setAttribute("href", `/stateright/?${selection}#/steps/${page.numbers.join("/")}`);
+  $("stateright").setAttribute("href", `/stateright/?${selection}${fragmentOf(page)}`);
   $("itf").setAttribute("href", runUrl("itf", selection, page));
   $("itf").hidden = isFree() && page.numbers.length > ITF_STEPS_MAX + 1;
 }

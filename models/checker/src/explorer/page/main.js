@@ -1,10 +1,10 @@
 // Starts the page, and handles the keys and the links within it.
 
-import { load, move, visit } from "./navigation.js";
+import { load, move, moveInAddress, visit } from "./navigation.js";
 import { togglePlay } from "./play.js";
 import { recording } from "./source.js";
 import { advance } from "./steps.js";
-import { isOpen } from "./store.js";
+import { isOpen, page } from "./store.js";
 
 /** @type {Record<string, () => void>} */
 const KEYS = {
@@ -15,15 +15,19 @@ const KEYS = {
   " ": togglePlay,
 };
 
+/** @type {Record<string, number>} The steps by which a key moves in a run that is being loaded. */
+const STEPS = { ArrowLeft: -1, ArrowRight: 1, Home: -Infinity, End: Infinity };
+
 /** @param {MouseEvent | KeyboardEvent} event */
 const hasModifier = (event) => event.ctrlKey || event.altKey || event.metaKey || event.shiftKey;
 
 addEventListener("keydown", (event) => {
   const controls = event.key === " " ? "select, input, dialog, summary, button, a" : "select, input, dialog";
   const isHandled = event.defaultPrevented || /** @type {Element} */ (event.target).closest(controls);
-  if (isHandled || hasModifier(event) || !KEYS[event.key] || !isOpen()) return;
+  if (isHandled || hasModifier(event) || !KEYS[event.key] || !(isOpen() || page.isLoading)) return;
   event.preventDefault();
-  KEYS[event.key]();
+  if (page.isLoading && STEPS[event.key]) moveInAddress(STEPS[event.key]);
+  else if (isOpen()) KEYS[event.key]();
 });
 
 addEventListener("click", (event) => {

@@ -1,6 +1,6 @@
 // The menu that opens on a click in the picture, with the actions for a process, message or link.
 
-import { actionButton, boundedActions, disabledActions, waitingTimers } from "./actions.js";
+import { actionButton, beyondBounds, boundedActions, disabledActions, waitingTimers } from "./actions.js";
 import { $, h, refill } from "./dom.js";
 import { recording } from "./source.js";
 import { currentState, page, subscribe } from "./store.js";
@@ -8,8 +8,13 @@ import { currentState, page, subscribe } from "./store.js";
 /** @type {{ key: string, contents: () => import("./dom.js").Child[] } | null} */
 let shown = null;
 
+const processNames = () => currentState().panels.filter(({ around }) => !around).map(({ name }) => name);
+
 /** @param {number} process */
-const nameOf = (process) => currentState().panels[process]?.name ?? `process ${process}`;
+const nameOf = (process) => [...processNames(), ...(currentState().scene?.outside ?? [])][process] ?? `process ${process}`;
+
+/** The messages to processes. Nobody receives the others, which only report an output. */
+export const drawnMessages = () => (currentState().scene?.messages ?? []).filter(({ to }) => to < processNames().length);
 
 /**
  * @param {Link[]} links
@@ -48,6 +53,7 @@ function choices(isWanted, label = ({ words }) => words) {
 /** @param {InFlight} message */
 function whyUndeliverable(message) {
   const { next, panels, scene } = currentState();
+  if (next.some((action) => action.is_bounded && isAbout(action, message))) return "Delivering it would exceed the size of the model.";
   if (next.some((action) => action.kind === "delivery" && isAbout(action, message))) return "Delivering it changes nothing.";
   if (panels[message.to].down) return "The receiver is down.";
   if (hasLink(scene?.blocked ?? [], message.from, message.to)) return "A partition blocks the link.";
@@ -56,8 +62,10 @@ function whyUndeliverable(message) {
 
 /** @param {InFlight} message */
 export function messageMenu(message) {
+  const isBroken = hasLink(currentState().scene?.blocked ?? [], message.from, message.to);
+  const labels = { deliver: isBroken ? "lose it on the broken link" : "deliver", drop: "drop" };
   /** @param {"deliver" | "drop"} type */
-  const offers = (type) => choices((action) => action.intervention?.type === type && isAbout(action, message), () => type);
+  const offers = (type) => choices((action) => action.intervention?.type === type && isAbout(action, message), () => labels[type]);
   const deliveries = offers("deliver");
   const undeliverable = !deliveries.length && !recording && disabledActions(["deliver"], whyUndeliverable(message));
   return [h("h3", {}, describeMessage(message)), ...deliveries, undeliverable, ...offers("drop")];
@@ -65,8 +73,10 @@ export function messageMenu(message) {
 
 /** @param {number} place */
 export function processMenu(place) {
-  const actions = choices(({ process, kind }) => process === place && kind !== "delivery");
-  return [h("h3", {}, nameOf(place)), ...actions, waitingTimers(place)];
+  /** @param {Action} action */
+  const isOwn = ({ process, kind }) => process === place && kind !== "delivery";
+  const requests = place < processNames().length ? [] : drawnMessages().filter(({ from }) => from === place);
+  return [h("h3", {}, nameOf(place)), ...choices(isOwn), beyondBounds(isOwn), waitingTimers(place), ...requests.flatMap(messageMenu)];
 }
 
 /**
@@ -79,7 +89,7 @@ export function linkMenu(one, other) {
   const { scene } = currentState();
   const actions = choices(({ intervention: it }) =>
     (it?.type === "partition" ? hasEither(it.blocked) : it?.type === "heal" && hasEither(scene?.blocked ?? [])));
-  const messages = (scene?.messages ?? []).filter(({ from, to }) => hasEither([[from, to]]));
+  const messages = drawnMessages().filter(({ from, to }) => hasEither([[from, to]]));
   return [h("h3", {}, `the link between ${nameOf(one)} and ${nameOf(other)}`), ...actions, ...messages.flatMap(messageMenu)];
 }
 

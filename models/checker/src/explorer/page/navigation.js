@@ -1,8 +1,8 @@
 // Keeps the page's state and its URL in step.
 
-import { addressOfStop, fragmentOf, readRun, selectionOf } from "./address.js";
-import { $, complain, h, newTickets } from "./dom.js";
-import { ask, fetchRun, fetchSubject, fetchTour, recording, runUrl } from "./source.js";
+import { addressOfStop, fragmentOf, runOfFragment, selectionOf } from "./address.js";
+import { complain, newTickets, showLoading } from "./dom.js";
+import { ask, fetchRun, fetchSubject, fetchTour, nameModel, recording, refuseAddress, runUrl, sharedStates } from "./source.js";
 import { announce, isOpen, lastStep, page, subscribe } from "./store.js";
 
 /** Holding an arrow key must not request the bounds of every state. In milliseconds. */
@@ -11,39 +11,47 @@ const BOUNDS_DELAY = 80;
 const loads = newTickets();
 const boundRequests = newTickets();
 
+/** @param {boolean} isLoading */
+function setLoading(isLoading) {
+  page.isLoading = isLoading;
+  showLoading(isLoading);
+}
+
 /** Shows what the URL names. */
 export async function load() {
   const isLatest = loads();
+  setLoading(true);
   try {
     const change = await prepare();
     if (!isLatest()) return;
+    setLoading(false);
     complain(null);
     change();
   } catch (error) {
     if (!isLatest()) return;
-    complain(error);
-    if (location.hash) $("error").append(" ", h("a", { href: `${location.pathname}${location.search}` }, "Open the model without this run."));
+    setLoading(false);
+    refuseAddress(error);
+    // The page must not show another run than its address names.
+    page.selection = null;
+    document.body.dataset.view = "error";
   }
-}
-
-/** An instance, a mutant, a parameter or free play without a model refers to the model on the command line. */
-async function completeQuery() {
-  const given = new URLSearchParams(location.search);
-  const isNamed = given.has("instance") || given.has("mutant");
-  if (given.has("model") || !(isNamed || [...given.keys()].some((key) => key.startsWith("--") || key === "play"))) return;
-  const first = new URLSearchParams((await ask("/api/parameters"))?.query);
-  const query = new URLSearchParams([...first].filter(([key]) => key === "model" || !isNamed));
-  for (const [key, value] of given) query.set(key, value);
-  history.replaceState(null, "", `?${query}${location.hash}`);
 }
 
 /** @param {string} fragment A run of the open model. */
 export const addressOf = (fragment) => `${location.pathname}${page.query}${fragment}`;
 
+/** @param {boolean} isBare Whether the URL has neither a query nor a fragment. */
+async function wantsFront(isBare) {
+  if (recording || !(isBare || location.search === "?front")) return false;
+  /** @type {Front} */
+  const front = await ask("/api/front");
+  return isBare ? front.shows_cards : front.cards.length > 0;
+}
+
 /** Fetches what the URL needs, and returns the function that shows it. */
 async function prepare() {
   const isBare = !location.search && !location.hash;
-  if (!recording && (location.search === "?front" || (isBare && (await ask("/api/front")).shows_cards))) {
+  if (await wantsFront(isBare)) {
     return () => {
       page.selection = null;
       document.body.dataset.view = "front";
@@ -52,18 +60,17 @@ async function prepare() {
   }
   const [first] = recording?.runs ?? [];
   if (first && !location.hash) history.replaceState(null, "", `?${first.query}#/steps/${first.numbers}`);
-  if (!recording) await completeQuery();
+  if (!recording) await nameModel();
   const tour = await fetchTour(location.search);
   const startsTour = tour?.stops.length && (isBare || !location.hash);
   if (startsTour) history.replaceState(null, "", addressOfStop(tour.stops[0]));
   const [query, selection] = [location.search, selectionOf(location.search)];
-  const { numbers, cycle, at } = readRun(location.hash.replace(/^#(\/steps\/)?/, ""));
-  if (numbers.some(Number.isNaN)) throw new Error(`Invalid run “${location.hash}”: expected numbers such as #/steps/0/3/1.`);
+  const { numbers, cycle, at } = runOfFragment(location.hash);
   // Without a run, the subject opens again, so that a mutant goes to its counterexample.
   const opened = selection === page.selection && location.hash ? null : await fetchSubject(selection);
-  const shown = Math.min(at ?? Infinity, numbers.length - 1);
-  const shared = selection === page.selection ? [...numbers, NaN].findIndex((number, step) => number !== page.numbers[step]) : 0;
-  const run = await fetchRun(selection, { numbers, cycle }, shown, page.run.states.slice(0, shared));
+  const shown = wantedStep({ numbers, at });
+  const known = selection === page.selection ? sharedStates(page.run, page, numbers) : [];
+  const run = await fetchRun(selection, { numbers, cycle }, shown, known);
   return () => {
     Object.assign(page, { selection, query, tour, run, numbers, cycle, at: shown, bounds: null });
     document.body.dataset.view = "model";
@@ -73,7 +80,24 @@ async function prepare() {
     }
     announce("run");
     announce("step");
+    // Keys may have changed the address during the load.
+    const wanted = wantedStep(runOfFragment(location.hash));
+    if (wanted !== shown) showStep(wanted);
   };
+}
+
+/** @param {{ numbers: number[], at: number | null }} run */
+const wantedStep = ({ numbers, at }) => Math.min(at ?? Infinity, numbers.length - 1);
+
+/**
+ * Moves within the run that is being loaded, so that no key press is lost.
+ * @param {number} steps
+ */
+export function moveInAddress(steps) {
+  if (!location.hash) return;
+  const run = runOfFragment(location.hash);
+  const at = Math.max(0, Math.min(wantedStep(run) + steps, run.numbers.length - 1));
+  history.replaceState(null, "", `${location.pathname}${location.search}${fragmentOf(run, at)}`);
 }
 
 /**
@@ -100,6 +124,7 @@ export function showStep(at) {
   Object.assign(page, { at: step, bounds: null });
   // The latest input wins, so a load that is under way is abandoned.
   loads();
+  setLoading(false);
   complain(null);
   announce("step");
 }
@@ -112,6 +137,7 @@ export function showStep(at) {
 export async function extend(actions, isWanted) {
   const [isLatest, longer] = [loads(), { numbers: [...page.numbers, ...actions], cycle: null }];
   const at = longer.numbers.length - 1;
+  setLoading(false);
   const run = await fetchRun(page.selection ?? "", longer, at, page.run.states);
   if (!isLatest() || !isWanted()) return;
   Object.assign(page, longer, { run, at, bounds: null });

@@ -1,8 +1,10 @@
 // The picture of the cluster: processes in the colours of their roles, links and messages in flight.
 
+import { headline, roleOf } from "./cards.js";
 import { $, h, refill, svg } from "./dom.js";
+import { makesProgress } from "./findings.js";
 import { ballotOf } from "./logs.js";
-import { describeMessage, hasLink, isAbout, linkMenu, messageMenu, openMenu, processMenu } from "./menu.js";
+import { describeMessage, drawnMessages, hasLink, isAbout, linkMenu, messageMenu, openMenu, processMenu } from "./menu.js";
 import { placeMessages, placeProcesses } from "./placement.js";
 import { recording } from "./source.js";
 import { announce, currentState, isFree, isOpen, page, subscribe } from "./store.js";
@@ -13,16 +15,6 @@ import { announce, currentState, isFree, isOpen, page, subscribe } from "./store
 const ROLES = ["follower", "candidate", "leader"];
 const COLOURS = 6;
 const LABEL_MAX = 16;
-
-/** @param {Fact} fact */
-const headline = ({ value }) => value.words ?? value.lines?.[0] ?? (typeof value.tree === "object" ? value.tree.name : value.tree) ?? "";
-
-/** @param {Panel} panel The fact "role", or the variant of an actor's state, or the name without its number. */
-function roleOf(panel) {
-  const [role, state] = ["role", ""].map((wanted) => panel.facts.find(({ name }) => name === wanted));
-  const word = (role && headline(role).match(/[\w-]+/)) ?? (state && headline(state).match(/^[A-Z]\w*/));
-  return word?.[0].toLowerCase() ?? panel.name.replace(/\s*\d+$/, "");
-}
 
 /** @param {Panel} panel The role and the term or ballot, or else the first facts. */
 export function statusOf(panel) {
@@ -61,7 +53,7 @@ function opensMenu(key, contents) {
 function processes(panels, boxes) {
   const roles = [...new Set([...ROLES, ...page.run.states.flatMap((state) => state.panels.filter(({ around }) => !around).map(roleOf))])];
   return panels.map((panel, place) => {
-    const colour = panel.down ? "down" : `role${roles.indexOf(roleOf(panel)) % COLOURS}`;
+    const colour = panel.around ? "outsider" : panel.down ? "down" : `role${roles.indexOf(roleOf(panel)) % COLOURS}`;
     const hasActed = currentState().action?.process === place;
     const attributes = { class: `process ${colour}${hasActed ? " acted" : ""}`, style: position(boxes[place]), title: panel.belief };
     return h("button", { ...attributes, ...opensMenu(panel.name, () => processMenu(place)) },
@@ -77,6 +69,7 @@ function processes(panels, boxes) {
 function links(scene, panels, boxes) {
   return boxes.flatMap((from, one) => boxes.slice(0, one).map((to, other) => {
     const isBlocked = hasLink(scene.blocked, one, other) || hasLink(scene.blocked, other, one);
+    const breaks = hasLink(scene.breaking ?? [], one, other) || hasLink(scene.breaking ?? [], other, one);
     const name = `link between ${panels[other].name} and ${panels[one].name}`;
     const opens = opensMenu(name, () => linkMenu(other, one));
     /** @param {Event} event */
@@ -86,9 +79,10 @@ function links(scene, panels, boxes) {
       opens.onclick();
     };
     const ends = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };
-    const attributes = { class: isBlocked ? "link blocked" : "link", role: "button", tabindex: 0, onkeydown };
-    return svg("g", { ...attributes, ...opens, "aria-label": isBlocked ? `${name}, blocked` : name },
-      svg("line", { class: "target", ...ends }), svg("line", ends));
+    const [kind, remark] = isBlocked ? ["blocked", ", blocked"] : breaks ? ["breaking", ", broken after stabilisation"] : ["", ""];
+    const attributes = { class: `link ${kind}`.trim(), role: "button", tabindex: 0, onkeydown };
+    return svg("g", { ...attributes, ...opens, "aria-label": name + remark },
+      svg("title", {}, name + remark), svg("line", { class: "target", ...ends }), svg("line", ends));
   }));
 }
 
@@ -110,9 +104,9 @@ function labelOf({ words }, isShort) {
 function messages(scene, boxes) {
   const { clientWidth, clientHeight } = $("cluster");
   /** @param {InFlight} message */
-  const isLive = (message) =>
-    currentState().next.some((next) => next.number != null && next.kind === "delivery" && isAbout(next, message));
-  const known = scene.messages.filter(({ from, to }) => boxes[from] && boxes[to]);
+  const isLive = (message) => !hasLink(scene.blocked, message.from, message.to)
+    && currentState().next.some((next) => makesProgress(next) && next.kind === "delivery" && isAbout(next, message));
+  const known = drawnMessages().filter(({ from, to }) => boxes[from] && boxes[to]);
   const all = [...known.filter(isLive), ...known.filter((message) => !isLive(message))];
   /** @param {boolean} isShort */
   const place = (isShort) => {
@@ -132,10 +126,22 @@ function messages(scene, boxes) {
   return [...chips, hidden > 0 && h("p", { class: "more" }, `${hidden} more: click a link`)];
 }
 
+/**
+ * The senders that are no processes, such as a client, unless they send nothing in this run.
+ * @param {number} first The number of processes.
+ * @returns {Panel[]}
+ */
+function outsiders(first) {
+  const senders = page.run.states.flatMap((state) => state.scene?.messages.map(({ from }) => from) ?? []);
+  const names = currentState().scene?.outside ?? [];
+  return names.filter((_, place) => senders.some((sender) => sender >= first + place)).map((name) => ({ name, facts: [], around: true }));
+}
+
 function showPicture() {
   if (!isOpen()) return;
   const [{ scene, panels: all }, cluster] = [currentState(), $("cluster")];
   const panels = all.filter(({ around }) => !around);
+  panels.push(...outsiders(panels.length));
   cluster.hidden = !scene && panels.length < 2;
   $("hint").hidden = cluster.hidden || page.at > 0 || page.tour != null || recording != null;
   if (cluster.hidden) return;

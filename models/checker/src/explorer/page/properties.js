@@ -1,19 +1,15 @@
 // The properties: their status in the current state, and the search's verdicts.
 
 import { $, attempt, count, fill, h, refill } from "./dom.js";
+import { STANDINGS, explanationOf, showNotation, showQualifications } from "./findings.js";
 import { move } from "./navigation.js";
 import { find, isReachability, mutantProperty } from "./search.js";
 import { currentState, isOpen, page, subscribe } from "./store.js";
 
 /** The sign and the words for each status. */
-const STANDINGS = {
-  holds: ["✓", "holds here"],
-  violated: ["✗", "violated"],
-  example: ["★", "example"],
-  elsewhere: ["·", "not reached here"],
-  pending: ["…", "pending"],
-  met: ["✓", "met"],
-  idle: ["·", "not triggered"],
+const SIGNS = {
+  ...STANDINGS,
+  proved: ["✓", "holds"],
   refuted: ["✗", "violated"],
   undecided: ["?", "the mutant should violate this"],
 };
@@ -41,13 +37,15 @@ function witnessStep(place) {
  * The status in the current state. A violation at an earlier step, or one that a search has found,
  * takes precedence over it. For the mutant's property, so does a violation at a later step.
  * @param {number} place
- * @returns {keyof typeof STANDINGS}
+ * @returns {keyof typeof SIGNS}
  */
 function standingOf(place) {
   const [{ standing }, verdict] = [currentState().claims[place], page.search?.verdicts[place]];
   const [step, isMutated] = [witnessStep(place), place === mutantProperty()];
   if (step == null) {
-    if (verdict) return verdict.holds ? standing : "refuted";
+    if (verdict && !verdict.holds) return "refuted";
+    const isProved = verdict && !verdict.vacuous && !isReachability(page.subject.claims[place]);
+    if (verdict) return isProved && standing !== "exempt" ? "proved" : standing;
     return page.search && isMutated ? "undecided" : standing;
   }
   if (step === page.at || isReachability(page.subject.claims[place])) return standing;
@@ -88,7 +86,10 @@ function verdictOf(place) {
   const [verdict, step] = [page.search.verdicts[place], witnessStep(place)];
   const wantsExample = isReachability(page.subject.claims[place]);
   const run = wantsExample ? "an example" : "a counterexample";
-  if (!verdict && step == null) return ["Search verdict: undecided. ", findButton(place, `search for ${run}`)];
+  // The banner above the picture explains a counterexample.
+  const reasons = verdict?.holds === false ? [] : page.search.reasons[place];
+  const remark = reasons.length ? ` (${reasons.join("; ").replace(/\.$/, "")})` : "";
+  if (!verdict && step == null) return [`Search verdict: undecided${remark}. `, findButton(place, `search for ${run}`)];
   const witness = step == null ? [] : witnessOf(place, step, run);
   if (!verdict) return [...witness, findButton(place, "search for a shorter one")];
   // The page can take steps that no search takes, such as those beyond a model's boundary.
@@ -100,7 +101,7 @@ function verdictOf(place) {
   const found = verdict.holds && !wantsExample ? "the worst run" : run;
   return [
     ...witness,
-    `Search verdict: ${outcome}${surprise}. `,
+    `Search verdict: ${outcome}${remark}${surprise}. `,
     verdict.run ? findButton(place, step == null ? `open ${found}` : "open the search’s run") : `All ${count(verdict.states)} states were searched.`,
   ];
 }
@@ -108,7 +109,7 @@ function verdictOf(place) {
 /** @param {number} place */
 function propertyItem(place) {
   const [{ title, kind }, standing] = [page.subject.claims[place], standingOf(place)];
-  const [sign, status] = STANDINGS[standing];
+  const [sign, status] = SIGNS[standing];
   const words = standing === "refuted" ? refutation(place) : status;
   const isProminent = sign === "✗" || sign === "?";
   const heading = [
@@ -140,9 +141,13 @@ function showProperties() {
   refill($("claims"), places.toSorted((one, other) => rank(one) - rank(other)).map(propertyItem));
   const [first, ...others] = places.filter((place) => standingOf(place) === "violated").sort((one, other) => surprise(other) - surprise(one));
   const more = others.length > 0 && ` (and ${others.length} more)`;
+  const found = page.run.violations?.find(({ claim, step }) => claim === first && (step <= page.at || page.cycle != null));
   fill($("violated"), first != null && [h("strong", {}, `${violation(first)}: `), page.subject.claims[first].title, more]);
+  fill($("explanation"), found && explanationOf(found, page, page.search));
+  showQualifications(page.search, page.subject);
   showExamples();
 }
 
+subscribe("subject", () => showNotation(page.subject));
 subscribe("step", showProperties);
 subscribe("search", showProperties);

@@ -87,7 +87,8 @@ function mutantFinding(search) {
 function showSearch() {
   const { search } = page;
   if (!search) return [$("search"), $("finding")].forEach((part) => fill(part));
-  const outcome = search.exhausted ? "visited every state" : search.stopped && `stopped ${search.stopped}`;
+  const ended = search.verdicts.every(Boolean) ? "visited every state" : "ended without deciding every property";
+  const outcome = search.exhausted ? ended : search.stopped && `stopped ${search.stopped}`;
   const check = h("button", { "data-key": "check", onclick: attempt(() => find(null)) }, "check all properties");
   refill($("search"), search.running ? progress(search) : [outcome && `The search ${outcome}: ${size(search)}. `, check]);
   refill($("finding"), mutantFinding(search));

@@ -1,6 +1,7 @@
 // Fetches data from the server. A page of a report has no server, and reads its recording instead.
 
 import { selectionOf, writeRun } from "./address.js";
+import { $, complain, h } from "./dom.js";
 
 /** @typedef {import("./address.js").RunNumbers} RunNumbers */
 
@@ -33,12 +34,27 @@ export function apiUrl(route, selection, parameters = {}) {
  */
 export const runUrl = (route, selection, { numbers, cycle }) => apiUrl(`${route}/${numbers.join("/")}`, selection, { cycle });
 
+/** The error for a link that an Explorer with other flags has made. */
+class ForeignLink extends Error {}
+
+/**
+ * Shows why an address cannot be opened, with a link to one that can.
+ * @param {unknown} error
+ */
+export function refuseAddress(error) {
+  complain(error);
+  const keepsQuery = location.hash && !(error instanceof ForeignLink);
+  const href = `${location.pathname}${keepsQuery ? location.search : ""}`;
+  $("error").append(" ", h("a", { href }, keepsQuery ? "Open the model without this run." : "Open the model of this Explorer."));
+}
+
 /** @param {string} url */
 export async function ask(url, method = "GET") {
   const response = await fetch(url, { method }).catch(() => {
     throw new Error("The Explorer does not respond. Start it again, and reload this page.");
   });
   const body = await response.json();
+  if (response.status === 409) throw new ForeignLink(body.error);
   if (!response.ok) throw new Error(body.error);
   return body;
 }
@@ -88,22 +104,72 @@ async function fetchWindow(selection, numbers, at, known) {
 }
 
 /**
+ * Marks each delivery whose message the run has delivered already, and which has stayed in flight.
+ * @param {State[]} states
+ * @param {number[]} numbers
+ */
+function markRepetitions(states, numbers) {
+  /** @param {InFlight} message */
+  const keyOf = ({ from, to, words }) => `${from} ${to} ${words}`;
+  /** @type {string[]} */
+  let delivered = [];
+  states.forEach((state, at) => {
+    const inFlight = new Set(state.scene?.messages.map(keyOf));
+    delivered = delivered.filter((key) => inFlight.has(key));
+    const deliveries = state.next.flatMap((next) => (next.intervention?.type === "deliver" ? [{ next, key: keyOf(next.intervention) }] : []));
+    for (const { next, key } of deliveries) next.isRepetition = delivered.includes(key);
+    const taken = deliveries.find(({ next }) => next.number != null && next.number === numbers[at + 1]);
+    if (taken) delivered.push(taken.key);
+  });
+}
+
+/**
  * @param {string} selection
  * @param {RunNumbers} numbers
  * @param {number} shown The step whose state the page needs.
- * @param {State[]} known States of this run that the page already has.
+ * @param {State[]} known The first states of this run, which the page already has.
  */
 export async function fetchRun(selection, numbers, shown, known) {
   if (!recording && selectsFreePlay(selection)) return fetchWindow(selection, numbers.numbers, shown, known);
+  // A cycle changes the status of the properties in its states.
+  const from = recording || numbers.cycle != null ? 0 : Math.min(known.length, numbers.numbers.length - 1);
+  /** @param {string} route */
+  const get = (route) => ask(runUrl(route, `${selection}&from=${from}`, numbers));
   /** @type {[Run, Picture[]]} */
   const [run, pictures] = recording
     ? [recorded(selection, numbers).run, recorded(selection, numbers).scenes]
-    : await Promise.all([ask(runUrl("run", selection, numbers)), ask(runUrl("scenes", selection, numbers))]);
+    : await Promise.all([get("run"), get("scenes")]);
   run.states.forEach((state, at) => {
     state.scene = pictures[at].scene;
     state.next.forEach((next, place) => (next.intervention = pictures[at].interventions[place]));
   });
+  run.states.unshift(...known.slice(0, from));
+  markRepetitions(run.states, numbers.numbers);
   return run;
+}
+
+/**
+ * The states of `run` with which another run begins.
+ * @param {Run} run
+ * @param {RunNumbers} own The numbers of `run`.
+ * @param {number[]} other
+ */
+export function sharedStates(run, own, other) {
+  const shared = [...other, NaN].findIndex((number, step) => number !== own.numbers[step]);
+  return own.cycle == null ? run.states.slice(0, shared) : [];
+}
+
+/** Makes the address name its model and size, so that a copy of it opens no other model. */
+export async function nameModel() {
+  const given = new URLSearchParams(location.search);
+  if (given.has("model") || given.has("explore")) return;
+  const { query } = await ask("/api/front");
+  // An instance, a mutant, a parameter or free play refers to the model on the command line.
+  const isNamed = given.has("instance") || given.has("mutant");
+  const named = new URLSearchParams([...new URLSearchParams(query ?? "")].filter(([key]) => key === "model" || !isNamed));
+  for (const [key, value] of new URLSearchParams(location.search)) named.set(key, value);
+  named.delete("front");
+  if (query) history.replaceState(null, "", `?${named}${location.hash}`);
 }
 
 /**

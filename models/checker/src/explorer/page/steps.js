@@ -2,6 +2,7 @@
 
 import { fragmentOf } from "./address.js";
 import { $, fill, h, refill, reveal, setAvailable } from "./dom.js";
+import { mainViolation } from "./findings.js";
 import { move, visit } from "./navigation.js";
 import { recording } from "./source.js";
 import { currentState, lastStep, page, subscribe } from "./store.js";
@@ -17,9 +18,11 @@ const isOverflow = (event) => event.endsWith("the link is full");
 function stepItem(state, at) {
   const lost = (state.events ?? []).filter(isOverflow).length;
   const overflow = lost > 0 && h("span", { class: "overflow" }, `a full link loses ${lost === 1 ? "a message" : `${lost} messages`}`);
+  const violation = mainViolation(page.run, page.subject);
+  const ending = violation?.step === at && h("span", { class: "ending" }, `✗ violates “${page.subject.claims[violation.claim].title}”`);
   const button = h("button", { "data-at": at, "data-key": at, onclick: () => move(at) },
     h("span", { class: "number" }, at > 0 && String(at)),
-    h("span", {}, state.action?.words ?? "start", overflow));
+    h("span", {}, state.action?.words ?? "start", overflow, ending));
   return h("li", {}, button);
 }
 

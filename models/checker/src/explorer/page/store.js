@@ -17,6 +17,8 @@ export const page = {
   /** The bounds that disable an action in that state. Null until the server has responded. */
   bounds: /** @type {Bound[] | null} */ (null),
   isPlaying: false,
+  /** Whether the URL names a run that has not arrived yet. */
+  isLoading: false,
 };
 
 export const currentState = () => page.run.states[page.at];

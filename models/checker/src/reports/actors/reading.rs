@@ -10,6 +10,7 @@ use stateright::Model;
 
 use crate::properties::validate::steps;
 use crate::properties::{Checkable, Run};
+use crate::reports::shown::{Fact, Scope};
 use crate::reports::words::words;
 
 /// The `Debug` output of a user-defined value, such as a message, on one line.
@@ -33,6 +34,11 @@ impl Text {
             text.extend(line.chars().map(|c| if c.is_control() { '�' } else { c }));
         }
         Self(text)
+    }
+
+    /// The set of these phrases.
+    pub fn set_of(phrases: &[String]) -> Self {
+        Self::of(&format!("{{{}}}", phrases.join(", ")))
     }
 
     /// Whether the value is `()`. A random choice of that value chooses only a moment.
@@ -95,6 +101,8 @@ pub struct Actor {
     pub choices: Vec<Text>,
     pub storage: Option<Text>,
     pub is_crashed: bool,
+    /// What the Explorer shows in place of `state`, unless this is empty.
+    pub facts: Vec<Fact>,
 }
 
 /// An `ActorModelState`.
@@ -190,6 +198,7 @@ impl State {
             choices: members(&choices[id]),
             storage: (storages[id] != "None").then(|| Text::of(&parts(&storages[id]).join(",\n"))),
             is_crashed: crashed == "true",
+            facts: Vec::new(),
         });
         let (network, in_flight) = network(field(std::slice::from_ref(messages), "network"));
         let history = [history.join(",\n")];
@@ -353,7 +362,7 @@ fn link(entry: &str) -> Vec<Envelope> {
 
 /// Reads the states and actions of `M`, which is an `ActorModel` or is derived from one.
 pub(super) struct Reader<M: Model> {
-    pub state: fn(&M, &M::State) -> State,
+    pub state: Box<StateReader<M>>,
     pub action: fn(&M::Action) -> Action,
     /// Returns the time at which an action occurs, measured from the moment when faults end.
     /// Returns `None` for an untimed action.
@@ -361,9 +370,29 @@ pub(super) struct Reader<M: Model> {
     pub is_overdue: fn(&M, &M::State, &str) -> bool,
     /// Whether the link from the first actor to the second delivers nothing in this state.
     pub is_broken: fn(&M, &M::State, usize, usize) -> bool,
+    /// The same, for the states after stabilisation.
+    pub breaks: fn(&M, usize, usize) -> bool,
+    pub scope: fn(&M, &M::State, &str) -> Scope,
+    pub exceeds_bounds: fn(&M, &M::State, &M::Action) -> bool,
 }
 
+type StateReader<M> = dyn Fn(&M, &<M as Model>::State) -> State + Send + Sync;
+
 impl<M: Model> Reader<M> {
+    /// The reader of a model that has neither time nor phases.
+    pub fn untimed(state: Box<StateReader<M>>, action: fn(&M::Action) -> Action) -> Self {
+        Self {
+            state,
+            action,
+            time: |_, _, _| None,
+            is_overdue: |_, _, _| false,
+            is_broken: |_, _, _, _| false,
+            breaks: |_, _, _| false,
+            scope: |_, _, _| Scope::Inside,
+            exceeds_bounds: |_, _, _| false,
+        }
+    }
+
     /// Reads what `action` does in `state`. A delivery on a broken link is a loss.
     pub fn action_in(&self, model: &M, state: &M::State, action: &M::Action) -> Action {
         match (self.action)(action) {

@@ -47,13 +47,11 @@ impl Model for Recording {
 
 impl Recording {
     fn view(&self) -> ActorView<Self> {
+        let state = |all: &Self, &(run, at): &(usize, usize)| all.runs[run].moments[at].2.clone();
+        // The sampler records no delivery on a broken link.
         let reader = Reader::<Self> {
-            state: |all, &(run, at)| all.runs[run].moments[at].2.clone(),
-            action: Clone::clone,
             time: |all, &(run, at), _| all.runs[run].moments[at + 1].0,
-            is_overdue: |_, _, _| false,
-            // The sampler records no delivery on a broken link.
-            is_broken: |_, _, _, _| false,
+            ..Reader::untimed(Box::new(state), Clone::clone)
         };
         ActorView::with_reader(self.names.clone(), reader)
     }

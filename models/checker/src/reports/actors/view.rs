@@ -1,9 +1,11 @@
 //! Renders the states and steps of an `ActorModel` for reports and the Explorer.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use itertools::Itertools;
 use quorate_engine::check::Check;
+use stateright::actor::Id;
 use stateright::{Model, Path};
 
 use super::diagram::sequence;
@@ -13,17 +15,55 @@ use crate::reports::changes::changed_fields;
 use crate::reports::report::{RunReport, StepReport};
 use crate::reports::run::BECOMES;
 use crate::reports::shown::{
-    ActionKind, Colours, Fact, InFlight, Intervention, Panel, Scene, ShownAction, Shows, Value,
+    ActionKind, Colours, Fact, InFlight, Intervention, Panel, Scene, Scope, ShownAction, Shows,
+    Value,
 };
 use crate::reports::times::milliseconds;
 use crate::search::actors::PhasedAction;
 use crate::search::actors::erased::{self, Synchrony};
-use crate::search::erased::ErasedModel;
+use crate::search::erased::{ErasedModel, ErasedState};
 
 /// Shows the states and runs of an `ActorModel`.
 pub struct ActorView<M: Model> {
     narrator: Narrator,
     reader: Reader<M>,
+    explain: Option<Arc<Explain<M>>>,
+}
+
+/// Says in sentences how a run violates the property of this name.
+pub type Explain<M> = dyn Fn(&str, &Run<M>) -> Vec<String> + Send + Sync;
+
+/// How a model with partial synchrony wants its parts to be shown.
+#[derive(Clone, Default)]
+pub struct OwnViews {
+    pub actor: Option<Arc<ActorFacts>>,
+    pub history: Option<Arc<HistoryPhrases>>,
+}
+
+/// Receives an actor's id, its state unless it is down, and its storage.
+type ActorFacts = dyn Fn(Id, Option<&ErasedState>, Option<&ErasedState>) -> Vec<Fact> + Send + Sync;
+type HistoryPhrases = dyn Fn(&ErasedState) -> Vec<String> + Send + Sync;
+
+impl OwnViews {
+    /// Reads a state of a model with partial synchrony.
+    fn read(&self, model: &Synchrony, state: &erased::State) -> State {
+        let (mut read, actors) = (State::read(&state.actors), &state.actors);
+        if let Some(phrases) = &self.history {
+            read.history = Some(Text::set_of(&phrases(&actors.history)));
+        }
+        read.history.take_if(|_| !state.has_history);
+        for (id, timer, times) in model.expiries(state) {
+            let actor = &mut read.actors[usize::from(id)];
+            actor.expiries.push((Text::read(timer), times));
+        }
+        if let Some(facts) = &self.actor {
+            for (id, actor) in read.actors.iter_mut().enumerate() {
+                let running = Some(&*actors.actor_states[id]).filter(|_| !actor.is_crashed);
+                actor.facts = facts(id.into(), running, actors.actor_storages[id].as_ref());
+            }
+        }
+        read
+    }
 }
 
 struct Narrator {
@@ -41,25 +81,25 @@ impl<M: Checkable> ActorView<M> {
             own_names(&svg.unwrap_or_default(), count)
         });
         let others = own.into_iter().flatten().skip(given.len());
-        Self {
-            narrator: Narrator {
-                names: given.iter().cloned().chain(others).collect(),
-            },
-            reader: Reader {
-                state: |_, state| State::read(state),
-                action: |action| Action::read(action),
-                time: |_, _, _| None,
-                is_overdue: |_, _, _| false,
-                is_broken: |_, _, _, _| false,
-            },
-        }
+        let reader = Reader::<M>::untimed(
+            Box::new(|_, state: &M::State| State::read(state)),
+            |action| Action::read(action),
+        );
+        Self::with_reader(given.iter().cloned().chain(others).collect(), reader)
     }
 
     pub(super) fn with_reader(names: Vec<String>, reader: Reader<M>) -> Self {
         Self {
             narrator: Narrator { names },
             reader,
+            explain: None,
         }
+    }
+
+    /// Lets the Explorer explain each violation.
+    pub fn explaining(self, explain: Arc<Explain<M>>) -> Self {
+        let explain = Some(explain);
+        Self { explain, ..self }
     }
 
     /// Describes `run` for a report.
@@ -81,29 +121,19 @@ impl<M: Checkable> ActorView<M> {
 
 impl ActorView<ErasedModel> {
     /// `None` unless the check's model is an `ActorModel`, with or without partial synchrony.
-    pub fn of(check: &Check, given: &[String]) -> Option<Self> {
+    pub fn of(check: &Check, given: &[String], views: &OwnViews) -> Option<Self> {
         let plain = Self::new(&check.actor_model()?, given);
         Some(match check.phases() {
-            Some(_) => plain.phased(),
+            Some(_) => plain.phased(views.clone()),
             None => plain,
         })
     }
 
-    fn phased(self) -> Self {
+    fn phased(self, views: OwnViews) -> Self {
         Self {
             narrator: self.narrator,
             reader: Reader::<ErasedModel> {
-                state: |model, state| {
-                    let (model, state): (&Synchrony, &erased::State) =
-                        (model.revealed(), state.revealed());
-                    let mut read = State::read(&state.actors);
-                    read.history.take_if(|_| !state.has_history);
-                    for (id, timer, times) in model.expiries(state) {
-                        let actor = &mut read.actors[usize::from(id)];
-                        actor.expiries.push((Text::read(timer), times));
-                    }
-                    read
-                },
+                state: Box::new(move |model, state| views.read(model.revealed(), state.revealed())),
                 action: |action| match action.revealed::<PhasedAction<erased::Action>>() {
                     PhasedAction::Actors(action) | PhasedAction::Timed { action, .. } => {
                         Action::read(action)
@@ -137,7 +167,24 @@ impl ActorView<ErasedModel> {
                             .revealed::<Synchrony>()
                             .is_broken(from.into(), to.into())
                 },
+                breaks: |model, from, to| {
+                    Synchrony::is_broken(model.revealed(), from.into(), to.into())
+                },
+                scope: |model, state, name| {
+                    let state: &erased::State = state.revealed();
+                    if !Synchrony::is_exempt(model.revealed(), state, name) {
+                        Scope::Inside
+                    } else if state.is_stable() {
+                        Scope::Outside
+                    } else {
+                        Scope::Later
+                    }
+                },
+                exceeds_bounds: |model, state, action| {
+                    Synchrony::exceeds_bounds(model.revealed(), state.revealed(), action.revealed())
+                },
             },
+            explain: None,
         }
     }
 }
@@ -312,6 +359,8 @@ impl Narrator {
 
     fn scene_of(&self, state: &State) -> Scene {
         let mut scene = Scene::default();
+        let outside = self.names.iter().skip(state.actors.len());
+        scene.outside.extend(outside.cloned());
         scene.messages.extend(state.in_flight.iter().map(in_flight));
         for (id, actor) in state.actors.iter().enumerate() {
             let fires = |timer: &Text| (id, self.sentence(&Action::Timeout(id, timer.clone())));
@@ -371,6 +420,9 @@ fn card(name: String, actor: &Actor) -> Panel {
     let mut belief = vec!["down".to_owned()];
     if !actor.is_crashed {
         belief = vec![actor.state.to_string()];
+    }
+    panel.facts.clone_from(&actor.facts);
+    if !actor.is_crashed && actor.facts.is_empty() {
         panel = panel.with(Fact::new("", Value::of(&actor.state)));
     }
     let timers =
@@ -429,7 +481,34 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
     }
 
     fn scene(&self, model: &M, state: &M::State) -> Option<Scene> {
-        Some(self.narrator.scene_of(&(self.reader.state)(model, state)))
+        let read = (self.reader.state)(model, state);
+        let mut scene = self.narrator.scene_of(&read);
+        for (from, to) in itertools::iproduct!(0..read.actors.len(), 0..read.actors.len()) {
+            if from == to {
+                continue;
+            }
+            if (self.reader.is_broken)(model, state, from, to) {
+                scene.blocked.push((from, to));
+            } else if (self.reader.breaks)(model, from, to) {
+                scene.breaking.push((from, to));
+            }
+        }
+        Some(scene)
+    }
+
+    fn scope(&self, model: &M, state: &M::State, property: &str) -> Scope {
+        (self.reader.scope)(model, state, property)
+    }
+
+    fn exceeds_bounds(&self, model: &M, state: &M::State, action: &M::Action) -> bool {
+        (self.reader.exceeds_bounds)(model, state, action)
+    }
+
+    fn explain(&self, run: &Run<M>, property: &str) -> Vec<String> {
+        match &self.explain {
+            Some(explain) => explain(property, run),
+            None => Vec::new(),
+        }
     }
 
     fn is_overdue(&self, model: &M, state: &M::State, property: &str) -> bool {

@@ -69,10 +69,40 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         false
     }
 
+    /// Whether the named property demands anything of the given state.
+    #[doc(hidden)]
+    fn scope(&self, _model: &M, _state: &M::State, _property: &str) -> Scope {
+        Scope::Inside
+    }
+
+    /// Whether only a bound of the model disables `action`.
+    #[doc(hidden)]
+    fn exceeds_bounds(&self, _model: &M, _state: &M::State, _action: &M::Action) -> bool {
+        false
+    }
+
+    /// Says in sentences how `run` violates the named property.
+    #[doc(hidden)]
+    fn explain(&self, _run: &Run<M>, _property: &str) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Draws a run as an SVG sequence diagram that is about `_width` pixels wide.
     fn diagram(&self, _model: &M, _run: &Run<M>, _width: u16, _colours: Colours) -> Option<String> {
         None
     }
+}
+
+/// Whether a property demands anything of a state.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Scope {
+    /// It does.
+    Inside,
+    /// It applies only after stabilisation.
+    Later,
+    /// The run has stabilised with other crashes or another client than the property has.
+    Outside,
 }
 
 /// Shows any model: its states as trees, without a diagram.

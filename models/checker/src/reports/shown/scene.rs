@@ -16,6 +16,13 @@ pub struct Scene {
     pub messages: Vec<InFlight>,
     /// The links that a partition blocks.
     pub blocked: Vec<Link>,
+    /// The links that will deliver nothing once the system has stabilised.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub breaking: Vec<Link>,
+    /// The names of the senders that are no processes, such as a client. Their indexes follow those
+    /// of the processes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub outside: Vec<String>,
     /// The running timers. Each entry has the process's index and the text of the timeout action.
     pub timers: Vec<(usize, String)>,
 }

@@ -544,6 +544,16 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         matches!(mark, Mark::Taken | Mark::Changed).then_some(next)
     }
 
+    /// Whether only a bound or the boundary disables `action`.
+    #[doc(hidden)]
+    pub fn exceeds_bounds(&self, state: &State<A, H>, action: &PhasedAction<Action<A>>) -> bool {
+        let PhasedAction::Actors(action) = action else {
+            return false;
+        };
+        let next = || self.actor_step(&state.actors, action.clone());
+        !state.is_stable && next().is_some_and(|next| !self.is_within(&next))
+    }
+
     /// Drops the messages whose receiver is down or is not an actor.
     fn drop_undeliverable(actors: &mut ActorModelState<A, H>) {
         let is_up = |id: Id| actors.crashed.get(usize::from(id)) == Some(&false);

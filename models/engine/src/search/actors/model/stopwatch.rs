@@ -53,6 +53,13 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             && liveness.down.contains(&crashed(&state.actors))
     }
 
+    /// Whether `property` is a [`Liveness`](super::Liveness) property that demands nothing of `state`.
+    #[doc(hidden)]
+    pub fn is_exempt(&self, state: &State<A, H>, property: &str) -> bool {
+        let index = self.liveness.iter().position(|it| it.name == property);
+        index.is_some_and(|index| !self.applies(state, index))
+    }
+
     /// A run may wait several times for the goal of a liveness property. Returns the longest of
     /// those waits for `property`, in the run that led to `state`.
     pub(crate) fn waited(&self, state: &State<A, H>, property: &str) -> Option<Duration> {

@@ -2,11 +2,27 @@
 
 use quorate::multi_paxos::{self, Durable, Role, State};
 use quorate::protocol::ProcessId;
-use quorate::replicated_log::Register;
+use quorate::replicated_log::StateMachine;
 use quorate_checker::shown::{Fact, Log, LogEntry, Mark, Value};
 use quorate_checker::words::words;
+use stateright::actor::Id;
 
-pub(super) fn facts(me: ProcessId, state: &State<Register>, disk: &Durable<Register>) -> Vec<Fact> {
+/// Describes the server `id` of an actor model. A server that is down has no `state`.
+pub fn of_actor<M: StateMachine>(
+    id: Id,
+    state: Option<&State<M>>,
+    disk: Option<&Durable<M>>,
+) -> Vec<Fact> {
+    let empty = Durable::default();
+    let disk = disk.unwrap_or(&empty);
+    match state {
+        Some(state) => facts(ProcessId(usize::from(id) as u16), state, disk),
+        None => facts_on_disk(disk),
+    }
+}
+
+/// Describes the volatile and durable state of the running server `me`.
+pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, disk: &Durable<M>) -> Vec<Fact> {
     let mark = |index, name| Mark { index, name };
     let mut marks = vec![mark(state.commit, "chosen".to_owned())];
     let role = match &state.role {
@@ -44,12 +60,21 @@ pub(super) fn facts(me: ProcessId, state: &State<Register>, disk: &Durable<Regis
     facts
 }
 
-pub(super) fn facts_on_disk(disk: &Durable<Register>) -> Vec<Fact> {
+/// Describes a server that is down.
+pub fn facts_on_disk<M: StateMachine>(disk: &Durable<M>) -> Vec<Fact> {
     let log = log(&disk.log, disk, Vec::new());
-    vec![Fact::new("log", log).meaning("The votes on disk, which the server recovers.")]
+    vec![
+        Fact::new("promised", disk.promised.to_string())
+            .meaning("The promise on disk, which the server recovers."),
+        Fact::new("log", log).meaning("The votes on disk, which the server recovers."),
+    ]
 }
 
-fn log(log: &multi_paxos::Log<u8>, disk: &Durable<Register>, marks: Vec<Mark>) -> Log {
+fn log<M: StateMachine>(
+    log: &multi_paxos::Log<M::Command>,
+    disk: &Durable<M>,
+    marks: Vec<Mark>,
+) -> Log {
     let entries = log.votes().map(|(slot, ballot, entry)| LogEntry {
         term: ballot,
         words: words(entry),

@@ -4,6 +4,21 @@ use quorate::protocol::ProcessId;
 use quorate::raft::{Durable, Role, State, StateMachine};
 use quorate_checker::shown::{Fact, Log, LogEntry, Mark, Value};
 use quorate_checker::words::words;
+use stateright::actor::Id;
+
+/// Describes the server `id` of an actor model. A server that is down has no `state`.
+pub fn of_actor<M: StateMachine>(
+    id: Id,
+    state: Option<&State<M>>,
+    disk: Option<&Durable<M>>,
+) -> Vec<Fact> {
+    let empty = Durable::default();
+    let disk = disk.unwrap_or(&empty);
+    match state {
+        Some(state) => facts(ProcessId(usize::from(id) as u16), state, disk),
+        None => facts_on_disk(disk),
+    }
+}
 
 /// Describes the volatile and durable state of the running server `me` for the Explorer.
 pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable<M>) -> Vec<Fact> {
@@ -49,7 +64,7 @@ pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable
     facts
 }
 
-/// Describes a crashed server for the Explorer. Only the log on its disk is shown.
+/// Describes a crashed server for the Explorer. Only the term and the log on its disk are shown.
 pub fn facts_on_disk<M: StateMachine>(durable: &Durable<M>) -> Vec<Fact> {
     let entries = durable.log.entries().map(|(term, entry)| LogEntry {
         term,
@@ -61,7 +76,11 @@ pub fn facts_on_disk<M: StateMachine>(durable: &Durable<M>) -> Vec<Fact> {
         entries: entries.collect(),
         marks: Vec::new(),
     };
-    vec![Fact::new("log", log).meaning("The log on disk, which the server recovers (Figure 2).")]
+    vec![
+        Fact::new("currentTerm", durable.term.to_string())
+            .meaning("The term on disk, which the server recovers (Figure 2)."),
+        Fact::new("log", log).meaning("The log on disk, which the server recovers (Figure 2)."),
+    ]
 }
 
 /// A server's display name. Servers are numbered from 1, as in all other output.

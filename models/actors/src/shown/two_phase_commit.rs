@@ -1,18 +1,31 @@
 //! Tells the Explorer how to display each transaction's status at a coordinator or a participant.
 
+use std::collections::BTreeSet;
+use std::iter;
+
 use quorate::atomic_commit::name;
+use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{Coordinator, Participant, Progress, State, Status, TransactionId};
 use quorate_checker::shown::Fact;
 
-use crate::atomic_commit::{Shown, each};
-
-impl Shown for State {
-    fn facts(&self) -> Vec<Fact> {
-        match self {
-            State::Coordinator(coordinator) => coordinators(coordinator),
-            State::Participant(participant) => participants(participant),
-        }
+/// Lists the process's progress in each transaction that it remembers.
+pub fn facts(state: &State) -> Vec<Fact> {
+    match state {
+        State::Coordinator(coordinator) => coordinators(coordinator),
+        State::Participant(participant) => participants(participant),
     }
+}
+
+/// Formats `phase` on one line, then a "name: status" line per participant.
+pub fn each(
+    phase: &str,
+    participants: &BTreeSet<ProcessId>,
+    standing: impl Fn(&ProcessId) -> &'static str,
+) -> Vec<String> {
+    let participants = participants.iter();
+    let lines = participants
+        .map(|participant| format!("{}: {}", name(*participant), standing(participant)));
+    iter::once(phase.to_owned()).chain(lines).collect()
 }
 
 fn coordinators(coordinator: &Coordinator) -> Vec<Fact> {

@@ -1,0 +1,119 @@
+//! Lets a model of actors say how reports and the Explorer show its states and its violations.
+
+use std::any::Any;
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::sync::Arc;
+
+use itertools::Itertools;
+use quorate_engine::check::Check;
+use stateright::actor::{ActorModel, Id};
+
+use super::ModelCheck;
+use super::choices::RunDescription;
+use crate::properties::Run;
+use crate::reports::actors::ActorView;
+use crate::reports::shown::Fact;
+use crate::search::actors::erased::{Split, State};
+use crate::search::actors::{CheckableActor, Running};
+use crate::search::erased::{ErasedModel, ErasedState};
+
+/// These methods take effect once the check has called `partial_synchrony`. They are public for
+/// `quorate-actors`, and may change in any release.
+#[doc(hidden)]
+impl<A, C, H> ModelCheck<ActorModel<A, C, H>>
+where
+    A: CheckableActor,
+    C: Send + Sync + 'static,
+    H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+{
+    /// Lets the Explorer show `facts(id, state, storage)` in place of an actor's `Debug` output. An
+    /// actor that is down has no state. If `facts` is empty, the actor is shown as usual.
+    pub fn show_actors(
+        mut self,
+        facts: impl Fn(Id, Option<&A::State>, Option<&A::Storage>) -> Vec<Fact> + Send + Sync + 'static,
+    ) -> Self {
+        let erased = move |id: Id, state: Option<&ErasedState>, storage: Option<&ErasedState>| {
+            let state = state.map(|state| state.revealed());
+            facts(id, state, storage.map(|storage| storage.revealed()))
+        };
+        self.choices.views.actor = Some(Arc::new(erased));
+        self
+    }
+
+    /// Shows the history as the set of these phrases, in place of its `Debug` output.
+    pub fn show_history(
+        mut self,
+        phrases: impl Fn(&H) -> Vec<String> + Send + Sync + 'static,
+    ) -> Self {
+        let erased = move |history: &ErasedState| phrases(history.revealed());
+        self.choices.views.history = Some(Arc::new(erased));
+        self
+    }
+
+    /// Ends a counterexample of the property `name` with the lines of `describe(actors, histories)`.
+    /// `actors` has the last states, and `histories[n]` is the history after `n` steps.
+    pub fn describe_run(
+        mut self,
+        name: &'static str,
+        describe: impl Fn(&Running<'_, A>, &[&H]) -> Vec<String> + Send + Sync + 'static,
+    ) -> Self {
+        let erased = move |states: &[Split<'_>]| {
+            let histories = states.iter().map(|(_, history)| revealed(*history));
+            let (last, _) = states.last().expect("a run has a state");
+            let actors = last.iter().enumerate();
+            let actors = actors.map(|(id, state)| (Id::from(id), revealed(*state)));
+            describe(&actors.collect_vec(), &histories.collect_vec())
+        };
+        self.choices.run_descriptions.push((name, Arc::new(erased)));
+        self
+    }
+}
+
+fn revealed<T: 'static>(value: &dyn Any) -> &T {
+    value.downcast_ref().expect("the run is one of this model")
+}
+
+/// What a model can say about its counterexamples.
+pub struct Describer<'a> {
+    pub check: &'a Check,
+    pub run_descriptions: &'a [(&'static str, RunDescription)],
+    pub actor_names: &'a [String],
+}
+
+impl Describer<'_> {
+    /// Says how `run` violates the property `name`: the user's descriptions, the false conditions
+    /// and the history.
+    pub fn describe(&self, name: &str, run: &Run<ErasedModel>) -> Vec<String> {
+        let last_states = run.states().skip(run.cycle.unwrap_or(run.steps.len()));
+        let last_first = last_states.collect_vec().into_iter().rev();
+        let mut described = last_first.map(|state| self.check.describe_violation(name, state));
+        let mut lines = described.find(|it| !it.is_empty()).unwrap_or_default();
+        lines.extend(self.check.blame(name, run.last(), self.actor_names));
+        if run.last().as_any().is::<State>() {
+            let states = run.states().filter_map(|state| self.check.split(state));
+            let states = states.collect_vec();
+            for (_, describe) in self.run_descriptions.iter().filter(|it| it.0 == name) {
+                lines.extend(describe(&states));
+            }
+        }
+        lines
+    }
+}
+
+/// The view of an actor model that explains its violations, as the Explorer needs it.
+pub fn explaining(
+    view: ActorView<ErasedModel>,
+    check: &Arc<Check>,
+    run_descriptions: Vec<(&'static str, RunDescription)>,
+) -> ActorView<ErasedModel> {
+    let (check, actor_names) = (Arc::clone(check), view.names().to_vec());
+    view.explaining(Arc::new(move |name, run| {
+        let describer = Describer {
+            check: &check,
+            run_descriptions: &run_descriptions,
+            actor_names: &actor_names,
+        };
+        describer.describe(name, run)
+    }))
+}

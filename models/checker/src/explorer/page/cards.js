@@ -1,0 +1,101 @@
+// The cards with the variables of each process, the application and the environment.
+
+import { $, fill, h, refill } from "./dom.js";
+
+/**
+ * Highlights a value that the last step has changed.
+ * @param {boolean} isNew
+ * @param {string} text
+ */
+export const marked = (isNew, text) => (isNew ? h("mark", { title: "changed by this step" }, text) : text);
+
+/** @param {Fact} fact */
+export const headline = ({ value }) => value.words ?? value.lines?.[0] ?? (typeof value.tree === "object" ? value.tree.name : value.tree) ?? "";
+
+/** @param {Panel} panel The fact "role", or the variant of an actor's state, or the name without its number. */
+export function roleOf(panel) {
+  const [role, state] = ["role", ""].map((wanted) => panel.facts.find(({ name }) => name === wanted));
+  const word = (role && headline(role).match(/[\w-]+/)) ?? (state && headline(state).match(/^[A-Z]\w*/));
+  return word?.[0].toLowerCase() ?? panel.name.replace(/\s*\d+$/, "");
+}
+
+/** Histories grow with a run of free play, so it shows only their last lines and characters. */
+const [LINES_MAX, CHARACTERS_MAX] = [5, 90];
+
+/**
+ * @param {boolean} isNew
+ * @param {string} text
+ * @param {boolean} isFree
+ */
+function shortened(isNew, text, isFree) {
+  if (!isFree || text.length <= CHARACTERS_MAX) return marked(isNew, text);
+  const [start, end] = [text.split(" ", 1)[0].slice(0, 20), text.slice(-CHARACTERS_MAX / 2).replace(/^\S*\s/, "")];
+  return h("span", { title: text }, marked(isNew, `${start} … ${end}`));
+}
+
+/**
+ * @param {Tree} tree
+ * @param {Tree | null} old The value before the last step. Null in the initial state.
+ * @returns {import("./dom.js").Child[]}
+ */
+function showTree(tree, old) {
+  if (typeof tree === "string") return [marked(old != null && old !== tree, tree)];
+  const before = old != null && typeof old !== "string" ? old : { name: "", parts: [] };
+  const parts = tree.parts.map((part) => {
+    // Parts without a label may belong to a set, so their position does not identify them.
+    const same = before.parts.find((other) => (part.label ? other.label === part.label : JSON.stringify(other) === JSON.stringify(part)));
+    return h("li", {}, part.label && `${part.label}: `, showTree(part.value, old == null ? null : same?.value ?? ""));
+  });
+  const name = marked(old != null && tree.name !== "" && before.name !== tree.name, tree.name);
+  return [name, parts.length ? h("ul", { class: "tree" }, parts) : !tree.name && "empty"];
+}
+
+/**
+ * @param {Value} value
+ * @param {Value | null} old
+ * @param {boolean} isFree
+ */
+function showValue({ words, lines, tree }, old, isFree) {
+  if (words != null) return [shortened(old != null && old.words !== words, words, isFree)];
+  if (lines) {
+    const omitted = isFree ? lines.slice(0, -LINES_MAX) : [];
+    return [
+      omitted.length > 0 && h("p", { class: "why", title: omitted.join("\n") }, `${omitted.length} more …`),
+      ...lines.slice(omitted.length).map((line) => h("p", {}, shortened(old != null && !old.lines?.includes(line), line, isFree))),
+    ];
+  }
+  return showTree(tree ?? "", old && (old.tree ?? ""));
+}
+
+/**
+ * @param {Panel} panel
+ * @param {StateView} view
+ */
+function card(panel, { previous, isFree }) {
+  const before = previous?.panels.find(({ name }) => name === panel.name);
+  const facts = panel.facts.map((fact, place) => {
+    /** @param {Fact} other */
+    const isAlike = (other) => other.name === fact.name;
+    const old = before?.facts.filter(isAlike)[panel.facts.slice(0, place).filter(isAlike).length];
+    return !fact.value.log && h("div", {},
+      h("dt", { title: fact.meaning, class: !fact.name && "unseen" }, fact.name || "value"),
+      h("dd", {}, showValue(fact.value, previous && (old?.value ?? {}), isFree)));
+  });
+  const hasChanged = previous != null && JSON.stringify(panel) !== JSON.stringify(before);
+  const classes = [hasChanged && "changed", panel.down && "down"].filter(Boolean).join(" ");
+  return h("article", { class: classes || null, "aria-label": panel.name },
+    h("h3", {}, panel.name), facts.some(Boolean) ? h("dl", {}, facts) : h("p", {}, "empty"));
+}
+
+/** @param {StateView} view */
+export function showCards(view) {
+  const { panels, scene } = view.state;
+  /** @param {Panel} panel */
+  const cardOf = (panel) => card(panel, view);
+  // The messages would take most of the space, so their list starts collapsed.
+  const network = panels.find(({ around, name }) => around && scene && name === "in flight");
+  fill($("panels"), panels.filter(({ around }) => !around).map(cardOf));
+  refill($("surroundings"),
+    panels.filter((panel) => panel.around && panel !== network).map(cardOf),
+    network && h("details", {}, h("summary", { "data-key": "network" }, `messages in flight (${scene?.messages.length})`), cardOf(network)));
+}

@@ -1,0 +1,105 @@
+// Builds the steps that Stateright's page lists, from a run of Quorate's server.
+
+import { writeRun } from "./address.js";
+import { STANDINGS, mainViolation, makesProgress, remarkOn } from "./findings.js";
+
+/**
+ * The fields that Stateright's template reads.
+ * @typedef {object} Step
+ * @property {string} action
+ * @property {string} path
+ * @property {string | undefined} state
+ * @property {string | undefined} outcome
+ * @property {string | undefined} svg
+ * @property {boolean} isIgnored
+ * @property {string} icons
+ * @property {{ icon: string, summary: string, expectation: string, name: string }[]} properties
+ * @property {Step[]} nextSteps
+ * @property {() => Step[]} pathSteps
+ * @property {(offset: number) => string} computeUriWithOffset
+ */
+
+/**
+ * Stateright's addresses count the steps back from the end of the run.
+ * @param {import("./address.js").RunNumbers} run
+ * @param {number} offset
+ */
+export const fragmentWithOffset = (run, offset) => `#/steps/${writeRun(run)}${offset ? `${run.cycle == null ? "?" : "&"}offset=${offset}` : ""}`;
+
+/**
+ * @param {string} action
+ * @param {number[] | null} numbers The run that ends with this step, unless the step is disabled.
+ * @returns {Step}
+ */
+function newStep(action, numbers) {
+  return {
+    action,
+    path: (numbers ?? []).map((number) => `/${number}`).join(""),
+    state: numbers ? " " : undefined,
+    outcome: undefined,
+    svg: undefined,
+    isIgnored: !numbers,
+    icons: "",
+    properties: [],
+    nextSteps: [],
+    pathSteps: () => [],
+    computeUriWithOffset: () => "",
+  };
+}
+
+/**
+ * The mark of a step that begins or ends a counterexample's cycle, or that completes a violation.
+ * @param {Run} run
+ * @param {Subject} subject
+ * @param {number} at
+ */
+function markOf(run, subject, at) {
+  const violation = mainViolation(run, subject);
+  if (!violation) return "";
+  const { title, kind } = subject.claims[violation.claim];
+  const isSafety = ["always", "every step", "stays reachable"].includes(kind);
+  const isLast = at === violation.step;
+  if (isSafety) return isLast ? ` ✗ violates “${title}”` : "";
+  const violating = `, violating “${title}”`;
+  if (run.cycle == null) return isLast ? ` ⚠ the deadline has passed${violating}` : "";
+  if (at === run.cycle) return ` ⟳ ${isLast ? "the run stays here forever" : "the cycle starts here"}${violating}`;
+  return isLast ? ` ⟳ back at the start of the cycle${violating}` : "";
+}
+
+/**
+ * The actions that make progress come first, and those that a bound disables come last.
+ * @param {State} state
+ * @param {number[]} numbers The run that leads to `state`.
+ */
+function choicesAfter(state, numbers) {
+  /** @param {Next} next */
+  const rank = (next) => (next.number == null ? 3 : !makesProgress(next) ? 2 : Number(next.intervention?.type === "drop"));
+  const offered = state.next.filter((next) => next.number != null || next.is_bounded).toSorted((one, other) => rank(one) - rank(other));
+  return offered.map((next) => newStep(next.words + remarkOn(next), next.number == null ? null : [...numbers, next.number]));
+}
+
+/**
+ * The steps of a run. The first is Stateright's "Pre-init", whose choices are the initial states.
+ * @param {Run} run
+ * @param {import("./address.js").RunNumbers} numbers
+ * @param {Subject} subject
+ */
+export function stepsOf(run, numbers, subject) {
+  const first = { ...newStep("Pre-init", []), state: "No state selected" };
+  first.nextSteps = Array.from({ length: run.initial_states }, (_, start) => newStep(`Init ${start}`, [start]));
+  const steps = run.states.map((state, at) => {
+    const taken = numbers.numbers.slice(0, at + 1);
+    const step = newStep((state.action?.words ?? `Init ${taken[0]}`) + markOf(run, subject, at), taken);
+    step.nextSteps = choicesAfter(state, taken);
+    step.properties = state.claims.map(({ standing, words }, claim) =>
+      ({ icon: STANDINGS[standing][0], summary: `${words}: `, expectation: "", name: subject.claims[claim].title }));
+    step.icons = step.properties.map(({ icon }) => icon).join(" ");
+    return step;
+  });
+  const all = [first, ...steps];
+  for (const step of all) {
+    step.pathSteps = () => all;
+    step.computeUriWithOffset = (offset) => fragmentWithOffset(numbers, offset);
+  }
+  return all;
+}
