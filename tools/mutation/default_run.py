@@ -12,9 +12,9 @@ import json
 import math
 import os
 import pathlib
+import resource
 import subprocess
 import sys
-import time
 
 from . import calls
 from .calls import Mutant
@@ -53,41 +53,46 @@ def choose(root: pathlib.Path, listed: list[Mutant], sample: int, seed: int) -> 
     return chosen
 
 
+def cpu_seconds_of_children() -> float:
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
 @dataclasses.dataclass
 class Row:
     """One check of the default run."""
 
     program: str
     arguments: str
-    # The time that it takes without a mutant.
+    # The CPU time that it takes without a mutant. Unlike the elapsed time, it does not grow on a busy machine.
     seconds: float = 120
     # The numbers of the functions that it calls without a mutant.
     functions: frozenset[int] = frozenset()
 
     def observe(self, called: pathlib.Path) -> None:
-        start = time.monotonic()
+        """No other check may run meanwhile, because its time would be counted."""
+        start = cpu_seconds_of_children()
         if self.run(0, {"QUORATE_CALLED": str(called)}) != PASSED:
             sys.exit(f"tools/mutants: `{self.arguments}` does not pass without a mutant")
-        self.seconds = time.monotonic() - start
+        self.seconds = cpu_seconds_of_children() - start
         if called.exists():
             self.functions = frozenset(map(int, called.read_text().split()))
             called.unlink()
 
     def run(self, mutant: int, variables: dict[str, str]) -> str:
         limit = math.ceil(2 + 4 * self.seconds)
-        command = ["prlimit", f"--as={8 << 30}", self.program, *self.arguments.split(), "--threads=1"]
+        command = ["prlimit", f"--as={8 << 30}", f"--cpu={limit}", self.program, *self.arguments.split(), "--threads=1"]
         environment = os.environ | variables | {"QUORATE_MUTANT": str(mutant), "RUST_BACKTRACE": "0"}
-        try:
-            done = subprocess.run(command, check=False, env=environment, timeout=limit, capture_output=True)
-        except subprocess.TimeoutExpired as expired:
-            # A walk announces its violation before it shrinks the run.
-            return FOUND if b"has found a violation" in (expired.stderr or b"") else UNDECIDED
+        done = subprocess.run(command, check=False, env=environment, capture_output=True)
         if done.returncode == 0:
             return PASSED
         # The status is 1 after a violation, and 101 if the mutant panics while the model is built.
         if done.returncode in (1, 101):
             return FOUND
-        # A signal means that the memory or the stack was exhausted.
+        # A walk announces its violation before it shrinks the run, which may exceed the limit.
+        if done.returncode < 0 and b"has found a violation" in done.stderr:
+            return FOUND
+        # A signal means that the time, the memory or the stack was exhausted.
         if done.returncode == 3 or done.returncode < 0:
             return UNDECIDED
         sys.exit(f"tools/mutants: `{self.arguments}` did not run with mutant {mutant}: {done.stderr.decode()}")
@@ -124,10 +129,10 @@ def measure(
             outcomes = {check: outcome for check, outcome in result["outcomes"].items() if check in current}
             known[result["mutant"]] = outcomes if verdict(outcomes) == FOUND or not again else {}
 
+    for row in rows:
+        row.observe(results.with_name("called"))
+    rows.sort(key=lambda row: row.seconds)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as threads:
-        called = [results.with_name(f"called-{number}") for number in range(len(rows))]
-        list(threads.map(Row.observe, rows, called))
-        rows.sort(key=lambda row: row.seconds)
         looks = {}
         for number, mutant in mutants.items():
             name = mutant["name"]
