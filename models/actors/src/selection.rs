@@ -320,12 +320,17 @@ impl Model {
                 faults(size.faults),
             ),
             Self::MultiPaxos(flags @ Flags { size, .. }) => format!(
-                "{}, {}{}, {}{}{}",
+                "{}, {}{}, {}{}{}{}",
                 counted(size.servers, "server"),
                 rounds(size.any_ballots, size.ballots, "ballot"),
                 size.slots
                     .map_or(String::new(), |it| format!(", {}", counted(it, "slot"))),
                 counted(size.commands, "command"),
+                if size.one_batch {
+                    ", all but the first in one request"
+                } else {
+                    ""
+                },
                 options(flags.size().settings, size.early_timers, false),
                 faults(size.faults),
             ),

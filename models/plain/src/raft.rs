@@ -10,7 +10,7 @@
 //! snapshots and membership changes. Its logs are too short to diverge after a common prefix.
 //! `cargo actors`, Quorate's own checker, adds all of that.
 //!
-//! A server's fields are those of `State` in `src/raft/mod.rs`. Raft prints its servers from 1, so
+//! A server's fields are those of `State` in `src/raft/state.rs`. Raft prints its servers from 1, so
 //! server 1 is Stateright's `Id(0)`. It prints a position in the log as `term.index`.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -12,8 +12,8 @@ use super::command_of;
 use super::finished::Finished;
 use crate::command::check::Search;
 use crate::command::report::Detail;
+use crate::selection::Row;
 use crate::selection::summary::{FURTHER, Line, SECTIONS, TOPICS};
-use crate::selection::{Model, Row};
 
 pub struct Printer<'a> {
     search: &'a Search,
@@ -32,14 +32,13 @@ pub struct Printer<'a> {
 
 impl<'a> Printer<'a> {
     pub fn new(search: &'a Search, mut rows: Vec<Row>) -> Self {
-        // Programs expect the JSON to begin with one line for each model.
-        for (place, model) in Model::all().iter().enumerate() {
-            let is_own =
-                |it: &Row| it.model == model.names().command && !it.flags.contains("--scenario");
-            if let Some(first) = rows.iter().position(is_own) {
-                let row = rows.remove(first);
-                rows.insert(place, row);
-            }
+        // Programs expect the JSON to begin with one line for each model, which covers liveness.
+        for (place, section) in SECTIONS.iter().enumerate() {
+            let mut lines = section.lines.iter();
+            let liveness = lines.find(|line| line.text.starts_with("Liveness"));
+            let first = liveness.expect("each protocol has a line on liveness").rows[0];
+            rows.retain(|row| *row != first);
+            rows.insert(place, first);
         }
         Self {
             search,
