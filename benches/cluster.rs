@@ -12,6 +12,8 @@ use criterion::{Criterion, SamplingMode, Throughput};
 use quorate_command::load::Disk;
 use quorate_test_support::{json_rows, succeeds, words};
 
+mod profile;
+
 const QUORATE: &str = env!("CARGO_BIN_EXE_quorate");
 const TEMPORARY: &str = env!("CARGO_TARGET_TMPDIR");
 /// The flags that Criterion and `quorate bench` both have. Alone, they go to Criterion.
@@ -23,7 +25,7 @@ fn main() -> ExitCode {
     if has_flag_of_quorate(&arguments) {
         return quorate_bench(arguments);
     }
-    let mut criterion = Criterion::default()
+    let mut criterion = profile::criterion()
         .sample_size(SAMPLES)
         // `quorate bench` has its own warm-up and duration.
         .warm_up_time(Duration::from_nanos(1))

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use criterion::{Criterion, SamplingMode, Throughput};
 use futures_util::future::join_all;
+use quorate_command::load::Disk;
 use quorate_node::key_value::{self, MemberSettings, Session};
 use quorate_node::runtime::{Readiness, Site};
 use quorate_node::state_machine::{Client, Cluster, ProcessId, StateMachine};
@@ -18,6 +19,8 @@ use quorate_node::transport::{Address, bind};
 use quorate_test_support::{PATIENCE, free_addresses};
 use tokio::runtime::{Builder, Runtime};
 use tokio_util::sync::CancellationToken;
+
+mod profile;
 
 const CLUSTER: &str = "benchmark";
 const NODES: u16 = 3;
@@ -187,6 +190,7 @@ fn measure<N>(criterion: &mut Criterion, name: &str, start: impl AsyncFn(&Path) 
     group.bench_function(name, |bencher| {
         // Nothing starts for a benchmark that is only listed, or that the filter excludes.
         let contender = contender.get_or_insert_with(|| {
+            eprintln!("\n{}", Disk::measure(directory.path()).expect("a disk"));
             let mut contender = event_loop.block_on(start(directory.path()));
             // The first writes wait for the election.
             event_loop.block_on(contender.put(1));
@@ -212,7 +216,7 @@ fn compare(criterion: &mut Criterion) {
 }
 
 fn main() {
-    let mut criterion = Criterion::default().configure_from_args();
+    let mut criterion = profile::criterion().configure_from_args();
     compare(&mut criterion);
     criterion.final_summary();
 }

@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
-use criterion::{Criterion, criterion_group, criterion_main};
+use criterion::{criterion_group, criterion_main};
 
 mod compared;
 mod paxos;
+#[path = "../profile.rs"]
+mod profile;
 mod raft;
 mod replicas;
 mod two_phase_commit;
@@ -13,7 +15,7 @@ mod two_phase_commit;
 criterion_group! {
     name = benches;
     // An iteration takes microseconds, so these times suffice. Flags override them.
-    config = Criterion::default()
+    config = profile::criterion()
         .warm_up_time(Duration::from_secs(1))
         .measurement_time(Duration::from_secs(2));
     targets = compared::decisions, paxos::decrees, raft::commands, two_phase_commit::transactions

@@ -26,6 +26,9 @@ use quorate_histories::{Finding, Reading, read};
 use stateright::semantics::register::{Register as Sequential, RegisterOp, RegisterRet};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 
+#[path = "../../benches/profile.rs"]
+mod profile;
+
 #[global_allocator]
 static ALLOCATOR: PeakAlloc = PeakAlloc;
 
@@ -285,5 +288,9 @@ fn beside_stateright(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion::criterion_group!(benches, large, formats, set, etcd, beside_stateright);
+criterion::criterion_group! {
+    name = benches;
+    config = profile::criterion();
+    targets = large, formats, set, etcd, beside_stateright
+}
 criterion::criterion_main!(benches);

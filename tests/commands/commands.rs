@@ -22,6 +22,7 @@ mod ledger;
 mod linked;
 mod load;
 mod members;
+mod metrics;
 mod multi_paxos;
 mod negotiation;
 mod objects;

@@ -50,6 +50,8 @@ use stateright::{Checker, Model as StaterightModel};
 mod actors;
 mod gray_lamport;
 mod paxos_register;
+#[path = "../../../benches/profile.rs"]
+mod profile;
 mod selection;
 
 use gray_lamport::TwoPhase;
@@ -415,15 +417,9 @@ fn walks(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(
-    benches,
-    small,
-    large,
-    subsumption,
-    liveness,
-    switch,
-    actor_model_of_a_user,
-    raft_actors,
-    walks
-);
+criterion_group! {
+    name = benches;
+    config = profile::criterion();
+    targets = small, large, subsumption, liveness, switch, actor_model_of_a_user, raft_actors, walks
+}
 criterion_main!(benches);

@@ -12,7 +12,9 @@ use std::{fs, io, process};
 
 use quorate::protocol::{ProcessId, Protocol};
 
+use super::client::check_clients;
 use super::counts::Counts;
+use super::in_memory::is_in_memory;
 use super::server::Measuring;
 use super::{Deployment, Error, Server, Throughput, address_of};
 use crate::links::DelayedNetwork;
@@ -52,7 +54,8 @@ impl Default for Bench {
 }
 
 impl Bench {
-    /// Sets the number of clients. Each sends its next request once the previous one is answered.
+    /// Sets the number of clients, from 1 to 100,000. Each sends its next request once the previous
+    /// one is answered.
     pub fn clients(mut self, count: usize) -> Self {
         self.clients = count;
         self
@@ -86,7 +89,7 @@ impl Bench {
     }
 
     /// Sets the directory below which the nodes keep their stores until the benchmark ends. The
-    /// default is the working directory. On an in-memory file system, syncs take no time.
+    /// default is the working directory. An in-memory file system is refused.
     pub fn directory(mut self, directory: impl AsRef<Path>) -> Self {
         directory.as_ref().clone_into(&mut self.directory);
         self
@@ -114,16 +117,37 @@ pub struct Measurement {
     pub messages_per_request: f64,
     /// The syncs of all nodes for each request.
     pub syncs_per_request: f64,
+    /// Whether most requests waited for neither a message nor a sync. The throughput then says
+    /// nothing about agreement. Single-decree Paxos, for example, only repeats its decision.
+    pub is_answered_from_memory: bool,
 }
 
 impl Display for Measurement {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "{}; {:.1} messages and {:.1} syncs for each request",
-            self.throughput, self.messages_per_request, self.syncs_per_request
-        )
+            "{}; {} messages and {} syncs for each request",
+            self.throughput,
+            significant(self.messages_per_request),
+            significant(self.syncs_per_request)
+        )?;
+        if self.is_answered_from_memory {
+            f.write_str(
+                ". This measures no agreement: the nodes answer most requests from memory, as \
+                 when they repeat an earlier decision",
+            )?;
+        }
+        Ok(())
     }
+}
+
+/// A count with at least two significant digits.
+fn significant(count: f64) -> String {
+    if count == 0.0 {
+        return "0".to_owned();
+    }
+    let decimals = (1.0 - count.log10().floor()).max(1.0) as usize;
+    format!("{count:.decimals$}")
 }
 
 impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
@@ -136,7 +160,8 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     ///
     /// # Errors
     ///
-    /// If a setting is invalid, a node cannot start, or a request gets no answer in time.
+    /// If a setting is invalid, the [directory](Bench::directory) is not on a disk, a node cannot
+    /// start, or a request gets no answer in time.
     ///
     /// # Panics
     ///
@@ -149,9 +174,11 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
         let Some(clients) = NonZeroUsize::new(bench.clients) else {
             return Err(Error::Setting("a benchmark needs a client".to_owned()));
         };
+        check_clients(clients)?;
         if let Some(leader) = bench.leader {
             address_of(&self.addresses, leader)?;
         }
+        require_disk(&bench.directory)?;
         let scratch = Scratch::create(&bench.directory)?;
         let cluster = LocalCluster::start(self, bench, &scratch.0)?;
         let sent = Cell::new(0);
@@ -231,10 +258,16 @@ impl<P: Protocol + Clone + Send + 'static> LocalCluster<P> {
         let (messages, syncs) = (sum(Counts::messages), sum(Counts::syncs));
         let throughput = client.measure(clients, duration, |_| next())?;
         let per_request = |count: u64| count as f64 / throughput.requests as f64;
+        let messages_per_request = per_request(sum(Counts::messages) - messages);
+        let syncs_per_request = per_request(sum(Counts::syncs) - syncs);
+        // A batch has at most one request of each client, so this bounds the share of requests that
+        // have waited for a message or a sync.
+        let waiting_share_max = (messages_per_request + syncs_per_request) * clients.get() as f64;
         Ok(Measurement {
             throughput,
-            messages_per_request: per_request(sum(Counts::messages) - messages),
-            syncs_per_request: per_request(sum(Counts::syncs) - syncs),
+            messages_per_request,
+            syncs_per_request,
+            is_answered_from_memory: waiting_share_max < 0.5,
         })
     }
 
@@ -262,6 +295,20 @@ impl<P: Protocol + Clone + Send + 'static> LocalCluster<P> {
                 Err(error) => return Err(error),
             }
         }
+    }
+}
+
+fn require_disk(directory: &Path) -> Result<(), Error> {
+    let name = directory.display();
+    match is_in_memory(directory) {
+        Ok(false) => Ok(()),
+        Ok(true) => Err(Error::Setting(format!(
+            "{name} is on an in-memory file system, where nothing is synced: pass a directory on \
+             a disk to `Bench::directory`"
+        ))),
+        Err(error) => Err(Error::Setting(format!(
+            "cannot create a directory in {name}: {error}"
+        ))),
     }
 }
 

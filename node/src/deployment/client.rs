@@ -73,13 +73,15 @@ impl<P: Protocol> Client<P> {
     ///
     /// # Errors
     ///
-    /// If any request fails. The measurement stops at the first error.
+    /// If there are more than 100,000 clients, or any request fails. The measurement stops at the
+    /// first error.
     pub fn measure(
         &self,
         clients: NonZeroUsize,
         duration: Duration,
         request: impl Fn(u64) -> (ProcessId, P::Request),
     ) -> Result<Throughput, Error> {
+        check_clients(clients)?;
         let (start, sequence) = (now(), Cell::new(0));
         let client = async || {
             let mut latencies = Vec::new();
@@ -145,6 +147,16 @@ impl<P: Protocol> Client<P> {
         };
         Err(failure(error))
     }
+}
+
+/// Refuses a measurement whose clients could exhaust the memory.
+pub(super) fn check_clients(clients: NonZeroUsize) -> Result<(), Error> {
+    const CLIENTS_MAX: usize = 100_000;
+    if clients.get() > CLIENTS_MAX {
+        let why = format!("a measurement has at most {CLIENTS_MAX} clients");
+        return Err(Error::Setting(why));
+    }
+    Ok(())
 }
 
 /// Decodes a response, apart from its output.

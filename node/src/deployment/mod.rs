@@ -40,6 +40,7 @@ mod bench;
 mod client;
 mod counts;
 mod error;
+mod in_memory;
 mod server;
 mod service;
 mod stores;
@@ -47,6 +48,8 @@ mod stores;
 pub use bench::{Bench, Measurement};
 pub use client::{Client, Throughput};
 pub use error::Error;
+#[doc(hidden)]
+pub use in_memory::is_in_memory;
 pub use server::Server;
 pub(crate) use stores::Stores;
 

@@ -26,6 +26,9 @@ pub struct DelayedNetwork {
 }
 
 impl DelayedNetwork {
+    /// The name of the proxies' threads, by which a benchmark tells their work from its clients'.
+    pub const THREAD_NAME: &str = "quorate-delay";
+
     /// Starts the proxies for the nodes at `addresses`. `delay` takes the indexes of two nodes, the
     /// lower one first, and returns the one-way delay of both directions.
     ///
@@ -42,11 +45,15 @@ impl DelayedNetwork {
                 *cell = delay(from.min(to), from.max(to));
             }
         }
-        let runtime = Builder::new_current_thread().enable_all().build()?;
+        let runtime = Builder::new_current_thread()
+            .thread_name(Self::THREAD_NAME)
+            .enable_all()
+            .build()?;
         let (stop, stopped) = oneshot::channel();
         let (send_routes, routes) = mpsc::channel();
         let addresses = addresses.to_vec();
-        thread::Builder::new().spawn(move || {
+        let thread = thread::Builder::new().name(Self::THREAD_NAME.to_owned());
+        thread.spawn(move || {
             runtime.block_on(async {
                 let mut proxies = BTreeMap::new();
                 // Both fail only once the network has been dropped.

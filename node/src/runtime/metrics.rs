@@ -22,9 +22,16 @@ pub(super) struct Metrics {
 
 impl Metrics {
     pub(super) fn new() -> Self {
-        // The services increment this counter. Register it at zero, so that an alert can see its
-        // first increase.
-        counter!("quorate_requests_shed_total").increment(0);
+        // Other modules increment these counters. Register them at zero, so that an alert can see
+        // their first increase.
+        for name in [
+            "quorate_requests_denied_total",
+            "quorate_requests_shed_total",
+            "quorate_slow_steps_total",
+            "quorate_snapshots_refused_total",
+        ] {
+            counter!(name).increment(0);
+        }
         Self {
             turns: counter!("quorate_turns_total"),
             turn_seconds: histogram!("quorate_turn_seconds"),

@@ -1,12 +1,13 @@
-//! The directory of a benchmark that ends early.
+//! The directory and the results of a benchmark that ends early.
 
 use std::fs;
+use std::io::read_to_string;
 use std::os::unix::process::ExitStatusExt;
 
-use quorate_test_support::{Running, Text, quorate};
+use quorate_test_support::{Running, Text, command_of, current_program, fails, quorate};
 use rustix::process::Signal;
 
-use super::Site;
+use super::{Site, json_lines};
 
 /// A benchmark that is measuring, and goes on for long.
 fn endless(site: &Site, flags: &str, progress: &str) -> Running {
@@ -68,4 +69,42 @@ fn the_leftovers_of_a_killed_benchmark_are_removed_unless_the_user_has_added_a_f
     let (_, errors) = site.run("--nodes 1");
     errors.assert_contains("an earlier benchmark left behind");
     assert!(!site.path("quorate-bench").exists());
+}
+
+#[test]
+fn an_interrupted_benchmark_shows_its_finished_rounds_and_keeps_the_old_baseline() {
+    let site = Site::new();
+    fs::write(site.path("base"), "old").unwrap();
+    let flags = "--nodes 1 --rounds 1000 --json --save-baseline base";
+    let mut bench = Running::start_piped(site.command(flags));
+    let output = bench.child.stdout.take().unwrap();
+    bench.says("round 2 of");
+    assert_interrupted(&site, bench, Signal::INT);
+    let rows = json_lines(&read_to_string(output).unwrap());
+    assert_eq!(rows.len(), 2, "{rows:?}");
+    assert!((1..1000).contains(&rows[0]["rounds"].as_u64().unwrap()));
+    assert_eq!(fs::read_to_string(site.path("base")).unwrap(), "old");
+}
+
+#[test]
+fn an_interrupted_round_shows_its_finished_measurements() {
+    let site = Site::new();
+    let flags = format!("--nodes 1 --clients 1{}", ",2".repeat(1000));
+    let mut bench = Running::start_piped(site.command(&flags));
+    let output = bench.child.stdout.take().unwrap();
+    bench.says("with 2 clients");
+    assert_interrupted(&site, bench, Signal::INT);
+    read_to_string(output).unwrap().assert_contains("Raft");
+}
+
+#[test]
+#[ignore = "needs root: .ci/nightly runs it"]
+fn a_file_system_in_memory_is_refused_if_its_mount_point_has_a_space() {
+    let site = Site::new();
+    fs::create_dir(site.path("a b")).unwrap();
+    let script = "mount -t tmpfs tmpfs 'a b' && \
+        exec \"$0\" bench --directory 'a b/data' --nodes 1 --clients 1 --seconds 0.1 --keys 1";
+    let mut bench = command_of("unshare", ["--mount", "sh", "-c", script]);
+    bench.arg(current_program()).current_dir(site.path(""));
+    fails(bench, "where nothing is synced");
 }

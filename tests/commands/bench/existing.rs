@@ -1,6 +1,8 @@
 //! Benchmarks of a cluster that already runs.
 
-use quorate_test_support::{Cluster, Running, Text, eventually};
+use std::fs;
+
+use quorate_test_support::{Cluster, Running, Text, eventually, fails, in_shell};
 use rustix::process::Signal;
 
 use super::{Site, number};
@@ -76,4 +78,21 @@ fn a_cluster_whose_objects_cannot_be_deleted_is_refused() {
     site.refuses(&config, 1, "accounts could not be deleted");
     cluster.edit("two-phase-commit", "paxos");
     site.refuses(&config, 1, "registers could not be deleted");
+}
+
+#[test]
+fn a_file_that_cannot_be_written_completely_keeps_its_old_contents() {
+    let (_cluster, mut running, config) = target(&[]);
+    let site = Site::new();
+    for flag in ["--save-baseline", "--report", "--plot", "--history"] {
+        fs::write(site.path("file"), "old").unwrap();
+        let bench = site.command(&format!("{config} --rounds 1 {flag} file"));
+        let mut limited = in_shell("trap '' XFSZ; ulimit -f 0", &bench);
+        limited.current_dir(site.path(""));
+        fails(limited, "File too large");
+        let contents = fs::read_to_string(site.path("file")).unwrap();
+        assert_eq!(contents, "old", "{flag}");
+        assert_eq!(site.path("").read_dir().unwrap().count(), 1, "{flag}");
+    }
+    running.stop();
 }

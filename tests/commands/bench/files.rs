@@ -1,47 +1,16 @@
 //! Baselines and reports.
 
 use std::fs;
+use std::net::TcpListener;
 
-use quorate_test_support::Text;
-use serde_json::{Value, json};
+use quorate_test_support::{Text, fails};
+use serde_json::Value;
 
-use super::{Site, json_lines, number};
+use super::{Site, number};
 
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn a_run_is_compared_with_a_saved_baseline_and_warns_of_other_conditions() {
+/// Returns the rows of a run that is compared with this baseline.
+fn assert_is_compared_with(saved: &str) -> Vec<Value> {
     let site = Site::new();
-    let rows = site.rows("--nodes 1 --rounds 1 --save-baseline base");
-    let mut saved: Value = serde_json::from_slice(&fs::read(site.path("base")).unwrap()).unwrap();
-    let figure = "operations_per_second_range";
-    assert_eq!(saved["rows"][0]["work"], "put");
-    assert!(
-        (number(&saved["rows"][0][figure]["max"]) - number(&rows[0][figure]["max"])).abs() < 1e-6
-    );
-    for (row, rate) in [(0, 1e-3), (1, 1e12)] {
-        saved["rows"][row][figure] = json!({"min": rate, "median": rate, "max": rate});
-        saved["rows"][row]["rounds"] = 3.into();
-    }
-    saved["machine"]["cores"] = "999".into();
-    fs::write(site.path("base"), saved.to_string()).unwrap();
-
-    let (output, errors) = site.run("--nodes 1 --value-bytes 8 --baseline base --json");
-    let rows = json_lines(&output);
-    let verdicts = Vec::from_iter(rows.iter().map(|row| &row["baseline"]["verdict"]));
-    assert_eq!(verdicts, ["faster", "slower"]);
-    let ratio = number(&rows[0]["baseline"]["operations_per_second_ratio"]);
-    assert!((ratio * 1e-3 - number(&rows[0]["operations_per_second"])).abs() < 1e-6);
-    let warnings = errors.lines().filter(|line| line.contains("differs in"));
-    let [workload, machine] = Vec::from_iter(warnings)[..] else {
-        panic!("{errors}");
-    };
-    workload.assert_contains("value size: 256 bytes then, 8 bytes now");
-    machine.assert_contains("machine differs in cores: 999 then");
-}
-
-#[test]
-fn a_run_is_compared_with_a_baseline_that_d242f2b_has_saved() {
-    let (site, saved) = (Site::new(), include_str!("../../fixtures/baseline-1.json"));
     fs::write(site.path("base"), saved).unwrap();
     let saved: Value = serde_json::from_str(saved).unwrap();
     let rows = site.rows("--nodes 1 --rounds 1 --baseline base");
@@ -51,6 +20,18 @@ fn a_run_is_compared_with_a_baseline_that_d242f2b_has_saved() {
         let ratio = number(&row["baseline"]["operations_per_second_ratio"]);
         assert!((ratio * old / number(&row["operations_per_second"]) - 1.0).abs() < 1e-6);
     }
+    rows
+}
+
+#[test]
+fn a_run_is_compared_with_a_baseline_that_d242f2b_has_saved() {
+    assert_is_compared_with(include_str!("../../fixtures/baseline-1.json"));
+}
+
+#[test]
+fn a_run_is_compared_with_the_counts_in_a_baseline_of_version_2() {
+    let rows = assert_is_compared_with(include_str!("../../fixtures/baseline-2.json"));
+    assert!(number(&rows[0]["baseline"]["syncs"]["before"]) > 0.0);
 }
 
 #[test]
@@ -84,7 +65,7 @@ fn files_that_cannot_be_used_are_refused_before_measuring_and_stay_unchanged() {
         ("other", "{}"),
         (
             "later",
-            r#"{"format": "quorate-bench-baseline", "version": 2}"#,
+            r#"{"format": "quorate-bench-baseline", "version": 3}"#,
         ),
         (
             "partial",
@@ -100,7 +81,7 @@ fn files_that_cannot_be_used_are_refused_before_measuring_and_stay_unchanged() {
         ("--baseline other --report new", "not a file that"),
         (
             "--baseline later",
-            "it has version 2, and this program reads",
+            "it has version 3, and this program reads",
         ),
         ("--baseline partial", "it is damaged: missing field"),
         ("--report missing/page", "cannot write missing/page"),
@@ -115,4 +96,15 @@ fn files_that_cannot_be_used_are_refused_before_measuring_and_stay_unchanged() {
         assert_eq!(fs::read_to_string(site.path(name)).unwrap(), contents);
     }
     assert!(!site.path("new").exists());
+}
+
+#[test]
+fn a_run_that_records_nothing_keeps_the_old_history() {
+    let site = Site::new();
+    fs::write(site.path("history"), "old").unwrap();
+    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = taken.local_addr().unwrap().port();
+    let flags = format!("--nodes 1 --port {port} --history history");
+    fails(site.command(&flags), "cannot listen");
+    assert_eq!(fs::read_to_string(site.path("history")).unwrap(), "old");
 }

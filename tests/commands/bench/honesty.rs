@@ -10,7 +10,7 @@ use quorate_command::load::{Load, Pacing, Sample, disagree, is_stall};
 use quorate_node::transport::Address;
 use quorate_test_support::Text;
 
-use super::{Site, json_lines};
+use super::{Site, json_lines, number};
 
 async fn sample(metrics: &[Address], operation: impl AsyncFn(&mut ()) -> io::Result<()>) -> Sample {
     let load = Load {
@@ -123,4 +123,15 @@ fn every_read_finds_a_value_during_concurrent_writes_and_at_lagging_replicas() {
         let flags = "--read-percent 50 --clients 32 --delay-ms 5";
         assert_every_read_finds_a_value(&format!("--protocol {protocol} {flags}"));
     }
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn the_work_of_the_delay_proxies_is_not_counted_as_that_of_the_clients() {
+    // A write takes dozens of delayed messages between the nodes, but only one request.
+    let flags = "--protocol paxos --nodes 5 --delay-ms 1 --read-percent 0 --seconds 0.5";
+    let row = &Site::new().rows(flags)[0];
+    let clients = number(&row["client_cpu_microseconds_per_operation"]);
+    let nodes = number(&row["cpu_microseconds_per_operation"]);
+    assert!(clients < nodes / 4.0, "{row}");
 }

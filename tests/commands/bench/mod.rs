@@ -7,13 +7,17 @@ use quorate_test_support::quorate;
 use serde_json::Value;
 use tempfile::TempDir;
 
+mod baselines;
 mod comparison;
 mod delays;
 mod directory;
 mod existing;
 mod files;
 mod honesty;
+mod limits;
 mod lists;
+mod profiles;
+mod significance;
 mod workloads;
 
 /// A directory on a disk, in which short benchmarks run.

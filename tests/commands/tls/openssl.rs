@@ -141,7 +141,7 @@ fn both_ports_require_tls_1_3_and_a_certificate() {
     );
     let response = request(&cluster, port + 1, reader);
     assert!(
-        response.contains("quorate_certificate_expiry"),
+        response.contains("quorate_certificate_expiry") && response.contains("quorate_map_hash"),
         "{response}"
     );
     let response = request(

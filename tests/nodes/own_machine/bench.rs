@@ -23,7 +23,7 @@ fn answers<P: Log>(request: &Request<Jobs>, output: &P::Output) -> bool {
 
 /// Sends every request to `target`, and asserts that no file stays behind.
 fn measure<P: Log>(bench: Bench, target: u16, timeout: Duration) -> Result<Measurement, Error> {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let addresses = ["one.invalid:1", "two.invalid:1", "three.invalid:1"];
     let deployment = Deployment::new("jobs", P::of(3), addresses, answers::<P>).unwrap();
     let bench = bench
@@ -42,6 +42,7 @@ fn the_chosen_leader_waits_for_its_links_and_its_work_is_counted<P: Log>() {
     let bench = Bench::default().leader(ProcessId(2)).delays(delay);
     let measured = measure::<P>(bench, 2, Duration::from_secs(20)).unwrap();
     assert!(measured.throughput.median >= 2 * DELAY, "{measured}");
+    assert!(!measured.to_string().contains("repeat"), "{measured}");
     // A commit needs a request to each follower, a response, and syncs on a majority.
     assert!(measured.messages_per_request >= 3.0, "{measured}");
     assert!(

@@ -1,6 +1,7 @@
 //! A user's state machine on real disks and sockets, in a `Deployment` and in the service.
 
 mod bench;
+mod bench_honesty;
 mod causes;
 pub mod deployed;
 mod deployment_faults;

@@ -7,6 +7,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use clap::error::ErrorKind;
 use quorate_command::load::has_proc;
 
 pub(crate) use self::arguments::Arguments;
@@ -17,14 +18,17 @@ use super::output::{Exit, note};
 
 mod arguments;
 mod baseline;
+mod comparison;
 mod cut;
 mod delay;
 mod existing;
 mod failover;
 mod kinds;
+mod limits;
 mod local;
 mod message_delays;
 mod plan;
+mod probes;
 mod publish;
 mod replacement;
 mod report;
@@ -34,6 +38,7 @@ mod rows;
 mod runner;
 mod scratch;
 mod setup;
+mod significance;
 mod snapshots;
 mod summary;
 mod sweep;
@@ -45,6 +50,9 @@ const LOG_LINES_SHOWN: usize = 100;
 
 /// Measures, and prints the results.
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
+    if let Err(reason) = limits::check(arguments) {
+        clap::Error::raw(ErrorKind::ValueValidation, reason + "\n").exit();
+    }
     arguments.check()?;
     let runner = Runner::new().context("cannot handle SIGINT and SIGTERM")?;
     if let Some(file) = &arguments.config {

@@ -60,9 +60,14 @@ impl Workload {
         self.compares_services || self.read_percent.is_some()
     }
 
+    /// About the size of an object with its value.
+    pub(crate) fn object_bytes(&self) -> usize {
+        self.value_bytes + OBJECT_BYTES
+    }
+
     /// The number of the `keys` objects that are written in advance. Only those are read.
     fn preloaded(&self, keys: u64) -> u64 {
-        let fitting = PRELOADED_BYTES / self.value_bytes.saturating_add(OBJECT_BYTES);
+        let fitting = PRELOADED_BYTES / self.object_bytes();
         match self.reads_all() {
             true => keys,
             false => keys.min(fitting.max(1) as u64),

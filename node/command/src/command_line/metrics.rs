@@ -4,10 +4,13 @@ use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
 use anyhow::Result;
-use metrics::{describe_counter, describe_gauge, describe_histogram, gauge};
+use metrics::{counter, describe_counter, describe_gauge, describe_histogram, gauge};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 use tokio::task::spawn_blocking;
+
+/// Two values of this gauge can confirm a guess of what was written between them.
+const MAP_HASH: &str = "quorate_map_hash";
 
 const COUNTERS: &[(&str, &str)] = &[
     (
@@ -37,6 +40,14 @@ const COUNTERS: &[(&str, &str)] = &[
     ),
     ("quorate_requests_total", "Requests received from clients."),
     (
+        "quorate_slow_steps_total",
+        "Iterations of the event loop that took more than half an election timeout.",
+    ),
+    (
+        "quorate_snapshots_refused_total",
+        "Snapshots and checkpoints that could not replace the log.",
+    ),
+    (
         "quorate_snapshots_total",
         "Snapshots that have replaced the replicated log.",
     ),
@@ -54,7 +65,7 @@ const GAUGES: &[(&str, &str)] = &[
         "Bytes that must be freed on the disk before the node accepts writes again.",
     ),
     (
-        "quorate_map_hash",
+        MAP_HASH,
         "Upper 53 bits of the hash of all keys and values at the commit index.",
     ),
     ("quorate_multi_paxos_ballot", "The highest promised ballot."),
@@ -124,11 +135,15 @@ const SUMMARIES: &[(&str, &str)] = &[
 
 /// The recorded metrics of this process.
 #[derive(Clone)]
-pub(crate) struct Metrics(Arc<Mutex<PrometheusHandle>>);
+pub(crate) struct Metrics {
+    handle: Arc<Mutex<PrometheusHandle>>,
+    may_reveal_data: bool,
+}
 
 impl Metrics {
-    /// Starts recording. A process can do this only once.
-    pub(crate) fn install() -> Result<Self> {
+    /// Starts recording. A process can do this only once. Unless `may_reveal_data`, reports omit
+    /// the hash of the keys and values.
+    pub(crate) fn install(may_reveal_data: bool) -> Result<Self> {
         let handle = PrometheusBuilder::new().install_recorder()?;
         for &(name, help) in COUNTERS {
             describe_counter!(name, help);
@@ -141,13 +156,17 @@ impl Metrics {
         }
         let start = UNIX_EPOCH.elapsed().unwrap_or_default();
         gauge!("quorate_start_timestamp_seconds").set(start.as_secs_f64());
-        Ok(Self(Arc::new(Mutex::new(handle))))
+        counter!("quorate_log_lines_dropped_total").increment(0);
+        Ok(Self {
+            handle: Arc::new(Mutex::new(handle)),
+            may_reveal_data,
+        })
     }
 
     /// Folds recent samples into their summaries. Under load this takes tens of milliseconds, so
     /// another thread does it. Returns `None` if that thread has panicked.
     pub(crate) async fn summarise(&self) -> Option<OwnedMutexGuard<PrometheusHandle>> {
-        let handle = Arc::clone(&self.0).lock_owned().await;
+        let handle = Arc::clone(&self.handle).lock_owned().await;
         let summarised = spawn_blocking(move || {
             handle.run_upkeep();
             handle
@@ -158,6 +177,20 @@ impl Metrics {
     /// All metrics in Prometheus's text format. They are read on the node's thread, between two
     /// iterations of its event loop, so that all counters and gauges describe the same moment.
     pub(crate) async fn report(&self) -> Option<String> {
-        Some(self.summarise().await?.render())
+        let rendered = self.summarise().await?.render();
+        // The exporter ends each metric with an empty line.
+        let metrics = rendered.split_inclusive("\n\n");
+        let shown = metrics.filter(|metric| self.may_reveal_data || !metric.contains(MAP_HASH));
+        Some(shown.map(with_unknown_quantiles).collect())
+    }
+}
+
+/// The exporter reports each quantile of a summary without recent samples as 0, so a hung disk would
+/// look fast. Prometheus's convention is NaN.
+fn with_unknown_quantiles(metric: &str) -> String {
+    if metric.contains("{quantile=\"1\"} 0\n") {
+        metric.replace("} 0\n", "} NaN\n")
+    } else {
+        metric.to_owned()
     }
 }

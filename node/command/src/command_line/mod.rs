@@ -38,6 +38,7 @@ mod recover;
 mod relocate;
 mod relocation;
 mod renewal;
+mod result_file;
 mod roster_file;
 mod running;
 mod runtime;

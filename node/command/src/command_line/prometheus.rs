@@ -32,6 +32,7 @@ const TIME_MAX: Duration = Duration::from_secs(5);
 const SUMMARY: Duration = Duration::from_secs(5);
 
 /// Measures from now on, and answers at this address. With `tls`, callers need a certificate.
+/// `is_data_protected` says whether the node's clients need one.
 ///
 /// # Errors
 ///
@@ -40,10 +41,11 @@ pub(crate) async fn serve(
     address: &Address,
     allows_remote: bool,
     tls: Option<Tls>,
+    is_data_protected: bool,
     readiness: Readiness,
 ) -> Result<()> {
     let listener = transport::bind(address, allows_remote).await?;
-    let measured = Metrics::install()?;
+    let measured = Metrics::install(tls.is_some() || !is_data_protected)?;
     tokio::spawn(answer_all(listener, tls, measured.clone(), readiness));
     tokio::spawn(async move {
         let mut summary = interval(SUMMARY);

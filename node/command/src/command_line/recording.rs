@@ -1,15 +1,21 @@
 //! Load whose history is recorded: who the clients are, and values that are easily judged.
 
 use std::cell::Cell;
-use std::path::Path;
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Error, Result};
 use bytes::Bytes;
 use quorate_command::history::{End, Operation, Recorder};
 
+use super::result_file::{is_stream, unfinished, writable};
+
 /// A history in the making. All clients are in one thread.
 pub(super) struct Recording {
     recorder: Recorder,
+    /// The file that the history replaces at the end. A pipe has none.
+    file: Option<PathBuf>,
     values: Cell<u64>,
     processes: Cell<u64>,
 }
@@ -19,9 +25,15 @@ const FILLER: u8 = b'.';
 
 impl Recording {
     pub(super) fn create(path: &Path) -> Result<Self> {
-        let recorder = Recorder::create(path).with_context(|| format!("{}", path.display()))?;
+        let what = || format!("cannot write {}", path.display());
+        let mut file = None;
+        if !is_stream(path) {
+            file = Some(writable(path).with_context(what)?);
+        }
+        let written = file.as_deref().map_or(path.to_owned(), unfinished);
         Ok(Self {
-            recorder,
+            recorder: Recorder::create(&written).with_context(what)?,
+            file,
             values: Cell::new(0),
             processes: Cell::new(0),
         })
@@ -70,9 +82,29 @@ impl Recording {
         Ok(value)
     }
 
+    /// Completes the history. The old file stays if nothing was recorded, or a write has failed.
     pub(super) fn finish(&self) -> Result<()> {
-        Ok(self.recorder.flush()?)
+        let flushed = self.recorder.flush();
+        let Some(file) = &self.file else {
+            return Ok(flushed?);
+        };
+        let replaced = flushed.and_then(|()| replace_unless_empty(file));
+        // After a replacement, nothing is left to remove.
+        let _ = fs::remove_file(unfinished(file));
+        replaced.with_context(|| format!("cannot write {}", file.display()))
     }
+}
+
+fn replace_unless_empty(file: &Path) -> io::Result<()> {
+    let new = File::open(unfinished(file))?;
+    if new.metadata()?.len() == 0 {
+        return Ok(());
+    }
+    if let Ok(old) = file.metadata() {
+        new.set_permissions(old.permissions())?;
+    }
+    new.sync_all()?;
+    fs::rename(unfinished(file), file)
 }
 
 fn unfilled(value: &[u8]) -> &[u8] {

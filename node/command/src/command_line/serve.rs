@@ -212,6 +212,7 @@ async fn serve(arguments: &Arguments, cluster: &Cluster) -> Result<()> {
             address,
             cluster.allows_remote_metrics(),
             tls,
+            cluster.tls.is_some(),
             readiness.clone(),
         )
         .await;

@@ -9,6 +9,8 @@ use std::time::{Duration, Instant};
 
 use procfs_core::process::{Schedstat, Status};
 use procfs_core::{FromRead, MountEntry};
+use quorate_node::deployment::is_in_memory;
+use quorate_node::links::DelayedNetwork;
 
 /// How often the disk is tried.
 const SYNCS: u32 = 200;
@@ -32,10 +34,10 @@ impl Disk {
     /// If it cannot be written to, what is mounted is not known, or it is in memory, where nothing is synced.
     pub fn measure(directory: &Path) -> io::Result<Self> {
         let file_system = file_system(directory)?;
-        if file_system == "tmpfs" || file_system == "ramfs" {
+        if is_in_memory(directory)? {
             return Err(io::Error::other(format!(
                 "{} is on an in-memory file system ({file_system}), where nothing is synced: use \
-                 a directory on a disk",
+                 a --directory on a disk",
                 directory.display()
             )));
         }
@@ -88,14 +90,15 @@ fn file_system(directory: &Path) -> io::Result<String> {
     let mounts = Vec::<MountEntry>::from_file("/proc/mounts").map_err(io::Error::other)?;
     let around = mounts
         .into_iter()
-        .filter(|it| directory.starts_with(&it.fs_file));
+        // The parser decodes every escape except that of a space.
+        .filter(|it| directory.starts_with(it.fs_file.replace(r"\040", " ")));
     match around.max_by_key(|it| it.fs_file.len()) {
         Some(nearest) => Ok(nearest.fs_vfstype),
         None => Err(io::Error::other("cannot determine the file system")),
     }
 }
 
-/// The time that these processes have had on processors.
+/// The time that these processes have had on processors, apart from their delay proxies.
 ///
 /// # Errors
 ///
@@ -105,8 +108,12 @@ pub(super) fn cpu_time(processes: &[u32]) -> io::Result<Duration> {
     let mut nanoseconds = 0;
     for process in processes {
         for thread in fs::read_dir(format!("/proc/{process}/task"))? {
+            let thread = thread?.path();
             // A thread may have ended meanwhile.
-            if let Ok(times) = Schedstat::from_file(thread?.path().join("schedstat")) {
+            if let Ok(name) = fs::read_to_string(thread.join("comm"))
+                && name.trim_end() != DelayedNetwork::THREAD_NAME
+                && let Ok(times) = Schedstat::from_file(thread.join("schedstat"))
+            {
                 nanoseconds += times.sum_exec_runtime;
             }
         }

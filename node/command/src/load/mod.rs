@@ -206,6 +206,17 @@ fn cpu_seconds(processes: &[u32]) -> std::io::Result<f64> {
     }
 }
 
+/// A number of messages or syncs per operation, for a table. Only zero is shown as zero.
+pub fn count_cell(count: f64) -> String {
+    match count {
+        0.0 => "0".to_owned(),
+        ..0.01 => "<0.01".to_owned(),
+        ..0.1 => format!("{count:.3}"),
+        ..10.0 => format!("{count:.2}"),
+        _ => format!("{count:.1}"),
+    }
+}
+
 /// The results as a table for people.
 pub fn table(measured: &[Measured]) -> Table {
     let mut table = Table::new();
@@ -240,7 +251,7 @@ pub fn table(measured: &[Measured]) -> Table {
             format!("{:.1}", row.client_cpu_microseconds_per_operation),
         ];
         let counts = [row.syncs_per_operation, row.messages_per_operation];
-        let cell = |count: Option<f64>| count.map_or("-".to_owned(), |it| format!("{it:.2}"));
+        let cell = |count: Option<f64>| count.map_or("-".to_owned(), count_cell);
         cells.extend(counts.map(cell).into_iter().take(counted.len()));
         table.add_row(cells);
     }

@@ -7,9 +7,11 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use clap::ValueEnum;
-use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use clap::builder::{PossibleValue, PossibleValuesParser, RangedU64ValueParser, TypedValueParser};
+use quorate::protocol::ProcessSet;
 use quorate::timing::ROUND_TRIP_MAX;
 use quorate_command::load::{Pacing, free_ports};
+use quorate_node::key_value::VALUE_MAX;
 
 use super::cut::Way;
 use super::sweep::Sweep;
@@ -29,6 +31,11 @@ const ALL: [Protocol; 4] = [
 ];
 /// With a longer delay, Raft's clients would resend requests that are merely slow.
 const DELAY_MILLISECONDS_MAX: f64 = 200.0;
+const CLIENTS_MAX: u64 = 100_000;
+/// A node accepts 1,024 connections, and the benchmark needs a few for itself.
+pub(super) const CONNECTIONS_MAX: u64 = 1000;
+const KEYS_MAX: u64 = 1_000_000_000;
+const SECONDS_MAX: f64 = 86_400.0;
 
 /// Measures throughput and latency.
 #[derive(Debug, clap::Args)]
@@ -62,7 +69,7 @@ pub(crate) struct Arguments {
     /// With --snapshots or --replacement, the default is 1000000.
     ///
     /// [default: 10000 with Raft or Multi-Paxos, otherwise 1000]
-    #[arg(long, conflicts_with_all = ["cut", "failover"], value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, conflicts_with_all = ["cut", "failover"], value_parser = clap::value_parser!(u64).range(1..=KEYS_MAX))]
     keys: Option<u64>,
     /// With --cut: how to connect the nodes.
     ///
@@ -78,22 +85,22 @@ pub(crate) struct Arguments {
     /// With a list of protocols or nodes, --config or --delay-ms, it is 1,64.
     ///
     /// [default: 1,64,256,1000]
-    #[arg(long, value_delimiter = ',')]
+    #[arg(long, value_delimiter = ',', value_parser = size(1, CLIENTS_MAX))]
     pub(super) clients: Vec<usize>,
     /// The number of connections that the clients share.
-    #[arg(long, default_value_t = 8)]
+    #[arg(long, default_value_t = 8, value_parser = size(1, CONNECTIONS_MAX))]
     pub(super) connections: usize,
     /// The duration of each measurement, excluding the warm-up.
     ///
     /// With --cut: the duration of each of the three phases.
     ///
     /// [default: 5; with a list of protocols, nodes or delays: 1]
-    #[arg(long, value_parser = crate::command_line::seconds)]
+    #[arg(long, value_parser = seconds)]
     seconds: Option<Duration>,
     /// Repeat all measurements, and report medians and ranges.
     ///
-    /// [default: 3 with such a list or a baseline, otherwise 1]
-    #[arg(long, conflicts_with_all = EXPERIMENTS, value_parser = clap::value_parser!(u16).range(1..))]
+    /// [default: 5 with a baseline, 3 with such a list, otherwise 1]
+    #[arg(long, conflicts_with_all = EXPERIMENTS, value_parser = clap::value_parser!(u16).range(1..=1000))]
     rounds: Option<u16>,
     /// Start this many operations per second, in an open loop.
     ///
@@ -129,7 +136,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "NAME", requires = "config", value_parser = security::client_name)]
     pub(super) identity: Option<String>,
     /// The size of a value in bytes.
-    #[arg(long, default_value_t = 256)]
+    #[arg(long, default_value_t = 256, value_parser = size(0, VALUE_MAX as u64))]
     pub(super) value_bytes: usize,
     /// The protocol, or a list to compare, such as raft,2pc,3pc.
     #[arg(long, default_value = "raft", value_delimiter = ',', value_parser = protocols())]
@@ -139,11 +146,12 @@ pub(crate) struct Arguments {
     /// The number of nodes. With 2PC and 3PC, all but node 0 are shards.
     ///
     /// A list, such as 3,5,7, measures each size, and plots against it.
-    #[arg(long, default_value = "3", value_delimiter = ',')]
+    #[arg(long, default_value = "3", value_delimiter = ',',
+        value_parser = clap::value_parser!(u16).range(1..=ProcessSet::PROCESSES_MAX as i64))]
     pub(super) nodes: Vec<u16>,
     /// Also count syncs and messages, at a small cost in performance.
     ///
-    /// A list of protocols, nodes or delays always counts them.
+    /// Without --config, a list or a baseline always counts them.
     #[arg(long)]
     pub(super) metrics: bool,
     /// Use mutual TLS for all connections.
@@ -196,6 +204,17 @@ fn protocols() -> impl TypedValueParser<Value = Selection> {
     })
 }
 
+fn size(min: u64, max: u64) -> RangedU64ValueParser<usize> {
+    RangedU64ValueParser::new().range(min..=max)
+}
+
+fn seconds(text: &str) -> Result<Duration, String> {
+    match text.parse() {
+        Ok(seconds @ 0.001..=SECONDS_MAX) => Ok(Duration::from_secs_f64(seconds)),
+        _ => Err(format!("expected 0.001 to {SECONDS_MAX} seconds")),
+    }
+}
+
 fn exponent(text: &str) -> Result<f64, String> {
     let exponent = text.parse().ok().filter(|it| (0.0..=10.0).contains(it));
     exponent.ok_or_else(|| "expected a number from 0 to 10".to_owned())
@@ -220,12 +239,6 @@ fn has_repetition<T: Ord>(values: &[T]) -> bool {
 impl Arguments {
     /// Refuses the combinations that the parser cannot.
     pub(super) fn check(&self) -> Result<()> {
-        if self.connections == 0 || self.clients.contains(&0) {
-            bail!("--clients and --connections must be at least 1");
-        }
-        if self.seconds().is_zero() {
-            bail!("--seconds must be greater than 0");
-        }
         if self.failover && !self.protocols().iter().all(|it| it.has_keys()) {
             bail!(
                 "--failover needs a leader: use --protocol raft, multi-paxos or raft,multi-paxos"
@@ -311,8 +324,19 @@ impl Arguments {
     }
 
     pub(super) fn rounds(&self) -> u16 {
-        let compares = self.compares() || self.baseline.is_some() || self.save_baseline.is_some();
-        self.rounds.unwrap_or(if compares { 3 } else { 1 })
+        let default = if self.has_baseline() {
+            5
+        } else if self.compares() {
+            3
+        } else {
+            1
+        };
+        self.rounds.unwrap_or(default)
+    }
+
+    /// Whether the run saves a baseline, or is compared with one.
+    pub(super) fn has_baseline(&self) -> bool {
+        self.baseline.is_some() || self.save_baseline.is_some()
     }
 
     /// The number of keys of `--snapshots` and `--replacement`.
@@ -357,7 +381,8 @@ impl Arguments {
 
     /// A new local cluster of one of the chosen protocols.
     pub(super) fn cluster(&self, protocol: Protocol, nodes: u16) -> Result<Cluster> {
-        let metrics = self.metrics || self.kinds || self.snapshots || self.compares();
+        let metrics =
+            self.metrics || self.kinds || self.snapshots || self.compares() || self.has_baseline();
         let ports = nodes.saturating_mul(1 + u16::from(metrics));
         let port = self.port.unwrap_or_else(|| free_ports(ports));
         let mut cluster = Cluster::local("bench", protocol, nodes, port, metrics)?;

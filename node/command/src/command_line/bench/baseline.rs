@@ -1,6 +1,5 @@
-//! Saved results, and the comparison of a run with them.
+//! The file in which `--save-baseline` keeps results.
 
-use std::collections::BTreeSet;
 use std::fs::File;
 use std::path::Path;
 
@@ -8,18 +7,14 @@ use anyhow::{Context, Result, bail};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::rows::{Range, Ranges, Row};
-use super::setup::{Facts, Setup};
+use super::rows::{Range, Ranges, Row, Series};
+use super::setup::Setup;
 use crate::command_line::data::read_at_most;
 
 const FORMAT: &str = "quorate-bench-baseline";
-/// The version of the format. Added fields do not change it, because readers ignore them.
-const VERSION: u64 = 1;
+/// Version 2 added each row's `series`, and the speed of the processors.
+const VERSION: u64 = 2;
 const BYTES_MAX: usize = 16 << 20;
-/// With fewer rounds, a range says too little about the noise.
-const ROUNDS_MIN: usize = 3;
-/// The ratio between two sync times from which the disks count as different.
-const SYNC_RATIO_MAX: f64 = 1.5;
 
 #[derive(Deserialize, Serialize)]
 pub(super) struct Baseline {
@@ -31,21 +26,26 @@ pub(super) struct Baseline {
 }
 
 #[derive(Deserialize, Serialize)]
-struct SavedRow {
+pub(super) struct SavedRow {
     title: String,
     work: String,
     clients: usize,
     #[serde(flatten)]
-    ranges: Ranges,
+    pub(super) ranges: Ranges,
+    #[serde(default)]
+    pub(super) series: Series,
 }
 
-/// A row relative to the baseline. Each ratio divides this run's median by the baseline's.
-#[derive(Serialize)]
-pub(super) struct Change {
-    pub(super) operations_per_second_ratio: f64,
-    pub(super) p50_ratio: f64,
-    pub(super) p99_ratio: f64,
-    pub(super) verdict: &'static str,
+impl SavedRow {
+    /// Version 1 has only ranges, whose three values are the rounds of a default run. With more
+    /// rounds, they overstate the noise.
+    fn migrate(&mut self) {
+        let rounds = self.ranges.rounds;
+        let values =
+            |it: Range| Vec::from_iter([it.min, it.median, it.max].into_iter().take(rounds));
+        self.series.operations_per_second = values(self.ranges.operations_per_second_range);
+        self.series.p50_milliseconds = values(self.ranges.p50_milliseconds_range);
+    }
 }
 
 impl Baseline {
@@ -56,6 +56,7 @@ impl Baseline {
             work: row.median.work.clone(),
             clients: row.median.clients,
             ranges: row.ranges,
+            series: row.series.clone(),
         };
         let baseline = Self {
             format: FORMAT.to_owned(),
@@ -80,76 +81,23 @@ impl Baseline {
         if value["format"] != FORMAT {
             bail!(foreign);
         }
-        if value["version"] != VERSION {
+        if !matches!(value["version"].as_u64(), Some(1..=VERSION)) {
             bail!(
-                "it has version {}, and this program reads version {VERSION}",
+                "it has version {}, and this program reads versions 1 to {VERSION}",
                 value["version"]
             );
         }
-        serde_json::from_value(value).context("it is damaged")
-    }
-
-    /// Compares a row with the same measurement of the baseline, if there is one. An open loop
-    /// fixes the throughput, so its verdict is about the median latency.
-    pub(super) fn change(&self, row: &Row, is_open_loop: bool) -> Option<Change> {
-        let key = (row.label.as_str(), &row.median.work, row.median.clients);
-        let mut rows = self.rows.iter();
-        let old = rows
-            .find(|it| (it.title.as_str(), &it.work, it.clients) == key)?
-            .ranges;
-        let new = row.ranges;
-        let (old_rate, new_rate) = (
-            old.operations_per_second_range,
-            new.operations_per_second_range,
-        );
-        let (old_p50, new_p50) = (old.p50_milliseconds_range, new.p50_milliseconds_range);
-        Some(Change {
-            operations_per_second_ratio: new_rate.median / old_rate.median,
-            p50_ratio: new_p50.median / old_p50.median,
-            p99_ratio: new.p99_milliseconds_range.median / old.p99_milliseconds_range.median,
-            verdict: match is_open_loop {
-                _ if old.rounds.min(new.rounds) < ROUNDS_MIN => "too few rounds",
-                true => verdict(old_p50, new_p50),
-                false => verdict(new_rate, old_rate),
-            },
-        })
-    }
-
-    /// A sentence for each condition that differs from the baseline's.
-    pub(super) fn differences(&self, new: &Setup) -> Vec<String> {
-        let old = &self.setup;
-        let mut all = differences("workload", &old.workload, &new.workload);
-        all.extend(differences("machine", &old.machine, &new.machine));
-        if let (Some(old), Some(new)) = (old.sync_milliseconds, new.sync_milliseconds)
-            && old.max(new) > SYNC_RATIO_MAX * old.min(new)
-        {
-            all.push(format!(
-                "The baseline's disk differs: a sync took {old:.2} ms, and now takes {new:.2} ms."
-            ));
+        let mut baseline: Self = serde_json::from_value(value).context("it is damaged")?;
+        if baseline.version == 1 {
+            baseline.rows.iter_mut().for_each(SavedRow::migrate);
         }
-        all
+        Ok(baseline)
     }
-}
 
-/// "faster" if `first` lies entirely above `second`, and "slower" if it lies entirely below.
-fn verdict(first: Range, second: Range) -> &'static str {
-    if first.min > second.max {
-        "faster"
-    } else if first.max < second.min {
-        "slower"
-    } else {
-        "ranges overlap"
+    /// The saved row of the same measurement.
+    pub(super) fn row_like(&self, row: &Row) -> Option<&SavedRow> {
+        let key = (&row.label, &row.median.work, row.median.clients);
+        let mut rows = self.rows.iter();
+        rows.find(|it| (&it.title, &it.work, it.clients) == key)
     }
-}
-
-fn differences(subject: &str, old: &Facts, new: &Facts) -> Vec<String> {
-    let names: BTreeSet<_> = old.keys().chain(new.keys()).collect();
-    let changed = names
-        .into_iter()
-        .filter(|name| old.get(*name) != new.get(*name));
-    let sentence = |name: &String| {
-        let [old, new] = [old, new].map(|facts| facts.get(name).map_or("not set", String::as_str));
-        format!("The baseline's {subject} differs in {name}: {old} then, {new} now.")
-    };
-    changed.map(sentence).collect()
 }

@@ -40,7 +40,11 @@ pub(super) fn cluster(arguments: &Arguments, file: &Path) -> Result<Cluster> {
 }
 
 /// Measures the cluster. The keys are also deleted after an error or a signal.
-pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Sample>> {
+pub(super) async fn measure(
+    plan: &Plan<'_>,
+    target: &Target,
+    samples: &mut Vec<Sample>,
+) -> Result<()> {
     let runner = plan.runner;
     let prefix = format!("quorate-bench/{:016x}/", fastrand::u64(..));
     let bench = Bench {
@@ -49,30 +53,39 @@ pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Samp
     };
     runner.until_signal(check_access(&bench)).await?;
     note(format_args!("writing keys under {prefix}"));
-    let measured = runner.until_signal(load(plan, target, bench)).await;
+    let measured = runner
+        .until_signal(load(plan, target, bench, samples))
+        .await;
+    for sample in samples {
+        // The nodes are not children of this process.
+        sample.measured.cpu_microseconds_per_operation = f64::NAN;
+        if measured.is_err() && !target.cluster.metrics.is_empty() {
+            sample.omit_counts("the run ended before the members were checked".to_owned());
+        }
+    }
     let deleted = runner.until_signal(delete_keys(&bench)).await;
     if let (Err(error), Err(_)) = (&measured, &deleted) {
         note(format_args!("quorate: {error:#}"));
     }
     deleted.with_context(|| format!("keys under {prefix} may remain"))?;
     note(format_args!("deleted the keys under {prefix}"));
-    let mut measured = measured?;
-    for row in &mut measured {
-        // The nodes are not children of this process.
-        row.measured.cpu_microseconds_per_operation = f64::NAN;
-    }
-    Ok(measured)
+    measured
 }
 
 /// Measures, and leaves out the counts unless they come from exactly the cluster's members.
-async fn load(plan: &Plan<'_>, target: &Target, bench: Bench<'_>) -> Result<Vec<Sample>> {
+async fn load(
+    plan: &Plan<'_>,
+    target: &Target,
+    bench: Bench<'_>,
+    samples: &mut Vec<Sample>,
+) -> Result<()> {
     let was_covered = has_metrics_of_members(bench.cluster).await;
-    let mut samples = plan.load(target.title, bench).await?;
+    plan.load(target.title, bench, samples).await?;
     if !was_covered || !has_metrics_of_members(bench.cluster).await {
         let reason = "the members differ from the nodes whose `metrics` the cluster file lists";
         (samples.iter_mut()).for_each(|sample| sample.omit_counts(reason.to_owned()));
     }
-    Ok(samples)
+    Ok(())
 }
 
 /// Whether the members are the nodes whose metrics are read, or no metrics are read.

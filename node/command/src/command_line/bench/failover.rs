@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::Arguments;
 use super::delay;
 use super::local::{node_file, start};
-use super::runner::Runner;
+use super::runner::{Runner, show_finished};
 use super::target::{Target, title};
 use crate::command_line::cluster::make;
 use crate::command_line::config::{Cluster, Protocol};
@@ -82,17 +82,25 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) ->
     let clients = arguments.clients.first().copied().unwrap_or(CLIENTS);
     let directory = arguments.directory.join("cluster");
     let mut outcomes = Vec::new();
-    for Target { cluster, delay, .. } in targets {
-        outcomes.extend(runner.run(measure(
-            &directory,
-            &arguments.log(),
-            cluster,
-            clients,
-            *delay,
-        ))?);
-    }
-    if arguments.format == Format::Json {
-        return print_json(&outcomes);
+    let measured = targets
+        .iter()
+        .try_for_each(|Target { cluster, delay, .. }| {
+            let log = arguments.log();
+            runner.run(measure(
+                &directory,
+                &log,
+                cluster,
+                clients,
+                *delay,
+                &mut outcomes,
+            ))
+        });
+    show_finished(measured, &outcomes, |it| print(arguments.format, it))
+}
+
+fn print(format: Format, outcomes: &[Outcome]) -> Result<()> {
+    if format == Format::Json {
+        return print_json(outcomes);
     }
     let mut table = Table::new();
     table.set_header(["protocol", "event", "median downtime", "maximum downtime"]);
@@ -113,7 +121,8 @@ async fn measure(
     cluster: &Cluster,
     clients: usize,
     delay: Option<Duration>,
-) -> Result<Vec<Outcome>> {
+    outcomes: &mut Vec<Outcome>,
+) -> Result<()> {
     fs::create_dir(directory)?;
     let file = directory.join("cluster.toml");
     let network = match delay {
@@ -146,13 +155,13 @@ async fn measure(
         client: client(),
         answers,
     };
-    let outcomes = tokio::select! {
-        outcomes = leader.goes(cluster.protocol) => outcomes,
+    let measured = tokio::select! {
+        measured = leader.goes(cluster.protocol, outcomes) => measured,
         ended = try_join_all(writers) => ended.and_then(|_| bail!("no client is writing")),
     };
     leader.running.stop().await;
     fs::remove_dir_all(directory)?;
-    outcomes
+    measured
 }
 
 /// Writes one value after the other.
@@ -180,8 +189,7 @@ struct Leader {
 }
 
 impl Leader {
-    async fn goes(&mut self, protocol: Protocol) -> Result<Vec<Outcome>> {
-        let mut outcomes = Vec::new();
+    async fn goes(&mut self, protocol: Protocol, outcomes: &mut Vec<Outcome>) -> Result<()> {
         for way in [Way::HandsOver, Way::Stopped, Way::Killed] {
             note(format_args!(
                 "measuring {}: {}, {ROUNDS} times",
@@ -201,7 +209,7 @@ impl Leader {
                 longest_milliseconds: times[ROUNDS - 1],
             });
         }
-        Ok(outcomes)
+        Ok(())
     }
 
     /// Causes one failover. Returns the longest time in which no client was answered.

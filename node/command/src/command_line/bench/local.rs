@@ -15,7 +15,11 @@ use crate::command_line::config::Cluster;
 use crate::command_line::running::Running;
 
 /// Creates and starts the cluster, measures it, and removes it.
-pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Sample>> {
+pub(super) async fn measure(
+    plan: &Plan<'_>,
+    target: &Target,
+    samples: &mut Vec<Sample>,
+) -> Result<()> {
     let arguments = plan.arguments;
     let directory = arguments.directory.join("cluster");
     fs::create_dir(&directory)?;
@@ -35,7 +39,7 @@ pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Samp
             bail!("the cluster did not become ready in time");
         }
         let bench = plan.bench(&cluster, &processes);
-        plan.load(&target.label(), bench).await
+        plan.load(&target.label(), bench, samples).await
     };
     let measured = tokio::select! {
         measured = load => measured,

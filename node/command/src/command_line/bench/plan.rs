@@ -32,9 +32,14 @@ impl Plan<'_> {
         }
     }
 
-    /// Measures a cluster that serves, with each number of clients.
-    pub(super) async fn load(&self, title: &str, bench: Bench<'_>) -> Result<Vec<Sample>> {
-        let mut measured = Vec::new();
+    /// Measures a cluster that serves, with each number of clients. Adds the samples to the empty
+    /// list `measured` as they finish, so that they survive an interruption.
+    pub(super) async fn load(
+        &self,
+        title: &str,
+        bench: Bench<'_>,
+        measured: &mut Vec<Sample>,
+    ) -> Result<()> {
         for &clients in self.arguments.client_counts() {
             let plural = if clients == 1 { "" } else { "s" };
             note(format_args!(
@@ -47,6 +52,6 @@ impl Plan<'_> {
             };
             measured.extend(bench.cluster.service().measure(&bench).await?);
         }
-        Ok(measured)
+        Ok(())
     }
 }

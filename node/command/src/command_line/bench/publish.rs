@@ -1,19 +1,20 @@
 //! Prints the results, and writes the files that the flags request.
 
-use std::fs::{self, File};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context, Result, bail};
 use comfy_table::{Cell, Table};
 use quorate_command::load::table;
 use serde::Serialize;
 
-use super::baseline::{Baseline, Change};
+use super::baseline::Baseline;
+use super::comparison::Change;
 use super::results::Results;
 use super::rows::Row;
 use super::summary::{self, KEYS, Section};
 use super::{Arguments, report, warnings};
 use crate::command_line::output::{Format, note, print_json, print_line, print_table};
+use crate::command_line::result_file::{self, writable};
 use crate::command_line::table::{WIDTH, wrap};
 
 /// Fails if a result could not be kept, or would overwrite another file of the run. Changes no file.
@@ -56,23 +57,8 @@ pub(super) fn check_files(arguments: &Arguments) -> Result<()> {
     Ok(())
 }
 
-/// Checks that a file can be written, and returns its canonical path.
-fn writable(file: &Path) -> Result<PathBuf> {
-    let existed = match fs::metadata(file) {
-        // The reader of a pipe would take a trial for the end of its input.
-        Ok(it) if !it.is_file() && !it.is_dir() => return Ok(file.to_owned()),
-        metadata => metadata.is_ok(),
-    };
-    File::options().append(true).create(true).open(file)?;
-    let path = file.canonicalize()?;
-    if !existed {
-        fs::remove_file(&path)?;
-    }
-    Ok(path)
-}
-
-/// Attempts every output even if an earlier one fails, because the results took long to measure.
-pub(super) fn all(arguments: &Arguments, results: &Results) -> Result<()> {
+/// Prints the results and their warnings.
+pub(super) fn print(arguments: &Arguments, results: &Results) -> Result<()> {
     let printed = match arguments.format {
         Format::Text => print_text(arguments, results),
         Format::Json => print_rows(arguments, results),
@@ -80,8 +66,13 @@ pub(super) fn all(arguments: &Arguments, results: &Results) -> Result<()> {
     for warning in warnings::all(arguments, results) {
         note(format_args!("quorate: warning: {warning}"));
     }
+    printed
+}
+
+/// Attempts every output even if an earlier one fails, because the results took long to measure.
+pub(super) fn all(arguments: &Arguments, results: &Results) -> Result<()> {
     let outcomes = [
-        printed,
+        print(arguments, results),
         write(&arguments.save_baseline, || {
             Baseline::text_of(&results.setup, &results.rows)
         }),
@@ -93,7 +84,7 @@ pub(super) fn all(arguments: &Arguments, results: &Results) -> Result<()> {
 
 fn write(file: &Option<PathBuf>, contents: impl Fn() -> Result<String>) -> Result<()> {
     let Some(file) = file else { return Ok(()) };
-    let written = contents().and_then(|contents| Ok(fs::write(file, contents)?));
+    let written = contents().and_then(|contents| Ok(result_file::write(file, &contents)?));
     written.with_context(|| format!("cannot write {}", file.display()))
 }
 
@@ -104,14 +95,13 @@ fn print_rows(arguments: &Arguments, results: &Results) -> Result<()> {
         row: &'a Row,
         sync_milliseconds: Option<f64>,
         #[serde(skip_serializing_if = "Option::is_none")]
-        baseline: Option<Change>,
+        baseline: Option<Change<'a>>,
         warnings: Vec<String>,
     }
     let line = |row| Line {
         row,
         sync_milliseconds: results.setup.sync_milliseconds,
-        baseline: (results.baseline.as_ref())
-            .and_then(|it| it.change(row, arguments.rate.is_some())),
+        baseline: results.comparison.as_ref().and_then(|it| it.change(row)),
         warnings: warnings::of_row(arguments, row),
     };
     print_json(&Vec::from_iter(results.rows.iter().map(line)))
@@ -158,7 +148,9 @@ fn print_section(section: &Section) -> Result<()> {
     let mut table = Table::new();
     table.set_header(&section.headings).add_rows(&section.rows);
     print_table(&table, KEYS.len())?;
-    print_line("")?;
+    if !section.notes.is_empty() {
+        print_line("")?;
+    }
     let mut lines = section.notes.iter().flat_map(|note| wrap(note, WIDTH));
     lines.try_for_each(print_line)
 }

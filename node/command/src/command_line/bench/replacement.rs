@@ -18,7 +18,7 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
 use super::Arguments;
-use super::runner::Runner;
+use super::runner::{Runner, show_finished};
 use super::snapshots::{key, write_keys};
 use crate::command_line::cluster::make;
 use crate::command_line::config::Cluster;
@@ -56,9 +56,14 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> 
     if cluster.nodes.len() < 3 {
         bail!("--replacement needs at least 3 nodes, because one of them is killed");
     }
-    let outcomes = runner.run(measure_all(arguments, cluster))?;
-    if arguments.format == Format::Json {
-        return print_json(&outcomes);
+    let mut outcomes = Vec::new();
+    let measured = runner.run(measure_all(arguments, cluster, &mut outcomes));
+    show_finished(measured, &outcomes, |it| print(arguments.format, it))
+}
+
+fn print(format: Format, outcomes: &[Outcome]) -> Result<()> {
+    if format == Format::Json {
+        return print_json(outcomes);
     }
     let mut table = Table::new();
     table.set_header([
@@ -80,7 +85,11 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> 
     print_table(&table, 1)
 }
 
-async fn measure_all(arguments: &Arguments, cluster: &Cluster) -> Result<Vec<Outcome>> {
+async fn measure_all(
+    arguments: &Arguments,
+    cluster: &Cluster,
+    outcomes: &mut Vec<Outcome>,
+) -> Result<()> {
     let directory = arguments.directory.join("cluster");
     fs::create_dir(&directory)?;
     let file = directory.join("cluster.toml");
@@ -104,12 +113,11 @@ async fn measure_all(arguments: &Arguments, cluster: &Cluster) -> Result<Vec<Out
         operator: cluster.key_client(PATIENCE),
         running,
     };
-    let mut outcomes = Vec::new();
     for case in [Case::None, Case::DeadFollower, Case::Leader] {
         outcomes.push(bench.measure(case, &mut sessions, &value).await?);
     }
     bench.running.stop().await;
-    Ok(outcomes)
+    Ok(())
 }
 
 struct Bench<'a> {

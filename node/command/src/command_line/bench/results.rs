@@ -4,14 +4,14 @@ use anyhow::{Result, anyhow};
 use quorate_command::load::{Measured, plot_against, plot_to_string};
 
 use super::Arguments;
-use super::baseline::Baseline;
+use super::comparison::Comparison;
 use super::rows::Row;
 use super::setup::Setup;
 
 pub(super) struct Results {
     pub(super) setup: Setup,
     pub(super) rows: Vec<Row>,
-    pub(super) baseline: Option<Baseline>,
+    pub(super) comparison: Option<Comparison>,
 }
 
 impl Results {

@@ -1,10 +1,12 @@
 //! Measures every target in every round.
 
 use anyhow::{Context, Result, bail};
-use quorate_command::load::Disk;
+use quorate_command::load::Sample;
 
 use super::baseline::Baseline;
+use super::comparison::Comparison;
 use super::plan::Plan;
+use super::probes::Probes;
 use super::results::Results;
 use super::rows::Row;
 use super::runner::Runner;
@@ -20,26 +22,34 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) ->
     let read = |file| runner.blocking(|| Baseline::read(file));
     let baseline = arguments.baseline.as_deref().map(read).transpose()?;
     let recorder = runner.blocking(|| recorder(arguments, &targets[0].cluster))?;
-    let disk = arguments
-        .config
-        .is_none()
-        .then(|| Disk::measure(&arguments.directory));
-    let setup = Setup::new(arguments, &targets[0].cluster, disk.transpose()?);
     let plan = Plan {
         arguments,
         workload: arguments.workload(),
         recorder: recorder.as_ref(),
         runner,
     };
-    let rows = runner.block_on(measure(&plan, targets));
+    let (mut probes, mut samples) = (Probes::default(), vec![Vec::new(); targets.len()]);
+    let measured = runner.block_on(measure(&plan, targets, &mut probes, &mut samples));
     // The history is useful even if the run has failed.
-    recorder.as_ref().map_or(Ok(()), Recording::finish)?;
+    let recorded = recorder.as_ref().map_or(Ok(()), Recording::finish);
+    let rows = targets.iter().zip(&samples);
+    let rows = Vec::from_iter(rows.flat_map(|(target, rounds)| Row::all(target, rounds)));
+    let setup = Setup::new(arguments, &targets[0].cluster, &probes);
     let results = Results {
+        comparison: baseline.map(|it| Comparison::new(arguments, it, &setup, rows.len())),
         setup,
-        rows: rows?,
-        baseline,
+        rows,
     };
-    runner.blocking(|| publish::all(arguments, &results))
+    let outcome = recorded.and(measured);
+    if outcome.is_ok() {
+        return runner.blocking(|| publish::all(arguments, &results));
+    }
+    if !results.rows.is_empty() {
+        note("the run has ended early, so its finished measurements are shown but not saved");
+        // The reason for the early end matters more than a failure to print.
+        let _ = runner.blocking(|| publish::print(arguments, &results));
+    }
+    outcome
 }
 
 fn recorder(arguments: &Arguments, cluster: &Cluster) -> Result<Option<Recording>> {
@@ -57,26 +67,34 @@ fn recorder(arguments: &Arguments, cluster: &Cluster) -> Result<Option<Recording
 }
 
 /// Each round visits all targets, so that a change in the machine's speed affects all of them.
-async fn measure(plan: &Plan<'_>, targets: &[Target]) -> Result<Vec<Row>> {
+/// `samples` has the rounds of each target, and keeps what has finished if this fails.
+async fn measure(
+    plan: &Plan<'_>,
+    targets: &[Target],
+    probes: &mut Probes,
+    samples: &mut [Vec<Vec<Sample>>],
+) -> Result<()> {
     let count = plan.arguments.rounds();
-    let mut samples = vec![Vec::new(); targets.len()];
     for round in 1..=count {
+        probes.measure(plan.arguments)?;
         if count > 1 {
             note(format_args!("round {round} of {count}"));
         }
-        for (target, samples) in targets.iter().zip(&mut samples) {
+        for (target, rounds) in targets.iter().zip(&mut *samples) {
+            let mut finished = Vec::new();
             let measured = match plan.arguments.config {
-                Some(_) => existing::measure(plan, target).await,
-                None => plan.runner.until_signal(local::measure(plan, target)).await,
+                Some(_) => existing::measure(plan, target, &mut finished).await,
+                None => {
+                    let local = local::measure(plan, target, &mut finished);
+                    plan.runner.until_signal(local).await
+                }
             };
-            samples.push(match targets.len() {
+            rounds.push(finished);
+            match targets.len() {
                 1 => measured?,
                 _ => measured.context(target.label())?,
-            });
+            }
         }
     }
-    let rows = targets.iter().zip(&samples);
-    Ok(rows
-        .flat_map(|(target, rounds)| Row::all(target, rounds))
-        .collect())
+    Ok(())
 }

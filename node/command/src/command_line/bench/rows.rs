@@ -30,6 +30,8 @@ pub(super) struct Row {
     pub(super) message_delays: Option<usize>,
     #[serde(flatten)]
     pub(super) ranges: Ranges,
+    #[serde(skip)]
+    pub(super) series: Series,
     /// The latency of the slowest operation in any round.
     pub(super) longest_milliseconds: f64,
     /// The attempts that overloaded nodes refused, in all rounds.
@@ -53,6 +55,15 @@ pub(super) struct Ranges {
     pub(super) p99_milliseconds_range: Range,
 }
 
+/// The value in each round, for the figures that get a verdict. Counts are empty if a round has none.
+#[derive(Clone, Default, Deserialize, Serialize)]
+pub(super) struct Series {
+    pub(super) operations_per_second: Vec<f64>,
+    pub(super) p50_milliseconds: Vec<f64>,
+    pub(super) messages_per_operation: Vec<f64>,
+    pub(super) syncs_per_operation: Vec<f64>,
+}
+
 /// The spread of one figure over the rounds.
 #[derive(Clone, Copy, Deserialize, Serialize)]
 pub(super) struct Range {
@@ -63,7 +74,8 @@ pub(super) struct Range {
 
 impl Range {
     /// The range of at least one value.
-    fn of(mut values: Vec<f64>) -> Self {
+    pub(super) fn of(values: &[f64]) -> Self {
+        let mut values = values.to_vec();
         values.sort_by(f64::total_cmp);
         let last = values.len() - 1;
         Self {
@@ -75,10 +87,11 @@ impl Range {
 }
 
 impl Row {
-    /// The rows of a target. Every round has the same measurements in the same order.
+    /// The rows of a target. Every round has the same measurements in the same order, but the last
+    /// one may have ended early.
     pub(super) fn all(target: &Target, rounds: &[Vec<Sample>]) -> Vec<Self> {
-        let samples = |index| Vec::from_iter(rounds.iter().map(|round| &round[index]));
-        let indexes = 0..rounds[0].len();
+        let samples = |index| Vec::from_iter(rounds.iter().filter_map(|round| round.get(index)));
+        let indexes = 0..rounds.first().map_or(0, Vec::len);
         indexes
             .map(|index: usize| Self::new(target, &samples(index)))
             .collect()
@@ -86,11 +99,19 @@ impl Row {
 
     fn new(target: &Target, rounds: &[&Sample]) -> Self {
         let samples = Vec::from_iter(rounds.iter().map(|round| &round.measured));
-        let range =
-            |figure: fn(&Measured) -> f64| Range::of(samples.iter().map(|it| figure(it)).collect());
-        let count = |figure: fn(&Measured) -> Option<f64>| {
-            let values: Option<_> = samples.iter().map(|it| figure(it)).collect();
-            Some(Range::of(values?).median)
+        let values =
+            |figure: fn(&Measured) -> f64| Vec::from_iter(samples.iter().map(|it| figure(it)));
+        let range = |figure: fn(&Measured) -> f64| Range::of(&values(figure));
+        let counts = |figure: fn(&Measured) -> Option<f64>| {
+            let counts: Option<Vec<_>> = samples.iter().map(|it| figure(it)).collect();
+            counts.unwrap_or_default()
+        };
+        let median_count = |counts: &[f64]| (!counts.is_empty()).then(|| Range::of(counts).median);
+        let series = Series {
+            operations_per_second: values(|it| it.operations_per_second),
+            p50_milliseconds: values(|it| it.p50_milliseconds),
+            messages_per_operation: counts(|it| it.messages_per_operation),
+            syncs_per_operation: counts(|it| it.syncs_per_operation),
         };
         let ranges = Ranges {
             rounds: samples.len(),
@@ -111,8 +132,8 @@ impl Row {
                 it.client_cpu_microseconds_per_operation
             })
             .median,
-            syncs_per_operation: count(|it| it.syncs_per_operation),
-            messages_per_operation: count(|it| it.messages_per_operation),
+            syncs_per_operation: median_count(&series.syncs_per_operation),
+            messages_per_operation: median_count(&series.messages_per_operation),
         };
         let (protocol, nodes) = (target.cluster.protocol, target.cluster.voters().len());
         Self {
@@ -124,6 +145,7 @@ impl Row {
             median,
             protocol,
             ranges,
+            series,
             longest_milliseconds: (rounds.iter().map(|it| it.longest_milliseconds))
                 .fold(0.0, f64::max),
             refusals: rounds.iter().map(|it| it.refusals).sum(),

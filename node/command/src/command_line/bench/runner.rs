@@ -90,3 +90,15 @@ impl Runner {
         self.block_on(self.until_signal(work))
     }
 }
+
+/// Prints the outcomes of an experiment, even if it has ended early. Its error comes first.
+pub(super) fn show_finished<T>(
+    measured: Result<()>,
+    outcomes: &[T],
+    print: impl FnOnce(&[T]) -> Result<()>,
+) -> Result<()> {
+    if outcomes.is_empty() {
+        return measured;
+    }
+    measured.and(print(outcomes))
+}

@@ -9,9 +9,10 @@ use quorate_command::load::Disk;
 use serde::{Deserialize, Serialize};
 
 use super::Arguments;
+use super::probes::Probes;
 use crate::command_line::config::Cluster;
 
-/// Names and values in words. Baselines store both, so a changed spelling causes a warning.
+/// Names and values in words. Baselines store both, so a changed spelling makes them not comparable.
 pub(super) type Facts = BTreeMap<String, String>;
 
 #[derive(Clone, Deserialize, Serialize)]
@@ -24,12 +25,15 @@ pub(super) struct Setup {
     pub(super) machine: Facts,
     /// `None` for an existing cluster, whose disks are elsewhere.
     pub(super) sync_milliseconds: Option<f64>,
+    /// The speed of the processors. It is measured only for baselines.
+    pub(super) system_calls_per_second: Option<f64>,
     #[serde(skip)]
     pub(super) disk: Option<Disk>,
 }
 
 impl Setup {
-    pub(super) fn new(arguments: &Arguments, cluster: &Cluster, disk: Option<Disk>) -> Self {
+    pub(super) fn new(arguments: &Arguments, cluster: &Cluster, probes: &Probes) -> Self {
+        let disk = probes.disk();
         let arguments_given: Vec<_> = env::args_os().skip(1).collect();
         let words: Vec<_> = arguments_given
             .iter()
@@ -42,6 +46,7 @@ impl Setup {
             workload: workload(arguments, cluster),
             machine: machine(disk.as_ref()),
             sync_milliseconds: disk.as_ref().map(|disk| 1e3 / disk.syncs_per_second),
+            system_calls_per_second: probes.system_calls_per_second(),
             disk,
         }
     }

@@ -15,7 +15,7 @@ use serde::Serialize;
 use tokio::time::Instant;
 
 use super::Arguments;
-use super::runner::Runner;
+use super::runner::{Runner, show_finished};
 use crate::command_line::cluster::make;
 use crate::command_line::config::Cluster;
 use crate::command_line::measurement::{Bench, PATIENCE};
@@ -64,7 +64,7 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> 
         );
     }
     let mut outcomes = Vec::new();
-    for takes_snapshots in [false, true] {
+    let measured = [false, true].into_iter().try_for_each(|takes_snapshots| {
         let mut cluster = cluster.clone();
         cluster.raft.snapshot_bytes = match takes_snapshots {
             true => SNAPSHOT_BYTES,
@@ -75,9 +75,14 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> 
             false => "measuring Raft without snapshots",
         });
         outcomes.push(runner.run(measure(arguments, &cluster, takes_snapshots))?);
-    }
-    if arguments.format == Format::Json {
-        return print_json(&outcomes);
+        Ok(())
+    });
+    show_finished(measured, &outcomes, |it| print(arguments.format, it))
+}
+
+fn print(format: Format, outcomes: &[Outcome]) -> Result<()> {
+    if format == Format::Json {
+        return print_json(outcomes);
     }
     let mut table = Table::new();
     table.set_header([

@@ -1,9 +1,9 @@
 //! The tables and explanations that the terminal and the report both show.
 
-use quorate_command::load::Disk;
+use quorate_command::load::{Disk, count_cell};
 
 use super::Arguments;
-use super::baseline::Baseline;
+use super::comparison::{Comparison, CountChange};
 use super::results::Results;
 use super::rows::Row;
 use crate::command_line::config::Protocol;
@@ -66,12 +66,14 @@ pub(super) fn short(number: f64) -> String {
 
 /// The results, followed by the comparisons that the flags request.
 pub(super) fn sections(arguments: &Arguments, results: &Results) -> Vec<Section> {
-    let is_open_loop = arguments.rate.is_some();
     let mut all = vec![figures(arguments, results)];
     if !arguments.delay_ms.is_empty() {
         all.push(delays(arguments, results));
     }
-    all.extend((results.baseline.iter()).map(|baseline| changes(results, baseline, is_open_loop)));
+    if let Some(comparison) = &results.comparison {
+        all.push(changes(arguments, results, comparison));
+        all.extend(count_changes(results, comparison));
+    }
     all
 }
 
@@ -88,14 +90,16 @@ fn figures(arguments: &Arguments, results: &Results) -> Section {
             short(median.p50_milliseconds),
             short(median.p99_milliseconds),
             short(row.longest_milliseconds),
-            cell(median.messages_per_operation, short),
-            cell(median.syncs_per_operation, short),
+            cell(median.messages_per_operation, count_cell),
+            cell(median.syncs_per_operation, count_cell),
         ]
     };
     let mut section = Section::new("Results", &headings, results, cells).without_empty_columns();
-    section
-        .notes
-        .push(method(arguments, section.headings.contains(&"msgs")));
+    section.notes.push(method(
+        arguments,
+        &results.rows,
+        section.headings.contains(&"msgs"),
+    ));
     section
         .notes
         .extend(results.setup.disk.as_ref().map(disk_limit));
@@ -103,11 +107,18 @@ fn figures(arguments: &Arguments, results: &Results) -> Section {
     section
 }
 
-fn method(arguments: &Arguments, has_counts: bool) -> String {
+fn method(arguments: &Arguments, rows: &[Row], has_counts: bool) -> String {
     let (time, bytes) = (arguments.seconds(), arguments.value_bytes);
-    let mut sentences = vec![match arguments.rounds() {
+    // A run that has ended early has measured its first row most often, and its last least often.
+    let [most, fewest] = [0, rows.len() - 1].map(|index| rows[index].ranges.rounds);
+    let rounds = if most == fewest {
+        most.to_string()
+    } else {
+        format!("{fewest} or {most}")
+    };
+    let mut sentences = vec![match most {
         1 => format!("One round of {time:?}, with {bytes}-byte values."),
-        rounds => format!(
+        _ => format!(
             "Medians of {rounds} rounds of {time:?}, with {bytes}-byte values. The spread is the \
              range of the rounds' throughput, relative to the median."
         ),
@@ -203,32 +214,65 @@ fn delays(arguments: &Arguments, results: &Results) -> Section {
     section.notes.push(format!(
         "Each message between nodes is delayed by {delay}. Message delays are counted on a run of \
          the protocol without failures, except for mixes and replicated objects. The excess is time \
-         spent on syncs, in queues and at the client."
+         spent on syncs, in queues, in the proxies that add the delay, and at the client."
     ));
     section
 }
 
-fn changes(results: &Results, baseline: &Baseline, is_open_loop: bool) -> Section {
+fn changes(arguments: &Arguments, results: &Results, comparison: &Comparison) -> Section {
     let percent = |ratio: f64| format!("{:+.1} %", (ratio - 1.0) * 100.0);
-    let cells = |row: &Row| match baseline.change(row, is_open_loop) {
+    let cells = |row: &Row| match comparison.change(row) {
         Some(change) => vec![
             percent(change.operations_per_second_ratio),
             percent(change.p50_ratio),
             percent(change.p99_ratio),
+            cell(change.tolerance, short),
             change.verdict.to_owned(),
         ],
-        None => [MISSING, MISSING, MISSING, "not in the baseline"]
+        None => [MISSING, MISSING, MISSING, MISSING, "not in the baseline"]
             .map(String::from)
             .into(),
     };
-    let headings = ["ops/s", "p50", "p99", "verdict"];
-    let mut section = Section::new("Change from the baseline", &headings, results, cells);
-    let figure = if is_open_loop { "p50" } else { "ops/s" };
-    section.notes = vec![
+    let headings = ["ops/s", "p50", "p99", "tolerance", "verdict"];
+    let section = Section::new("Change from the baseline", &headings, results, cells);
+    let mut section = section.without_empty_columns();
+    let figure = if arguments.rate.is_some() {
+        "p50"
+    } else {
+        "ops/s"
+    };
+    section.notes.push(if comparison.differences.is_empty() {
         format!(
-            "A row is faster or slower if its ranges of {figure} in the two runs do not overlap."
-        ),
-        format!("Baseline: {}", baseline.setup.command),
-    ];
+            "A row is faster or slower if its {figure} has changed by a larger factor than the \
+             tolerance, which is what noise and drift can explain. More --rounds in both runs \
+             lower the tolerance. A verdict needs at least three."
+        )
+    } else {
+        "The runs are not comparable, for the reasons in the warnings. Repeat the baseline's \
+         command, or measure a new baseline with --save-baseline."
+            .to_owned()
+    });
+    let command = &comparison.baseline.setup.command;
+    section.notes.push(format!("Baseline: {command}"));
     section
+}
+
+/// Returns `None` unless both runs have counted messages and syncs.
+fn count_changes(results: &Results, comparison: &Comparison) -> Option<Section> {
+    let of_count = |count: Option<CountChange>| match count {
+        Some(it) => [
+            format!("{} to {}", count_cell(it.before), count_cell(it.now)),
+            it.verdict.to_owned(),
+        ],
+        None => [MISSING, MISSING].map(String::from),
+    };
+    let cells = |row: &Row| {
+        let change = comparison.change(row);
+        let counts = change.map_or([None, None], |it| [it.messages, it.syncs]);
+        counts.map(of_count).concat()
+    };
+    let title = "Change in messages and syncs per operation";
+    let headings = ["messages", "verdict", "syncs", "verdict"];
+    let section = Section::new(title, &headings, results, cells).without_empty_columns();
+    (section.headings.len() > KEYS.len()).then_some(section)
 }

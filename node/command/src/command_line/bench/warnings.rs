@@ -12,8 +12,8 @@ const KEPT_UP: f64 = 0.95;
 
 /// The warnings about the baseline, and about each row.
 pub(super) fn all(arguments: &Arguments, results: &Results) -> Vec<String> {
-    let baseline = results.baseline.iter();
-    let differences = baseline.flat_map(|baseline| baseline.differences(&results.setup));
+    let comparison = results.comparison.iter();
+    let differences = comparison.flat_map(|comparison| comparison.differences.clone());
     let rows = results.rows.iter().flat_map(|row| of_row(arguments, row));
     differences.chain(rows).collect()
 }

@@ -22,12 +22,12 @@ use self::clients::{Agreement, Clients, Counted, History, Now, Phase, Shared, lo
 use self::network::{Network, nodes_of};
 use super::Arguments;
 use super::kinds::Kind;
-use super::runner::Runner;
+use super::runner::{Runner, show_finished};
 use crate::command_line::cluster::make;
 use crate::command_line::config::{Cluster, Protocol};
 use crate::command_line::output::{Format, note, print_line, print_table};
 use crate::command_line::running::Running;
-use crate::command_line::single_threaded;
+use crate::command_line::{result_file, single_threaded};
 
 mod clients;
 mod network;
@@ -72,7 +72,7 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> 
     }
     let way = arguments.network.unwrap_or_else(Way::best);
     let mut outcomes = Vec::new();
-    for kind in Kind::all() {
+    let measured = Kind::all().into_iter().try_for_each(|kind| {
         note(format_args!("measuring {} under a partition", kind.title));
         let cluster = kind.cluster(cluster)?;
         let experiment = Experiment {
@@ -88,15 +88,22 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> 
             print_line(serde_json::to_string(&outcome)?)?;
         }
         outcomes.push(outcome);
-    }
-    if arguments.format == Format::Text {
+        Ok(())
+    });
+    show_finished(measured, &outcomes, |outcomes| {
+        // JSON has been printed as each kind finished.
+        if arguments.format == Format::Json {
+            return Ok(());
+        }
         print_line("Throughput during the partition, and time to converge after it heals:")?;
-        print_table(&table(&outcomes), 1)?;
-    }
+        print_table(&table(outcomes), 1)
+    })?;
     if let Some(file) = &arguments.plot {
-        runner
-            .blocking(|| picture::draw(&outcomes, file))
+        let svg = picture::svg(&outcomes)
             .map_err(|error| anyhow!("cannot draw {}: {error}", file.display()))?;
+        runner
+            .blocking(|| result_file::write(file, &svg))
+            .with_context(|| format!("cannot write {}", file.display()))?;
     }
     Ok(())
 }

@@ -1,7 +1,6 @@
 //! The picture of the experiment: answered operations over time, a row for each kind and a column for each side.
 
 use std::error::Error;
-use std::path::Path;
 
 use plotters::coord::Shift;
 use plotters::prelude::{
@@ -30,10 +29,16 @@ const ERRORS: RGBColor = RGBColor(200, 48, 40);
 type Area<'a> = DrawingArea<SVGBackend<'a>, Shift>;
 type Drawn = Result<(), Box<dyn Error>>;
 
-/// Draws the results into an SVG file.
-pub(super) fn draw(outcomes: &[Outcome], file: &Path) -> Drawn {
+/// The picture of the results.
+pub(super) fn svg(outcomes: &[Outcome]) -> Result<String, Box<dyn Error>> {
+    let mut svg = String::new();
+    draw(outcomes, &mut svg)?;
+    Ok(svg)
+}
+
+fn draw(outcomes: &[Outcome], svg: &mut String) -> Drawn {
     let height = HEAD + ROW * outcomes.len() as u32;
-    let area = SVGBackend::new(file, (WIDTH, height)).into_drawing_area();
+    let area = SVGBackend::with_string(svg, (WIDTH, height)).into_drawing_area();
     area.fill(&WHITE)?;
     let (head, rows) = area.split_vertically(HEAD);
     draw_head(&head)?;

@@ -1,0 +1,23 @@
+//! The directories in which `cargo bench` keeps Criterion's results.
+
+use std::fs;
+use std::path::Path;
+
+#[path = "../../../benches/profile.rs"]
+#[expect(dead_code, reason = "only benchmarks start Criterion")]
+mod profile;
+
+#[test]
+fn each_build_profile_has_its_own_results() {
+    let directory = |program| profile::own_directory(Path::new(program));
+    assert_eq!(directory("target/release/deps/protocol-1"), None);
+    assert_eq!(
+        directory("target/models/deps/protocol-2"),
+        Some("target/models/criterion".into())
+    );
+    for benchmark in ["protocol/main.rs", "cluster.rs", "state_machine.rs"] {
+        let benches = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../benches");
+        let source = fs::read_to_string(benches.join(benchmark)).unwrap();
+        assert!(source.contains("profile::criterion()"), "{benchmark}");
+    }
+}
