@@ -133,5 +133,5 @@ fn the_work_of_the_delay_proxies_is_not_counted_as_that_of_the_clients() {
     let row = &Site::new().rows(flags)[0];
     let clients = number(&row["client_cpu_microseconds_per_operation"]);
     let nodes = number(&row["cpu_microseconds_per_operation"]);
-    assert!(clients < nodes / 4.0, "{row}");
+    assert!(clients < nodes / 6.0, "{row}");
 }

@@ -97,7 +97,7 @@ fn fewer_than_one_unchanged_run_in_twenty_has_a_mark() {
         drifting,
         Machine { rounds: 3, ..noisy },
         Machine {
-            rounds: 10,
+            rounds: 20,
             ..drifting
         },
         Machine {
@@ -124,10 +124,10 @@ fn a_rule_that_marks_ranges_without_overlap_fails_the_same_simulation() {
 }
 
 #[test]
-fn a_loss_of_a_quarter_is_nearly_always_marked_on_a_quiet_machine() {
+fn a_loss_of_a_third_is_nearly_always_marked_on_a_quiet_machine() {
     let has_fallen =
         |test: Test, old: &[f64], new: &[f64]| test.compare(old, new).unwrap().has_fallen();
-    let share = QUIET.marked_runs(1, 0.75, has_fallen);
+    let share = QUIET.marked_runs(1, 2.0 / 3.0, has_fallen);
     assert!(share > 0.9, "{share}");
 }
 

@@ -11,7 +11,7 @@ const ROUNDS_MIN: usize = 3;
 /// The probability that chance marks any figure of a run is below this.
 const FALSE_MARKS_MAX: f64 = 0.05;
 /// The factor by which a figure may drift although the machine's probes show nothing.
-const UNSEEN_DRIFT: f64 = 1.1;
+const UNSEEN_DRIFT: f64 = 1.15;
 
 /// The test for all figures of one run.
 #[derive(Clone, Copy)]

@@ -223,17 +223,17 @@ fn changes(arguments: &Arguments, results: &Results, comparison: &Comparison) ->
     let percent = |ratio: f64| format!("{:+.1} %", (ratio - 1.0) * 100.0);
     let cells = |row: &Row| match comparison.change(row) {
         Some(change) => vec![
+            change.verdict.to_owned(),
+            cell(change.tolerance, short),
             percent(change.operations_per_second_ratio),
             percent(change.p50_ratio),
             percent(change.p99_ratio),
-            cell(change.tolerance, short),
-            change.verdict.to_owned(),
         ],
-        None => [MISSING, MISSING, MISSING, MISSING, "not in the baseline"]
+        None => ["not in the baseline", MISSING, MISSING, MISSING, MISSING]
             .map(String::from)
             .into(),
     };
-    let headings = ["ops/s", "p50", "p99", "tolerance", "verdict"];
+    let headings = ["verdict", "tolerance", "ops/s", "p50", "p99"];
     let section = Section::new("Change from the baseline", &headings, results, cells);
     let mut section = section.without_empty_columns();
     let figure = if arguments.rate.is_some() {
@@ -259,20 +259,17 @@ fn changes(arguments: &Arguments, results: &Results, comparison: &Comparison) ->
 
 /// Returns `None` unless both runs have counted messages and syncs.
 fn count_changes(results: &Results, comparison: &Comparison) -> Option<Section> {
-    let of_count = |count: Option<CountChange>| match count {
-        Some(it) => [
-            format!("{} to {}", count_cell(it.before), count_cell(it.now)),
-            it.verdict.to_owned(),
-        ],
-        None => [MISSING, MISSING].map(String::from),
+    let in_words = |count: CountChange| {
+        let [before, now] = [count.before, count.now].map(count_cell);
+        format!("{before} to {now}: {}", count.verdict)
     };
     let cells = |row: &Row| {
         let change = comparison.change(row);
         let counts = change.map_or([None, None], |it| [it.messages, it.syncs]);
-        counts.map(of_count).concat()
+        counts.map(|count| cell(count, in_words)).into()
     };
     let title = "Change in messages and syncs per operation";
-    let headings = ["messages", "verdict", "syncs", "verdict"];
+    let headings = ["messages", "syncs"];
     let section = Section::new(title, &headings, results, cells).without_empty_columns();
     (section.headings.len() > KEYS.len()).then_some(section)
 }
