@@ -100,7 +100,7 @@ pub fn inherit_owner(new: &File, path: &Path) -> io::Result<()> {
 
 /// Gives a new file the owner and permissions of the file that it replaces. A `PRIVATE` file keeps
 /// only the owner's permissions. If that owner is root, the group can also keep its read access.
-fn copy_access(new: &File, old: &Metadata, mode: u32) -> io::Result<()> {
+pub fn copy_access(new: &File, old: &Metadata, mode: u32) -> io::Result<()> {
     copy_owner(new, old)?;
     let current = new.metadata()?;
     let allowed = match mode {

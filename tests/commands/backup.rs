@@ -22,6 +22,7 @@ use crate::identities::identity_of;
 fn restore(backup: &Path, directory: &Path) -> Command {
     let mut command = quorate(["restore", "--room-bytes", "0", "--port", "0", "--from"]);
     command.arg(backup).arg("--directory").arg(directory);
+    command.arg("--no-tls");
     command
 }
 

@@ -34,6 +34,7 @@ mod promotion;
 mod recorded;
 mod recover;
 mod registers;
+mod safe_defaults;
 mod sessions;
 mod simulate;
 mod simulated_machine;

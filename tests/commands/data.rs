@@ -51,8 +51,8 @@ fn a_long_range_is_printed_whole_or_says_how_to_go_on() {
     assert_eq!(cluster.prints(0, ["range"]).lines().count(), 25);
     let first = cluster.ask(["range", "--limit", "12"]);
     let told = String::from_utf8(first.stderr).unwrap();
-    let next = told.split('\'').nth(1).unwrap();
-    let rest = cluster.prints(0, ["range", "--escaped", next]);
+    let next = shlex::split(&told).unwrap().pop().unwrap();
+    let rest = cluster.prints(0, ["range", "--escaped", &next]);
     assert_eq!(first.stdout.split(|byte| *byte == b'\n').count() - 1, 12);
     assert_eq!((rest.lines().count(), &rest[..2]), (13, "12"));
 }

@@ -133,7 +133,7 @@ fn deletes_give_space_back(cluster: &Cluster, before_deleting: impl Fn()) {
     running.stop();
     before_deleting();
     let mut running = cluster.run();
-    cluster.prints(0, ["cas", "absent"]);
+    cluster.prints(0, ["cas", "absent", "--delete"]);
     for key in &keys[1..] {
         cluster.prints(0, ["delete", key]);
     }

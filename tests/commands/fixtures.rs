@@ -373,7 +373,9 @@ fn open_samples(directory: &Path, commit: &str, version: u8, format: u8) {
             directory: directory.join("restored"),
         };
         let mut restore = command_of(program, ["restore", "--room-bytes", "0", "--port", "0"]);
-        restore.arg("--from").arg(directory.join("raft.backup"));
+        restore
+            .args(["--no-tls", "--from"])
+            .arg(directory.join("raft.backup"));
         assert!(
             restore
                 .arg("--directory")
@@ -688,7 +690,8 @@ fn open_relocated(root: &Path) {
 
     let hidden = root.join("hidden.toml");
     fs::rename(old.file(), &hidden).unwrap();
-    let mut recover = command_of(old.program, ["recover", "--from"]);
+    // Without the flag, it would dial the fixture's ports, which this test has not reserved.
+    let mut recover = command_of(old.program, ["recover", "--accept-lost-writes", "--from"]);
     recover.arg(old.node(0)).arg("--directory");
     let output = recover.arg(&recovered.directory).output().unwrap();
     assert!(output.status.success(), "{output:?}");

@@ -204,6 +204,7 @@ fn cluster_runs_the_current_members_also_after_a_restart_and_a_backup_forgets_th
         let new = Cluster::new();
         let mut create = quorate([command, "--nodes=1", "--port=0", "--room-bytes=0", "--from"]);
         create.arg(source).arg("--directory").arg(new.data());
+        create.arg("--config").arg(cluster.file());
         assert!(create.output().unwrap().status.success());
         let _node = new.start(0);
         assert_eq!(new.members(), [0]);

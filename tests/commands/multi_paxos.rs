@@ -65,6 +65,7 @@ fn a_backup_moves_the_keys_from_each_protocol_to_the_other() {
         let port = next.addresses()[0].port().to_string();
         let mut restore = quorate(["restore", "--metrics", "--room-bytes", "0", "--port", &port]);
         restore.args(["--protocol", protocol, "--from"]).arg(backup);
+        restore.arg("--config").arg(cluster.file());
         succeeds(restore.arg("--directory").arg(next.data()));
         cluster = next;
         running = cluster.run_with(&["--protocol", protocol]);
@@ -122,7 +123,7 @@ fn the_only_surviving_store_is_backed_up_and_recovered_as_multi_paxos() {
         assert!(backup.status.success() && said.contains(words), "{said}");
     }
     let new = Cluster::new();
-    succeeds(&mut recover(&old.node(1), &new.data()));
+    succeeds(recover(&old.node(1), &new.data()).arg("--no-tls"));
     let mut run = quorate(["cluster", FLAGS[0], FLAGS[1], "--directory"]);
     run.arg(new.data());
     let _running = Running::start_until(run, "3 nodes serve");

@@ -67,6 +67,64 @@ fn one_disk_of_three_makes_a_new_cluster_that_refuses_the_old_nodes() {
 }
 
 #[test]
+fn a_store_is_neither_recovered_nor_backed_up_while_one_beside_it_has_later_writes() {
+    for protocol in ["raft", "multi-paxos"] {
+        let old = Cluster::made(&["--protocol", protocol]);
+        let nodes = [0, 2].map(|node| old.start(node));
+        old.does("put early 1 --timeout 100");
+        drop(nodes);
+        let nodes = [0, 1].map(|node| old.start(node));
+        old.does("put late 2 --timeout 100");
+        drop(nodes);
+        let [new, stale, file] = ["new", "stale", "backup"].map(|name| old.path(name));
+        let mut backup = quorate(["backup", "--from"]);
+        backup.arg(old.node(2)).arg("--to").arg(&file);
+        for command in [recover(&old.node(2), &new), backup] {
+            fails(command, "may have writes that node 2 lacks");
+        }
+        assert!(!new.exists() && !file.exists());
+        let accepted = succeeds(recover(&old.node(2), &stale).arg("--accept-lost-writes"));
+        assert!(accepted.starts_with("keys: 1;"), "{accepted}");
+        // A damaged store is no alternative.
+        fs::write(old.node(0).join("quorate.redb"), "damaged").unwrap();
+        assert!(succeeds(&mut recover(&old.node(1), &new)).starts_with("keys: 2;"));
+    }
+}
+
+#[test]
+fn a_cluster_is_not_recovered_while_its_other_nodes_run() {
+    for flags in [&[][..], &["--tls"]] {
+        let old = Cluster::made(flags);
+        let nodes = [0, 1].map(|node| old.start(node));
+        // As on another machine, neither a store nor a certificate lies beside the survivor.
+        let [survivor, new] = ["survivor", "new"].map(|name| old.path(name));
+        let mut last = old.start(2);
+        old.converges();
+        last.stop();
+        fs::rename(old.node(2), &survivor).unwrap();
+        fails(recover(&survivor, &new), "still runs");
+        assert!(!new.exists());
+        drop(nodes);
+        succeeds(&mut recover(&survivor, &new));
+    }
+}
+
+#[test]
+fn the_store_of_a_removed_node_is_recovered_only_on_request() {
+    let old = Cluster::made(&["--nodes", "2"]);
+    let [first, mut removed] = [0, 1].map(|node| old.start(node));
+    // A leader commits its own removal, so its log has it.
+    old.elect(1);
+    old.rows("member remove 1");
+    removed.ends();
+    drop(first);
+    fs::remove_dir_all(old.node(0)).unwrap();
+    let new = old.path("new");
+    fails(recover(&old.node(1), &new), "was removed or is a learner");
+    succeeds(recover(&old.node(1), &new).arg("--accept-lost-writes"));
+}
+
+#[test]
 fn a_retried_command_in_the_uncommitted_log_is_applied_once() {
     let directory = tempfile::tempdir().unwrap();
     let [node, file, new] = ["node", "backup", "new"].map(|name| directory.path().join(name));
@@ -103,6 +161,7 @@ fn a_retried_command_in_the_uncommitted_log_is_applied_once() {
     assert!(said.contains("after index 0 may include"), "{backup:?}");
     let mut restore = quorate(["restore", "--nodes=1", "--room-bytes=0", "--port=0"]);
     restore
+        .arg("--no-tls")
         .arg("--from")
         .arg(&file)
         .arg("--directory")

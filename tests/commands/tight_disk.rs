@@ -141,6 +141,7 @@ fn a_restored_node_on_a_small_disk_keeps_its_reserve_and_says_how_much_space_it_
     let _mounted = Mounted(&data);
     let mut restore = quorate([
         "restore",
+        "--no-tls",
         "--nodes",
         "1",
         "--room-bytes",

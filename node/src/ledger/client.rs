@@ -25,6 +25,23 @@ const LOCK_RETRY_ATTEMPTS: u32 = 4;
 /// The least such time, because an attempt that aborts may wait for no sync at all.
 const LOCK_RETRY_TIME_MIN: Duration = Duration::from_millis(250);
 
+/// The coordinator's decision to abort a transfer, which then has no effect.
+#[derive(Clone, Debug, Eq, PartialEq)]
+#[non_exhaustive]
+pub struct Aborted {
+    /// `None` if a shard voted No, or did not vote in time.
+    pub obstacle: Option<Obstacle>,
+}
+
+impl From<Aborted> for CallError {
+    fn from(aborted: Aborted) -> Self {
+        match aborted.obstacle {
+            Some(obstacle) => Self::not_done(obstacle),
+            None => Self::not_done("a shard voted No or did not vote in time"),
+        }
+    }
+}
+
 /// A client of a ledger.
 #[derive(Debug)]
 pub struct Client {
@@ -71,10 +88,25 @@ impl Client {
     /// If the transfer is refused, aborts or times out. The [`CallError`] says whether it may have
     /// taken effect.
     pub async fn transfer(&self, changes: Vec<Change>) -> Result<(), CallError> {
+        Ok(self.run_transfer(changes).await??)
+    }
+
+    /// Like [`Client::transfer`], but the inner result says whether the transfer aborted, and why.
+    ///
+    /// # Errors
+    ///
+    /// If the transfer is refused or times out.
+    pub async fn try_transfer(
+        &self,
+        changes: Vec<Change>,
+    ) -> Result<Result<(), Aborted>, CallError> {
         self.run_transfer(changes).await
     }
 
-    fn run_transfer(&self, changes: Vec<Change>) -> Compiled<'_, Result<(), CallError>> {
+    fn run_transfer(
+        &self,
+        changes: Vec<Change>,
+    ) -> Compiled<'_, Result<Result<(), Aborted>, CallError>> {
         Box::pin(async move {
             let deadline = deadline_in(self.patience);
             let operation = Operation::Transfer(changes);
@@ -106,11 +138,8 @@ impl Client {
                 Answer::Finished {
                     decision: Decision::Commit,
                     ..
-                } => Ok(()),
-                Answer::Finished { obstacle, .. } => Err(match obstacle {
-                    Some(obstacle) => CallError::not_done(obstacle),
-                    None => CallError::not_done("a shard voted No or did not vote in time"),
-                }),
+                } => Ok(Ok(())),
+                Answer::Finished { obstacle, .. } => Ok(Err(Aborted { obstacle })),
                 other => Err(unexpected(&other)),
             }
         })

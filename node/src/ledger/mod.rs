@@ -3,7 +3,7 @@
 mod client;
 mod service;
 
-pub use client::Client;
+pub use client::{Aborted, Client};
 pub use service::{
     ACCOUNT_MAX, Accounts, Answer, CHANGES_MAX, LedgerSettings, Operation, Status, Timed,
 };

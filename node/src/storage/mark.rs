@@ -13,7 +13,7 @@
 //! which is seeded with the hash of the store's incarnation.
 
 use std::fmt::{self, Display};
-use std::io;
+use std::io::{self, ErrorKind};
 use std::panic::AssertUnwindSafe;
 use std::path::Path;
 
@@ -96,12 +96,17 @@ pub(super) struct Mark {
 }
 
 impl Mark {
-    pub(super) fn new(directory: &Path, incarnation: &Incarnation) -> Self {
-        let file = file_system().open(&directory.join(MARK_FILE_NAME), Access::Create);
-        Self {
-            file: file.inspect_err(warn).ok().map(AssertUnwindSafe),
+    /// Fails only if access is denied, which would disable the mark in every run. Other errors
+    /// must not keep a node on a full disk from starting.
+    pub(super) fn new(directory: &Path, incarnation: &Incarnation) -> io::Result<Self> {
+        let file = match file_system().open(&directory.join(MARK_FILE_NAME), Access::Create) {
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => return Err(named(&error)),
+            opened => opened.inspect_err(warn).ok(),
+        };
+        Ok(Self {
+            file: file.map(AssertUnwindSafe),
             seed: seed(incarnation),
-        }
+        })
     }
 
     /// Advances the mark to `progress`. The store must already be synced up to that point.
@@ -119,18 +124,25 @@ fn warn(error: &io::Error) {
     tracing::warn!(%error, "cannot write {MARK_FILE_NAME}: damage to the last commit would go undetected");
 }
 
-/// Reads the mark. Returns `None` if it is missing, torn, or belongs to another store or user.
-pub(super) fn read(directory: &Path, incarnation: &Incarnation) -> io::Result<Option<Progress>> {
-    use io::ErrorKind::{IsADirectory, NotFound, PermissionDenied, UnexpectedEof};
+/// Adds the file's name to an error.
+fn named(error: &io::Error) -> io::Error {
+    let advice = match error.kind() {
+        ErrorKind::PermissionDenied => "; give the file to this user with `chown` or `chmod`",
+        _ => "",
+    };
+    io::Error::new(error.kind(), format!("{MARK_FILE_NAME}: {error}{advice}"))
+}
 
+/// Reads the mark. Returns `None` if it is missing, torn, or belongs to another store.
+pub(super) fn read(directory: &Path, incarnation: &Incarnation) -> io::Result<Option<Progress>> {
     let mut bytes = [0; BYTES];
     let file = file_system().open(&directory.join(MARK_FILE_NAME), Access::Read);
     if let Err(error) = file.and_then(|file| file.read(0, &mut bytes)) {
         return match error.kind() {
-            NotFound | UnexpectedEof | PermissionDenied | IsADirectory => Ok(None),
+            ErrorKind::NotFound | ErrorKind::UnexpectedEof => Ok(None),
             // Report any other error. If it were ignored, the node would overwrite a mark that may
             // prove a lost commit.
-            kind => Err(io::Error::new(kind, format!("{MARK_FILE_NAME}: {error}"))),
+            _ => Err(named(&error)),
         };
     }
     let (words, _) = bytes.as_chunks();

@@ -306,7 +306,7 @@ impl Store {
     fn attach(&mut self, directory: &Path) -> Result<(), Error> {
         let has_log = shared(&self.engine).log.is_some();
         self.integrity.watch_files(directory, has_log)?;
-        let mut mark = Mark::new(directory, &self.incarnation()?);
+        let mut mark = Mark::new(directory, &self.incarnation()?)?;
         mark.write(self.progress());
         self.mark = Some(mark);
         // Give both files to the store's owner, because root may have created them. Errors are

@@ -17,6 +17,7 @@ use super::principal::SCHEME;
 
 /// The encoded object identifier 2.5.29.17.
 const SUBJECT_ALT_NAME: &[u8] = &[0x06, 0x03, 0x55, 0x1d, 0x11];
+const VERSION: Tag = context(0);
 const EXTENSIONS: Tag = context(3);
 const DNS_NAME: Tag = context(2);
 const IP_ADDRESS: Tag = context(7);
@@ -117,8 +118,11 @@ fn alternative_names(certificate: &[u8]) -> ASN1Result<Vec<Vec<u8>>> {
 }
 
 /// Finds the end of the validity period (RFC 5280, section 4.1), which webpki does not expose.
-fn not_after(certificate: &[u8]) -> ASN1Result<OffsetDateTime> {
-    let validity = field(&field(certificate, 0)?, 4)?;
+pub(super) fn not_after(certificate: &[u8]) -> ASN1Result<OffsetDateTime> {
+    let signed = field(certificate, 0)?;
+    // A root may have version 1, which omits the first field.
+    let first = yasna::parse_der(&field(&signed, 0)?, |it| it.read_tagged_der())?;
+    let validity = field(&signed, if first.tag() == VERSION { 4 } else { 3 })?;
     yasna::parse_der(&field(&validity, 1)?, |time: BERReader| {
         Ok(match time.lookahead_tag()? {
             TAG_UTCTIME => *time.read_utctime()?.datetime(),

@@ -13,11 +13,12 @@ use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::version::TLS13;
-use rustls::{ClientConfig, RootCertStore, ServerConfig};
+use rustls::{ClientConfig, ServerConfig};
 
 use super::certificate::{self, defect};
 use super::files::{read_certificates, read_key};
 use super::list::Revoked;
+use super::roots::Roots;
 use super::verifier::NodeVerifier;
 use super::{Error, Files, Principal};
 
@@ -27,7 +28,7 @@ pub(super) struct Credentials {
     pub(super) client: Arc<ClientConfig>,
     pub(super) server: Arc<ServerConfig>,
     pub(super) expiry: SystemTime,
-    pub(super) authorities: Arc<RootCertStore>,
+    pub(super) roots: Roots,
     verifier: Arc<dyn ClientCertVerifier>,
     pub(super) revoked: Revoked,
 }
@@ -43,7 +44,11 @@ impl Credentials {
     ) -> Result<Self, Error> {
         #[allow(deprecated, reason = "ring lacks only post-quantum algorithms")]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let authorities = Arc::new(authorities(files)?);
+        let roots = Roots::read(
+            &files.authorities,
+            provider.signature_verification_algorithms,
+        )?;
+        let authorities = Arc::new(roots.store());
         let chain = read_certificates(&files.certificate)?;
         let invalid = |why: &str| Error::new(&files.certificate, format!("the certificate {why}"));
         certificate::key_hash(&chain[0]).map_err(|why| invalid(&why))?;
@@ -53,7 +58,7 @@ impl Credentials {
         let verifier = verifier.clear_root_hint_subjects().build();
         let verifier = verifier.map_err(|error| Error::new(&files.authorities, error))?;
         let node_verifier = Arc::new(NodeVerifier {
-            authorities: authorities.clone(),
+            authorities,
             algorithms: provider.signature_verification_algorithms,
         });
         let mut client = ClientConfig::builder_with_provider(provider.clone())
@@ -70,12 +75,12 @@ impl Credentials {
             .with_cert_resolver(own);
         server.session_storage = Arc::new(NoServerSessionStorage {});
         server.send_tls13_tickets = 0;
-        let expiry = certificate::expiry(&chain, SystemTime::now());
+        let expiry = roots.expiry(&chain, SystemTime::now());
         let credentials = Self {
             client: Arc::new(client),
             server: Arc::new(server),
             expiry: expiry.ok_or_else(|| invalid("has no valid expiry"))?,
-            authorities,
+            roots,
             verifier,
             revoked,
         };
@@ -107,7 +112,8 @@ impl Credentials {
     /// Checks that a chain leads to a trusted authority at the current time.
     pub(super) fn verify(&self, chain: &[CertificateDer]) -> Result<(), String> {
         let verified = (self.verifier).verify_client_cert(&chain[0], &chain[1..], UnixTime::now());
-        verified.map(drop).map_err(|error| defect(&error))
+        verified.map_err(|error| defect(&error))?;
+        self.roots.check(chain)
     }
 
     /// Returns the node or client that an already verified certificate names. Fails if its key is
@@ -133,15 +139,6 @@ impl Credentials {
 /// as SNI.
 pub(super) fn any_name() -> ServerName<'static> {
     ServerName::from(IpAddr::from(Ipv4Addr::UNSPECIFIED))
-}
-
-fn authorities(files: &Files) -> Result<RootCertStore, Error> {
-    let mut authorities = RootCertStore::empty();
-    for authority in read_certificates(&files.authorities)? {
-        let added = authorities.add(authority);
-        added.map_err(|error| Error::new(&files.authorities, error))?;
-    }
-    Ok(authorities)
 }
 
 fn signer(

@@ -60,7 +60,7 @@ impl Tls {
                 "{OF_NODE} has the wrong name: {found}"
             )));
         };
-        let expiry = certificate::expiry(&other.chain, start);
+        let expiry = other.verified_by.roots.expiry(&other.chain, start);
         lock(&self.0.dialled).extend(expiry.map(|at| (node, at)));
         Ok((stream, other))
     }
@@ -68,8 +68,8 @@ impl Tls {
     /// Performs the listening side's handshake. `first` has the bytes that were already read from
     /// the stream.
     ///
-    /// The inner `Result` is an error if an otherwise valid certificate has the wrong name or a
-    /// revoked key. The caller can then send that error over the returned stream.
+    /// The inner `Result` is an error if an otherwise valid certificate has the wrong name, a
+    /// revoked key or an expired root. The caller can then send that error over the returned stream.
     pub(crate) async fn accept_after(
         &self,
         mut first: &[u8],
@@ -120,7 +120,8 @@ impl Tls {
     ) -> Result<Authenticated, Error> {
         let chain = session.peer_certificates().unwrap_or_default().to_vec();
         let certificate = chain.first().ok_or(Error::Foreign)?;
-        let principal = verified_by.identify(certificate, &self.0.cluster);
+        let trusted = verified_by.roots.check(&chain);
+        let principal = trusted.and_then(|()| verified_by.identify(certificate, &self.0.cluster));
         Ok(Authenticated {
             principal: principal.map_err(|why| Error::denied(format_args!("{subject} {why}")))?,
             chain,
@@ -136,15 +137,15 @@ impl Authenticated {
     /// trusted after a reload.
     pub(crate) async fn until_invalid(&self) -> Error {
         let mut reloads = self.tls.0.credentials.subscribe();
-        let mut expiry = certificate::expiry(&self.chain, self.verified_at);
+        let mut expiry = self.verified_by.roots.expiry(&self.chain, self.verified_at);
         let mut is_due = false;
         loop {
             let current = Arc::clone(&reloads.borrow_and_update());
             let mut verified = Ok(());
             // Verify the chain only if a check is due or the authorities have changed. Verifying
             // the signatures of all connections at every reload would stall the node.
-            if is_due || current.authorities.roots != self.verified_by.authorities.roots {
-                expiry = certificate::expiry(&self.chain, SystemTime::now());
+            if is_due || current.roots != self.verified_by.roots {
+                expiry = current.roots.expiry(&self.chain, SystemTime::now());
                 verified = current.verify(&self.chain);
             }
             let valid = verified.and(current.identify(&self.chain[0], &self.tls.0.cluster));

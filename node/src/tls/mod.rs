@@ -26,6 +26,7 @@ mod handshake;
 mod list;
 mod principal;
 mod revocation;
+mod roots;
 mod verifier;
 
 pub use error::Error;
@@ -159,7 +160,7 @@ impl Tls {
         revocation::keep(&self.0.files, &self.credentials().revoked)
     }
 
-    /// The time at which the certificate or one of its intermediate authorities expires.
+    /// The time at which the certificate, one of its intermediate authorities or its root expires.
     /// Intermediate authorities that had expired when the files were loaded do not count.
     pub fn expiry(&self) -> SystemTime {
         self.credentials().expiry

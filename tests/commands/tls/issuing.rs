@@ -226,3 +226,20 @@ fn a_renewal_keeps_each_earlier_host_name_once_until_it_is_told_to_forget_them()
     cluster.does("certificate node 0 --forget-hosts --host 192.0.2.7");
     assert_eq!(counts(), [1, 0, 1, 0]);
 }
+
+#[test]
+fn a_role_is_lowered_only_after_the_earlier_certificate_is_revoked() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let file = cluster.tls_file("client-alice.pem");
+    cluster.does("certificate client alice --role write");
+    cluster.does("certificate client alice --role admin");
+    let before = fs::read(&file).unwrap();
+    for role in ["read", "write"] {
+        let mut lower = quorate(["certificate", "client", "alice", "--role", role]);
+        lower.arg("--config").arg(cluster.file());
+        fails(lower, "quorate certificate revoke");
+    }
+    assert_eq!(fs::read(&file).unwrap(), before);
+    cluster.prints(0, ["certificate", "revoke", file.to_str().unwrap()]);
+    cluster.does("certificate client alice --role read");
+}

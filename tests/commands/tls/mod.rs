@@ -18,6 +18,7 @@ mod limits;
 mod openssl;
 mod recovery;
 mod refusals;
+mod roots;
 
 /// The exit status of a denied request.
 const DENIED: i32 = 7;

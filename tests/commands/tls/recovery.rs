@@ -23,13 +23,12 @@ fn tuned() -> Cluster {
     cluster
 }
 
-/// Runs a command that creates a cluster in `new`. Returns its settings, and the standard error.
-fn create(command: &mut Command, new: &Path) -> (Table, String) {
+/// Runs a command that creates a cluster in `new`. Returns its settings.
+fn create(command: &mut Command, new: &Path) -> Table {
     let output = command.arg("--nodes=1").output().unwrap();
     assert!(output.status.success(), "{output:?}");
     let file = fs::read_to_string(new.join("cluster.toml")).unwrap();
-    let said = String::from_utf8(output.stderr).unwrap();
-    (file.parse().unwrap(), said)
+    file.parse().unwrap()
 }
 
 #[track_caller]
@@ -49,7 +48,7 @@ fn recovery_from_a_node_directory_alone_keeps_tls_and_the_tuning() {
     let (new, authority) = (beside(&old, "new"), old.tls_file("ca.pem"));
     let before = fs::read(&authority).unwrap();
     fs::remove_file(old.file()).unwrap();
-    let (settings, _) = create(&mut recover(&old.node(0), &new), &new);
+    let settings = create(&mut recover(&old.node(0), &new), &new);
     assert_tuned(&settings, true);
     assert_eq!(settings["tls"]["metrics"], true.into());
     assert_eq!(fs::read(authority).unwrap(), before);
@@ -70,13 +69,43 @@ fn recovery_without_a_copy_of_the_settings_uses_only_the_file_of_the_same_cluste
     // Earlier releases kept no copy.
     let _ = fs::remove_file(old.node(0).join("last-cluster.toml"));
     let new = beside(&old, "same");
-    assert_tuned(&create(&mut recover(&old.node(0), &new), &new).0, true);
+    assert_tuned(&create(&mut recover(&old.node(0), &new), &new), true);
 
     old.edit(&old.name(), "another");
     let new = beside(&old, "other");
-    let (settings, said) = create(&mut recover(&old.node(0), &new), &new);
+    fails(recover(&old.node(0), &new), "may have used TLS");
+    let settings = create(recover(&old.node(0), &new).arg("--no-tls"), &new);
     assert!(!settings.contains_key("tls"));
-    assert!(said.contains("may have used TLS"), "{said}");
+}
+
+#[test]
+fn a_given_file_without_tls_does_not_remove_tls_from_a_recovered_cluster() {
+    let old = tuned();
+    let secured = fs::read_to_string(old.file()).unwrap();
+    fs::write(old.file(), secured.split_once("[tls]").unwrap().0).unwrap();
+    let mut command = recover(&old.node(0), &beside(&old, "new"));
+    command.arg("--config").arg(old.file());
+    fails(command, "--no-tls");
+}
+
+#[test]
+fn a_cluster_that_was_moving_to_tls_is_recovered_as_one_that_requires_it() {
+    let old = tuned();
+    old.edit("\"require\"", "\"prefer\"");
+    let new = beside(&old, "new");
+    let mut command = recover(&old.node(0), &new);
+    let settings = create(command.arg("--config").arg(old.file()), &new);
+    assert_eq!(settings["tls"]["mode"], "require".into());
+}
+
+#[test]
+fn the_flag_that_requires_tls_is_refused_for_a_cluster_that_accepts_plain_text() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    cluster.edit("\"require\"", "\"prefer\"");
+    let mut command = cluster.command();
+    command.arg("--tls");
+    let line = Running::start(command).line();
+    assert!(line.contains("with a different --tls"), "{line}");
 }
 
 #[test]
@@ -89,13 +118,13 @@ fn recovery_prefers_an_explicit_file_and_drops_tls_on_request() {
     fails(missing, "cannot load the cluster file");
     let mut command = recover(&old.node(0), &new);
     command.args(["--no-tls", "--config"]).arg(old.file());
-    let (settings, _) = create(&mut command, &new);
+    let settings = create(&mut command, &new);
     assert_tuned(&settings, false);
     assert_eq!(settings["raft"]["heartbeat-milliseconds"], 40.into());
 }
 
 #[test]
-fn a_restored_cluster_has_the_settings_of_a_given_file_or_reports_that_it_has_no_tls() {
+fn a_restored_cluster_has_the_settings_of_the_old_one_and_lacks_tls_only_on_request() {
     let old = tuned();
     let file = beside(&old, "backup");
     let mut backup = quorate(["backup", "--from"]);
@@ -107,10 +136,17 @@ fn a_restored_cluster_has_the_settings_of_a_given_file_or_reports_that_it_has_no
         command
     };
     let new = beside(&old, "plain");
-    let (_, said) = create(&mut restore(&new), &new);
-    assert!(said.contains("has no TLS"), "{said}");
+    fails(restore(&new), "--no-tls");
+    assert!(!new.exists());
+    let settings = create(restore(&new).arg("--no-tls"), &new);
+    assert!(!settings.contains_key("tls"));
     let new = beside(&old, "secured");
-    let (settings, said) = create(restore(&new).arg("--config").arg(old.file()), &new);
+    let settings = create(restore(&new).arg("--config").arg(old.file()), &new);
     assert_tuned(&settings, true);
-    assert!(!said.contains("has no TLS"), "{said}");
+
+    // As in the manual, the old cluster is in the default directory.
+    fs::rename(old.data(), beside(&old, "quorate-data")).unwrap();
+    let new = beside(&old, "found");
+    let settings = create(restore(&new).current_dir(old.path("")), &new);
+    assert_tuned(&settings, true);
 }

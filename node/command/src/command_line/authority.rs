@@ -19,6 +19,7 @@ use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 
 use super::config::Cluster;
+use super::output::quoted;
 use super::private_key;
 
 /// The file with the authority's private key.
@@ -112,8 +113,31 @@ impl<'a> Authority<'a> {
         let mut parameters = CertificateParams::default();
         parameters.extended_key_usages = vec![ClientAuth];
         let files = Files::of_client(self.directory, name);
+        self.check_role(name, role, &files)?;
         let name = name.to_owned();
         self.issue(parameters, &Principal::Client { name, role }, days, files)
+    }
+
+    /// Refuses a lower role while a copy of the earlier certificate would still grant the higher one.
+    fn check_role(&self, name: &str, role: ClientRole, files: &Files) -> Result<()> {
+        if !is_in_force(files)? {
+            return Ok(());
+        }
+        for earlier in [ClientRole::Write, ClientRole::Admin] {
+            let principal = Principal::Client {
+                name: name.to_owned(),
+                role: earlier,
+            };
+            let uri = principal.uri(&self.cluster.name);
+            if earlier > role && any_certificate_contains(&files.certificate, uri.as_bytes())? {
+                bail!(
+                    "the earlier certificate of {name} would keep the role {earlier}: first run \
+                     `quorate certificate revoke {}`",
+                    quoted(&files.certificate)
+                );
+            }
+        }
+        Ok(())
     }
 
     /// A renewal keeps a key that is not revoked. It therefore replaces one file atomically, and
@@ -125,7 +149,7 @@ impl<'a> Authority<'a> {
         days: u32,
         files: Files,
     ) -> Result<Files> {
-        if files.certificate.exists() && !tls::is_revoked(&files.certificate, &files.revoked)? {
+        if is_in_force(&files)? {
             check_renewable(&files)?;
         } else {
             write(&files.key, &new_key()?.serialize_pem(), PRIVATE)?;
@@ -142,6 +166,11 @@ impl<'a> Authority<'a> {
         write(&files.certificate, &certificate.pem(), PUBLIC)?;
         Ok(files)
     }
+}
+
+/// Whether the certificate exists, and is not revoked.
+fn is_in_force(files: &Files) -> Result<bool> {
+    Ok(files.certificate.exists() && !tls::is_revoked(&files.certificate, &files.revoked)?)
 }
 
 /// One spelling for each IP address and each DNS name.

@@ -9,7 +9,7 @@ use quorate_node::tls::{self, ClientRole, Files};
 use serde_json::json;
 
 use super::authority::{self, Authority, DAYS};
-use super::config::Cluster;
+use super::config::{Cluster, DEFAULT_FILE};
 use super::output::{Exit, Format, note};
 use super::security::client_name;
 
@@ -68,7 +68,7 @@ pub(crate) struct Lifetime {
 #[derive(Args, Debug)]
 pub(crate) struct Options {
     /// The cluster file. Certificates are in `tls` beside it, by default.
-    #[arg(long, default_value = "quorate-data/cluster.toml")]
+    #[arg(long, default_value = DEFAULT_FILE)]
     config: PathBuf,
     /// The output format.
     #[arg(long, default_value = "text")]

@@ -12,13 +12,12 @@ use quorate_command::load::free_ports;
 use quorate_node::key_value::{Backup, PROTOCOL};
 use quorate_node::small_file;
 use quorate_node::storage::{Store, create_directory, is_lost_and_found};
-use quorate_node::tls::Mode;
 use quorate_node::transport::Roster;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 
-use super::config::{Cluster, ObjectArguments, Protocol, TLS_DIRECTORY, TlsSettings};
-use super::output::{Exit, Format, note, print_json};
+use super::config::{Cluster, DEFAULT_FILE, ObjectArguments, Protocol, TLS_DIRECTORY, TlsSettings};
+use super::output::{Exit, Format, note, print_json, quoted};
 use super::renewal::Hangups;
 use super::roster_file::RosterFile;
 use super::running::{Running, data};
@@ -280,7 +279,7 @@ fn existing(arguments: &Arguments, file: &Path) -> Result<Cluster> {
                 .room_bytes
                 .is_some_and(|bytes| bytes != cluster.room_bytes),
         ),
-        ("--tls", arguments.tls && cluster.tls.is_none()),
+        ("--tls", arguments.tls && !cluster.requires_tls()),
         ("--metrics", arguments.metrics && cluster.metrics.is_empty()),
         (
             "--assume-synchronous",
@@ -349,7 +348,7 @@ fn create(
     cluster.objects = arguments.objects.settings(cluster.protocol)?;
     cluster.room_bytes = arguments.room_bytes.unwrap_or(cluster.room_bytes);
     if arguments.tls {
-        cluster.tls.get_or_insert_with(TlsSettings::default).mode = Mode::Require;
+        cluster.tls.get_or_insert_with(TlsSettings::default);
     }
     cluster.check()?;
     if arguments.port == Some(0) {
@@ -472,9 +471,9 @@ async fn voters_respond(cluster: &Cluster, lost: &[u16]) -> bool {
 async fn announce(cluster: &Cluster, file: &Path, format: Format, lost: &[u16]) -> Result<()> {
     // As whoever started it has called it.
     let quorate = std::env::args().next().unwrap_or_default();
-    let config = match file == Path::new("quorate-data/cluster.toml") {
+    let config = match file == Path::new(DEFAULT_FILE) {
         true => String::new(),
-        false => format!(" --config {}", file.display()),
+        false => format!(" --config {}", quoted(file)),
     };
     let service = cluster.service();
     while !(service.serves(cluster, lost).await && voters_respond(cluster, lost).await) {

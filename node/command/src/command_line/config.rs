@@ -17,6 +17,8 @@ use quorate_node::transport::{Address, Roster, TransportSettings};
 use serde::de::{DeserializeOwned, IntoDeserializer};
 use serde::{Deserialize, Deserializer, Serialize};
 
+/// The cluster file that commands use without `--config`.
+pub(crate) const DEFAULT_FILE: &str = "quorate-data/cluster.toml";
 /// The default directory of the certificates, beside the cluster file.
 pub(crate) const TLS_DIRECTORY: &str = "tls";
 
@@ -457,13 +459,15 @@ impl Cluster {
     }
 
     /// Takes the tuning and the TLS settings of a cluster that this one replaces. The certificates
-    /// get the default directory, because the other cluster's files must stay unchanged.
+    /// get the default directory, because the other cluster's files must stay unchanged. TLS
+    /// is required, because a new cluster has no clients that still use plain text.
     pub(crate) fn inherit(&mut self, earlier: &Self) {
         self.room_bytes = earlier.room_bytes;
         self.disk_reserve_bytes = earlier.disk_reserve_bytes;
         self.clients = earlier.clients.clone();
         self.raft = earlier.raft.clone();
         self.tls = earlier.tls.clone().map(|tls| TlsSettings {
+            mode: Mode::Require,
             directory: TLS_DIRECTORY.into(),
             ..tls
         });

@@ -2,9 +2,8 @@
 
 use std::ffi::OsString;
 use std::fs::File;
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 use std::os::unix::ffi::OsStringExt;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
@@ -14,6 +13,7 @@ use bstr::ByteVec;
 use bytes::Bytes;
 use clap::Args;
 use quorate_node::key_value::VALUE_MAX;
+use quorate_node::small_file::PRIVATE;
 use serde_json::{Map, Value};
 
 /// The path that stands for standard input, or output.
@@ -68,13 +68,7 @@ pub(crate) fn read_at_most(input: impl Read, bytes_max: usize) -> io::Result<Opt
 pub(crate) fn write(file: &Path, value: &[u8]) -> Result<()> {
     match file == Path::new(STANDARD) {
         true => super::output::write_all(value),
-        false => std::fs::File::options()
-            .write(true)
-            .create(true)
-            .truncate(true)
-            .mode(0o600)
-            .open(file)
-            .and_then(|mut file| file.write_all(value))
+        false => super::whole_file::write(file, value, PRIVATE)
             .with_context(|| format!("cannot write {}", file.display())),
     }
 }

@@ -1,11 +1,13 @@
 //! The command line.
 
+use std::any::TypeId;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use bytes::Bytes;
+use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
 use data::ValueArguments;
@@ -19,6 +21,7 @@ mod authority;
 mod backup;
 mod bench;
 mod certificate;
+mod check;
 mod cluster;
 mod config;
 mod convert;
@@ -26,6 +29,7 @@ mod data;
 mod data_loss;
 mod host;
 mod last_cluster;
+mod lost_writes;
 mod measurement;
 mod member;
 mod member_start;
@@ -49,6 +53,7 @@ mod simulate;
 mod store;
 mod survivor;
 mod table;
+mod whole_file;
 mod zipf;
 
 /// Run and query clusters of model-checked protocols.
@@ -109,9 +114,12 @@ enum Command {
         /// The expected value. If omitted, the key must not exist.
         #[arg(long)]
         expected: Option<OsString>,
-        /// The new value. If omitted, the key is deleted.
+        /// The new value.
         #[arg(long)]
         new: Option<OsString>,
+        /// Delete the key, instead of giving it a new value.
+        #[arg(long, conflicts_with = "new")]
+        delete: bool,
         #[command(flatten)]
         client: KeyArguments,
     },
@@ -143,6 +151,8 @@ enum Command {
         client: ClientArguments,
     },
     /// Transfer money between two accounts atomically.
+    ///
+    /// Exits with 4 if the transfer aborts. JSON then names the obstacle.
     Transfer {
         /// The account to debit.
         from: String,
@@ -226,12 +236,19 @@ enum Command {
         /// Read this stopped node's data directory instead of a running cluster.
         #[arg(long, value_name = "DIR", conflicts_with_all = ["config", "identity", "timeout"])]
         from: Option<PathBuf>,
+        /// With --from: go on although another store may have later writes.
+        #[arg(long, requires = "from")]
+        accept_lost_writes: bool,
         #[command(flatten)]
         client: ClientArguments,
     },
     /// Create a key-value cluster from a backup.
     ///
     /// Run the new cluster with `quorate cluster`.
+    ///
+    /// It takes TLS and the tuning from the old cluster's file.
+    ///
+    /// If that file is not in quorate-data, pass --config, --tls or --no-tls.
     Restore {
         /// The backup file (`-` is standard input).
         #[arg(long, value_name = "FILE")]
@@ -250,6 +267,9 @@ enum Command {
         /// The data directory of a stopped node.
         #[arg(long, value_name = "DIR")]
         from: PathBuf,
+        /// Go on although an old node runs, or may have later writes.
+        #[arg(long)]
+        accept_lost_writes: bool,
         #[command(flatten)]
         cluster: recover::Replacement,
     },
@@ -261,7 +281,11 @@ enum Command {
     Convert(convert::Arguments),
     /// Compare the data of all nodes at one log index.
     ///
-    /// Exits with 6 if the nodes differ, and with 4 if a node does not respond.
+    /// The index covers all writes that were acknowledged before the command.
+    ///
+    /// Exits with 6 if the nodes differ.
+    ///
+    /// Exits with 4 if a node is down or lags, or if there is no leader.
     Check {
         #[command(flatten)]
         client: ClientArguments,
@@ -321,7 +345,7 @@ enum Command {
 #[derive(Args, Clone, Debug)]
 struct ClientArguments {
     /// The cluster file, as written by `quorate cluster`.
-    #[arg(long, default_value = "quorate-data/cluster.toml")]
+    #[arg(long, default_value = config::DEFAULT_FILE)]
     config: PathBuf,
     /// With TLS: the client's name [default: `identity` in the file].
     #[arg(long, value_name = "NAME", value_parser = security::client_name)]
@@ -364,9 +388,9 @@ impl KeyArguments {
 struct ObjectClientArguments {
     #[command(flatten)]
     client: ClientArguments,
-    /// The node to contact [default: any node that responds].
+    /// The node to contact [default: 0, or any node with ABD].
     ///
-    /// Consistency guarantees apply to a client that stays with one node.
+    /// Weak guarantees apply only to a client that stays with one node.
     #[arg(long)]
     node: Option<u16>,
 }
@@ -384,6 +408,7 @@ fn parser() -> clap::Command {
     Arguments::command()
         .mut_subcommands(allow_any_case)
         .mut_subcommands(allow_boolean_values)
+        .mut_subcommands(drop_short_help)
         .mut_subcommand("restore", |restore| restore.mut_args(hide_unless_of_keys))
         .mut_subcommand("recover", |recover| recover.mut_args(hide_unless_of_keys))
 }
@@ -395,6 +420,27 @@ fn allow_any_case(command: clap::Command) -> clap::Command {
         let has_names = !flag.get_possible_values().is_empty();
         flag.ignore_case(has_names)
     })
+}
+
+/// Removes `-h` from each command whose positional arguments can be any text. Otherwise a value such
+/// as `-hX4` would print the help, and the command would succeed without doing anything.
+fn drop_short_help(command: clap::Command) -> clap::Command {
+    let texts = [
+        TypeId::of::<String>(),
+        TypeId::of::<OsString>(),
+        TypeId::of::<PathBuf>(),
+    ];
+    let takes_text = command.get_positionals().any(|argument| {
+        let parsed = argument.get_value_parser().type_id();
+        texts.iter().any(|text| parsed == *text)
+    });
+    if !takes_text {
+        return command.mut_subcommands(drop_short_help);
+    }
+    let help = Arg::new("help").long("help").help("Print help");
+    command
+        .disable_help_flag(true)
+        .arg(help.action(ArgAction::Help))
 }
 
 /// Parses the command line, or exits with the help or a usage error.
@@ -443,10 +489,19 @@ pub(crate) fn run() -> ExitCode {
         Command::Get { key, to, client } => keys::get(&client, key, to),
         Command::Delete { key, client } => keys::delete(&client, key),
         Command::Cas {
+            new: None,
+            delete: false,
+            ..
+        } => {
+            let advice = "pass --new VALUE, or --delete to delete the key\n";
+            clap::Error::raw(ErrorKind::MissingRequiredArgument, advice).exit()
+        }
+        Command::Cas {
             key,
             expected,
             new,
             client,
+            ..
         } => keys::compare_and_swap(&client, key, expected, new),
         Command::Range {
             from,
@@ -454,10 +509,19 @@ pub(crate) fn run() -> ExitCode {
             limit,
             client,
         } => keys::range(&client, from, to, limit),
-        Command::Backup { to, from, client } => backup::backup(&client, from.as_deref(), &to),
-        Command::Recover { from, cluster } => recover::recover(&cluster, &from),
+        Command::Backup {
+            to,
+            from,
+            accept_lost_writes,
+            client,
+        } => backup::backup(&client, from.as_deref(), &to, accept_lost_writes),
+        Command::Recover {
+            from,
+            accept_lost_writes,
+            cluster,
+        } => recover::recover(&cluster, &from, accept_lost_writes),
         Command::Restore { from, cluster } => recover::restore(&cluster, &from),
-        Command::Check { client } => backup::check(&client),
+        Command::Check { client } => check::run(&client),
         Command::Convert(arguments) => convert::run(&arguments),
         Command::Simulate(arguments) => simulate::run(&arguments),
         Command::Bench(arguments) => bench::run(&arguments),

@@ -6,10 +6,14 @@ use std::path::Path;
 use anyhow::{Context, Error, Result};
 use bytes::Bytes;
 use quorate_command::history::{End, Operation, Recorder};
+use quorate_node::small_file::PUBLIC;
+
+use super::whole_file::WholeFile;
 
 /// A history in the making. All clients are in one thread.
 pub(super) struct Recording {
     recorder: Recorder,
+    file: WholeFile,
     values: Cell<u64>,
     processes: Cell<u64>,
 }
@@ -19,9 +23,11 @@ const FILLER: u8 = b'.';
 
 impl Recording {
     pub(super) fn create(path: &Path) -> Result<Self> {
-        let recorder = Recorder::create(path).with_context(|| format!("{}", path.display()))?;
+        let name = || format!("{}", path.display());
+        let file = WholeFile::begin(path, PUBLIC).with_context(name)?;
         Ok(Self {
-            recorder,
+            recorder: Recorder::create(file.path()).with_context(name)?,
+            file,
             values: Cell::new(0),
             processes: Cell::new(0),
         })
@@ -71,7 +77,8 @@ impl Recording {
     }
 
     pub(super) fn finish(&self) -> Result<()> {
-        Ok(self.recorder.flush()?)
+        self.recorder.flush()?;
+        Ok(self.file.finish()?)
     }
 }
 

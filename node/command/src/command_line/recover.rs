@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use quorate_node::key_value::{Backup, MULTI_PAXOS};
 use serde_json::json;
 
-use super::config::{Cluster, Protocol};
-use super::output::{Exit, note};
-use super::{backup, cluster, last_cluster, survivor};
+use super::config::{Cluster, DEFAULT_FILE, Protocol};
+use super::output::{Exit, note, quoted};
+use super::{backup, cluster, last_cluster, lost_writes, survivor};
 
 /// The flags of a cluster that replaces another.
 #[derive(Debug, clap::Args)]
@@ -29,14 +29,43 @@ impl Replacement {
         self.config.as_deref().map(Cluster::read).transpose()
     }
 
+    /// Refuses a cluster without TLS, unless the old one is known to have had none.
+    fn check_tls(&self, earlier: Option<&Cluster>, own: &[Cluster]) -> Result<()> {
+        if self.no_tls || self.cluster.tls || earlier.is_some_and(|it| it.tls.is_some()) {
+            return Ok(());
+        }
+        let why = if own.is_empty() {
+            "the old cluster's settings are unknown, and it may have used TLS"
+        } else if own.iter().any(|settings| settings.tls.is_some()) {
+            "the old cluster used TLS, but the new one would not"
+        } else {
+            return Ok(());
+        };
+        bail!("{why}: pass its file with --config FILE, or choose with --tls or --no-tls")
+    }
+
     /// Creates the cluster, and reports how it is protected. Returns its name. `protocol` is that of
-    /// the data, if it is known.
+    /// the data, if it is known. `own` has the known settings of the data's cluster.
     fn create(
         &self,
         backup: &Backup,
         protocol: Option<Protocol>,
-        mut earlier: Option<Cluster>,
+        given: Option<Cluster>,
+        own: &[Cluster],
     ) -> Result<String> {
+        let mut earlier = given.or_else(|| own.first().cloned());
+        self.check_tls(earlier.as_ref(), own)?;
+        match &earlier {
+            Some(earlier) if earlier.name != backup.cluster => note(format_args!(
+                "warning: the data belongs to cluster {:?}, but --config describes {:?}",
+                backup.cluster, earlier.name
+            )),
+            Some(_) => {}
+            None => note(
+                "warning: the old cluster's settings are unknown, so the new one has the default \
+                 tuning: to keep the old tuning, pass --config FILE",
+            ),
+        }
         if self.no_tls
             && let Some(earlier) = &mut earlier
         {
@@ -44,10 +73,7 @@ impl Replacement {
         }
         let cluster = cluster::restore(&self.cluster, backup, protocol, earlier.as_ref())?;
         if cluster.tls.is_none() {
-            note(
-                "the new cluster has no TLS. For TLS, create it again with --tls, or with the \
-                 --config FILE of a cluster that has TLS",
-            );
+            note("the new cluster has no TLS");
             return Ok(cluster.name);
         }
         let directory = cluster.tls_directory(&self.cluster.directory.join("cluster.toml"));
@@ -56,49 +82,43 @@ impl Replacement {
              certificate with `quorate certificate client`",
             directory.display()
         ));
-        if !cluster.requires_tls() {
-            note("warning: like the old cluster, it accepts plain text: set mode = \"require\"");
-        }
         Ok(cluster.name)
     }
 }
 
 /// Makes a new cluster whose nodes hold a backup.
 pub(crate) fn restore(arguments: &Replacement, from: &Path) -> Result<Exit> {
-    let earlier = arguments.given_settings()?;
+    let given = arguments.given_settings()?;
     let backup = backup::read(from)?;
-    arguments.create(&backup, None, earlier)?;
+    let found = [Ok(given.clone()), read_if_present(Path::new(DEFAULT_FILE))];
+    arguments.create(&backup, None, given, &of_cluster(&backup.cluster, found))?;
     backup::print(arguments.cluster.format, &backup)?;
     note(format_args!(
         "start the new cluster with `quorate cluster --directory {}`",
-        arguments.cluster.directory.display()
+        quoted(&arguments.cluster.directory)
     ));
     Ok(Exit::Done)
 }
 
 /// Creates the cluster. It gets a new name, so it refuses the old nodes and their clients.
-pub(crate) fn recover(arguments: &Replacement, from: &Path) -> Result<Exit> {
+pub(crate) fn recover(
+    arguments: &Replacement,
+    from: &Path,
+    accepts_lost_writes: bool,
+) -> Result<Exit> {
     let given = arguments.given_settings()?;
     let mut survivor = survivor::read(from)?;
-    let name = &survivor.backup.cluster;
-    let earlier = given.or_else(|| find_settings(from, name));
-    match &earlier {
-        Some(earlier) if earlier.name != *name => note(format_args!(
-            "warning: the data belongs to cluster {name:?}, but --config describes {:?}",
-            earlier.name
-        )),
-        Some(_) => {}
-        None if arguments.cluster.tls || arguments.no_tls => note(
-            "warning: the old cluster's settings are unknown, so the new one has the default \
-             tuning: to keep the old tuning, pass --config FILE",
-        ),
-        None => note(
-            "warning: the old cluster's settings are unknown, and it may have used TLS or other \
-             tuning: pass its file with --config FILE, or choose with --tls or --no-tls",
-        ),
+    let found = [
+        Ok(given.clone()),
+        last_cluster::read(from),
+        read_if_present(&from.join("../cluster.toml")),
+    ];
+    let own = of_cluster(&survivor.backup.cluster, found);
+    if !accepts_lost_writes {
+        lost_writes::check_recovery(&survivor, from, own.first())?;
     }
     let protocol = (survivor.protocol == MULTI_PAXOS).then_some(Protocol::MultiPaxos);
-    survivor.backup.cluster = arguments.create(&survivor.backup, protocol, earlier)?;
+    survivor.backup.cluster = arguments.create(&survivor.backup, protocol, given, &own)?;
     let (text, mut json) = backup::summary(&survivor.backup);
     json["node"] = json!(survivor.node.0);
     json["term"] = json!(survivor.last.term);
@@ -107,20 +127,28 @@ pub(crate) fn recover(arguments: &Replacement, from: &Path) -> Result<Exit> {
     note(format_args!(
         "stop all old nodes, start the new cluster with `quorate cluster --directory {}`, and give \
          clients its cluster.toml",
-        arguments.cluster.directory.display()
+        quoted(&arguments.cluster.directory)
     ));
     Ok(Exit::Done)
 }
 
-/// The settings of the named cluster: the node's own copy, or else the file beside its directory.
-/// An unusable file causes only a warning, because it must not prevent the recovery of the data.
-fn find_settings(directory: &Path, name: &str) -> Option<Cluster> {
-    let usable = |read: Result<Option<Cluster>>| {
-        let read = read.inspect_err(|error| note(format_args!("warning: {error:#}")));
-        read.ok().flatten().filter(|cluster| cluster.name == name)
-    };
-    usable(last_cluster::read(directory)).or_else(|| {
-        let file = directory.join("../cluster.toml");
-        usable(file.exists().then(|| Cluster::read(&file)).transpose())
-    })
+fn read_if_present(file: &Path) -> Result<Option<Cluster>> {
+    file.exists().then(|| Cluster::read(file)).transpose()
+}
+
+/// The settings that belong to the named cluster. An unusable file causes only a warning, because
+/// it must not prevent the recovery of the data.
+fn of_cluster(
+    name: &str,
+    found: impl IntoIterator<Item = Result<Option<Cluster>>>,
+) -> Vec<Cluster> {
+    let mut own = Vec::new();
+    for settings in found {
+        match settings {
+            Ok(Some(settings)) if settings.name == name => own.push(settings),
+            Ok(_) => {}
+            Err(error) => note(format_args!("warning: {error:#}")),
+        }
+    }
+    own
 }

@@ -28,7 +28,8 @@ pub(crate) fn warn_of_expiry(tls: &Tls) {
         if is_soon(expiry) {
             let expiry = format_time(expiry);
             note(format_args!(
-                "warning: renew the certificate of {holder}, valid until {expiry}"
+                "warning: renew the certificate of {holder}, valid until {expiry}, and \
+                 its authority if that expires then"
             ));
         }
     }
@@ -81,7 +82,8 @@ fn report_expiry(tls: &Tls) {
         let until = format_time(expiry);
         tracing::warn!(
             until,
-            "this node's certificate expires soon: renew it, and send SIGHUP"
+            "this node's certificate expires soon: renew it, and its authority if that expires \
+             then, and send SIGHUP"
         );
     }
 }

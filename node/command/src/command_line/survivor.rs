@@ -20,11 +20,6 @@ pub(crate) fn read(directory: &Path) -> Result<Survivor> {
     if last.index == 0 {
         bail!("node {node} never received any data: use the directory of another node");
     }
-    if !survivor.is_voter {
-        note(format_args!(
-            "warning: node {node} was removed or is a learner, so it may lack much of the data"
-        ));
-    }
     let (epoch, choice) = match survivor.protocol {
         MULTI_PAXOS => (
             "ballot",

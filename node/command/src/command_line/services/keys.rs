@@ -22,7 +22,7 @@ use crate::command_line::config::{Cluster, Protocol};
 use crate::command_line::data::{self, ValueArguments};
 use crate::command_line::host::Host;
 use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
-use crate::command_line::output::{Exit, Format, Rows, note, print_line};
+use crate::command_line::output::{Exit, Format, Rows, note, print_line, quoted};
 use crate::command_line::setting::WrongSetting;
 use crate::command_line::{ClientArguments, KeyArguments, services, single_threaded};
 
@@ -229,9 +229,12 @@ pub(crate) fn range(
             // The first key behind it.
             from = [last, &[0][..]].concat().into();
             if left == 0 {
+                let mut bounds = quoted(data::escape(&from));
+                if let Some(to) = &to {
+                    bounds += &format!(" {}", quoted(data::escape(to)));
+                }
                 note(format_args!(
-                    "quorate: more keys follow; continue the range from --escaped '{}'",
-                    data::escape(&from)
+                    "quorate: more keys follow; continue the range with --escaped -- {bounds}"
                 ));
                 return Ok(Exit::Done);
             }

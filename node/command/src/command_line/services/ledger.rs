@@ -17,12 +17,13 @@ use quorate_node::ledger::{self, Client, LedgerSettings, Status, Timed};
 use quorate_node::runtime::Assembly;
 use quorate_node::transport::CallError;
 use quorate_servers::Server;
+use serde_json::{Value, json};
 
 use super::{SERVES_WITHIN, Service, all_answer, disk};
 use crate::command_line::config::{Cluster, CommitSettings};
 use crate::command_line::host::Host;
 use crate::command_line::measurement::{Bench, PATIENCE, for_each_key};
-use crate::command_line::output::{Exit, Format, Rows, note};
+use crate::command_line::output::{Exit, Format, Rows, note, print_json};
 use crate::command_line::setting::{WrongSetting, expect, expect_positive};
 use crate::command_line::{ClientArguments, services, single_threaded};
 
@@ -193,17 +194,38 @@ pub(crate) fn transfer(
 /// Makes all these changes.
 fn make(arguments: &ClientArguments, changes: Vec<Change>) -> Result<Exit> {
     ask(arguments, async |client| {
-        client.transfer(changes).await?;
+        if let Err(aborted) = client.try_transfer(changes.clone()).await? {
+            if arguments.format == Format::Json {
+                print_json(&[describe(aborted.obstacle.as_ref(), &changes)])?;
+            }
+            return Err(CallError::from(aborted).into());
+        }
         arguments.format.print_done()?;
         Ok(Exit::Done)
     })
+}
+
+/// The JSON result of changes that were aborted.
+fn describe(obstacle: Option<&Obstacle>, changes: &[Change]) -> Value {
+    let is_credited = |account| changes.iter().any(|it| it.account == account && it.by > 0);
+    let (name, account) = match obstacle {
+        Some(Obstacle::Insufficient { account }) if is_credited(account.as_str()) => {
+            ("overflow", Some(account))
+        }
+        Some(Obstacle::Insufficient { account }) => ("insufficient-funds", Some(account)),
+        Some(Obstacle::Locked { account, .. }) => ("locked", Some(account)),
+        Some(Obstacle::Malformed) => ("malformed", None),
+        Some(Obstacle::Role) => ("wrong-role", None),
+        Some(Obstacle::Late) | None => ("shard-unavailable", None),
+    };
+    json!({"done": false, "obstacle": name, "account": account})
 }
 
 /// Prints how much there is on an account.
 pub(crate) fn balance(arguments: &ClientArguments, account: &str) -> Result<Exit> {
     ask(arguments, async |client| {
         let balance = client.balance(account).await?;
-        let json = serde_json::json!({"balance": balance});
+        let json = json!({"balance": balance});
         arguments.format.print(balance.to_string(), json)?;
         Ok(Exit::Done)
     })

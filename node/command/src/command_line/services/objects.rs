@@ -367,7 +367,8 @@ fn show<K: Kind>(
     })
 }
 
-/// Asks the node that is given, or the one that answers first.
+/// Asks the node that is given. The default is node 0, so that successive commands stay with one
+/// node. ABD is linearizable at every node, so its default is the node that answers first.
 fn ask<K: Kind>(
     arguments: &ObjectClientArguments,
     cluster: &Cluster,
@@ -385,10 +386,14 @@ fn ask<K: Kind>(
             )
         }
         Some(node) => runtime.block_on(what(at(ProcessId(node)))),
-        None => runtime.block_on(async {
+        None if cluster.protocol == Protocol::Abd => runtime.block_on(async {
             let clients = (0..count).map(ProcessId).map(at);
             what(first_to_answer(clients).await?).await
         }),
+        None => runtime.block_on(what(at(ProcessId(0)))).context(
+            "at node 0, the default (--node N selects another node, which may lack your earlier \
+             writes)",
+        ),
     }
 }
 

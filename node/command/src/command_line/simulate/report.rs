@@ -1,15 +1,16 @@
 //! The reports of single runs.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::io::BufWriter;
+use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use quorate_node::small_file::PUBLIC;
 use quorate_simulation::{Outcome, Plan};
 use serde_json::{Value, json};
 
 use crate::command_line::output::{Format, note};
+use crate::command_line::whole_file;
 
 pub(super) fn by_name<T>(map: &BTreeMap<impl ToString, T>) -> BTreeMap<String, &T> {
     map.iter()
@@ -59,6 +60,8 @@ pub(super) fn describe(plan: &Plan, outcome: &Outcome, directory: &Path) -> (Str
 }
 
 pub(super) fn write_history(outcome: &Outcome, file: &Path) -> Result<()> {
-    let written = File::create(file).and_then(|it| outcome.history.write(BufWriter::new(it)));
+    let mut lines = Vec::new();
+    outcome.history.write(&mut lines)?;
+    let written = whole_file::write(file, &lines, PUBLIC);
     written.with_context(|| format!("cannot write {}", file.display()))
 }

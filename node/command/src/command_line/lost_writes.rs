@@ -1,0 +1,142 @@
+//! Refuses to use a stopped node's store if there is evidence of writes that it lacks.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{self, Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Result, bail};
+use quorate_node::key_value::{MULTI_PAXOS, Survivor};
+use quorate_node::storage::{self, FILE_NAME, Store};
+use quorate_node::transport::Roster;
+
+use super::config::Cluster;
+use super::output::quoted;
+use super::services::is_response;
+use super::{last_cluster, single_threaded, store};
+
+/// How long an old node has to respond. A lost machine delays the recovery by this time.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// A backup shows a past moment, so other nodes may keep running.
+pub(crate) fn check_backup(survivor: &Survivor, directory: &Path) -> Result<()> {
+    refuse(Stores::around(survivor, directory).later)
+}
+
+/// `settings` are those of the survivor's cluster, if they are known.
+pub(crate) fn check_recovery(
+    survivor: &Survivor,
+    directory: &Path,
+    settings: Option<&Cluster>,
+) -> Result<()> {
+    let Stores { later, mut running } = Stores::around(survivor, directory);
+    if running.is_empty()
+        && let Some(settings) = settings
+    {
+        running = responding(&with_stored_roster(settings, survivor, directory))?;
+    }
+    refuse([later, running].concat())
+}
+
+/// Names all reasons, because one flag overrides them all.
+fn refuse(reasons: Vec<String>) -> Result<()> {
+    if reasons.is_empty() {
+        return Ok(());
+    }
+    bail!(
+        "acknowledged writes could be lost:\n  {}\nTo go on without such writes, pass \
+         --accept-lost-writes",
+        reasons.join("\n  ")
+    )
+}
+
+/// The reasons that the survivor's store, and those beside it, give against using it.
+#[derive(Default)]
+struct Stores {
+    later: Vec<String>,
+    running: Vec<String>,
+}
+
+impl Stores {
+    fn around(survivor: &Survivor, directory: &Path) -> Self {
+        let (node, cluster) = (survivor.node.0, &survivor.backup.cluster);
+        let mut found = Self::default();
+        if !survivor.is_voter {
+            found.later.push(format!(
+                "node {node} was removed or is a learner: name a voter's directory with --from"
+            ));
+        }
+        for path in stores_beside(directory) {
+            let kept = last_cluster::read(&path).ok().flatten();
+            // Reading another cluster's store could keep its node from starting.
+            if kept.as_ref().is_some_and(|kept| kept.name != *cluster) {
+                continue;
+            }
+            match Survivor::read(&path) {
+                Ok(other) if may_have_more(&other, survivor) => found.later.push(format!(
+                    "node {} may have writes that node {node} lacks (its log ends at index {} of \
+                     term or ballot {}): use --from {}",
+                    other.node.0,
+                    other.last.index,
+                    other.last.term,
+                    quoted(&path)
+                )),
+                Err(storage::Error::InUse) if kept.is_some() => found.running.push(format!(
+                    "a node still runs in {}: stop it first",
+                    path.display()
+                )),
+                // A store that cannot be read is no alternative.
+                Ok(_) | Err(_) => {}
+            }
+        }
+        found
+    }
+}
+
+/// The other data directories beside this one. If it is a symbolic link, also those beside its target.
+fn stores_beside(directory: &Path) -> BTreeSet<PathBuf> {
+    let own = directory.canonicalize().ok();
+    let names = [path::absolute(directory).ok(), own.clone()];
+    let parents = names.iter().flatten().filter_map(|name| name.parent());
+    let entries = parents.flat_map(fs::read_dir).flatten().flatten();
+    let paths = entries.filter_map(|entry| entry.path().canonicalize().ok());
+    let others = paths.filter(|path| Some(path) != own.as_ref());
+    others.filter(|it| it.join(FILE_NAME).exists()).collect()
+}
+
+/// Whether `other` may have an acknowledged write that `survivor` lacks.
+fn may_have_more(other: &Survivor, survivor: &Survivor) -> bool {
+    let (theirs, ours) = (&other.backup, &survivor.backup);
+    // Logs often differ only in entries that change no key, such as a new leader's first one.
+    if theirs.cluster != ours.cluster || theirs.summary.hash == ours.summary.hash {
+        return false;
+    }
+    // In Multi-Paxos, a log with a higher ballot need not have all earlier chosen values.
+    let is_longer = survivor.protocol == MULTI_PAXOS && other.last.index > survivor.last.index;
+    other.last.index > survivor.committed && (other.last > survivor.last || is_longer)
+}
+
+/// The settings, with the survivor's own list of members if that is newer.
+fn with_stored_roster(settings: &Cluster, survivor: &Survivor, directory: &Path) -> Cluster {
+    let identity = store::identity(settings, survivor.protocol, survivor.node);
+    let opened = Store::open_read_only(directory, &identity).ok();
+    let stored = opened.and_then(|(store, _)| Roster::stored(&store).ok()?);
+    let rosters = stored.into_iter().chain(settings.roster.clone());
+    Cluster {
+        roster: rosters.max_by_key(|roster| roster.version),
+        ..settings.clone()
+    }
+}
+
+/// A reason for each member that responds. A denial counts too, so this needs no certificate.
+fn responding(cluster: &Cluster) -> Result<Vec<String>> {
+    let client = cluster.key_client(PATIENCE);
+    let responses = client.ask_members(async |node| is_response(client.status(node).await));
+    let mut reasons = Vec::new();
+    for (_, address, responds) in single_threaded()?.block_on(responses) {
+        if responds {
+            reasons.push(format!("a node still runs at {address}: stop it first"));
+        }
+    }
+    Ok(reasons)
+}
