@@ -127,6 +127,7 @@ fn every_read_finds_a_value_during_concurrent_writes_and_at_lagging_replicas() {
 
 #[test]
 #[cfg(target_os = "linux")]
+#[ignore = "slow: .ci/nightly runs it"]
 fn the_work_of_the_delay_proxies_is_not_counted_as_that_of_the_clients() {
     // A write takes dozens of delayed messages between the nodes, but only one request.
     let flags = "--protocol paxos --nodes 5 --delay-ms 1 --read-percent 0 --seconds 0.5";

@@ -1,21 +1,19 @@
 //! Load whose history is recorded: who the clients are, and values that are easily judged.
 
 use std::cell::Cell;
-use std::fs::{self, File};
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::{Context, Error, Result};
 use bytes::Bytes;
 use quorate_command::history::{End, Operation, Recorder};
+use quorate_node::small_file::PUBLIC;
 
-use super::result_file::{is_stream, unfinished, writable};
+use super::whole_file::WholeFile;
 
 /// A history in the making. All clients are in one thread.
 pub(super) struct Recording {
     recorder: Recorder,
-    /// The file that the history replaces at the end. A pipe has none.
-    file: Option<PathBuf>,
+    file: WholeFile,
     values: Cell<u64>,
     processes: Cell<u64>,
 }
@@ -25,14 +23,10 @@ const FILLER: u8 = b'.';
 
 impl Recording {
     pub(super) fn create(path: &Path) -> Result<Self> {
-        let what = || format!("cannot write {}", path.display());
-        let mut file = None;
-        if !is_stream(path) {
-            file = Some(writable(path).with_context(what)?);
-        }
-        let written = file.as_deref().map_or(path.to_owned(), unfinished);
+        let name = || format!("cannot write {}", path.display());
+        let file = WholeFile::begin(path, PUBLIC).with_context(name)?;
         Ok(Self {
-            recorder: Recorder::create(&written).with_context(what)?,
+            recorder: Recorder::create(file.path()).with_context(name)?,
             file,
             values: Cell::new(0),
             processes: Cell::new(0),
@@ -84,27 +78,12 @@ impl Recording {
 
     /// Completes the history. The old file stays if nothing was recorded, or a write has failed.
     pub(super) fn finish(&self) -> Result<()> {
-        let flushed = self.recorder.flush();
-        let Some(file) = &self.file else {
-            return Ok(flushed?);
-        };
-        let replaced = flushed.and_then(|()| replace_unless_empty(file));
-        // After a replacement, nothing is left to remove.
-        let _ = fs::remove_file(unfinished(file));
-        replaced.with_context(|| format!("cannot write {}", file.display()))
+        self.recorder.flush()?;
+        if self.file.path().metadata()?.len() == 0 {
+            return Ok(());
+        }
+        Ok(self.file.finish()?)
     }
-}
-
-fn replace_unless_empty(file: &Path) -> io::Result<()> {
-    let new = File::open(unfinished(file))?;
-    if new.metadata()?.len() == 0 {
-        return Ok(());
-    }
-    if let Ok(old) = file.metadata() {
-        new.set_permissions(old.permissions())?;
-    }
-    new.sync_all()?;
-    fs::rename(unfinished(file), file)
 }
 
 fn unfilled(value: &[u8]) -> &[u8] {

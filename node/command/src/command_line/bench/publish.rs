@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, bail};
 use comfy_table::{Cell, Table};
 use quorate_command::load::table;
+use quorate_node::small_file::PUBLIC;
 use serde::Serialize;
 
 use super::baseline::Baseline;
@@ -14,8 +15,8 @@ use super::rows::Row;
 use super::summary::{self, KEYS, Section};
 use super::{Arguments, report, warnings};
 use crate::command_line::output::{Format, note, print_json, print_line, print_table};
-use crate::command_line::result_file::{self, writable};
 use crate::command_line::table::{WIDTH, wrap};
+use crate::command_line::whole_file::{self, writable};
 
 /// Fails if a result could not be kept, or would overwrite another file of the run. Changes no file.
 pub(super) fn check_files(arguments: &Arguments) -> Result<()> {
@@ -84,7 +85,7 @@ pub(super) fn all(arguments: &Arguments, results: &Results) -> Result<()> {
 
 fn write(file: &Option<PathBuf>, contents: impl Fn() -> Result<String>) -> Result<()> {
     let Some(file) = file else { return Ok(()) };
-    let written = contents().and_then(|contents| Ok(result_file::write(file, &contents)?));
+    let written = contents().and_then(|text| Ok(whole_file::write(file, text.as_bytes(), PUBLIC)?));
     written.with_context(|| format!("cannot write {}", file.display()))
 }
 

@@ -14,6 +14,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use comfy_table::Table;
 use quorate::consistency::{Budget, Consistency, Register, satisfies};
 use quorate_command::namespaces::{Entrance, Side};
+use quorate_node::small_file::PUBLIC;
 use serde::Serialize;
 use tokio::sync::{oneshot, watch};
 use tokio::time::{Instant, sleep};
@@ -27,7 +28,7 @@ use crate::command_line::cluster::make;
 use crate::command_line::config::{Cluster, Protocol};
 use crate::command_line::output::{Format, note, print_line, print_table};
 use crate::command_line::running::Running;
-use crate::command_line::{result_file, single_threaded};
+use crate::command_line::{single_threaded, whole_file};
 
 mod clients;
 mod network;
@@ -102,7 +103,7 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> 
         let svg = picture::svg(&outcomes)
             .map_err(|error| anyhow!("cannot draw {}: {error}", file.display()))?;
         runner
-            .blocking(|| result_file::write(file, &svg))
+            .blocking(|| whole_file::write(file, svg.as_bytes(), PUBLIC))
             .with_context(|| format!("cannot write {}", file.display()))?;
     }
     Ok(())
