@@ -214,3 +214,23 @@ fn the_limits_also_apply_to_quorates_page() {
         "at the memory limit"
     );
 }
+
+#[test]
+fn random_play_commits_an_entry_and_does_not_end_the_faults() {
+    let mut server = start("explore raft --quorate --address 127.0.0.1:0");
+    let host = server.announced_host();
+    let get = |path: &str| serde_json::from_str::<Value>(&http::get(&host, path)).unwrap();
+    for seed in 0..5 {
+        let played = get(&format!("/api/play/0?steps=40&seed={seed}"));
+        let numbers = played["actions"].as_array().unwrap().iter();
+        let run = String::from_iter(numbers.map(|number| format!("/{number}")));
+        let run = get(&format!("/api/run/0{run}"));
+        let states = run["states"].as_array().unwrap().iter();
+        let steps =
+            String::from_iter(states.map(|it| format!("{} {}", it["action"], it["events"])));
+        assert!(
+            steps.contains("Committed(") && !steps.contains("stabilises"),
+            "{steps}"
+        );
+    }
+}

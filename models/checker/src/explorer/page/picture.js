@@ -26,8 +26,8 @@ export function statusOf(panel) {
   // In a long run, the finished transactions would hide the current one.
   const current = panel.facts.filter(({ name }) => !isFree() || !["forgotten", "retired"].includes(name));
   const facts = current.filter((fact) => !["", "nothing", "none"].includes(headline(fact)));
-  const fact = facts.find(({ name }) => name === "phase") ?? facts.findLast(({ name }) => !name.startsWith("pending"));
-  return fact ? `${fact.name} ${headline(fact)}` : "";
+  const fact = facts.find(({ name }) => ["phase", ""].includes(name)) ?? facts.findLast(({ name }) => !/^(pending|timers|on disk)/.test(name));
+  return fact ? `${fact.name} ${headline(fact)}`.trim() : "";
 }
 
 /** @param {Box} box */

@@ -515,6 +515,12 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
         (self.reader.is_overdue)(model, state, property)
     }
 
+    /// Random play would otherwise stabilise early, and then mostly let time pass.
+    fn is_disruptive(&self, _: &M, _: &M::State, action: &M::Action) -> bool {
+        let action = (self.reader.action)(action);
+        matches!(action, Action::Stabilise(..) | Action::Wait)
+    }
+
     fn intervention(&self, _: &M, action: &M::Action) -> Option<Intervention> {
         match (self.reader.action)(action) {
             Action::Deliver(envelope) => Some(Intervention::Deliver(in_flight(&envelope))),
