@@ -46,7 +46,7 @@ fn the_finished_model_passes_with_the_timeout_that_a_node_uses() {
     printed.assert_contains_all(&[
         "acknowledged numbers survive",
         "before and after stabilisation",
-        "Assumption: a crash loses unsynced writes",
+        "Assumption: a crash loses the writes that are not synced yet",
         "all nodes agree: holds\n  within 100 ms",
     ]);
 }

@@ -200,8 +200,17 @@ fn the_page_opens_the_counterexample_that_check_prints() {
         }
         assert_eq!(status["is_running"], true);
     };
-    let address = violated["address"].as_str().unwrap();
-    assert_eq!(address.split_once("#/steps/").unwrap().1, opened);
+    let run: Value =
+        serde_json::from_str(&http::get(&host, &format!("/api/run/{opened}"))).unwrap();
+    let shown = run["states"].as_array().unwrap()[1..].iter();
+    let printed = violated["counterexample"]["steps"]
+        .as_array()
+        .unwrap()
+        .iter();
+    assert_eq!(
+        Vec::from_iter(shown.map(|state| &state["action"]["words"])),
+        Vec::from_iter(printed.map(|step| &step["action"]))
+    );
 }
 
 #[test]

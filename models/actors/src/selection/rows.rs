@@ -110,7 +110,14 @@ impl Row {
 
     /// Whether safety is checked only before stabilisation, which is several times as fast.
     fn has_early_safety(&self) -> bool {
-        !["", sizes::scenarios::LIVE_READS].contains(&self.flags)
+        // With small quorums, a second value is often chosen only after stabilisation.
+        let late = [
+            "",
+            sizes::scenarios::LIVE_READS,
+            sizes::SMALL_PHASE_1,
+            sizes::SMALL_PHASE_2,
+        ];
+        !late.contains(&self.flags)
     }
 
     /// The model at this row's size.
