@@ -163,7 +163,7 @@ fn free_play_refuses_searches_and_invalid_requests_with_the_reason() {
     let explorer = Explorer::start("2pc");
     for (request, reason) in [
         ("POST /api/search?play=free", "too many states to search"),
-        ("GET /stateright/?play=free", "too many states to search"),
+        ("GET /.status?play=free", "too many states to search"),
         ("GET /api/subject?play=fre", "invalid play “fre”"),
         ("GET /api/play/0?steps=1001", "at most 1000"),
         ("GET /api/play/0?faults=yes", "expected true or false"),
