@@ -1,11 +1,12 @@
 //! The search forgets each expanded state, and computes it again if it must compare it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use quorate_checker::ModelCheck;
+use quorate_test_support::with_captured_output;
 use stateright::{Model, Property};
 
 /// A graph whose states own memory. Node 0 is the initial state.
@@ -17,6 +18,8 @@ struct Graph {
     hashes: usize,
     /// Whether every step gives another hash to its target, which is not deterministic.
     is_erratic: bool,
+    /// The bytes that each state owns besides.
+    ballast: usize,
     /// Each state has a reference to these.
     counts: Arc<Counts>,
 }
@@ -31,6 +34,7 @@ struct Counts {
 struct Node {
     number: usize,
     hash: usize,
+    _ballast: Vec<u8>,
     counts: Arc<Counts>,
 }
 
@@ -59,6 +63,7 @@ impl Graph {
         Node {
             number,
             hash: number % self.hashes,
+            _ballast: vec![1; self.ballast],
             counts: Arc::clone(&self.counts),
         }
     }
@@ -124,12 +129,92 @@ fn a_search_that_never_returns_to_a_state_keeps_only_its_frontier() {
 }
 
 #[test]
-fn a_forgotten_state_is_recomputed_at_most_once() {
-    let graph = chain(1000, (0..999).rev());
+fn one_step_back_at_the_end_of_a_long_run_revives_few_states() {
+    let graph = chain(1000, [998]);
     let counts = Arc::clone(&graph.counts);
     assert_eq!(graph.states_searched(1), 1000);
-    let (edges, steps) = (2 * 999, counts.steps.load(Ordering::Relaxed));
-    assert!(steps <= edges + 1000, "{steps} steps");
+    let alive = counts.states_alive_max.load(Ordering::Relaxed);
+    assert!(alive < 20, "{alive} states were alive at once");
+}
+
+#[test]
+fn steps_back_to_every_state_of_a_long_run_take_no_quadratic_time() {
+    let mut back = Vec::from_iter((0..999).rev());
+    for _ in 0..2 {
+        let graph = chain(1000, back.clone());
+        let counts = Arc::clone(&graph.counts);
+        assert_eq!(graph.states_searched(1), 1000);
+        let (edges, steps) = (2 * 999, counts.steps.load(Ordering::Relaxed));
+        assert!(steps <= edges + 1000 * 10, "{steps} steps");
+        fastrand::Rng::with_seed(0).shuffle(&mut back);
+    }
+}
+
+#[test]
+fn recomputed_states_that_fill_the_memory_make_the_search_trust_hashes() {
+    with_captured_output(|| {
+        // Only the last level leads back, and it has no new successor.
+        let (chains, length) = (64, 64);
+        let mut edges = vec![Vec::new()];
+        for _ in 0..chains {
+            let (first, last) = (edges.len(), edges.len() + length - 1);
+            edges[0].push(first);
+            edges.extend((first..last).map(|node| vec![node + 1]));
+            edges.push(Vec::from_iter(first..last));
+        }
+        let mut graph = Graph::new(edges);
+        graph.ballast = 32 << 10;
+        let counts = Arc::clone(&graph.counts);
+        let check = ModelCheck::new(graph).thread_limit(1);
+        let report = check.memory_limit(64 << 20).assert_properties();
+        assert_eq!(report.states.unique, 1 + chains * length);
+        let alive = counts.states_alive_max.load(Ordering::Relaxed);
+        assert!(alive < 2048, "{alive} states were alive at once");
+    });
+}
+
+/// An action toggles the number at a position of a `HashSet`, whose order differs in equal states.
+struct Toggles;
+
+#[derive(Clone, Debug, PartialEq)]
+struct Switches(HashSet<(u8, bool)>);
+
+impl Hash for Switches {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        BTreeSet::from_iter(&self.0).hash(hasher);
+    }
+}
+
+impl Model for Toggles {
+    type State = Switches;
+    type Action = usize;
+
+    fn init_states(&self) -> Vec<Switches> {
+        vec![Switches((0..8).map(|number| (number, false)).collect())]
+    }
+
+    fn actions(&self, _: &Switches, actions: &mut Vec<usize>) {
+        actions.extend(0..8);
+    }
+
+    fn next_state(&self, Switches(all): &Switches, position: usize) -> Option<Switches> {
+        let toggled = (0..).zip(all);
+        let toggled = toggled.map(|(at, &(number, is_on))| (number, is_on != (at == position)));
+        Some(Switches(toggled.collect()))
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![
+            Property::always("anything", |_, _| true),
+            Property::sometimes("all are on", |_, it: &Switches| it.0.iter().all(|it| it.1)),
+        ]
+    }
+}
+
+#[test]
+fn a_state_is_recomputed_although_its_action_depends_on_the_order_of_a_hash_set() {
+    let report = ModelCheck::new(Toggles).assert_properties();
+    assert_eq!(report.states.unique, 256);
 }
 
 #[test]

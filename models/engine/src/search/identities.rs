@@ -121,13 +121,16 @@ impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Identities<'a
     pub(crate) fn of(&self, state: &M::State) -> Fingerprint {
         let hash = fingerprint(state, self.bits);
         if self.is_shared() {
-            let (identity, _) = self.recomputed.identify(Cow::Borrowed(state), hash, None);
-            return self.compared(&identity, hash);
+            let found = self.recomputed.identify(Cow::Borrowed(state), hash, None);
+            return self.compared(&found.identity, hash, found.has_grown);
         }
         match self.trusts_hash.get() {
             Some(true) if self.comparison == Comparison::Sampled => self.sampled(state, hash),
             Some(true) => hash,
-            _ => self.compared(&self.copies.identify(state, hash), hash),
+            _ => {
+                let identity = self.copies.identify(state, hash);
+                self.compared(&identity, hash, identity.is_new)
+            }
         }
     }
 
@@ -146,9 +149,9 @@ impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Identities<'a
             _ => None,
         };
         let hash = fingerprint(&state, self.bits);
-        let (identity, shared) = self.recomputed.identify(Cow::Owned(state), hash, origin);
-        let held = Held::Shared(shared, key_of(identity.fingerprint));
-        (self.compared(&identity, hash), held)
+        let found = self.recomputed.identify(Cow::Owned(state), hash, origin);
+        let held = Held::Shared(found.state, key_of(found.identity.fingerprint));
+        (self.compared(&found.identity, hash, found.has_grown), held)
     }
 
     /// Lets go of a state that the search has expanded.
@@ -179,9 +182,9 @@ impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Identities<'a
         hash
     }
 
-    fn compared(&self, identity: &Identity, hash: Fingerprint) -> Fingerprint {
+    fn compared(&self, identity: &Identity, hash: Fingerprint, has_grown: bool) -> Fingerprint {
         if self.trusts_hash.get() != Some(&false) {
-            return self.on_trial(identity, hash);
+            return self.on_trial(identity, hash, has_grown);
         }
         if identity.rank == SHARING_MAX {
             self.warning.call_once(|| {
@@ -198,12 +201,13 @@ impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Identities<'a
         identity.fingerprint
     }
 
-    fn on_trial(&self, identity: &Identity, hash: Fingerprint) -> Fingerprint {
+    fn on_trial(&self, identity: &Identity, hash: Fingerprint, has_grown: bool) -> Fingerprint {
         if identity.fingerprint != hash && !self.trusts_hash.get_or_init(|| false) {
             return identity.fingerprint;
         }
-        if identity.is_new {
-            let count = self.count.fetch_add(1, Ordering::Relaxed);
+        if has_grown {
+            let new = usize::from(identity.is_new);
+            let count = self.count.fetch_add(new, Ordering::Relaxed);
             let is_over = match self.comparison {
                 Comparison::WhileMemoryLasts => self.memory.is_exceeded(count * Self::STATE_BYTES),
                 _ => count >= FIRST_STATES,

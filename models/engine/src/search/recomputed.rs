@@ -3,10 +3,10 @@
 //! In a breadth-first search, most steps to a known state lead to one that is still in the
 //! frontier. The table therefore shares each state with the frontier, and forgets it after its
 //! expansion. Only its parent and its action remain. If a later state has the same hash, the model
-//! computes the forgotten state again, and the table then keeps it. No state is thus recomputed
-//! more than once, unless two threads do so at the same time.
+//! computes the forgotten state again, and the table then keeps it.
 
 use std::borrow::Cow;
+use std::hash::Hash;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -16,7 +16,7 @@ use stateright::Model;
 
 use super::FingerprintBits;
 use super::distinct::{Identity, SHARD_BITS, is_same, lock, rehash};
-use super::fingerprint::Fingerprint;
+use super::fingerprint::{Fingerprint, fingerprint};
 
 /// New states are kept permanently while more than one state in this many has been recomputed. In a
 /// model that often returns to old states, forgetting them saves little. This affects only speed
@@ -37,6 +37,15 @@ pub struct Origin<A> {
     pub action: A,
 }
 
+/// The result of [`Recomputed::identify`].
+pub struct Found<S> {
+    pub identity: Identity,
+    /// The table's own state, which equals the given one.
+    pub state: Arc<S>,
+    /// Whether the table may need more memory than before.
+    pub has_grown: bool,
+}
+
 /// The maps are separate, so that the one which every step reads stays small enough for CPU caches.
 #[derive_where(Default)]
 struct Shard<M: Model> {
@@ -55,7 +64,7 @@ pub struct Recomputed<'a, M: Model> {
     is_cleared: AtomicBool,
 }
 
-impl<'a, M: Model<State: Clone + PartialEq, Action: Clone>> Recomputed<'a, M> {
+impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Recomputed<'a, M> {
     /// The least memory that one state needs, in bytes.
     pub(crate) const RECORD_BYTES: usize = size_of::<(Key, Origin<M::Action>)>();
 
@@ -72,20 +81,22 @@ impl<'a, M: Model<State: Clone + PartialEq, Action: Clone>> Recomputed<'a, M> {
         lock(&self.shards[(key >> (Key::BITS - SHARD_BITS)) as usize])
     }
 
-    /// Returns a fingerprint that is unique to `state`, and the table's own equal state.
+    /// Returns a fingerprint that is unique to `state`.
     pub(crate) fn identify(
         &self,
         state: Cow<'_, M::State>,
         hash: Fingerprint,
         origin: Option<Origin<&M::Action>>,
-    ) -> (Identity, Arc<M::State>) {
+    ) -> Found<M::State> {
         let (mut fingerprint, mut rank) = (hash, 0);
+        let mut has_grown = false;
         let (is_new, shared) = loop {
             let key = key_of(fingerprint);
             let mut shard = self.shard(key);
             let known = shard.states.get(&key).cloned();
+            has_grown |= known.is_none();
             if known.is_none() && !shard.origins.contains_key(&key) {
-                // A nondeterministic model may recompute another state, which looks like a
+                // A nondeterministic model may fail to recompute a state, which looks like a
                 // collision. Never forget the second copy, or there could be ever more copies.
                 if let Some(Origin { parent, action }) = origin
                     && rank == 0
@@ -112,11 +123,18 @@ impl<'a, M: Model<State: Clone + PartialEq, Action: Clone>> Recomputed<'a, M> {
             is_new,
             rank,
         };
-        (identity, shared)
+        Found {
+            identity,
+            state: shared,
+            has_grown,
+        }
     }
 
-    /// Repeats the steps from the nearest ancestor that is not forgotten, and keeps their states.
-    /// Returns `None` if the model is not deterministic, or if the table has been cleared.
+    /// Repeats the steps from the nearest ancestor that is not forgotten. Returns `None` if the
+    /// model is not deterministic, or if the table has been cleared.
+    ///
+    /// The table keeps the result, and the ancestors that are 1, 2, 4, … steps before it. All
+    /// ancestors could exceed the memory limit at once, and none would make the time quadratic.
     fn recompute(&self, mut key: Key) -> Option<Arc<M::State>> {
         let mut steps = Vec::new();
         let mut state = loop {
@@ -128,13 +146,23 @@ impl<'a, M: Model<State: Clone + PartialEq, Action: Clone>> Recomputed<'a, M> {
             steps.push((key, action));
             key = parent;
         };
-        for (key, action) in steps.into_iter().rev() {
-            let next = Arc::new(self.model.next_state(&state, action)?);
+        for (distance, (key, action)) in steps.into_iter().enumerate().rev() {
+            state = Arc::new(self.repeat(&state, action, key)?);
             let mut shard = self.shard(key);
             shard.recomputed += 1;
-            state = Arc::clone(shard.states.entry(key).or_insert(next));
+            if distance == 0 || distance.is_power_of_two() {
+                state = Arc::clone(shard.states.entry(key).or_insert(state));
+            }
         }
         Some(state)
+    }
+
+    /// Returns the successor of `parent` that has `key`. That is normally the result of `action`,
+    /// but an action may mean something else in an equal state, as a position in a `HashSet` does.
+    fn repeat(&self, parent: &M::State, action: M::Action, key: Key) -> Option<M::State> {
+        let has_key = |state: &M::State| key_of(fingerprint(state, self.bits)) == key;
+        let usual = self.model.next_state(parent, action).filter(has_key);
+        usual.or_else(|| self.model.next_states(parent).into_iter().find(has_key))
     }
 
     pub(crate) fn forget(&self, key: Key) {
