@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
-use std::{fs, io, process};
+use std::{fs, io, process, thread};
 
 use quorate::protocol::{ProcessId, Protocol};
 
@@ -17,12 +17,15 @@ use super::counts::Counts;
 use super::in_memory::is_in_memory;
 use super::server::Measuring;
 use super::{Deployment, Error, Server, Throughput, address_of};
+use crate::environment::{elapsed, now};
 use crate::links::DelayedNetwork;
 
 /// The longest warm-up, as in `quorate bench`.
 const WARM_UP_MAX: Duration = Duration::from_secs(1);
 /// The timeout of the first request. It doubles with each attempt.
 const FIRST_TIMEOUT: Duration = Duration::from_millis(100);
+/// How often the benchmark tests whether its nodes have connected.
+const LINKS_POLLED_EVERY: Duration = Duration::from_millis(1);
 /// How many unmatched outputs an error shows.
 const OUTPUTS_SHOWN: usize = 3;
 /// The factor by which the election timeouts of the intended followers grow.
@@ -155,8 +158,9 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     /// loopback ports instead of their addresses.
     ///
     /// `request(n)` returns the target node and the `n`th request, counting from 0. The load begins
-    /// once one request has been answered, which allows for an election. Every answer counts as an
-    /// operation, so the deployment's `answers` should not accept a refusal.
+    /// once the nodes have connected and one request has been answered, which allows for an
+    /// election. Every answer counts as an operation, so the deployment's `answers` should not
+    /// accept a refusal.
     ///
     /// # Errors
     ///
@@ -251,6 +255,7 @@ impl<P: Protocol + Clone + Send + 'static> LocalCluster<P> {
         duration: Duration,
         next: &dyn Fn() -> (ProcessId, P::Request),
     ) -> Result<Measurement, Error> {
+        self.await_links();
         self.await_first_answer(next)?;
         let client = self.deployment.client()?;
         client.measure(clients, duration.min(WARM_UP_MAX), |_| next())?;
@@ -269,6 +274,16 @@ impl<P: Protocol + Clone + Send + 'static> LocalCluster<P> {
             syncs_per_request,
             is_answered_from_memory: waiting_share_max < 0.5,
         })
+    }
+
+    /// A node drops its messages until it has connected, and a protocol need not resend them. This
+    /// waits at most for the deployment's timeout, because the protocol may not need every link.
+    fn await_links(&self) {
+        let (start, peers) = (now(), self.counts.len().saturating_sub(1) as u64);
+        let is_connecting = |node: &Counts| node.connections() < peers;
+        while self.counts.iter().any(is_connecting) && elapsed(start) < self.deployment.timeout {
+            thread::sleep(LINKS_POLLED_EVERY);
+        }
     }
 
     /// A protocol may ignore requests at first, for example until it has a leader. The last attempt

@@ -1,4 +1,4 @@
-//! Collects the two metrics from which a benchmark computes messages and syncs per operation.
+//! Collects the metrics that a benchmark needs: connections, messages and syncs.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -9,11 +9,17 @@ use metrics::{Counter, Gauge, Histogram, Key, KeyName, Metadata, Recorder, Share
 /// The recorder of one node's thread. Its clones share the counters.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Counts {
+    connections: Arc<AtomicU64>,
     messages: Arc<AtomicU64>,
     syncs: Arc<AtomicU64>,
 }
 
 impl Counts {
+    /// How often the node has connected to a peer.
+    pub(super) fn connections(&self) -> u64 {
+        self.connections.load(Ordering::Relaxed)
+    }
+
     /// The messages that the node has sent to its peers.
     pub(super) fn messages(&self) -> u64 {
         self.messages.load(Ordering::Relaxed)
@@ -28,6 +34,7 @@ impl Counts {
 impl Recorder for Counts {
     fn register_counter(&self, key: &Key, _: &Metadata<'_>) -> Counter {
         match key.name() {
+            "quorate_peer_connections_total" => Counter::from_arc(Arc::clone(&self.connections)),
             "quorate_messages_sent_total" => Counter::from_arc(Arc::clone(&self.messages)),
             "quorate_syncs_total" => Counter::from_arc(Arc::clone(&self.syncs)),
             _ => Counter::noop(),

@@ -25,6 +25,7 @@ impl Metrics {
         // Other modules increment these counters. Register them at zero, so that an alert can see
         // their first increase.
         for name in [
+            "quorate_peer_connections_total",
             "quorate_requests_denied_total",
             "quorate_requests_shed_total",
             "quorate_slow_steps_total",

@@ -54,6 +54,7 @@ impl Link {
                     tracing::info!(peer, %address, "connected to peer");
                     wait = self.settings.redial_min;
                     self.outbox.open();
+                    metrics::counter!("quorate_peer_connections_total").increment(1);
                     let error = tokio::select! {
                         biased;
                         never = rarely(self.share_disks()) => match never {},

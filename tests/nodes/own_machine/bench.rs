@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use quorate::protocol::ProcessId;
+use quorate::protocol::{Effects, Input, ProcessId, Protocol, TimerKind};
 use quorate::replicated_log::{ClientId, Output, Proposal, Request};
 use quorate_node::deployment::{Bench, Deployment, Error, Measurement};
 use quorate_test_support::Text;
@@ -65,4 +65,60 @@ fn a_benchmark_that_cannot_work_names_the_cause() {
     error(led_by(3), 0).assert_contains("there is no node 3");
     error(led_by(0), 3).assert_contains("there is no node 3");
     error(led_by(0).clients(0), 0).assert_contains("needs a client");
+}
+
+/// Node 0 answers `false` at once, and `true` after a round trip to node 1. It never resends.
+#[derive(Clone)]
+struct Echo;
+
+impl Protocol for Echo {
+    type State = ();
+    type Message = ();
+    type Timer = ();
+    type Durable = ();
+    type Request = bool;
+    type Output = ();
+
+    fn step(&self, me: ProcessId, (): &mut (), input: Input<Self>, out: &mut dyn Effects<Self>) {
+        match input {
+            Input::Submit(true) => out.send(ProcessId(1), ()),
+            Input::Receive { from, .. } if me == ProcessId(1) => out.send(from, ()),
+            Input::Submit(false) | Input::Receive { .. } => out.emit(()),
+            Input::Start(()) | Input::Timeout(()) | Input::Durable(_) => {}
+        }
+    }
+
+    fn processes(&self) -> usize {
+        2
+    }
+
+    fn name(&self, me: ProcessId) -> String {
+        me.0.to_string()
+    }
+
+    fn initial(&self, _: ProcessId) {}
+
+    fn timers(&self, (): &()) -> Vec<()> {
+        Vec::new()
+    }
+
+    fn timer_kind(&self, (): &(), (): &()) -> TimerKind {
+        TimerKind::Plain
+    }
+
+    fn durable(&self, (): &()) {}
+}
+
+#[test]
+fn a_benchmark_loses_no_message_to_a_link_that_is_still_connecting() {
+    let addresses = ["one.invalid:1", "two.invalid:1"];
+    let deployment = Deployment::new("echo", Echo, addresses, |_, ()| true).unwrap();
+    let bench = Bench::default()
+        .delays(|_, _| 5 * DELAY)
+        .duration(Duration::from_millis(100))
+        .directory(env!("CARGO_TARGET_TMPDIR"));
+    // The first requests may be repeated, so they must not need the link.
+    let request = |ticket| (ProcessId(0), ticket >= 8);
+    let deployment = deployment.timeout(Duration::from_secs(20));
+    deployment.bench(&bench, request).unwrap();
 }

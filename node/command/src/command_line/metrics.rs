@@ -31,6 +31,10 @@ const COUNTERS: &[(&str, &str)] = &[
     ),
     ("quorate_messages_sent_total", "Messages sent to peers."),
     (
+        "quorate_peer_connections_total",
+        "Connections to peers that this node has established.",
+    ),
+    (
         "quorate_requests_denied_total",
         "Requests denied because the client's certificate lacks a role.",
     ),
