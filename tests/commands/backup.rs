@@ -1,7 +1,7 @@
 //! Backups of a running cluster, new clusters made of them, and the comparison of all nodes.
 
 use std::fs::{self, File};
-use std::io::BufReader;
+use std::io::{BufReader, Read};
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
@@ -232,7 +232,7 @@ fn a_backup_can_be_piped_into_restore() {
 }
 
 #[test]
-fn a_backup_whose_reader_has_gone_does_not_block_the_next() {
+fn a_backup_blocks_the_next_only_while_its_client_is_connected() {
     let cluster = Cluster::made(&["--nodes", "1"]);
     let _node = cluster.start(0);
     let value = cluster.data().join("value");
@@ -240,11 +240,19 @@ fn a_backup_whose_reader_has_gone_does_not_block_the_next() {
     for key in ["a", "b", "c", "d"] {
         cluster.prints(0, ["put", key, "--from", value.to_str().unwrap()]);
     }
-    let (reader, writer) = std::io::pipe().unwrap();
-    drop(reader);
-    let mut backup = quorate(["backup", "--to", "-", "--config"]);
-    let failed = backup.arg(cluster.file()).stdout(writer).output().unwrap();
-    assert_eq!(failed.status.code(), Some(1), "{failed:?}");
     let file = cluster.data().join("next");
-    cluster.prints(0, ["backup", "--to", file.to_str().unwrap()]);
+    let next = ["backup", "--to", file.to_str().unwrap(), "--timeout"];
+    let (mut reader, writer) = std::io::pipe().unwrap();
+    let mut stalled = quorate(["backup", "--to", "-", "--config"]);
+    let mut stalled = stalled.arg(cluster.file()).stdout(writer).spawn().unwrap();
+    reader.read_exact(&mut [0; 1000]).unwrap();
+    let mut blocked = quorate(next);
+    let blocked = blocked.args(["2", "--config"]).arg(cluster.file());
+    let blocked = blocked.output().unwrap();
+    stalled.kill().unwrap();
+    stalled.wait().unwrap();
+    let mut unblocked = quorate(next);
+    succeeds(unblocked.args(["5", "--config"]).arg(cluster.file()));
+    let error = String::from_utf8(blocked.stderr).unwrap();
+    assert!(error.contains("with another backup"), "{error}");
 }

@@ -9,6 +9,7 @@ use super::backup::contents;
 use super::{Answer, Chunk, Map, Summary};
 use crate::environment::{Levels, elapsed, now};
 use crate::log_service::{Refusal, View, WaitingClient};
+use crate::transport::Presence;
 
 /// How long a backup is kept after the client's most recent request for it.
 const DROPPED_AFTER: Duration = Duration::from_secs(60);
@@ -22,6 +23,8 @@ struct BackupSource {
     number: u64,
     summary: Summary,
     chunks: Vec<Chunk>,
+    /// The connection of the last request.
+    client: Presence,
     /// The time of the last request.
     requested: Instant,
     /// The time that the latest part may need to reach the client.
@@ -31,12 +34,13 @@ struct BackupSource {
 }
 
 impl BackupSource {
-    fn new(number: u64, state: &View<'_, Map>) -> Self {
+    fn new(number: u64, client: Presence, state: &View<'_, Map>) -> Self {
         let (summary, chunks) = contents(&state.applied.machine, state.commit);
         Self {
             number,
             summary,
             chunks,
+            client,
             requested: now(),
             transmission: Duration::ZERO,
             is_complete: false,
@@ -49,7 +53,9 @@ impl BackupSource {
 
     /// Whether a client is still downloading this backup, in which case it must not be replaced.
     fn is_busy(&self) -> bool {
-        !self.is_complete && elapsed(self.requested) < self.transmission + REPLACED_AFTER
+        !self.is_complete
+            && self.client.is_connected()
+            && elapsed(self.requested) < self.transmission + REPLACED_AFTER
     }
 
     /// The response to `BeginBackup`.
@@ -60,7 +66,8 @@ impl BackupSource {
         }
     }
 
-    fn part(&mut self, part: u64) -> Result<Answer, Refusal> {
+    fn part(&mut self, part: u64, client: Presence) -> Result<Answer, Refusal> {
+        self.client = client;
         self.requested = now();
         self.is_complete |= part.saturating_add(1) >= self.chunks.len() as u64;
         let chunk = usize::try_from(part)
@@ -98,13 +105,21 @@ impl Backups {
             let is_busy = source.is_some_and(|other| other.number != number && other.is_busy());
             client.respond(match is_busy {
                 true => Err(Refusal::Full),
-                false => Ok(self.source.insert(BackupSource::new(number, state)).begun()),
+                false => {
+                    let source = BackupSource::new(number, client.presence(), state);
+                    Ok(self.source.insert(source).begun())
+                }
             });
         }
     }
 
-    pub(super) fn part(&mut self, number: u64, part: u64) -> Result<Answer, Refusal> {
+    pub(super) fn part(
+        &mut self,
+        number: u64,
+        part: u64,
+        client: Presence,
+    ) -> Result<Answer, Refusal> {
         let source = self.source.as_mut().filter(|it| it.number == number);
-        source.ok_or(Refusal::NoBackup)?.part(part)
+        source.ok_or(Refusal::NoBackup)?.part(part, client)
     }
 }

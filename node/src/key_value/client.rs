@@ -12,8 +12,8 @@ use quorate::roster::{Change, Disks};
 use super::{
     Answer, Backup, BackupHeader, Chunk, Command, MULTI_PAXOS, Map, PROTOCOL, Query, Reply,
 };
-use crate::environment::timeout;
 use crate::log_service::{self, Operation, Overview, Status};
+use crate::pending::FULL;
 use crate::storage::DiskDelay;
 use crate::tls::Tls;
 use crate::transport::{Address, CallError, Roster};
@@ -230,7 +230,7 @@ impl Client {
     pub async fn begin_backup(&self) -> Result<Download<'_>, CallError> {
         let backup = fastrand::u64(..);
         let begin = Operation::BeginBackup { backup };
-        match self.inner.read_at_leader(begin).await? {
+        match self.inner.read_at_leader(begin).await.map_err(name_rival)? {
             (node, Answer::Backup { summary, parts }) => Ok(Download {
                 client: self,
                 node,
@@ -265,8 +265,14 @@ impl Client {
     }
 }
 
+/// A leader that serves another backup responds as if it were overloaded, which is far rarer.
+fn name_rival(error: CallError) -> CallError {
+    let busy = "the leader is busy, probably with another backup: try again later";
+    CallError::not_done(error.why().replace(FULL, busy))
+}
+
 /// A backup that a node holds for a client. The node discards it after 60 s without a request, or
-/// after about 12 s if another client begins a backup.
+/// when another backup begins after this client has disconnected or has paused for about 12 s.
 #[derive(Debug)]
 pub struct Download<'a> {
     client: &'a Client,
@@ -305,18 +311,6 @@ impl Download<'_> {
             }
             other => Err(CallError::senseless(&other)),
         }
-    }
-
-    /// Tells the node that the remaining parts are not needed, so that another backup can begin at
-    /// once. Waits at most a second, because the node eventually discards the backup anyway.
-    pub async fn abandon(self) {
-        // The node refuses a part beyond the last one, but regards the download as finished.
-        let end = Operation::CopyPart {
-            backup: self.backup,
-            part: self.header.parts,
-        };
-        let refusal = self.client.inner.read_at(self.node, end);
-        let _ = timeout(Duration::from_secs(1), refusal).await;
     }
 }
 

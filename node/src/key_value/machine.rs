@@ -128,7 +128,7 @@ impl Extras<Map> for MapExtras {
     }
 
     fn copy_part(&mut self, backup: u64, part: u64, client: &WaitingClient) {
-        client.respond(self.backups.part(backup, part));
+        client.respond(self.backups.part(backup, part, client.presence()));
     }
 
     fn hashes(&self, client: &WaitingClient) {

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::{Answer, Operation, Refusal, Status};
 use crate::environment::elapsed;
-use crate::transport::{Caller, NoRoom};
+use crate::transport::{Caller, NoRoom, Presence};
 use crate::window::Arrival;
 
 /// The reason why a client waits for the server's output.
@@ -53,6 +53,10 @@ impl WaitingClient {
             arrival,
             latency,
         }
+    }
+
+    pub(crate) fn presence(&self) -> Presence {
+        self.caller.presence()
     }
 
     /// Sends a response that names no node.

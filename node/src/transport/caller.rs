@@ -1,7 +1,7 @@
 //! Requests and responses, and the handle with which a node responds.
 
 use std::fmt::Display;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use serde::{Deserialize, Serialize};
 
@@ -45,6 +45,10 @@ impl Caller {
     /// The holder of the client's certificate, or `None` if the client uses plain text.
     pub fn principal(&self) -> Option<&Principal> {
         self.client.principal.as_ref()
+    }
+
+    pub(crate) fn presence(&self) -> Presence {
+        Presence(Arc::downgrade(&self.client))
     }
 
     /// Returns `self` if the client has at least the `required` role. Otherwise sends a denial and
@@ -109,6 +113,16 @@ impl Caller {
             number: DENIAL,
             answer: (self.number | UNSENDABLE, why.to_string()),
         });
+    }
+}
+
+/// Tells whether a client's connection is still open, and keeps none of its resources.
+#[derive(Debug)]
+pub(crate) struct Presence(Weak<Outbox>);
+
+impl Presence {
+    pub(crate) fn is_connected(&self) -> bool {
+        self.0.upgrade().is_some_and(|outbox| outbox.is_open())
     }
 }
 

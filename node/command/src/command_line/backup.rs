@@ -64,12 +64,7 @@ async fn download(client: &Client, to: &Path, format: Format) -> Result<Exit> {
     let copied = stop
         .run_until_cancelled(copy(&mut download, &destination))
         .await;
-    let copied =
-        copied.unwrap_or_else(|| bail!("the backup was interrupted, and no file was written"));
-    if let Err(error) = copied {
-        download.abandon().await;
-        return Err(error);
-    }
+    copied.context("the backup was interrupted, and no file was written")??;
     destination.finish(download.header(), format)
 }
 
