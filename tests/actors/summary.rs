@@ -50,7 +50,7 @@ fn planted(row: &Row, mutant: &str) -> Model {
 fn the_headline_of_rafts_safety_fails_for_figure_8_and_for_electing_the_longest_log() {
     let raft = SECTIONS.iter().find(|it| it.name == "Raft").unwrap();
     let headline = &raft.lines[0];
-    headline.text.assert_contains("Safety, in up to 4 terms");
+    headline.text.assert_contains("covers up to 4 terms");
     let [row] = headline.rows else {
         panic!("a sentence claims only what one check shows");
     };
@@ -341,6 +341,8 @@ fn the_table_of_the_readme_has_rows_of_the_default_run_and_of_the_benchmark() {
         };
         let mut summary = MANUAL.lines().skip_while(|it| *it != "```text");
         let heading = summary.find(|it| it.starts_with(name)).unwrap();
+        // The summary has Paxos's ballots below its heading.
+        let size = size.trim_end_matches(" that each try 1 ballot");
         assert!(heading.ends_with(size), "{row}");
 
         let start = format!("| {} |", name.replace("Two-phase commit", "2PC"));

@@ -30,10 +30,11 @@ pub struct Line {
     pub rows: &'static [Row],
 }
 
-/// The main points of [`ASSUMPTIONS`], for a run without `--verbose`.
-pub const MAIN_ASSUMPTIONS: &str = "Safety is checked while messages are lost, repeated and \
-    reordered, and processes restart. Liveness assumes that this stops, and that messages then \
-    take no time.";
+/// The main points of [`ASSUMPTIONS`], with which a run without `--verbose` begins.
+pub const INTRODUCTION: &str = "Quorate's own checker covers every run of four small models. \
+    In those runs, messages are lost, repeated and reordered, and processes restart. Liveness \
+    assumes that these faults end, and that messages then arrive without delay. “Within 4 s” \
+    means at most 4 simulated seconds after the faults have ended.";
 
 /// What the lines of [`SECTIONS`] assume.
 pub const ASSUMPTIONS: &str = "Each ✓ is an exhaustive search, by our own checker unless it names \
@@ -45,7 +46,7 @@ pub const ASSUMPTIONS: &str = "Each ✓ is an exhaustive search, by our own chec
 
 /// What the checks of [`FURTHER`] cover.
 pub const TOPICS: &str =
-    "They add Raft's options, disk faults, clients, snapshots and membership changes.";
+    "They add reads, snapshots, disk faults, membership changes and Raft's extensions.";
 
 const fn search(model: &'static str, flags: &'static str, seconds: f32) -> Row {
     Row::new(model, flags, Method::Search, seconds)
@@ -159,7 +160,7 @@ pub const SECTIONS: &[Section] = &[
         lines: &[
             Line {
                 mark: '✓',
-                text: "Safety: all decide alike and only once, and commit only if all voted Yes.",
+                text: "Safety: all processes decide alike, and commit only if all voted Yes.",
                 rows: &[TWO_PHASE_COMMIT],
             },
             Line {
@@ -169,12 +170,12 @@ pub const SECTIONS: &[Section] = &[
             },
             Line {
                 mark: '!',
-                text: "Known limit: such a participant waits forever if the coordinator stays down.",
+                text: "Liveness needs the coordinator to come back. Otherwise, the protocol blocks.",
                 rows: &[TWO_PHASE_COMMIT],
             },
             Line {
                 mark: '✓',
-                text: "Stateright's checker confirms safety and liveness with fewer participants.",
+                text: "With fewer participants, Stateright's checker confirms safety and liveness.",
                 rows: &[
                     CONFIRMED_COMMIT,
                     liveness("2pc", "--participants=3", "doubt", 0.5),
@@ -184,16 +185,17 @@ pub const SECTIONS: &[Section] = &[
     },
     Section {
         name: "Paxos",
-        size: ", with 3 acceptors and 2 proposers that each try 1 ballot",
+        size: ", with 3 acceptors and 2 proposers",
         lines: &[
             Line {
                 mark: '✓',
-                text: "Safety: at most one value is chosen, and somebody proposed it.",
+                text: "Safety: at most one value is chosen, and somebody proposed it. In this \
+                       check, each proposer tries only one ballot.",
                 rows: &[PAXOS],
             },
             Line {
                 mark: '✓',
-                text: "Liveness: a proposal is decided within {time}, even with an acceptor down.",
+                text: "Liveness: a value is decided within {time}, even if only 2 acceptors run.",
                 rows: &[PAXOS],
             },
             Line {
@@ -208,23 +210,24 @@ pub const SECTIONS: &[Section] = &[
     },
     Section {
         name: "Raft",
-        size: " without the nodes' options, such as Pre-Vote: 3 servers and 1 command",
+        size: " without extensions such as Pre-Vote, with 3 servers and short logs",
         lines: &[
             Line {
                 mark: '✓',
-                text: "Safety, in up to 4 terms with short logs: a term has at most one leader, and \
-                       no committed entry is lost.",
+                text: "Safety: a term has at most one leader, and no committed entry is lost. This \
+                       check covers up to 4 terms and 2 entries per log.",
                 rows: &[SAFE_RAFT],
             },
             Line {
                 mark: '✓',
-                text: "Liveness: a new command is applied within {time}, even with a server down. \
-                       The earlier faults last for up to 2 terms.",
+                text: "Liveness: a new command is applied within {time}, even if only 2 servers \
+                       run. To keep this check small, faults occur only in the first 2 terms.",
                 rows: &[LIVE_RAFT],
             },
             Line {
                 mark: '✓',
-                text: "Stateright's checker confirms safety in 1 term, and that a leader is elected.",
+                text: "In a smaller model, Stateright's checker confirms safety and that a leader \
+                       is eventually elected.",
                 rows: &[
                     stateright("raft", "--terms=1", 4.3),
                     liveness("raft", sizes::EMPTY_TERM, "commit", 3.0),
@@ -234,22 +237,23 @@ pub const SECTIONS: &[Section] = &[
     },
     Section {
         name: "Multi-Paxos",
-        size: " with the nodes' options, such as Pre-Vote: 3 servers and 3 ballots",
+        size: ", with 3 servers, 3 ballots and short logs",
         lines: &[
             Line {
                 mark: '✓',
-                text: "Safety: each slot of the log gets at most one of 2 competing commands.",
+                text: "Safety: each slot of the log gets at most one command.",
                 rows: &[multi_paxos(sizes::TWO_SLOTS, 3.7)],
             },
             Line {
                 mark: '✓',
-                text: "Liveness: a first command is applied within {time}, even with a server down.",
+                text: "Liveness: a new command is applied within {time}, even if only 2 servers \
+                       run. To keep this check small, clients send nothing until the faults end.",
                 rows: &[multi_paxos(sizes::DEPLOYED, 1.6)],
             },
             Line {
                 mark: '✓',
-                text: "Stateright's checker confirms safety, and that a leader is elected, for a \
-                       smaller model without those options.",
+                text: "In a simpler model, Stateright's checker confirms safety and that a leader \
+                       is eventually elected.",
                 rows: &[
                     stateright("multi-paxos", "--ballots=2 --commands=2 --slots=1", 2.6),
                     liveness("multi-paxos", sizes::EMPTY_BALLOT, "commit", 3.0),

@@ -23,7 +23,7 @@ pub use one_model::run as of_model;
 use printer::Printer;
 use watchdog::Watchdog;
 
-use crate::selection::summary::{ASSUMPTIONS, MAIN_ASSUMPTIONS};
+use crate::selection::summary::{ASSUMPTIONS, INTRODUCTION};
 use crate::selection::{Model, Pace, Row};
 
 pub fn run(search: &Search) -> Result<Outcome, String> {
@@ -40,6 +40,9 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     }
 
     interrupt::listen();
+    if search.format == Format::Table && !search.verbose {
+        paragraph(INTRODUCTION);
+    }
     interrupt::begin("check", usual.len() + deep.len());
     let mut printer = Printer::new(search, [usual.as_slice(), &deep].concat());
     let lanes = search.lanes();
@@ -59,17 +62,13 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
 }
 
 fn conclude(search: &Search, outcome: Outcome, has_stopped: bool, states: usize) -> Outcome {
-    let assumptions = if search.verbose {
-        ASSUMPTIONS
-    } else {
-        MAIN_ASSUMPTIONS
-    };
+    let assumptions = search.verbose.then_some(ASSUMPTIONS);
     if outcome != Outcome::AsExpected || search.format != Format::Table || interrupt::is_set() {
-        return check::conclude(search, Some(assumptions), outcome, has_stopped);
+        return check::conclude(search, assumptions, outcome, has_stopped);
     }
-    paragraph(assumptions);
     let passed = style("Passed").green();
     if search.verbose {
+        paragraph(ASSUMPTIONS);
         paragraph(&format!(
             "{passed}, after {} states. Random runs are no proof, and their states are not \
              counted. Each command above prints its own bounds and assumptions.",

@@ -162,16 +162,18 @@ impl<'a> Printer<'a> {
             .iter()
             .filter(|it| it.outcome == Outcome::AsExpected)
             .count();
-        let heading = if passed == rows.len() {
-            format!("{passed} further checks pass.")
-        } else {
-            format!("{passed} of {} further checks pass.", rows.len())
-        };
         let random = rows.iter().filter(|row| !row.is_exhaustive()).count();
-        paragraph(&format!(
-            "{} {TOPICS} Of these checks, {random} take only random runs.",
-            style(heading).bold()
-        ));
+        let heading = if passed == rows.len() {
+            format!(
+                "{}: {} cover every run, and {random} try random runs.",
+                style(format!("{passed} further checks pass")).bold(),
+                passed - random
+            )
+        } else {
+            let heading = format!("{passed} of {} further checks pass.", rows.len());
+            style(heading).bold().to_string()
+        };
+        paragraph(&format!("{heading} {TOPICS}"));
         self.has_counted_further = true;
     }
 

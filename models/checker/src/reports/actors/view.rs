@@ -271,7 +271,7 @@ impl Narrator {
                 std::iter::once("the system stabilises".to_owned())
                     .chain(lost)
                     .chain(down)
-                    .chain(client.map(|it| format!("the client of “{it}” starts")))
+                    .chain(client.map(|it| format!("a client starts, to test “{it}”")))
                     .join("; ")
             }
         }
