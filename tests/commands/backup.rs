@@ -232,7 +232,7 @@ fn a_backup_can_be_piped_into_restore() {
 }
 
 #[test]
-fn a_backup_blocks_the_next_only_while_its_client_is_connected() {
+fn a_stalled_backup_blocks_the_next_and_a_killed_one_soon_gives_way() {
     let cluster = Cluster::made(&["--nodes", "1"]);
     let _node = cluster.start(0);
     let value = cluster.data().join("value");
@@ -252,7 +252,7 @@ fn a_backup_blocks_the_next_only_while_its_client_is_connected() {
     stalled.kill().unwrap();
     stalled.wait().unwrap();
     let mut unblocked = quorate(next);
-    succeeds(unblocked.args(["5", "--config"]).arg(cluster.file()));
+    succeeds(unblocked.args(["7", "--config"]).arg(cluster.file()));
     let error = String::from_utf8(blocked.stderr).unwrap();
     assert!(error.contains("with another backup"), "{error}");
 }

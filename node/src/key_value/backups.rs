@@ -53,9 +53,12 @@ impl BackupSource {
 
     /// Whether a client is still downloading this backup, in which case it must not be replaced.
     fn is_busy(&self) -> bool {
-        !self.is_complete
-            && self.client.is_connected()
-            && elapsed(self.requested) < self.transmission + REPLACED_AFTER
+        // A closed connection carries no part, but its client may still reconnect.
+        let patience = match self.client.is_connected() {
+            true => self.transmission + REPLACED_AFTER,
+            false => REPLACED_AFTER,
+        };
+        !self.is_complete && elapsed(self.requested) < patience
     }
 
     /// The response to `BeginBackup`.

@@ -272,7 +272,7 @@ fn name_rival(error: CallError) -> CallError {
 }
 
 /// A backup that a node holds for a client. The node discards it after 60 s without a request, or
-/// when another backup begins after this client has disconnected or has paused for about 12 s.
+/// after about 12 s if another client begins a backup. Without a connection, that falls to 3 s.
 #[derive(Debug)]
 pub struct Download<'a> {
     client: &'a Client,
