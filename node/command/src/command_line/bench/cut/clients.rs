@@ -244,42 +244,46 @@ impl Clients<'_> {
                 // Those of a client that is not served take long.
                 if begin.elapsed() < pause * (meeting + 1) {
                     let value = u64::from(meeting * WITNESSED + number) << 16 | u64::from(node);
-                    let register = meeting + fastrand::u32(..2);
-                    self.record(&mut *client, node.into(), register, value)
+                    // All first read what the previous meeting has written, so sides that have
+                    // diverged always show it.
+                    let (register, written) = match number {
+                        0 => (meeting, None),
+                        _ => (
+                            meeting + fastrand::u32(..2),
+                            fastrand::bool().then_some(value),
+                        ),
+                    };
+                    self.record(&mut *client, node.into(), register, written)
                         .await;
                 }
             }
         }
     }
 
-    /// Writes this value to a register, or reads it, and records that.
+    /// Writes a value to a register, or reads it if `written` is `None`, and records that.
     async fn record(
         &self,
         client: &mut dyn Client,
         session: Session,
         register: Object,
-        value: u64,
+        written: Option<u64>,
     ) {
         let name = format!("witnessed-{register}");
-        let request = match (fastrand::bool(), self.cluster.service().is_write_once()) {
-            (true, false) => RegisterRequest::Write(Some(value)),
-            (true, true) => RegisterRequest::Swap {
+        let request = match (written, self.cluster.service().is_write_once()) {
+            (Some(value), false) => RegisterRequest::Write(Some(value)),
+            (Some(value), true) => RegisterRequest::Swap {
                 expected: None,
                 new: Some(value),
             },
-            (false, _) => RegisterRequest::Read,
+            (None, _) => RegisterRequest::Read,
         };
         self.note(|history| history.invoke(session, register, request.clone()));
-        let answer = match request {
-            RegisterRequest::Read => client.read(name).await.map(RegisterResponse::Value),
-            RegisterRequest::Write(_) => {
-                let written = client.write(name, value).await;
-                written.map(|_| RegisterResponse::Written)
-            }
-            RegisterRequest::Swap { .. } => {
-                let written = client.write(name, value).await;
-                written.map(RegisterResponse::Swapped)
-            }
+        let answer = match written {
+            None => client.read(name).await.map(RegisterResponse::Value),
+            Some(value) => client.write(name, value).await.map(|held| match request {
+                RegisterRequest::Swap { .. } => RegisterResponse::Swapped(held),
+                RegisterRequest::Read | RegisterRequest::Write(_) => RegisterResponse::Written,
+            }),
         };
         self.note(|history| match answer {
             Ok(response) => history.respond(session, response),
