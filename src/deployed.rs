@@ -13,6 +13,7 @@ impl<M: StateMachine, R: raft::Rules> Raft<M, R> {
             check_quorum: Some(timeouts.check_quorum()),
             minimum_timeout: true,
             breaks_ties: true,
+            rollback_checks: true,
             ..raft::Extensions::standard(timeouts.heartbeats())
         })
     }
@@ -28,6 +29,7 @@ impl<M: StateMachine, R: multi_paxos::Rules> MultiPaxos<M, R> {
             transfer: Some(timeouts.heartbeats()),
             back_off: true,
             snapshot_spans: true,
+            rollback_checks: true,
         })
     }
 }

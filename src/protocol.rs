@@ -231,6 +231,14 @@ pub trait Protocol {
         false
     }
 
+    /// Whether `message` only serves to detect a rolled-back disk. A node drops such a message if
+    /// its peer has not offered to understand it. This may change in any release.
+    #[doc(hidden)]
+    fn is_rollback_check(message: &Self::Message) -> bool {
+        let _ = message;
+        false
+    }
+
     /// What an output of a replicated log tells its node. This may change in any release.
     #[doc(hidden)]
     fn log_event(output: &Self::Output) -> Option<LogEvent> {
@@ -248,6 +256,8 @@ pub enum LogEvent {
     Committed,
     /// The state machine cannot restore a snapshot that the server has received.
     RejectedSnapshot,
+    /// The server has stopped, so its node must stop too.
+    Alarm(crate::replicated_log::Alarm),
 }
 
 /// The contents of a disk, obtained by applying its records in order. The default is an empty disk.

@@ -80,6 +80,15 @@ impl<M: StateMachine> Debug for Message<M> {
             Self::Promising { .. } => write!(f, "Promising(ballot {ballot}"),
             Self::Learn { chosen, .. } => write!(f, "Learn(ballot {ballot}, {chosen:?}"),
             Self::TimeoutNow { .. } => write!(f, "TimeoutNow(ballot {ballot}"),
+            Self::Reminder { acknowledged, .. } => {
+                write!(f, "Reminder(ballot {ballot}, acknowledged {acknowledged}")
+            }
+            Self::Fingerprint {
+                slot, fingerprint, ..
+            } => write!(
+                f,
+                "Fingerprint(ballot {ballot}, slot {slot}: {fingerprint:x}"
+            ),
         }?;
         match self {
             Self::Accept { round, .. }
@@ -157,6 +166,9 @@ impl<M: StateMachine> Debug for Durable<M> {
 
 impl<M: StateMachine> Debug for State<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(alarm) = self.alarm {
+            write!(f, "stopped by {alarm:?}, ")?;
+        }
         write!(f, "{:?}, promised {}", self.role, self.promised)?;
         write!(f, ", log {:?}, committed {}", self.log, self.commit)?;
         if self.leaderless > 0 {

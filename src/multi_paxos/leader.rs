@@ -128,6 +128,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             commit: *commit,
             round: leader.round,
         };
+        self.send_previous(to, after);
         self.send_inherited(to);
         self.send(to, accept);
     }
@@ -139,13 +140,15 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             if let Role::Leader(leader) = &self.state.role
                 && !matches!(leader.progress[peer].sending, Sending::Snapshot(_))
             {
+                let after = leader.progress[peer].next - 1;
                 let heartbeat = Message::Accept {
                     ballot: self.state.promised,
-                    after: leader.progress[peer].next - 1,
+                    after,
                     entries: Entries::default(),
                     commit: self.state.commit,
                     round: leader.round,
                 };
+                self.send_previous(peer, after);
                 self.send_inherited(peer);
                 self.send(peer, heartbeat);
             }
@@ -174,7 +177,11 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             Message::Accepted { through, .. } if is_sent_snapshot && through < log.begin() => {}
             Message::Accepted { through, .. } if through <= log.last() => {
                 let rules = &self.protocol.rules;
+                let skips_slots = is_piped && through >= progress.next;
                 progress.matches_up_to(through, |last| rules.frees_window(last, through));
+                if skips_slots {
+                    self.send_fingerprint(from, through);
+                }
                 match self.learn(through) || is_piped {
                     true => self.send_ahead(from),
                     false => self.send_commit(from),
@@ -186,7 +193,10 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 progress.sending = Sending::Probe;
                 self.send_entries(from);
             }
-            Message::Missing { after, .. } => self.on_probed(from, after),
+            Message::Missing { after, .. } => {
+                self.remind(from, after);
+                self.on_probed(from, after);
+            }
             Message::Received { last, next, .. } => self.on_received(from, last, next),
             _ => {}
         }

@@ -61,6 +61,15 @@ impl<C> Log<C> {
         self.runs.term(slot)
     }
 
+    /// The value of the vote in a slot, if that is still held in memory.
+    pub(super) fn value(&self, slot: Slot) -> Option<&Entry<C>> {
+        if slot <= self.begin || slot > self.last {
+            return None;
+        }
+        let (_, _, entries) = self.runs.range(slot, slot).next()?;
+        entries.first()
+    }
+
     /// The votes after the snapshot.
     pub fn votes(&self) -> impl Iterator<Item = (Slot, Ballot, &Entry<C>)> {
         let runs = self.runs.range(self.before + 1, self.last);

@@ -101,6 +101,16 @@ pub enum Message<M: StateMachine> {
     Learn { ballot: Ballot, chosen: Span },
     /// A leader transfers leadership: the receiver begins phase 1 at once (thesis §3.10).
     TimeoutNow { ballot: Ballot },
+    /// A leader tells a follower the last slot that it has acknowledged in this ballot. The follower
+    /// does not respond, but [stops](replicated_log::Alarm::Lost) if it has lost that slot.
+    Reminder { ballot: Ballot, acknowledged: Slot },
+    /// A leader names its value in `slot` by a hash. The follower does not respond, but
+    /// [stops](replicated_log::Alarm::Contradicted) if it knows that another value was chosen.
+    Fingerprint {
+        ballot: Ballot,
+        slot: Slot,
+        fingerprint: u64,
+    },
 }
 
 impl<M: StateMachine> Message<M> {
@@ -122,7 +132,9 @@ impl<M: StateMachine> Message<M> {
         | Self::PrepareHolding { ballot, .. }
         | Self::Promising { ballot }
         | Self::Learn { ballot, .. }
-        | Self::TimeoutNow { ballot }) = self;
+        | Self::TimeoutNow { ballot }
+        | Self::Reminder { ballot, .. }
+        | Self::Fingerprint { ballot, .. }) = self;
         *ballot
     }
 
@@ -137,7 +149,9 @@ impl<M: StateMachine> Message<M> {
             | Self::RequestPreVoteHolding { .. }
             | Self::PrepareHolding { .. }
             | Self::Learn { .. }
-            | Self::TimeoutNow { .. } => true,
+            | Self::TimeoutNow { .. }
+            | Self::Reminder { .. }
+            | Self::Fingerprint { .. } => true,
             Self::Promise { .. }
             | Self::Compacted { .. }
             | Self::Accepted { .. }

@@ -41,7 +41,7 @@
 //! ```
 //!
 //! Read [`Rules`], [`Message`] and [`State`] first. The handlers are in `acceptor`, `candidate`
-//! (phase 1), `leader` (phase 2), `learner`, `reads`, `snapshot`, `span` and `transfer`.
+//! (phase 1), `leader` (phase 2), `learner`, `reads`, `snapshot`, `span`, `transfer` and `rollback`.
 
 use alloc::format;
 use alloc::string::String;
@@ -69,6 +69,7 @@ mod log;
 mod messages;
 mod reads;
 mod records;
+mod rollback;
 mod rules;
 mod snapshot;
 mod span;
@@ -159,8 +160,13 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if from == self.me || !self.protocol.servers.contains(from) || !message.is_possible() {
             return;
         }
+        if let Some(alarm) = self.alarm_for(&message) {
+            return self.raise(message.ballot(), alarm);
+        }
         match message {
             Message::RequestPreVote { .. } => {}
+            // `alarm_for` has already checked these.
+            Message::Reminder { .. } | Message::Fingerprint { .. } => {}
             Message::RequestPreVoteHolding { ballot, held } => {
                 self.on_request_pre_vote(from, ballot, held);
             }
@@ -256,6 +262,9 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
         input: Input<Self>,
         effects: &mut dyn Effects<Self>,
     ) {
+        if state.alarm.is_some() {
+            return;
+        }
         let timers = |state: &State<M>| state.timers(self.extensions.pre_vote);
         with_timers(state, timers, input, effects, |state, input, effects| {
             let mut server = Step::new(self, me, state, effects);
@@ -300,6 +309,13 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
 
     fn has_snapshot_chunk(message: &Message<M>) -> bool {
         matches!(message, Message::Install { .. } | Message::Compacted { .. })
+    }
+
+    fn is_rollback_check(message: &Message<M>) -> bool {
+        matches!(
+            message,
+            Message::Reminder { .. } | Message::Fingerprint { .. }
+        )
     }
 
     fn log_event(output: &Output<M>) -> Option<LogEvent> {

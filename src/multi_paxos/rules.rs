@@ -126,6 +126,20 @@ pub trait Rules: Send + Sync {
         leader.min(acknowledged)
     }
 
+    /// Whether the leader of `ballot` must propose the values that a server knows to be chosen
+    /// (§2.2, P2b). They were chosen in ballots up to `promised`, so a different proposal from a
+    /// lower ballot proves nothing. One from any other raises an
+    /// [alarm](crate::replicated_log::Alarm).
+    fn is_bound(&self, promised: Ballot, ballot: Ballot) -> bool {
+        promised <= ballot
+    }
+
+    /// Whether a server has lost data, given that it acknowledged a slot in the ballot `then`. Its
+    /// votes are durable before it responds (§2.5), and only a higher ballot can replace them.
+    fn has_lost(&self, promised: Ballot, then: Ballot, has_slot: bool) -> bool {
+        promised <= then && !has_slot
+    }
+
     /// The slot that a leader must apply before it answers a read (§3). The read waits for all
     /// slots recovered in phase 1, because they may hold writes that an earlier leader has
     /// acknowledged.

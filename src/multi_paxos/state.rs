@@ -8,7 +8,7 @@ use derive_where::derive_where;
 use super::{Ballot, Durable, Log, Slot, Span};
 use crate::protocol::{PerProcess, ProcessId, ProcessSet};
 use crate::replicated_log::{
-    Applied, Installing, PendingReads, Progress, Snapshot, StateMachine, Timer, Transfer,
+    Alarm, Applied, Installing, PendingReads, Progress, Snapshot, StateMachine, Timer, Transfer,
 };
 
 /// A server's state.
@@ -38,6 +38,8 @@ pub struct State<M: StateMachine> {
     /// With back-off: the number of ballots that the server has promised since it last knew a
     /// leader. It saturates at [`State::LEADERLESS_MAX`].
     pub leaderless: u8,
+    /// The alarm that has stopped the server, if any.
+    pub alarm: Option<Alarm>,
 }
 
 /// A server's role as a proposer. In every role, the server is also an acceptor and a learner.
@@ -127,6 +129,7 @@ impl<M: StateMachine> State<M> {
 
     pub(super) fn timers(&self, has_pre_vote: bool) -> &'static [Timer] {
         match self.role {
+            _ if self.alarm.is_some() => &[],
             Role::Follower(Some(_)) if has_pre_vote => &[Timer::Election, Timer::Silence],
             Role::Voter => &[Timer::Election, Timer::Silence],
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => &[Timer::Election],

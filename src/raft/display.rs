@@ -29,6 +29,9 @@ impl<M: StateMachine> Debug for Message<M> {
             }
             Message::TimeoutNow { term } => write!(f, "TimeoutNow(term {term})"),
             Message::StaleTerm { term } => write!(f, "StaleTerm(term {term})"),
+            Message::Reminder { term, acknowledged } => {
+                write!(f, "Reminder(term {term}, acknowledged {acknowledged:?})")
+            }
             Message::RequestVoteInTransfer { term, last } => {
                 write!(
                     f,
@@ -160,6 +163,9 @@ impl<M: StateMachine> Debug for Durable<M> {
 
 impl<M: StateMachine> Debug for State<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(alarm) = self.alarm {
+            write!(f, "stopped by {alarm:?}, ")?;
+        }
         write!(f, "{:?}", self.role)?;
         if let Some(taken) = &self.taken {
             write!(f, ", has taken a snapshot {taken:?}")?;

@@ -32,10 +32,13 @@ pub struct Extensions {
     ///
     /// This needs `pre_vote`. Ids break ties, so the servers are not interchangeable.
     pub breaks_ties: bool,
+    /// Lets a follower notice that its own disk was [rolled back](super::Alarm::Lost). The leader
+    /// sends a [reminder](super::Message::Reminder) if a rejection suggests that.
+    pub rollback_checks: bool,
 }
 
 impl Extensions {
-    /// Enables the extensions for availability, but not the two that only shorten elections.
+    /// Enables the extensions for availability, except the two that only shorten elections.
     /// `heartbeats` is the election timeout, in heartbeat intervals.
     pub fn standard(heartbeats: NonZeroU16) -> Self {
         Self {

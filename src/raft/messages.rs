@@ -136,6 +136,14 @@ pub enum Message<M: StateMachine> {
         /// The position of the last entry in the candidate's log.
         last: Position,
     },
+    /// A leader tells a follower what it has acknowledged in this term. The follower does not
+    /// respond, but [stops](super::Alarm::Lost) if it has lost the entry.
+    Reminder {
+        /// The leader's term.
+        term: Term,
+        /// The position of the last entry that the follower has acknowledged.
+        acknowledged: Position,
+    },
 }
 
 impl<M: StateMachine> Message<M> {
@@ -154,6 +162,7 @@ impl<M: StateMachine> Message<M> {
             | Message::PreVote { term, .. }
             | Message::TimeoutNow { term }
             | Message::StaleTerm { term }
+            | Message::Reminder { term, .. }
             | Message::RequestVoteInTransfer { term, .. } => *term,
         }
     }
@@ -167,6 +176,7 @@ impl<M: StateMachine> Message<M> {
             | Self::InstallSnapshot { .. }
             | Self::RequestPreVote { .. }
             | Self::TimeoutNow { .. }
+            | Self::Reminder { .. }
             | Self::RequestVoteInTransfer { .. } => true,
             Self::Vote { .. }
             | Self::Appended { .. }
@@ -222,6 +232,7 @@ impl<M: StateMachine> Message<M> {
                 let highest = terms.fold(previous.highest(), Ord::max);
                 highest.max(*commit).max(*round)
             }
+            Message::Reminder { acknowledged, .. } => acknowledged.highest(),
             Message::Commit { last, commit, .. } => last.highest().max(*commit),
             Message::Appended { matched, round, .. } => *matched.max(round),
             Message::NotAppended {

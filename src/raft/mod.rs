@@ -37,14 +37,16 @@
 //! 8. *Snapshots.* When the log has grown too long, submit [`Request::Compact`]. If the state is
 //!    large, first submit [`Request::TakeSnapshot`] and write the snapshot in the background.
 //!    Submit [`Request::Compact`] once the snapshot is on disk.
+//! 9. *Alarms.* After [`Output::Alarm`], the server ignores all inputs. Keep its disk, and do not
+//!    start it again.
 //!
 //! # Reading order
 //!
 //! [`Rules`] has a method for each decision that a server makes, and cites its source. [`Message`],
 //! [`Record`], [`Request`] and [`Output`] are the interface. The modules `state` and `log` hold the
 //! state of Figure 2, and `roles` defines the context of a handler. The handlers are in `election`,
-//! `replication`, `commitment`, `snapshot`, `reads`, `transfer` and `reconfiguration`. The code at
-//! the end of this module dispatches inputs to them.
+//! `replication`, `commitment`, `snapshot`, `reads`, `transfer`, `reconfiguration` and `rollback`.
+//! The code at the end of this module dispatches inputs to them.
 //!
 //! [`Membership`] says which servers vote, and [`WithMembers`] shows how to change it. [`Limits`]
 //! bounds queues and buffers. [`Extensions`] enables the optional features from the thesis.
@@ -80,6 +82,7 @@ mod reconfiguration;
 mod records;
 pub mod replication;
 mod roles;
+mod rollback;
 mod rules;
 mod snapshot;
 mod state;
@@ -90,8 +93,8 @@ mod with_members;
 pub(crate) use crate::replicated_log::number;
 #[doc(no_inline)]
 pub use crate::replicated_log::{
-    Applied, Batch, ChangeError, Chunk, ClientId, ConfigurationError, ENTRY_BYTES, Entries, Entry,
-    Index, Installing, Limits, Membership, Origin, Outcome, Output, PendingReads, Position,
+    Alarm, Applied, Batch, ChangeError, Chunk, ClientId, ConfigurationError, ENTRY_BYTES, Entries,
+    Entry, Index, Installing, Limits, Membership, Origin, Outcome, Output, PendingReads, Position,
     Progress, Proposal, Refusal, Register, Request, SESSIONS_MAX, Sending, SentSnapshot, Session,
     Sessions, Snapshot, Stage, StateMachine, Term, Ticket, Timer, Transfer,
 };
@@ -246,6 +249,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if is_new_term && !asks_for_vote {
             self.persist_term();
         }
+        if let Some(alarm) = self.alarm_for(&message) {
+            return self.raise(alarm);
+        }
         match message {
             Message::RequestVote { term, last } => {
                 self.on_request_vote(from, term, last, is_new_term, false);
@@ -259,6 +265,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             Message::TimeoutNow { term } => self.on_timeout_now(term),
             // Only the message's term matters, and `adopt_term` has already handled it.
             Message::StaleTerm { .. } => {}
+            // `alarm_for` has already checked it.
+            Message::Reminder { .. } => {}
             Message::AppendEntries {
                 term,
                 previous,
@@ -358,6 +366,7 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
             taken: None,
             installing: None,
             role: Role::Follower(Follower::default()),
+            alarm: None,
         }
     }
 
@@ -368,6 +377,9 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
         input: Input<Self>,
         effects: &mut dyn Effects<Self>,
     ) {
+        if state.alarm.is_some() {
+            return;
+        }
         let timers = |state: &State<M>| state.timers(self.extensions.minimum_timeout);
         with_timers(state, timers, input, effects, |state, input, effects| {
             debug_assert!(state.is_consistent(), "before {input:?}: {state:?}");
@@ -425,6 +437,10 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
 
     fn has_snapshot_chunk(message: &Message<M>) -> bool {
         matches!(message, Message::InstallSnapshot { .. })
+    }
+
+    fn is_rollback_check(message: &Message<M>) -> bool {
+        matches!(message, Message::Reminder { .. })
     }
 
     fn log_event(output: &Output<M>) -> Option<LogEvent> {

@@ -30,7 +30,7 @@ use super::reconfiguration::change_in;
 use super::roles::{FollowerStep, InRole, LeaderStep, ServerStep};
 use super::{
     Batch, Entries, Entry, Index, Message, Position, Progress, Proposal, Record, Refusal, Request,
-    Role, Rules, Sending, State, StateMachine, Term, Timer,
+    Role, Rules, Sending, StateMachine, Term, Timer,
 };
 use crate::protocol::ProcessId;
 use crate::replicated_log::size;
@@ -199,6 +199,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         let InRole { log, role, .. } = &mut self.state;
         let progress = &mut role.progress[from];
         if progress.is_stale(rejected) {
+            self.remind(from, rejected);
             return self.on_probed(from, rejected);
         }
         let last_of_term = conflict.and_then(|term| log.last_of_term(term));
@@ -207,24 +208,6 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         progress.next = hint.clamp(progress.matched + 1, rejected);
         progress.sending = Sending::Probe;
         self.send_entries(from);
-    }
-}
-
-impl<M: StateMachine> State<M> {
-    /// Whether `response` rejects entries that the follower has already acknowledged to this
-    /// leader.
-    ///
-    /// On FIFO links, such a rejection proves that the follower has lost the entries. For example,
-    /// its disk may have been restored from an older copy. The protocol itself ignores the
-    /// rejection, because it allows for reordered messages.
-    pub fn shows_lost_entries(&self, follower: ProcessId, response: &Message<M>) -> bool {
-        let (Role::Leader(leader), Message::NotAppended { term, rejected, .. }) =
-            (&self.role, response)
-        else {
-            return false;
-        };
-        let progress = leader.progress.get(follower);
-        *term == self.term && progress.is_some_and(|progress| *rejected <= progress.matched)
     }
 }
 

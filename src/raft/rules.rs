@@ -142,6 +142,19 @@ pub trait Rules: Send + Sync {
         conflict
     }
 
+    /// An entry is final once the server has committed it: every later leader has it too (§5.4,
+    /// Leader Completeness). A leader that contradicts it raises an [alarm](super::Alarm).
+    fn is_final(&self, index: Index, commit: Index) -> bool {
+        index <= commit
+    }
+
+    /// Whether a server has lost data, given that it acknowledged an entry in the term `then`. Its
+    /// log is durable before it responds (Figure 2), and only the leader of a later term can
+    /// replace the entry.
+    fn has_lost(&self, current: Term, then: Term, has_entry: bool) -> bool {
+        current <= then && !has_entry
+    }
+
     /// A follower commits up to the leader's commit index, but not beyond `last_new`, the last
     /// index at which the logs are known to match (Figure 2, AppendEntries 5).
     fn commits_to(&self, leader: Index, last_new: Index) -> Index {

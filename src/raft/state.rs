@@ -6,7 +6,7 @@ use alloc::sync::Arc;
 use derive_where::derive_where;
 
 use super::{
-    Applied, Durable, Index, Installing, Log, PendingReads, Progress, Sending, Snapshot,
+    Alarm, Applied, Durable, Index, Installing, Log, PendingReads, Progress, Sending, Snapshot,
     StateMachine, Term, Timer, Transfer,
 };
 use crate::protocol::{PerProcess, Permute, ProcessId, ProcessSet};
@@ -33,6 +33,8 @@ pub struct State<M: StateMachine> {
     pub installing: Option<Installing<M>>,
     /// The server's role in this term.
     pub role: Role<M>,
+    /// The alarm that has stopped the server, if any.
+    pub alarm: Option<Alarm>,
 }
 
 impl<M: StateMachine> State<M> {
@@ -58,6 +60,7 @@ impl<M: StateMachine> State<M> {
     /// The timers that run in the server's current role (§5.2).
     pub(super) fn timers(&self, has_minimum_timeout: bool) -> &'static [Timer] {
         match self.role {
+            _ if self.alarm.is_some() => &[],
             Role::Follower(Follower { leader: Some(_) }) if has_minimum_timeout => {
                 &[Timer::Election, Timer::Silence]
             }

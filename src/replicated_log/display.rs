@@ -99,6 +99,7 @@ impl<M: StateMachine> Debug for Output<M> {
                 .field("why", why)
                 .finish(),
             Output::Malformed { last } => f.debug_struct("Malformed").field("last", last).finish(),
+            Output::Alarm(alarm) => write!(f, "Alarm({alarm:?})"),
         }
     }
 }

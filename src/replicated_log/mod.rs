@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::protocol::Permute;
 
+mod alarm;
 mod applied;
 mod configuration;
 mod display;
@@ -29,6 +30,7 @@ mod sessions;
 mod snapshot;
 mod transfer;
 
+pub use alarm::Alarm;
 pub use applied::Applied;
 pub use configuration::ConfigurationError;
 pub(crate) use configuration::server_ids;

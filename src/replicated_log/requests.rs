@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use derive_where::derive_where;
 use serde::{Deserialize, Serialize};
 
-use super::{Index, Origin, Position, Proposal, StateMachine, Term, Ticket};
+use super::{Alarm, Index, Origin, Position, Proposal, StateMachine, Term, Ticket};
 use crate::protocol::{LogEvent, Permute, ProcessId};
 
 /// A request from the application to a server.
@@ -95,6 +95,8 @@ pub enum Output<M: StateMachine> {
         /// The position of the last entry that the snapshot covers.
         last: Position,
     },
+    /// The server has proof that a disk was rolled back, and has stopped.
+    Alarm(Alarm),
 }
 
 impl<M: StateMachine> Output<M> {
@@ -103,6 +105,7 @@ impl<M: StateMachine> Output<M> {
         match self {
             Self::Committed { .. } => Some(LogEvent::Committed),
             Self::Malformed { .. } => Some(LogEvent::RejectedSnapshot),
+            Self::Alarm(alarm) => Some(LogEvent::Alarm(*alarm)),
             _ => None,
         }
     }

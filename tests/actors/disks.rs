@@ -141,3 +141,25 @@ fn an_absent_server_returns_if_disks_lose_writes() {
         exits_with(0, &format!("check {log} {size} --lost-writes lazy"));
     }
 }
+
+#[test]
+fn a_planted_rollback_raises_each_alarm_in_both_logs() {
+    let lost = "it has lost entry 1, which it has acknowledged";
+    let contradicted = "a leader contradicts its committed entry 1";
+    for (size, cause) in [
+        ("raft", lost),
+        ("multi-paxos", lost),
+        (
+            "raft --servers 3 --terms 1 --commands 0 --lost-writes none",
+            contradicted,
+        ),
+        (
+            "multi-paxos --servers 3 --commands 2 --lost-writes none --early-safety",
+            contradicted,
+        ),
+    ] {
+        let text = exits_with(1, &format!("check {size} --mutant rolls-back-its-disk"));
+        let text = Vec::from_iter(text.split_whitespace()).join(" ");
+        text.assert_contains_all(&["no rollback alarm (violated)", cause]);
+    }
+}

@@ -12,6 +12,7 @@ mod raft;
 mod raft_allocations;
 mod registers;
 mod replication;
+mod rollbacks;
 mod senders;
 mod setters;
 mod slow_links;

@@ -53,6 +53,7 @@ fn protocol(
         transfer: NonZeroU16::new(parameters.check_quorum.max(1).into()).filter(|_| has_transfer),
         minimum_timeout: parameters.minimum_timeout,
         breaks_ties: false,
+        rollback_checks: false,
     };
     let raft = Raft::with_rules(parameters.servers(), limits, rules);
     let raft = raft.and_then(|raft| raft.with_voters(parameters.voters.0));

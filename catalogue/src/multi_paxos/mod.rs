@@ -33,6 +33,7 @@ fn protocol<R: Rules>(parameters: &parameters::Parameters, rules: R) -> MultiPax
         },
         back_off: false,
         snapshot_spans: parameters.snapshot_spans,
+        rollback_checks: false,
     };
     let paxos = MultiPaxos::new(parameters.servers.into(), limits).expect("valid parameters");
     paxos.with_extensions(extensions).by_rules(rules)

@@ -80,6 +80,7 @@ pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Raft<Register, R
         },
         minimum_timeout: false,
         breaks_ties: parameters.breaks_ties,
+        rollback_checks: false,
     };
     let raft = Raft::with_rules(parameters.servers.into(), limits(parameters), rules);
     raft.expect("valid parameters").with_extensions(extensions)

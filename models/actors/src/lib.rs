@@ -58,6 +58,7 @@ extern crate self as quorate_actors;
 use quorate_checker::{ModelCheck, PartialSynchrony};
 
 pub mod adapter;
+pub mod alarms;
 #[doc(hidden)]
 pub mod command;
 pub mod faults;

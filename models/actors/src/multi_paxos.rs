@@ -36,6 +36,7 @@ use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, StateMachine, Timer};
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
+use quorate_actors::alarms::NO_ALARM;
 use quorate_actors::office::Office;
 use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, Running};
@@ -125,6 +126,9 @@ fn safety(mut check: Unphased, size: Size) -> Unphased {
     check = check
         .invariant("one value in each slot", |it| it.history(agreement))
         .invariant("only proposed values", |it| it.history(validity))
+        .invariant(NO_ALARM, |it| {
+            it.each_actor(|server| server.alarm, |alarm, _| alarm.is_none())
+        })
         .witness(all_apply, |it| {
             it.all_actors(move |own| own.applied.machine.0.len() == usize::from(fitting))
         });

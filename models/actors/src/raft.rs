@@ -38,6 +38,7 @@ use quorate::raft::{
 };
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
+use quorate_actors::alarms::NO_ALARM;
 use quorate_actors::office::Office;
 use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, PerRound, Running};
@@ -129,6 +130,9 @@ fn safety(mut check: Unphased, size: Size) -> Unphased {
         })
         .invariant("State Machine Safety", |it| {
             it.history(commits_agree).each_pair(applied, machines_agree)
+        })
+        .invariant(NO_ALARM, |it| {
+            it.each_actor(|server| server.alarm, |alarm, _| alarm.is_none())
         })
         .witness(all_apply, |it| {
             it.all_actors(move |own| own.commit > 0 && applied(own).0.len() == usize::from(fitting))

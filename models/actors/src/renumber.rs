@@ -102,6 +102,7 @@ fn term_of<M: StateMachine>(message: &mut raft::Message<M>) -> &mut Term {
     | InstallSnapshot { term, .. }
     | Received { term, .. }
     | TimeoutNow { term }
+    | Reminder { term, .. }
     | StaleTerm { term }) = message;
     term
 }
@@ -120,6 +121,7 @@ impl<M: StateMachine> Renumber for raft::Message<M> {
                 previous.renumber(to);
                 entries.renumber(to);
             }
+            Self::Reminder { acknowledged, .. } => acknowledged.renumber(to),
             Self::NotAppended { conflict, .. } => *conflict = conflict.map(to),
             _ => {}
         }
@@ -176,6 +178,8 @@ impl<M: StateMachine> Renumber for multi_paxos::Message<M> {
             | Self::RequestPreVote { ballot }
             | Self::PreVote { ballot }
             | Self::Promising { ballot }
+            | Self::Reminder { ballot, .. }
+            | Self::Fingerprint { ballot, .. }
             | Self::TimeoutNow { ballot } => ballot.renumber(to),
             _ => {}
         }

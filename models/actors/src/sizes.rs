@@ -51,6 +51,8 @@ pub const SMALL_MULTI_PAXOS: [(&str, f32); 11] = small_clusters! {
 };
 /// The first size of both lists.
 pub const SOLE_VOTER: &str = SMALL_RAFT[0].0;
+/// The second size of both lists.
+pub const TWO_DEPLOYED_SERVERS: &str = SMALL_RAFT[1].0;
 
 /// A size with each single broken link among three servers.
 macro_rules! with_each_link {

@@ -470,13 +470,3 @@ fn outputs_tell_of_each_entry_once_while_a_server_is_up_and_in_order() {
         assert_eq!(next, 5);
     }
 }
-
-#[test]
-fn only_a_rejection_of_an_acknowledged_entry_in_this_term_shows_lost_entries() {
-    let cluster = Cluster::led(3);
-    for (term, rejected, is_lost) in [(1, 1, true), (1, 2, false), (0, 1, false)] {
-        let rejection = not_appended(term, rejected, None, 1);
-        let shown = cluster.state(ONE).shows_lost_entries(TWO, &rejection);
-        assert_eq!(shown, is_lost, "{rejection:?}");
-    }
-}

@@ -4,6 +4,7 @@ use std::fmt::Debug;
 
 use itertools::Itertools;
 use quorate_actors::adapter::{Node, names};
+use quorate_actors::alarms::{self, NO_ALARM};
 use quorate_actors::shown;
 use quorate_checker::ModelCheck;
 use stateright::actor::ActorModel;
@@ -59,6 +60,9 @@ pub(super) fn with_explanations(
         .show_actors(shown::multi_paxos::of_actor)
         .show_history(in_words)
         .describe_history(conflicts)
+        .describe_violation(NO_ALARM, |servers| {
+            alarms::describe(servers, |server| server.alarm)
+        })
         .describe_violation(settles, move |running| {
             office(size).describe(running, "ballot", |leader, server| {
                 let lack = "has not committed the leader's whole log in the leader's ballot";

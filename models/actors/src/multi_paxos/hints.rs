@@ -37,15 +37,16 @@ pub(super) fn with_hints(check: Phased, size: Size) -> Phased {
     }
 }
 
-/// Whether `server` will always ignore a response. The search may then discard it.
+/// Whether `server` will always ignore a message. The search may then discard it.
 pub fn is_spent<M: StateMachine>(server: &paxos::State<M>, message: &paxos::Message<M>) -> bool {
-    use paxos::Message::{Accepted, Missing, Promise, Received, Rejected};
+    use paxos::Message::{Accepted, Fingerprint, Missing, Promise, Received, Rejected, Reminder};
     let (ballot, is_awaited) = match *message {
         Promise { ballot, .. } => (ballot, matches!(server.role, Role::Candidate(_))),
         Accepted { ballot, .. } | Missing { ballot, .. } | Received { ballot, .. } => {
             (ballot, matches!(server.role, Role::Leader(_)))
         }
         Rejected { ballot } => (ballot, false),
+        Fingerprint { ballot, .. } | Reminder { ballot, .. } => (ballot, true),
         _ => return false,
     };
     ballot < server.promised || ballot == server.promised && !is_awaited

@@ -16,6 +16,7 @@ pub(crate) mod delays;
 mod deployed;
 mod larger;
 mod links;
+mod rollbacks;
 pub(crate) mod scenarios;
 mod small;
 mod timers;
@@ -470,6 +471,7 @@ fn raft_on<M: Forged>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
     all.extend(timers::raft());
     all.extend(deployed::raft());
     all.extend(links::raft());
+    all.extend(rollbacks::raft());
     all
 }
 
@@ -551,5 +553,6 @@ fn multi_paxos_on<M: Forged>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_paxos::Rul
     all.extend(timers::multi_paxos());
     all.extend(deployed::multi_paxos());
     all.extend(links::multi_paxos());
+    all.extend(rollbacks::multi_paxos());
     all
 }

@@ -13,6 +13,7 @@ use quorate::{multi_paxos, raft};
 
 use super::wrong_rules::{self as wrong, wrong_rule};
 use super::{Code, Mutant, with_constant};
+use crate::alarms::NO_ALARM;
 use crate::service::{self, Log, Replicated, Versioned};
 use crate::sizes::scenarios as sizes;
 
@@ -30,6 +31,7 @@ const ADVANCES: &str = "terms and snapshots only advance";
 const PANICS: &str = "no server panics";
 pub const RESPONDS: &str = "every operation gets its response";
 const CATCHES_UP: &str = "every running member catches up";
+const SUSPECTS: &str = "a follower raises an alarm at every reminder, without looking at its log";
 
 /// The parts of a server that the bugs of both logs change.
 trait Parts: Log<Machine = Versioned> {
@@ -536,6 +538,9 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
                 "a new leader serves reads before its first commit",
             )
             .at(sizes::READS),
+        with_constant!(raft::Rules, fn has_lost(u64, u64, bool) -> bool = true)
+            .named("stops-on-suspicion", NO_ALARM, SUSPECTS)
+            .at(sizes::READS),
         Own::tampering(overwrites_for_a_retry)
             .named(
                 "overwrites-for-a-retry",
@@ -702,6 +707,16 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
                 "reads-before-recovery",
                 LINEARIZABLE,
                 "a new leader serves reads before it has applied the recovered slots",
+            )
+            .at(sizes::READS),
+        with_constant!(multi_paxos::Rules, fn has_lost(u64, u64, bool) -> bool = true)
+            .named("stops-on-suspicion", NO_ALARM, SUSPECTS)
+            .at(sizes::READS),
+        with_constant!(multi_paxos::Rules, fn is_bound(u64, u64) -> bool = true)
+            .named(
+                "stops-at-an-old-proposal",
+                NO_ALARM,
+                "a server raises an alarm if a lower ballot proposes another value than the chosen one",
             )
             .at(sizes::READS),
         Own::tampering(multi_paxos_idles)

@@ -5,6 +5,7 @@ use std::fmt::{self, Debug};
 use itertools::Itertools;
 use quorate::raft::{Log, Term};
 use quorate_actors::adapter::{Node, names};
+use quorate_actors::alarms::{self, NO_ALARM};
 use quorate_actors::shown;
 use quorate_checker::ModelCheck;
 use stateright::actor::{ActorModel, Id};
@@ -121,6 +122,9 @@ pub(super) fn with_explanations(
         .describe_violation("Log Matching", |_| vec![MISMATCHED_LOGS.to_owned()])
         .describe_violation("Leader Completeness", |_| {
             vec![INCOMPLETE_LEADER.to_owned()]
+        })
+        .describe_violation(NO_ALARM, |servers| {
+            alarms::describe(servers, |server| server.alarm)
         })
         .describe_violation(settles, move |running| {
             office(size).describe(running, "term", |leader, server| {

@@ -57,10 +57,10 @@ pub(super) fn with_hints(mut check: Phased, size: Size) -> Phased {
     }
 }
 
-/// Whether `server` will always ignore a response, such as a vote from an earlier term. The search
+/// Whether `server` will always ignore a message, such as a vote from an earlier term. The search
 /// may then discard it.
 pub fn is_spent<M: StateMachine>(server: &Server<M>, message: &raft::Message<M>) -> bool {
-    use raft::Message::{Appended, NotAppended, Received, StaleTerm, Vote};
+    use raft::Message::{Appended, NotAppended, Received, Reminder, StaleTerm, Vote};
     let is_candidate = matches!(server.role, Role::Candidate { .. });
     match *message {
         Vote { term, granted } => {
@@ -70,6 +70,7 @@ pub fn is_spent<M: StateMachine>(server: &Server<M>, message: &raft::Message<M>)
         Appended { term, .. } | NotAppended { term, .. } | Received { term, .. } => {
             term < server.term
         }
+        Reminder { term, .. } => term < server.term,
         _ => false,
     }
 }

@@ -6,7 +6,7 @@ use std::hash::Hash;
 use std::panic::RefUnwindSafe;
 
 use quorate::protocol::{ProcessId, Protocol};
-use quorate::replicated_log::{Index, Position, Term, Timer};
+use quorate::replicated_log::{Alarm, Index, Position, Term, Timer};
 use quorate::timing::Timeouts;
 use quorate::{multi_paxos, raft};
 use quorate_actors::shown;
@@ -66,6 +66,9 @@ pub trait Log:
 
     /// The parts of a state that both logs have.
     fn view(id: ProcessId, state: &Self::State) -> View<'_, Self::Machine>;
+
+    /// The alarm that has stopped the server, if any.
+    fn alarm(state: &Self::State) -> Option<Alarm>;
 
     /// Whether a server ignores a message in this state and in all later ones.
     fn is_spent(state: &Self::State, message: &Self::Message) -> bool;
@@ -153,6 +156,10 @@ impl<M: Machine> Log for Raft<M> {
             commit: state.commit,
             applied: &state.applied,
         }
+    }
+
+    fn alarm(state: &Self::State) -> Option<Alarm> {
+        state.alarm
     }
 
     fn is_spent(state: &Self::State, message: &Self::Message) -> bool {
@@ -244,6 +251,10 @@ impl<M: Machine> Log for MultiPaxos<M> {
             commit: state.commit,
             applied: &state.applied,
         }
+    }
+
+    fn alarm(state: &Self::State) -> Option<Alarm> {
+        state.alarm
     }
 
     fn is_spent(state: &Self::State, message: &Self::Message) -> bool {

@@ -3,7 +3,8 @@
 use std::cmp::Reverse;
 
 use itertools::Itertools;
-use quorate::replicated_log::{Applied, Chunk, ClientId, Entry, Index};
+use quorate::replicated_log::{Alarm, Applied, Chunk, ClientId, Entry, Index};
+use quorate_actors::alarms::{self, NO_ALARM};
 use quorate_checker::panics::with_place;
 use quorate_checker::{ModelCheck, Running};
 use stateright::actor::Id;
@@ -64,6 +65,10 @@ pub fn add_invariants<L: Log, H: Record<L>>(
         check = check.every_change("terms and snapshots only advance", only_advances);
     }
     check
+        .invariant(NO_ALARM, |it| {
+            it.each_actor(alarm, |alarm, _| alarm.is_none())
+        })
+        .describe_violation(NO_ALARM, |all| alarms::describe(all, alarm))
         .describe_violation(NO_PANICS, describe_panics)
         .invariant(NO_PANICS, |it| {
             it.each_actor(
@@ -87,6 +92,10 @@ fn describe_panics<L: Log>(all: &Running<'_, Participant<L>>) -> Vec<String> {
         }
     }
     lines
+}
+
+fn alarm<L: Log>(state: &State<L>) -> Option<Alarm> {
+    L::alarm(state.protocol()?)
 }
 
 fn applies_at_most_once<L: Log>(state: &State<L>) -> bool {
