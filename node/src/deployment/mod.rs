@@ -198,8 +198,8 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     /// their [`Files`](crate::tls::Files) from `directory` when they start. Clients use the
     /// certificate of the named `client`, and need the role `write` for every request.
     ///
-    /// A node keeps a copy of the certificate revocation list beside its store, and uses that copy
-    /// if the original is missing at startup.
+    /// A node notices additions to the revocation list within seconds, and then also reloads its
+    /// certificate. It keeps the revoked keys beside its store, so they stay revoked.
     #[must_use]
     pub fn tls(mut self, directory: impl AsRef<Path>, client: &str) -> Self {
         self.tls = Some((directory.as_ref().to_owned(), client.to_owned()));

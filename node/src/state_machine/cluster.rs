@@ -137,6 +137,9 @@ impl<M: StateMachine> Cluster<M> {
     /// Requires mutual TLS, which also lets nodes listen on any address. Nodes and clients load
     /// their [`Files`] from `directory`. [`Cluster::client`] uses the certificate of the named
     /// `client`, whose role must be `read` for queries, and `write` for commands.
+    ///
+    /// A node notices additions to the revocation list within seconds, and then also reloads its
+    /// certificate. It keeps the revoked keys beside its store, so they stay revoked.
     pub fn tls(mut self, directory: impl AsRef<Path>, client: &str) -> Self {
         self.settings.certificates = Some(Certificates {
             directory: directory.as_ref().to_owned(),

@@ -140,7 +140,8 @@ impl<M: StateMachine> Node<M> {
         self.leadership.clone()
     }
 
-    /// The node's credentials, which can be [reloaded](Tls::reload) while it runs.
+    /// The node's credentials, which can be [reloaded](Tls::reload) while it runs. The node notices
+    /// revocations by itself.
     pub fn tls(&self) -> Option<&Tls> {
         self.tls.as_ref()
     }

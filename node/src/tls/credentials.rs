@@ -17,20 +17,21 @@ use rustls::{ClientConfig, ServerConfig};
 
 use super::certificate::{self, defect};
 use super::files::{read_certificates, read_key};
-use super::list::Revoked;
+use super::list::Keys;
 use super::roots::Roots;
 use super::verifier::NodeVerifier;
 use super::{Error, Files, Principal};
 
 /// The TLS configuration built from the credential files. A reload replaces it. Session resumption
 /// is off, so that every handshake verifies certificates.
+#[derive(Clone)]
 pub(super) struct Credentials {
     pub(super) client: Arc<ClientConfig>,
     pub(super) server: Arc<ServerConfig>,
     pub(super) expiry: SystemTime,
     pub(super) roots: Roots,
     verifier: Arc<dyn ClientCertVerifier>,
-    pub(super) revoked: Revoked,
+    pub(super) revoked: Keys,
 }
 
 impl Credentials {
@@ -40,7 +41,7 @@ impl Credentials {
         files: &Files,
         cluster: &str,
         node: Option<ProcessId>,
-        revoked: Revoked,
+        revoked: Keys,
     ) -> Result<Self, Error> {
         #[allow(deprecated, reason = "ring lacks only post-quantum algorithms")]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
@@ -124,11 +125,7 @@ impl Credentials {
         cluster: &str,
     ) -> Result<Principal, String> {
         let principal = certificate::principal(certificate, cluster)?;
-        match self
-            .revoked
-            .keys
-            .contains(&certificate::key_hash(certificate)?)
-        {
+        match self.revoked.contains(&certificate::key_hash(certificate)?) {
             true => Err(format!("was revoked: {principal} needs a new key")),
             false => Ok(principal),
         }

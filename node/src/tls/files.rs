@@ -23,8 +23,8 @@ pub struct Files {
     pub key: PathBuf,
     /// The revocation list, which [`revoke`](super::revoke) writes. The file need not exist.
     pub revoked: PathBuf,
-    /// A node's [copy](super::Tls::keep_revoked) of the revocation list, used if the original is
-    /// missing.
+    /// A node's [copy](super::Tls::keep_revoked) of all keys that it has seen on the revocation
+    /// list. They stay revoked after a restart, whatever the list then contains.
     pub last_revoked: Option<PathBuf>,
 }
 

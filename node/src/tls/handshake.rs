@@ -17,6 +17,7 @@ use super::{Principal, Tls};
 use crate::environment::{sleep, timeout};
 use crate::locks::lock;
 use crate::network_error::Error;
+use crate::transport::Peers;
 
 /// The size of the socket's read buffer. rustls reads 4 KiB at a time, so buffering a whole TLS
 /// record saves system calls.
@@ -48,7 +49,7 @@ impl Tls {
         &self,
         stream: TcpStream,
     ) -> Result<(client::TlsStream<Socket>, Authenticated), Error> {
-        let (credentials, start) = (self.credentials(), SystemTime::now());
+        let (credentials, start) = (self.0.credentials(), SystemTime::now());
         let socket = BufReader::with_capacity(BUFFER_BYTES, stream);
         let connector = TlsConnector::from(Arc::clone(&credentials.client));
         let stream = connector.connect(any_name(), socket).await;
@@ -75,7 +76,7 @@ impl Tls {
         mut first: &[u8],
         stream: TcpStream,
     ) -> Result<(server::TlsStream<Socket>, Result<Authenticated, Error>), Error> {
-        let (credentials, start) = (self.credentials(), SystemTime::now());
+        let (credentials, start) = (self.0.credentials(), SystemTime::now());
         let socket = BufReader::with_capacity(BUFFER_BYTES, stream);
         let acceptor = TlsAcceptor::from(Arc::clone(&credentials.server));
         let handshake = acceptor.accept_with(socket, |session| {
@@ -102,13 +103,29 @@ impl Tls {
     ///
     /// # Errors
     ///
-    /// If the handshake fails, or the certificate is refused.
+    /// If the handshake fails, the certificate is refused, or it names a removed member.
     pub async fn accept(
         &self,
         stream: TcpStream,
     ) -> Result<impl AsyncRead + AsyncWrite + Send + Unpin + use<>, Error> {
         let (stream, other) = self.accept_after(&[], stream).await?;
-        other.map(|_| stream)
+        self.check_not_removed(&other?.principal)?;
+        Ok(stream)
+    }
+
+    /// Sets the members from which this node learns of removals.
+    pub(crate) fn set_members(&self, members: Option<Peers>) {
+        *lock(&self.0.members) = members;
+    }
+
+    /// Refuses a node that was removed from the cluster.
+    pub(crate) fn check_not_removed(&self, principal: &Principal) -> Result<(), Error> {
+        match (principal, &*lock(&self.0.members)) {
+            (&Principal::Node(node), Some(members)) if members.roster().is_removed(node) => {
+                Err(Error::denied(Error::Removed { node }))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn authenticate(

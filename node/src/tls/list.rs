@@ -7,57 +7,51 @@ use std::path::Path;
 use super::files::{key_hash, read_certificates};
 use super::{Error, certificate};
 use crate::environment::secret;
-use crate::small_file::{self, PUBLIC};
+use crate::small_file::{self, PRIVATE, PUBLIC};
 
-/// The prefix of the comment line that holds a revocation list's id.
+/// The prefix of the comment line that holds a revocation list's random id. Only nodes of release
+/// 0.2.0 use the id. They readmit the keys that a list lacks, unless the list has a new id.
 const ID_PREFIX: &str = "# list ";
 
-/// The parsed contents of a revocation list.
-#[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub(super) struct Revoked {
-    /// The SHA-256 hashes of the keys, in lower-case hexadecimal.
-    pub(super) keys: BTreeSet<String>,
-    /// A random id that [`revoke`] writes when it creates the list. A changed id shows that the
-    /// list was lost and recreated, rather than edited. The old list's keys then stay revoked.
-    pub(super) id: Option<u128>,
-}
+/// The SHA-256 hashes of public keys, in lower-case hexadecimal.
+pub(super) type Keys = BTreeSet<String>;
 
-impl Revoked {
-    pub(super) fn to_text(&self) -> String {
-        let keys = self.keys.iter().map(|key| format!("{key}\n"));
-        self.id.map(id_line).into_iter().chain(keys).collect()
-    }
-}
-
-fn id_line(id: u128) -> String {
-    format!("{ID_PREFIX}{id:032x}\n")
-}
-
-fn parse_id(line: &str) -> Option<u128> {
-    let digits = line.trim().strip_prefix(ID_PREFIX)?;
-    u128::from_str_radix(digits, 16)
-        .ok()
-        .filter(|_| digits.len() == 32)
-}
-
-/// Reads a revocation list. Returns `None` if the file is missing.
-pub(super) fn read(list: &Path) -> Result<Option<Revoked>, Error> {
+/// Adds the keys of a revocation list to `keys`. A missing file has none.
+///
+/// A malformed line is an error, but the keys of all other lines are still added.
+pub(super) fn read_into(list: &Path, keys: &mut Keys) -> Result<(), Error> {
     let bytes = match small_file::read(list) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
         bytes => bytes.map_err(|error| Error::new(list, error))?,
     };
-    let (text, mut keys) = (String::from_utf8_lossy(&bytes), BTreeSet::new());
-    for (number, line) in (1..).zip(text.lines()) {
+    let mut result = Ok(());
+    for (number, line) in (1..).zip(String::from_utf8_lossy(&bytes).lines()) {
         let hash = line.split_once('#').map_or(line, |(hash, _)| hash).trim();
         if hash.len() == 64 && hash.bytes().all(|byte| byte.is_ascii_hexdigit()) {
             keys.insert(hash.to_ascii_lowercase());
-        } else if !hash.is_empty() {
+        } else if !hash.is_empty() && result.is_ok() {
             let why = format!("line {number} is not the SHA-256 hash of a public key");
-            return Err(Error::new(list, why));
+            result = Err(Error::new(list, why));
         }
     }
-    let id = text.lines().find_map(parse_id);
-    Ok(Some(Revoked { keys, id }))
+    result
+}
+
+/// Atomically and durably adds keys to a node's copy of the revocation list.
+pub(super) fn add_to_copy(copy: &Path, keys: &Keys) -> io::Result<()> {
+    if keys.is_empty() {
+        return Ok(());
+    }
+    // A program that restarts a node may still hold the earlier node's `Tls`, which writes too.
+    let _lock = small_file::lock_directory_of(copy)?;
+    let mut kept = Keys::new();
+    // The node read the copy when it started, so `keys` can repair any later damage.
+    let is_intact = read_into(copy, &mut kept).is_ok();
+    if is_intact && kept.is_superset(keys) {
+        return small_file::sync_name(copy);
+    }
+    let text = String::from_iter(kept.union(keys).map(|key| format!("{key}\n")));
+    small_file::replace(copy, text.as_bytes(), PRIVATE)
 }
 
 /// Returns whether the public key in the file `certificate` is on the revocation list.
@@ -66,16 +60,14 @@ pub(super) fn read(list: &Path) -> Result<Option<Revoked>, Error> {
 ///
 /// If either file is unreadable or malformed.
 pub fn is_revoked(certificate: &Path, list: &Path) -> Result<bool, Error> {
-    let revoked = read(list)?.unwrap_or_default();
-    Ok(revoked.keys.contains(&key_hash(certificate)?))
+    let mut revoked = Keys::new();
+    read_into(list, &mut revoked)?;
+    Ok(revoked.contains(&key_hash(certificate)?))
 }
 
-/// Adds the public key in the file `certificate` to a revocation list. After a node
-/// [reloads](super::Tls::reload) the list, it refuses every certificate for that key, from any
-/// authority.
-///
-/// Creates the list if it is missing. The new list does not readmit keys that a node remembers from
-/// an earlier list.
+/// Adds the public key in the file `certificate` to a revocation list, which is created if it is
+/// missing. Within seconds, each node that reads this list refuses every certificate for that key,
+/// from any authority. Nodes and clients on other machines need a copy of the list.
 ///
 /// # Errors
 ///
@@ -107,15 +99,22 @@ fn append(list: &Path, line: &str) -> io::Result<()> {
     };
     let _lock = small_file::lock_directory_of(list)?;
     let mut bytes = match small_file::read(list) {
-        Err(error) if error.kind() == ErrorKind::NotFound => {
-            id_line(u128::from_le_bytes(secret())).into_bytes()
-        }
+        Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
         bytes => bytes?,
     };
     // End the last line first, so that the new hash does not become part of a comment.
     if bytes.last().is_some_and(|last| *last != b'\n') {
         bytes.push(b'\n');
     }
+    if !String::from_utf8_lossy(&bytes).lines().any(is_id) {
+        let id = u128::from_le_bytes(secret());
+        bytes.extend(format!("{ID_PREFIX}{id:032x}\n").as_bytes());
+    }
     bytes.extend(line.as_bytes());
     small_file::replace(list, &bytes, PUBLIC)
+}
+
+fn is_id(line: &str) -> bool {
+    let digits = line.trim().strip_prefix(ID_PREFIX).unwrap_or_default();
+    digits.len() == 32 && digits.bytes().all(|byte| byte.is_ascii_hexdigit())
 }

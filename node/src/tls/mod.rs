@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use crate::locks::lock;
+use crate::transport::Peers;
 
 mod certificate;
 mod credentials;
@@ -25,7 +26,7 @@ mod files;
 mod handshake;
 mod list;
 mod principal;
-mod revocation;
+mod reload;
 mod roots;
 mod verifier;
 
@@ -40,6 +41,8 @@ pub use principal::{ClientRole, Principal};
 pub use certificate::format_time;
 
 use credentials::Credentials;
+use list::Keys;
+use reload::Listed;
 
 /// How a node uses TLS. To migrate a plain-text cluster, switch all nodes to `Accept`, then all to
 /// `Prefer`, then all to `Require`. Restart one node at a time.
@@ -68,12 +71,23 @@ struct Shared {
     mode: Mode,
     credentials: watch::Sender<Arc<Credentials>>,
     dialled: Mutex<BTreeMap<ProcessId, SystemTime>>,
-    /// Whether a reload updates the copy of the revocation list. This lock also serialises reloads.
-    keeps_revoked: Mutex<bool>,
+    /// The node's view of the members, or `None` if they are fixed or the node does not run yet.
+    members: Mutex<Option<Peers>>,
+    /// This lock also serialises all changes of `credentials`.
+    listed: Mutex<Listed>,
+    /// The keys that are durable in the node's copy, or `None` until [`Tls::keep_revoked`].
+    copied: Mutex<Option<Keys>>,
+}
+
+impl Shared {
+    fn credentials(&self) -> Arc<Credentials> {
+        Arc::clone(&self.credentials.borrow())
+    }
 }
 
 impl Tls {
-    /// Loads the TLS files for a node in `cluster`.
+    /// Loads the TLS files for a node in `cluster`. Until all clones are dropped, a background
+    /// thread reads the revocation list every second. A change causes a [reload](Self::reload).
     ///
     /// # Errors
     ///
@@ -85,7 +99,12 @@ impl Tls {
         node: ProcessId,
         mode: Mode,
     ) -> Result<Self, Error> {
-        Self::load(files, cluster, Some(node), mode)
+        let tls = Self::load(files, cluster, Some(node), mode)?;
+        tls.watch().map_err(|error| {
+            let why = format_args!("cannot start the thread that watches it ({error})");
+            Error::new(&tls.0.files.revoked, why)
+        })?;
+        Ok(tls)
     }
 
     /// Loads the TLS files for a client of `cluster`. The client's certificate is not verified
@@ -104,7 +123,18 @@ impl Tls {
         node: Option<ProcessId>,
         mode: Mode,
     ) -> Result<Self, Error> {
-        let credentials = Credentials::load(&files, cluster, node, revocation::load(&files)?)?;
+        let mut listed = Keys::new();
+        list::read_into(&files.revoked, &mut listed)?;
+        let mut revoked = listed.clone();
+        if let Some(copy) = &files.last_revoked {
+            list::read_into(copy, &mut revoked).map_err(|error| {
+                error.and(
+                    "this file keeps keys revoked: replace it by another node's copy, or by a \
+                     complete revocation list",
+                )
+            })?;
+        }
+        let credentials = Credentials::load(&files, cluster, node, revoked)?;
         Ok(Self(Arc::new(Shared {
             files,
             cluster: cluster.to_owned(),
@@ -112,58 +142,27 @@ impl Tls {
             mode,
             credentials: watch::Sender::new(Arc::new(credentials)),
             dialled: Mutex::default(),
-            keeps_revoked: Mutex::new(false),
+            members: Mutex::default(),
+            listed: Mutex::new(Listed {
+                keys: listed,
+                has_changed: false,
+            }),
+            copied: Mutex::default(),
         })))
-    }
-
-    /// Reads the files again. A node keeps its connections, except those with a certificate that
-    /// it would now refuse.
-    ///
-    /// # Errors
-    ///
-    /// A reload can fail for the same reasons as the first load. It also fails if a non-empty
-    /// revocation list has disappeared and [`Files::last_revoked`] is `None`. After an error, the
-    /// previous credentials stay in use.
-    pub fn reload(&self) -> Result<(), Error> {
-        let Shared {
-            files,
-            cluster,
-            node,
-            ..
-        } = &*self.0;
-        let keeps_revoked = lock(&self.0.keeps_revoked);
-        let previous = self.credentials();
-        let revoked = revocation::reload(files, &previous.revoked)?;
-        let current = Arc::new(Credentials::load(files, cluster, *node, revoked)?);
-        revocation::warn_of_readmitted(files, &previous.revoked, &current.revoked);
-        // If the copy of the revocation list cannot be written, log the error and continue, because
-        // a full disk must not prevent a revocation.
-        if *keeps_revoked && let Err(error) = revocation::keep(files, &current.revoked) {
-            tracing::error!(
-                %error,
-                "the copy of the revocation list is out of date: fix the disk, and reload again"
-            );
-        }
-        self.0.credentials.send_replace(current);
-        Ok(())
-    }
-
-    /// Writes the revoked keys to [`Files::last_revoked`], now and at each reload. Call this after
-    /// the node has opened its store, so that a failed start leaves the data directory unchanged.
-    ///
-    /// # Errors
-    ///
-    /// If the copy cannot be written.
-    pub fn keep_revoked(&self) -> Result<(), Error> {
-        let mut keeps_revoked = lock(&self.0.keeps_revoked);
-        *keeps_revoked = true;
-        revocation::keep(&self.0.files, &self.credentials().revoked)
     }
 
     /// The time at which the certificate, one of its intermediate authorities or its root expires.
     /// Intermediate authorities that had expired when the files were loaded do not count.
     pub fn expiry(&self) -> SystemTime {
-        self.credentials().expiry
+        self.0.credentials().expiry
+    }
+
+    /// Waits until a reload has changed the [expiry](Self::expiry) from `known`.
+    #[doc(hidden)]
+    pub async fn until_expiry_differs(&self, known: SystemTime) {
+        let mut reloads = self.0.credentials.subscribe();
+        let changed = reloads.wait_for(|it| it.expiry != known).await;
+        drop(changed.expect("`self` holds the sender"));
     }
 
     /// The [expiry](Self::expiry) of each dialled node's certificate, as of the latest handshake.
@@ -173,10 +172,6 @@ impl Tls {
 
     pub(crate) fn mode(&self) -> Mode {
         self.0.mode
-    }
-
-    fn credentials(&self) -> Arc<Credentials> {
-        Arc::clone(&self.0.credentials.borrow())
     }
 }
 

@@ -13,13 +13,14 @@ use super::Error;
 use super::certificate::{self, format_time, invalid_from};
 use super::files::read_certificates;
 
-#[derive(PartialEq)]
+#[derive(Clone, PartialEq)]
 struct Root {
     anchor: TrustAnchor<'static>,
     not_after: SystemTime,
 }
 
 /// The certificates of `ca.pem`, including those that have expired.
+#[derive(Clone)]
 pub(super) struct Roots {
     roots: Vec<Root>,
     algorithms: WebPkiSupportedAlgorithms,

@@ -166,6 +166,9 @@ impl Reception {
     /// Accepts connections forever, and moves the listener when the node's address changes.
     pub(super) async fn receive_all(self: Arc<Self>, mut listener: Listener) {
         let members = self.checks.members.as_ref();
+        if let Some(tls) = &self.checks.tls {
+            tls.set_members(members.cloned());
+        }
         let Some((peers, mut address)) = members.and_then(|it| Some((it, it.listens_at.clone()?)))
         else {
             return self.receive_at(&listener).await;
@@ -256,17 +259,6 @@ impl Reception {
         Ok((free.map_err(|_| Error::TooManyConnections { max })?, own))
     }
 
-    /// Refuses a removed node that connects as a client. It may still connect as a peer, to learn
-    /// of its removal from the roster.
-    fn check_not_removed(&self, principal: Option<&Principal>) -> Result<(), Error> {
-        match (principal, &self.checks.members) {
-            (Some(&Principal::Node(node)), Some(peers)) if peers.roster().is_removed(node) => {
-                Err(Error::denied(Error::Removed { node }))
-            }
-            _ => Ok(()),
-        }
-    }
-
     /// Counts and logs a refused connection. Above the rate limit, it logs at debug level.
     fn refuse(&self, from: SocketAddr, error: &Error) {
         count(&self.counters.refused);
@@ -299,7 +291,10 @@ impl Reception {
             }
             Speaker::Node(_) | Speaker::NewNode(_) => Ok(self.hello.clone()),
             Speaker::Client | Speaker::Operator => {
-                self.check_not_removed(principal)?;
+                // A removed node may connect only as a peer, to learn of its removal.
+                if let Some((tls, principal)) = self.checks.tls.as_ref().zip(principal) {
+                    tls.check_not_removed(principal)?;
+                }
                 if found.speaker == Speaker::Client {
                     let free = self.client_slot(principal)?;
                     place.set(free).map_err(|_| Error::Closed)?;

@@ -1,4 +1,4 @@
-//! Migration from plain text, renewal, revocation and expiry, while nodes run.
+//! Migration from plain text, renewal and expiry, while nodes run.
 
 use std::collections::HashSet;
 use std::fs;
@@ -8,20 +8,20 @@ use quorate::protocol::ProcessId;
 use quorate::raft::ClientId;
 use quorate_node::key_value::{Answer, Operation};
 use quorate_node::transport::Speaker;
-use quorate_test_support::{Cluster, PATIENCE, Running, fails, free_address, serve};
+use quorate_test_support::{Cluster, PATIENCE, Running, free_address};
 use rustix::process::Signal;
 use tokio::time::Instant;
 
 use super::{Secured, TestAuthority, until_closed};
 use crate::load::Writers;
 
-fn reload(node: &mut Running) {
+pub(super) fn reload(node: &mut Running) {
     node.child.signal(Signal::HUP);
     node.says("reloaded the certificates");
 }
 
 #[track_caller]
-fn assert_all_written(cluster: &Cluster, keys: &[String]) {
+pub(super) fn assert_all_written(cluster: &Cluster, keys: &[String]) {
     let range = cluster.does("range --timeout 100");
     let stored = HashSet::<_>::from_iter(range.split_whitespace());
     assert!(!keys.is_empty() && keys.iter().all(|key| stored.contains(key.as_str())));
@@ -117,16 +117,8 @@ async fn a_reload_closes_the_connections_that_it_invalidates_and_keeps_the_other
     status().await.unwrap().unwrap();
     // A renewal keeps the key, so the revocation also covers the earlier certificate.
     cluster.does("certificate client alice --role write");
-    for name in ["client-alice.pem", "node-1.pem"] {
-        cluster.prints(
-            0,
-            [
-                "certificate",
-                "revoke",
-                cluster.tls_file(name).to_str().unwrap(),
-            ],
-        );
-    }
+    cluster.revoke("client-alice");
+    cluster.revoke("node-1");
     fs::write(cluster.tls_file("ca.pem"), own).unwrap();
     reload(&mut node);
     for connection in &mut connections {
@@ -143,124 +135,12 @@ async fn a_reload_closes_the_connections_that_it_invalidates_and_keeps_the_other
 }
 
 #[test]
-fn a_reload_without_the_revocation_list_readmits_no_key() {
-    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
-    let [admin, list] = ["client-admin.pem", "revoked.txt"].map(|name| cluster.tls_file(name));
-    cluster.prints(0, ["certificate", "revoke", admin.to_str().unwrap()]);
-    let mut node = cluster.start(0);
-    assert!(cluster.denies("get key").contains("was revoked"));
-    fs::remove_file(&list).unwrap();
-    node.child.signal(Signal::HUP);
-    node.says("revoked.txt: the file has disappeared");
-    node.says("reloaded the certificates");
-    assert!(cluster.denies("get key").contains("was revoked"));
-    fs::write(list, "").unwrap();
-    reload(&mut node);
-    cluster.does("put key value");
-}
-
-#[test]
-fn a_list_that_was_started_after_the_loss_of_another_readmits_no_key() {
-    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
-    let list = cluster.tls_file("revoked.txt");
-    let revoke = |name: &str| {
-        cluster.does(&format!("certificate client {name} --role write"));
-        let file = cluster.tls_file(&format!("client-{name}.pem"));
-        cluster.prints(0, ["certificate", "revoke", file.to_str().unwrap()]);
-    };
-    let both_are_denied = || {
-        for name in ["alice", "bob"] {
-            let denial = cluster.denies(&format!("put key value --identity {name}"));
-            assert!(denial.contains("was revoked"), "{denial}");
-        }
-    };
-    revoke("alice");
-    let mut node = cluster.start(0);
-    let lost = fs::read_to_string(&list).unwrap();
-    fs::remove_file(&list).unwrap();
-    revoke("bob");
-    for _ in 0..2 {
-        reload(&mut node);
-        both_are_denied();
-    }
-    drop(node);
-    node = Running::start(cluster.serve(0));
-    node.says("the list was started again");
-    node.says("serving");
-    both_are_denied();
-
-    // The return of the lost list does not readmit the later key either.
-    let new = fs::read_to_string(&list).unwrap();
-    fs::write(&list, lost).unwrap();
-    reload(&mut node);
-    both_are_denied();
-
-    // Once the list is complete, deleting a line readmits its key.
-    let kept = fs::read_to_string(cluster.node(0).join("last-revoked.txt")).unwrap();
-    fs::write(&list, new.clone() + &kept).unwrap();
-    reload(&mut node);
-    drop(node);
-    fs::write(&list, new).unwrap();
-    let _node = cluster.start(0);
-    cluster.does("put key value --identity alice");
-}
-
-#[test]
-fn a_restart_without_the_revocation_list_readmits_no_key() {
-    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
-    let [admin, list] = ["client-admin.pem", "revoked.txt"].map(|name| cluster.tls_file(name));
-    let mut node = cluster.start(0);
-    cluster.prints(0, ["certificate", "revoke", admin.to_str().unwrap()]);
-    reload(&mut node);
-    fs::remove_file(&list).unwrap();
-    drop(node);
-    node = cluster.start(0);
-    assert!(cluster.denies("put key value").contains("was revoked"));
-    drop(node);
-    node = Running::start(cluster.serve(0));
-    assert!(node.says("the file has disappeared").contains("ERROR"));
-    node.says("serving");
-    reload(&mut node);
-    assert!(cluster.denies("put key value").contains("was revoked"));
-
-    fs::write(&list, "").unwrap();
-    node.child.signal(Signal::HUP);
-    assert!(node.says("readmitted").contains("WARN"));
-    node.says("reloaded the certificates");
-    fs::remove_file(&list).unwrap();
-    drop(node);
-    node = cluster.start(0);
-    cluster.does("put key value");
-
-    drop(node);
-    fs::write(cluster.node(0).join("last-revoked.txt"), "damaged").unwrap();
-    fails(cluster.serve(0), "last-revoked.txt: line 1");
-    fs::write(&list, "").unwrap();
-    cluster.start(0);
-}
-
-#[test]
-fn a_failed_start_writes_no_copy_of_the_revocation_list() {
-    let cluster = Cluster::made(&["--tls", "--nodes", "2"]);
-    let admin = cluster.tls_file("client-admin.pem");
-    cluster.prints(0, ["certificate", "revoke", admin.to_str().unwrap()]);
-    let (missing, foreign) = (cluster.node(7), cluster.node(1));
-    fails(serve(&cluster.file(), 0, &missing), "has no store");
-    assert!(!missing.exists());
-    fails(serve(&cluster.file(), 0, &foreign), "belongs to node 1");
-    assert!(!foreign.join("last-revoked.txt").exists());
-}
-
-#[test]
 fn a_failed_reload_keeps_the_previous_certificates() {
     let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
     let mut node = cluster.start(0);
     fs::write(cluster.tls_file("node-0.pem"), "").unwrap();
     node.child.signal(Signal::HUP);
-    assert!(
-        node.says("kept the previous certificates")
-            .contains("node-0.pem")
-    );
+    assert!(node.says("the reload is incomplete").contains("node-0.pem"));
     cluster.does("put key value");
 }
 

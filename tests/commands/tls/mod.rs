@@ -18,6 +18,7 @@ mod limits;
 mod openssl;
 mod recovery;
 mod refusals;
+mod revocation;
 mod roots;
 
 /// The exit status of a denied request.
@@ -30,6 +31,7 @@ trait Secured: Sized {
     fn denies(&self, line: &str) -> String;
     fn credentials_of(&self, client: &str) -> Tls;
     fn lend_certificate(&self, node: u16);
+    fn revoke(&self, stem: &str) -> String;
     fn listed(&self) -> Vec<SocketAddr>;
     fn client_with(&self, tls: Option<Tls>) -> Client;
     fn calls_with(&self, tls: Option<Tls>) -> Calls<Result<Answer, Refusal>>;
@@ -74,6 +76,12 @@ impl Secured for Cluster {
             )
             .unwrap();
         }
+    }
+
+    /// Revokes `STEM.pem`, and returns the command's output.
+    fn revoke(&self, stem: &str) -> String {
+        let file = self.tls_file(&format!("{stem}.pem"));
+        self.prints(0, ["certificate", "revoke", file.to_str().unwrap()])
     }
 
     /// The addresses of the first nodes, of which there may be fewer than three.

@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use quorate_test_support::{Cluster, output_with_input};
+use quorate_test_support::{Cluster, free_address, output_with_input};
 
 use super::Secured;
 
@@ -164,4 +164,24 @@ fn both_ports_require_tls_1_3_and_a_certificate() {
             assert!(response.contains(alert), "{response}");
         }
     }
+}
+
+#[test]
+#[ignore = "needs openssl: .ci/run runs it"]
+fn the_metrics_port_refuses_the_key_of_a_removed_member() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    cluster.edit("metrics = false", "metrics = true");
+    let mut node = cluster.start(0);
+    cluster.does(&format!("member add {} --no-wait", free_address()));
+    cluster.does("certificate node 1");
+    let reads_hash = |node: u16| {
+        let flags = format!("-cert node-{node}.pem -key node-{node}.key");
+        request(&cluster, cluster.address(1).port(), &flags).contains("quorate_map_hash")
+    };
+    assert!(reads_hash(1));
+    cluster.does("member remove 1");
+    assert!(!reads_hash(1) && reads_hash(0));
+    node.stop();
+    let _node = cluster.start(0);
+    assert!(!reads_hash(1) && reads_hash(0));
 }

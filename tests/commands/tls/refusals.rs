@@ -317,8 +317,9 @@ fn a_client_is_served_although_one_follower_denies_it() {
     let cluster = Cluster::made(&["--tls"]);
     let _majority = [cluster.start(0), cluster.start(1)];
     cluster.does("put key value");
-    let certificate = cluster.tls_file("client-admin.pem");
-    cluster.prints(0, ["certificate", "revoke", certificate.to_str().unwrap()]);
+    // Only node 2 has the key in its copy of the list.
+    let copy = cluster.node(2).join("last-revoked.txt");
+    quorate_node::tls::revoke(&cluster.tls_file("client-admin.pem"), &copy).unwrap();
     let _follower = cluster.start(2);
     eventually(|| String::from_utf8_lossy(&cluster.ask(["status"]).stdout).contains("revoked"));
     // Each client begins at a random node.

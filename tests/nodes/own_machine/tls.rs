@@ -5,7 +5,8 @@ use std::os::unix::fs::PermissionsExt;
 use std::time::Duration;
 
 use quorate_node::state_machine::ProcessId;
-use quorate_test_support::free_addresses;
+use quorate_node::tls::revoke;
+use quorate_test_support::{eventually, free_addresses};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, SanType};
 use tempfile::TempDir;
 
@@ -14,6 +15,7 @@ use super::served::{Log, Served, on_both_logs};
 
 on_both_logs! {
     each_client_may_do_only_what_its_certificate_allows,
+    a_running_node_notices_a_revocation_and_keeps_it_after_the_list_is_emptied,
 }
 
 /// The files of four nodes, and of a client for each role.
@@ -60,6 +62,24 @@ fn each_client_may_do_only_what_its_certificate_allows(log: Log) {
     let stranger = plain.timeout(Duration::from_millis(300)).client().unwrap();
     assert_fails(served.run(stranger.execute(&add(1))), "no effect");
     assert_eq!(served.run(reader.query(&0)).unwrap().count, 4);
+}
+
+fn a_running_node_notices_a_revocation_and_keeps_it_after_the_list_is_emptied(log: Log) {
+    let (files, plain) = (certificates(), log.of(1));
+    let mut served = Served::new(plain.clone().tls(&files, "write"), 1);
+    let reader = plain.tls(&files, "read").client().unwrap();
+    served.run(reader.query(&0)).unwrap();
+    let list = files.path().join("revoked.txt");
+    revoke(&files.path().join("client-read.pem"), &list).unwrap();
+    eventually(|| served.run(reader.query(&0)).is_err());
+    assert_fails(served.run(reader.query(&0)), "was revoked");
+
+    let copy = served.directory.path().join("node-0/last-revoked.txt");
+    eventually(|| copy.exists());
+    fs::write(list, "").unwrap();
+    served.start(0).unwrap();
+    served.execute(add(1));
+    assert_fails(served.run(reader.query(&0)), "was revoked");
 }
 
 #[test]

@@ -193,8 +193,8 @@ fn check_renewable(files: &Files) -> Result<()> {
         return Ok(());
     };
     bail!(
-        "cannot renew {}, because {} {defect}: restore the key. For a new key, revoke the \
-         certificate first, or move it away and revoke it later",
+        "cannot renew {}, because {} {defect}: restore the key. For a new key, move the \
+         certificate away, and revoke it once the new one is in use",
         certificate.display(),
         key.display()
     )

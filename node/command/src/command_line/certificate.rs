@@ -50,6 +50,8 @@ pub(crate) enum Command {
         options: Options,
     },
     /// Revoke a certificate, and all others for the same key.
+    ///
+    /// This cannot be undone. Copy revoked.txt to all other machines afterwards.
     Revoke {
         /// The certificate's file.
         file: PathBuf,
@@ -134,7 +136,10 @@ pub(crate) fn run(command: &Command) -> Result<Exit> {
                      last-revoked.txt to it"
                 ));
             }
-            let text = format!("revoked: copy {list} to every node, and send each one SIGHUP");
+            let text = format!(
+                "revoked: nodes that read {list} refuse the key within seconds. Other machines \
+                 need this file: copy it to every node and client"
+            );
             options.format.print(text, json!({"list": list}))?;
         }
     }

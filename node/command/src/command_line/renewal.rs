@@ -8,7 +8,7 @@ use metrics::gauge;
 use quorate_node::tls::{Tls, format_time};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::task::spawn_blocking;
-use tokio::time::timeout;
+use tokio::time::sleep;
 
 use super::output::note;
 
@@ -60,22 +60,27 @@ impl Hangups {
             }
         };
         loop {
-            report_expiry(&tls);
-            if timeout(DAY, self.next()).await.is_err() {
-                continue;
-            }
-            let tls = tls.clone();
-            match spawn_blocking(move || tls.reload()).await {
-                Ok(Ok(())) => tracing::info!("reloaded the certificates"),
-                Ok(Err(error)) => tracing::error!(%error, "kept the previous certificates"),
-                Err(error) => tracing::error!(%error, "kept the previous certificates"),
+            let expiry = tls.expiry();
+            report_expiry(expiry);
+            tokio::select! {
+                biased;
+                () = self.next() => reload(tls.clone()).await,
+                () = tls.until_expiry_differs(expiry) => {}
+                () = sleep(DAY) => {}
             }
         }
     }
 }
 
-fn report_expiry(tls: &Tls) {
-    let expiry = tls.expiry();
+async fn reload(tls: Tls) {
+    match spawn_blocking(move || tls.reload()).await {
+        Ok(Ok(())) => tracing::info!("reloaded the certificates"),
+        Ok(Err(error)) => tracing::error!(%error, "the reload is incomplete"),
+        Err(error) => tracing::error!(%error, "the reload is incomplete"),
+    }
+}
+
+fn report_expiry(expiry: SystemTime) {
     let seconds = expiry.duration_since(UNIX_EPOCH).unwrap_or_default();
     gauge!("quorate_certificate_expiry_timestamp_seconds").set(seconds);
     if is_soon(expiry) {

@@ -125,6 +125,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
             cluster.protocol
         );
     }
+    // Each line of the log says which node it is of. All tasks run on this thread.
+    let _node = tracing::info_span!("node", number = arguments.node).entered();
     cluster.load_node(
         &arguments.config,
         ProcessId(arguments.node),
@@ -132,15 +134,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
     )?;
     // One thread: it is one process, and whoever reads and writes for it takes turns with it.
     let runtime = single_threaded()?;
-    // Each line of the log says which node it is of. All tasks run on this thread.
-    let node = tracing::info_span!("node", number = arguments.node);
     let serve = async {
         tokio::select! {
             served = serve(arguments, &cluster) => served,
             never = count_dropped(&dropped) => match never {},
         }
     };
-    node.in_scope(|| runtime.block_on(serve))?;
+    runtime.block_on(serve)?;
     Ok(Exit::Done)
 }
 
