@@ -35,6 +35,10 @@ pub(crate) const SHRINKING: ProcessId = ProcessId(u16::MAX - 2);
 /// [`HAS_ROSTERS`].
 pub(crate) const HAS_LAYOUTS: ProcessId = ProcessId(u16::MAX - 3);
 
+/// A reserved node id that means "this node keeps views for ranges", in the same way as
+/// [`HAS_ROSTERS`].
+pub(crate) const HAS_VIEWS: ProcessId = ProcessId(u16::MAX - 4);
+
 /// A reserved request number that marks a response as "access denied". The real request number and
 /// the reason follow the marker.
 ///

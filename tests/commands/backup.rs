@@ -1,7 +1,7 @@
 //! Backups of a running cluster, new clusters made of them, and the comparison of all nodes.
 
 use std::fs::{self, File};
-use std::io::{BufReader, Read};
+use std::io::BufReader;
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
@@ -229,30 +229,4 @@ fn a_backup_can_be_piped_into_restore() {
     assert!(outputs.iter().all(|it| it.status.success()), "{outputs:?}");
     let _running = run(&new);
     assert_eq!(ask(&["get", "key"], &new).stdout, b"value\n");
-}
-
-#[test]
-fn a_stalled_backup_blocks_the_next_and_a_killed_one_soon_gives_way() {
-    let cluster = Cluster::made(&["--nodes", "1"]);
-    let _node = cluster.start(0);
-    let value = cluster.data().join("value");
-    fs::write(&value, vec![7; 1_000_000]).unwrap();
-    for key in ["a", "b", "c", "d"] {
-        cluster.prints(0, ["put", key, "--from", value.to_str().unwrap()]);
-    }
-    let file = cluster.data().join("next");
-    let next = ["backup", "--to", file.to_str().unwrap(), "--timeout"];
-    let (mut reader, writer) = std::io::pipe().unwrap();
-    let mut stalled = quorate(["backup", "--to", "-", "--config"]);
-    let mut stalled = stalled.arg(cluster.file()).stdout(writer).spawn().unwrap();
-    reader.read_exact(&mut [0; 1000]).unwrap();
-    let mut blocked = quorate(next);
-    let blocked = blocked.args(["2", "--config"]).arg(cluster.file());
-    let blocked = blocked.output().unwrap();
-    stalled.kill().unwrap();
-    stalled.wait().unwrap();
-    let mut unblocked = quorate(next);
-    succeeds(unblocked.args(["7", "--config"]).arg(cluster.file()));
-    let error = String::from_utf8(blocked.stderr).unwrap();
-    assert!(error.contains("with another backup"), "{error}");
 }

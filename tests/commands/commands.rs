@@ -48,3 +48,4 @@ mod tls;
 mod transfer;
 mod uneven_disks;
 mod upgrade;
+mod views;

@@ -48,6 +48,8 @@ fn an_abandoned_handshake_does_not_erase_the_report_of_the_live_connection() {
         };
         let mut peer = dial(&client).await;
         peer.speaker = Speaker::Node(ProcessId(1));
+        // A hello to a client also has entries that stand for features.
+        peer.disks.retain(|node, _| node.0 < 3);
         assert!(!lacks_reports(2).await);
         dial(&peer).await;
         sleep(Duration::from_secs(1)).await;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use quorate::protocol::ProcessId;
 use quorate::roster::{Change, Incarnation};
-use quorate_node::key_value::{Answer, Client, Operation, PROTOCOL, Refusal};
+use quorate_node::key_value::{Answer, Client, Operation, PROTOCOL, Refusal, Reply};
 use quorate_node::storage::Disks;
 use quorate_node::transport::{
     CallError, Caller, Hello, Inboxes, ReplyTo, Request, Speaker, Transport, TransportSettings,
@@ -106,6 +106,38 @@ async fn a_client_whose_sessions_always_end_gives_up_when_its_time_is_over() {
     let put = session.put("key".into(), "value".into());
     let put = timeout(LONG, put).await.expect("it gives up");
     assert!(put.is_err(), "{put:?}");
+}
+
+fn page(more: bool) -> Result<Answer, Refusal> {
+    let pairs = vec![("key".into(), "value".into())];
+    Ok(Answer::Replied(Reply::Pairs { pairs, more }))
+}
+
+#[tokio::test]
+async fn a_range_of_one_page_takes_one_request() {
+    let has_views = Disks::from([(ProcessId(65531), Incarnation::new(String::new()))]);
+    for disks in [has_views, Disks::new()] {
+        let respond = |_: Operation| page(false);
+        let (address, requests) = node_with_disks(PROTOCOL, disks, Duration::ZERO, respond).await;
+        let client = Client::new("test", [address], LONG).with_turn(LONG);
+        let mut pages = client.range("".into(), None, 10).await.unwrap();
+        assert_eq!(pages.next_page().await.unwrap().unwrap().len(), 1);
+        assert_eq!(pages.next_page().await, Ok(None));
+        pages.release().await;
+        assert_eq!(requests.load(Ordering::Relaxed), 1);
+    }
+}
+
+#[tokio::test]
+async fn a_range_of_several_pages_fails_at_a_leader_without_views() {
+    let respond = |operation| match operation {
+        Operation::Read(_) => page(true),
+        _ => Err(Refusal::Ended),
+    };
+    let (address, _) = node(PROTOCOL, respond).await;
+    let client = Client::new("test", [address], LONG);
+    let error = client.range("".into(), None, 10).await.unwrap_err();
+    assert!(error.why().ends_with("upgrade the nodes"), "{error}");
 }
 
 #[tokio::test]

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Origin};
 use quorate_node::key_value::{
-    Answer, Command, MemberService, Operation, PROTOCOL, Protocol, Query, Refusal, Reply,
+    Answer, Command, MemberService, Operation, PROTOCOL, Protocol, Query, Refusal, Reply, ViewId,
 };
 use quorate_node::runtime::Service;
 use quorate_node::storage::Disks;
@@ -83,6 +83,43 @@ fn the_documented_bytes_are_those_on_the_wire() {
     }
 }
 
+#[test]
+fn the_documented_bytes_of_a_range_are_those_on_the_wire() {
+    let query = |from: &'static str, limit| Query::Range {
+        from: from.into(),
+        to: None,
+        limit,
+    };
+    let (range, index) = (7, 300);
+    let operations = [
+        Operation::Read(query("a", 100)),
+        Operation::BeginRange {
+            range,
+            query: query("a", 100),
+        },
+        Operation::ContinueRange {
+            range,
+            index,
+            query: query("k\0", 99),
+        },
+        Operation::ReleaseView(ViewId::Range(range)),
+    ];
+    for (number, query) in (5..).zip(operations) {
+        is_documented(&[], &Request { number, query });
+    }
+    let reply = Reply::Pairs {
+        pairs: vec![("k".into(), "v".into())],
+        more: true,
+    };
+    for (number, answer) in [
+        (6, Answer::FirstPage { index, reply }),
+        (8, Answer::Released),
+    ] {
+        let answer = Ok::<_, Refusal>(answer);
+        is_documented(&[], &Response { number, answer });
+    }
+}
+
 /// The service's types are private, so this compares what `Debug` prints.
 #[test]
 fn the_generic_service_decodes_each_released_operation_as_the_same_one() {
@@ -116,6 +153,7 @@ fn the_generic_service_decodes_each_released_operation_as_the_same_one() {
         Operation::BeginBackup { backup: 3 },
         Operation::CopyPart { backup: 3, part: 4 },
         Operation::Hashes,
+        Operation::ReleaseView(ViewId::Backup(3)),
     ] {
         let bytes = postcard::to_stdvec(&operation).unwrap();
         let expected =

@@ -63,6 +63,7 @@ events! {
     Removed: "removed node stopped",
     Transferred: "leadership transferred",
     Backup: "backup checked",
+    LongRange: "range of several pages checked",
     Unhealed: "node left out of the majority",
     DeafLeader: "deaf leader checked",
     AbsentFollower: "absent follower checked",

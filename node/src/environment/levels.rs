@@ -5,7 +5,7 @@
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Level {
-    /// A plural noun for what is counted, such as "waiting backups".
+    /// A plural noun for what is counted, such as "waiting requests".
     pub name: &'static str,
     /// The current amount.
     pub amount: u64,

@@ -30,6 +30,15 @@ pub enum Answer {
     /// The recent [hashes](super::Map::pairs_hash) of the map, oldest first. Each is paired with
     /// the index of the last log entry that it reflects.
     Hashes(Vec<(Index, u64)>),
+    /// A range of several pages has begun, and the node holds a view for it.
+    FirstPage {
+        /// The index of the last log entry that the view reflects.
+        index: Index,
+        /// The first page.
+        reply: Reply,
+    },
+    /// The node no longer holds the view.
+    Released,
 }
 
 impl Values for Map {
@@ -44,7 +53,11 @@ impl Values for Map {
             Answer::Replied(reply) => Ok(log_service::Answer::Replied(reply)),
             Answer::Status(status) => Ok(log_service::Answer::Status(status)),
             Answer::Leads(leader) => Ok(log_service::Answer::Leads(leader)),
-            Answer::Backup { .. } | Answer::Part(_) | Answer::Hashes(_) => Err(answer),
+            Answer::Backup { .. }
+            | Answer::Part(_)
+            | Answer::Hashes(_)
+            | Answer::FirstPage { .. }
+            | Answer::Released => Err(answer),
         }
     }
 }

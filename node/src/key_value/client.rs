@@ -9,11 +9,8 @@ use quorate::protocol::ProcessId;
 use quorate::raft::Index;
 use quorate::roster::{Change, Disks};
 
-use super::{
-    Answer, Backup, BackupHeader, Chunk, Command, MULTI_PAXOS, Map, PROTOCOL, Query, Reply,
-};
+use super::{Answer, Backup, Command, Download, MULTI_PAXOS, Map, PROTOCOL, Pages, Query, Reply};
 use crate::log_service::{self, Operation, Overview, Status};
-use crate::pending::FULL;
 use crate::storage::DiskDelay;
 use crate::tls::Tls;
 use crate::transport::{Address, CallError, Roster};
@@ -184,6 +181,22 @@ impl Client {
         }
     }
 
+    /// Begins a linearizable read of at most `limit` pairs, whose keys are at least `from` and less
+    /// than `to`. All pages show the map at one moment during this call.
+    ///
+    /// # Errors
+    ///
+    /// If the request is refused, or no leader responds or has a free view in time. A range of
+    /// several pages also fails if the leader runs a release before 0.3.0.
+    pub async fn range(
+        &self,
+        from: Bytes,
+        to: Option<Bytes>,
+        limit: u64,
+    ) -> Result<Pages<'_>, CallError> {
+        Pages::begin(&self.inner, from, to, limit).await
+    }
+
     /// Requests a node's own view of its status.
     ///
     /// # Errors
@@ -212,7 +225,7 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// If the leader refuses or discards the backup, or a part does not arrive in time.
+    /// If the leader refuses the backup or loses its view, or a part does not arrive in time.
     pub async fn backup(&self) -> Result<Backup, CallError> {
         let mut download = self.begin_backup().await?;
         let mut chunks = Vec::new();
@@ -228,22 +241,7 @@ impl Client {
     ///
     /// If the leader refuses the backup, or does not respond in time.
     pub async fn begin_backup(&self) -> Result<Download<'_>, CallError> {
-        let backup = fastrand::u64(..);
-        let begin = Operation::BeginBackup { backup };
-        match self.inner.read_at_leader(begin).await.map_err(name_rival)? {
-            (node, Answer::Backup { summary, parts }) => Ok(Download {
-                client: self,
-                node,
-                backup,
-                header: BackupHeader {
-                    cluster: self.cluster.clone(),
-                    summary,
-                    parts,
-                },
-                next: 0,
-            }),
-            (_, other) => Err(CallError::senseless(&other)),
-        }
+        Download::begin(&self.inner, &self.cluster).await
     }
 
     /// Requests the recent hashes of a node's map. Each hash is paired with the index of the last
@@ -262,55 +260,6 @@ impl Client {
     /// The nodes that were passed to [`Client::new`]. Some may no longer be members.
     pub fn nodes(&self) -> impl Iterator<Item = (ProcessId, &Address)> {
         self.inner.nodes()
-    }
-}
-
-/// A leader that serves another backup responds as if it were overloaded, which is far rarer.
-fn name_rival(error: CallError) -> CallError {
-    let busy = "the leader is busy, probably with another backup: try again later";
-    CallError::not_done(error.why().replace(FULL, busy))
-}
-
-/// A backup that a node holds for a client. The node discards it after 60 s without a request, or
-/// after about 12 s if another client begins a backup. Without a connection, that falls to 3 s.
-#[derive(Debug)]
-pub struct Download<'a> {
-    client: &'a Client,
-    /// Only this node has the backup, and it keeps it even if the connection breaks.
-    node: ProcessId,
-    /// The backup's random id.
-    backup: u64,
-    header: BackupHeader,
-    /// The number of the next part.
-    next: u64,
-}
-
-impl Download<'_> {
-    /// The backup's description.
-    pub fn header(&self) -> &BackupHeader {
-        &self.header
-    }
-
-    /// Fetches the next part. Returns `None` after the last one.
-    ///
-    /// # Errors
-    ///
-    /// If the node has discarded the backup, or the part does not arrive in time.
-    pub async fn next_part(&mut self) -> Result<Option<Chunk>, CallError> {
-        if self.next == self.header.parts {
-            return Ok(None);
-        }
-        let copy = Operation::CopyPart {
-            backup: self.backup,
-            part: self.next,
-        };
-        match self.client.inner.read_at(self.node, copy).await? {
-            Answer::Part(chunk) => {
-                self.next += 1;
-                Ok(Some(chunk))
-            }
-            other => Err(CallError::senseless(&other)),
-        }
     }
 }
 

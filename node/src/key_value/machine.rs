@@ -7,10 +7,12 @@ use metrics::{Gauge, gauge};
 use quorate::raft::{Index, Record};
 use quorate::roster::{Changes, Update};
 
-use super::backups::Backups;
+use super::views::Views;
 use super::{Answer, Command, KEY_MAX, Map, PROTOCOL, Query, VALUE_MAX, migration};
 use crate::environment::{Levels, Tunable};
-use crate::log_service::{Extras, Machine, Refusal, Response, View, WaitingClient};
+use crate::log_service::{
+    Extras, Machine, NewView, PageRequest, Refusal, Response, View, ViewId, WaitingClient,
+};
 use crate::storage::{self, Version1Log};
 
 /// The maximum number of map hashes that a node keeps. The node records a hash whenever its commit
@@ -90,10 +92,10 @@ impl Machine for Map {
     }
 }
 
-/// A node's backups, and the hashes by which replicas are compared.
+/// The views of a node's readers, and the hashes by which replicas are compared.
 #[derive(Debug)]
 pub struct MapExtras {
-    backups: Backups,
+    views: Views,
     /// The recent hashes of the map, each with the index of the last entry that it reflects.
     hashes: VecDeque<(Index, u64)>,
     hash: Gauge,
@@ -102,7 +104,7 @@ pub struct MapExtras {
 impl Default for MapExtras {
     fn default() -> Self {
         Self {
-            backups: Backups::default(),
+            views: Views::default(),
             hashes: VecDeque::new(),
             hash: gauge!("quorate_map_hash"),
         }
@@ -111,7 +113,7 @@ impl Default for MapExtras {
 
 impl Extras<Map> for MapExtras {
     fn turned(&mut self, state: &View<'_, Map>) {
-        self.backups.update(state);
+        self.views.update(state);
         let hash = state.applied.machine.pairs_hash();
         if self.hashes.back().map(|(index, _)| *index) != Some(state.commit) {
             if self.hashes.len() == HASHES_MAX.get() {
@@ -123,12 +125,17 @@ impl Extras<Map> for MapExtras {
         self.hash.set((hash >> 11) as f64);
     }
 
-    fn begin_backup(&mut self, backup: u64, client: WaitingClient) {
-        self.backups.on_confirmed(backup, client);
+    fn begin_view(&mut self, view: NewView<Query>, client: WaitingClient) {
+        self.views.on_confirmed(view, client);
     }
 
-    fn copy_part(&mut self, backup: u64, part: u64, client: &WaitingClient) {
-        client.respond(self.backups.part(backup, part, client.presence()));
+    fn send_page(&mut self, request: PageRequest<Query>, client: &WaitingClient) {
+        self.views.send_page(request, client);
+    }
+
+    fn release_view(&mut self, view: ViewId, client: &WaitingClient) {
+        self.views.release(view);
+        client.respond(Ok::<_, Refusal>(Answer::Released));
     }
 
     fn hashes(&self, client: &WaitingClient) {
@@ -137,6 +144,6 @@ impl Extras<Map> for MapExtras {
     }
 
     fn add_levels(&self, levels: &mut Levels) {
-        self.backups.add_levels(levels);
+        self.views.add_levels(levels);
     }
 }

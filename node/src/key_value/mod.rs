@@ -5,7 +5,7 @@
 //! leader, retries requests, and reports unknown outcomes.
 //!
 //! Within a [`Session`], a write is applied at most once, however often it is retried. Reads are
-//! linearizable.
+//! linearizable, and all pages of a [range](Client::range) show one moment.
 //!
 //! [`MemberService`] wraps [`KeyValue`] for a Raft cluster, which can [change](Client::change) its
 //! members. [`assemble`] builds a node with that service. [`assemble_multi_paxos`] builds a node
@@ -23,7 +23,6 @@ mod answer;
 mod assembly;
 mod backup;
 mod backup_file;
-mod backups;
 mod client;
 mod machine;
 mod map;
@@ -31,20 +30,23 @@ mod migration;
 mod packed;
 mod page;
 mod pairs;
+mod readers;
 mod recovery;
+mod views;
 
 pub use crate::log_service::{
     KeyValueSettings, Located, MemberSettings, Overview, Progress, Refusal, Role, StartError,
-    Startup, Status,
+    Startup, Status, ViewId,
 };
 pub use answer::Answer;
 pub use assembly::{assemble, assemble_multi_paxos};
 pub use backup::{Backup, Summary};
 pub use backup_file::{BackupError, BackupHeader, BackupReader, BackupWriter};
-pub use client::{Client, Download, Session};
+pub use client::{Client, Session};
 pub use map::Map;
 pub use pairs::Chunk;
 pub use quorate::roster::Change;
+pub use readers::{Download, Pages};
 pub use recovery::Survivor;
 
 /// A node's key-value service, on Raft or Multi-Paxos.
@@ -109,7 +111,8 @@ pub enum Query {
         /// The key.
         key: Bytes,
     },
-    /// Reads a range of keys and their values, in key order. Answered by [`Reply::Pairs`].
+    /// Reads one page of a range of keys and their values, in key order. Answered by
+    /// [`Reply::Pairs`]. [`Client::range`] reads all pages.
     Range {
         /// The lower bound, inclusive.
         from: Bytes,
@@ -134,8 +137,8 @@ pub enum Reply {
     Pairs {
         /// The pairs, in ascending order of keys.
         pairs: Vec<(Bytes, Bytes)>,
-        /// Whether the range has further pairs. To get them, query again from just after the last
-        /// key.
+        /// Whether the range has further pairs. A further query would see a later moment, so use
+        /// [`Client::range`] to read them all.
         more: bool,
     },
 }

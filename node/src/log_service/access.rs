@@ -4,18 +4,25 @@ use quorate::raft::ClientId;
 use quorate::roster::Change;
 use ring::digest::{SHA256, digest};
 
-use super::Operation;
 use super::extension::Call;
+use super::{Operation, ViewId};
 use crate::tls::{ClientRole, Principal};
 use crate::transport::{Caller, Roster};
 
 fn required_role<C, Q>(operation: &Operation<C, Q>) -> ClientRole {
     match operation {
-        Operation::Read(_) | Operation::Status | Operation::Hashes => ClientRole::Read,
+        Operation::Read(_)
+        | Operation::Status
+        | Operation::Hashes
+        | Operation::BeginRange { .. }
+        | Operation::ContinueRange { .. }
+        | Operation::ReleaseView(ViewId::Range(_)) => ClientRole::Read,
         Operation::Open { .. } | Operation::Execute { .. } => ClientRole::Write,
         Operation::TransferLeadership { .. }
         | Operation::BeginBackup { .. }
-        | Operation::CopyPart { .. } => ClientRole::Admin,
+        | Operation::CopyPart { .. }
+        | Operation::ReleaseView(ViewId::Backup(_)) => ClientRole::Admin,
+        Operation::Versioned(never) => match *never {},
     }
 }
 

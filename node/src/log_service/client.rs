@@ -206,6 +206,10 @@ impl<V: Values> Client<V> {
                     .await
                 {
                     Ok(Response::Answer(answer)) => return Ok(answer),
+                    // The connection has too many unread responses.
+                    Ok(Response::Refusal(Refusal::Full)) if has_time(deadline) => {
+                        backoff.pause(true).await
+                    }
                     Ok(Response::Refusal(refusal)) => {
                         return Err(CallError::not_done(Trouble::Refused(refusal)));
                     }
@@ -217,6 +221,22 @@ impl<V: Values> Client<V> {
                 }
             }
         })
+    }
+
+    /// Sends one node an operation whose failure is harmless. Waits for at most one attempt.
+    pub(crate) fn try_once(&self, node: ProcessId, operation: OperationOf<V>) -> Compiled<'_, ()> {
+        Box::pin(async move {
+            let call = Call::Operation(operation);
+            let wait = deadline_in(self.turn.min(self.patience)).into();
+            let _ = (self.router)
+                .ask(Speaker::Client, node, &call, wait, &mut Vec::new())
+                .await;
+        })
+    }
+
+    /// Like [`Self::try_once`], but only queues the request, and only on an open connection.
+    pub(crate) fn notify(&self, node: ProcessId, operation: OperationOf<V>) {
+        self.router.notify(node, &Call::Operation(operation));
     }
 
     /// Sends one request over an operator connection, which is exempt from the node's client limit.
@@ -504,10 +524,11 @@ impl Display for Trouble {
                      free space on the nodes that `quorate status` names"
                 )
             }
-            Self::Refused(Refusal::NoBackup) => {
+            Self::Refused(Refusal::NoView) => {
                 write!(
                     f,
-                    "the node has restarted or discarded the backup: start a new backup"
+                    "the node has lost the moment that was being read, because it has restarted or \
+                     another reader has replaced the idle view: start again"
                 )
             }
             Self::Refused(Refusal::NotTransferred) => {

@@ -7,7 +7,7 @@ use quorate::raft;
 use quorate::replicated_log::StateMachine;
 use quorate::roster::{Changes, Update};
 
-use super::{Response, Values, View, WaitingClient};
+use super::{NewView, PageRequest, Response, Values, View, ViewId, WaitingClient};
 use crate::environment::Levels;
 use crate::schema::Schema;
 use crate::storage::{self, Version1Log};
@@ -78,12 +78,16 @@ pub trait Extras<M: StateMachine>: Debug + Send + 'static {
     }
 
     /// Called once a linearizable read has confirmed that the state is current.
-    fn begin_backup(&mut self, _backup: u64, client: WaitingClient) {
-        client.respond(unsupported("backups"));
+    fn begin_view(&mut self, _view: NewView<M::Query>, client: WaitingClient) {
+        client.respond(unsupported(VIEWS));
     }
 
-    fn copy_part(&mut self, _backup: u64, _part: u64, client: &WaitingClient) {
-        client.respond(unsupported("backups"));
+    fn send_page(&mut self, _request: PageRequest<M::Query>, client: &WaitingClient) {
+        client.respond(unsupported(VIEWS));
+    }
+
+    fn release_view(&mut self, _view: ViewId, client: &WaitingClient) {
+        client.respond(unsupported(VIEWS));
     }
 
     fn hashes(&self, client: &WaitingClient) {
@@ -92,6 +96,8 @@ pub trait Extras<M: StateMachine>: Debug + Send + 'static {
 
     fn add_levels(&self, _levels: &mut Levels) {}
 }
+
+const VIEWS: &str = "backups and ranges";
 
 fn unsupported(what: &str) -> Response<()> {
     Response::Rejected(format!("only the key-value store has {what}"))

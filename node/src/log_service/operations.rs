@@ -40,8 +40,8 @@ impl Values for Encoded {
 
 pub(crate) type OperationOf<V> = Operation<<V as Values>::Command, <V as Values>::Query>;
 
-/// A client's request, with a command `C` or a query `Q`. Only the key-value store has backups and
-/// hashes.
+/// A client's request, with a command `C` or a query `Q`. Only the key-value store has backups,
+/// ranges and hashes.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Operation<C, Q> {
     /// Opens a session. Answered by `Answer::Opened`.
@@ -82,6 +82,41 @@ pub enum Operation<C, Q> {
     /// Requests the recent hashes of this node's map, to compare replicas. Answered by
     /// `Answer::Hashes`.
     Hashes,
+    /// On the wire, this position is taken by a call with the version of the client's roster.
+    #[doc(hidden)]
+    Versioned(Never),
+    /// Performs a linearizable read, like `Read`. If further pages follow within the query's limit,
+    /// the node keeps a view of that moment, and answers with `Answer::FirstPage`.
+    BeginRange {
+        /// A random id that the client has chosen for the range.
+        range: u64,
+        /// The query for the whole range.
+        query: Q,
+    },
+    /// Requests the next page from a range's view. Answered by `Answer::Replied`.
+    ContinueRange {
+        /// The range's id.
+        range: u64,
+        /// The index in `Answer::FirstPage`.
+        index: Index,
+        /// The query for the rest of the range.
+        query: Q,
+    },
+    /// Ends a backup or a range. Answered by `Answer::Released`.
+    ReleaseView(ViewId),
+}
+
+/// A type without values.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub enum Never {}
+
+/// The id of a *view*: a snapshot of the map, which a node holds for one reader.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub enum ViewId {
+    /// The view of the backup with this id.
+    Backup(u64),
+    /// The view of the range with this id.
+    Range(u64),
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -105,7 +140,8 @@ pub enum Refusal {
         /// The leader, if the node knows one.
         leader: Option<ProcessId>,
     },
-    /// The node is overloaded, or is transferring leadership. The request has no effect.
+    /// The node is overloaded, is transferring leadership, or has no free view. The request has no
+    /// effect.
     Full,
     /// The session has expired or never existed. This attempt has no effect, but an earlier attempt
     /// of the same command may have been applied.
@@ -119,8 +155,8 @@ pub enum Refusal {
     },
     /// The leadership transfer has failed: the target does not exist, or was not elected in time.
     NotTransferred,
-    /// The backup is unknown to the node, or has been discarded.
-    NoBackup,
+    /// The node has no view for this backup or range.
+    NoView,
     /// The disk is nearly full on the leader, or on a follower that is needed for a quorum. The
     /// request has no effect.
     DiskNearlyFull,

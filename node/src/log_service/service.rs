@@ -11,7 +11,8 @@ use super::status::Observations;
 use super::transfers::Transfers;
 use super::waiting::{Purpose, Waiting, WaitingClient, refusal_if_unsent};
 use super::{
-    Answer, Extras, KeyValueSettings, Log, Machine, Operation, OperationOf, Refusal, View,
+    Answer, Extras, KeyValueSettings, Log, Machine, NewView, Operation, OperationOf, PageRequest,
+    Refusal, View,
 };
 use crate::environment::Levels;
 use crate::runtime::{Inspection, Service, draw};
@@ -20,7 +21,7 @@ use crate::tls::Principal;
 use crate::transport::{self, Caller, Outbox, Unusable, Wire};
 use crate::window::{ACCEPTED, Arrival, Window, count_shed};
 use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf, ValueChecks};
-use quorate::replicated_log::{self as log, Origin, Output, Request, Term, Timer};
+use quorate::replicated_log::{self as log, Origin, Output, Request, Term, Ticket, Timer};
 use quorate::timing::LogTimeouts;
 
 /// A node's service for the machine `M`, on either log.
@@ -107,15 +108,38 @@ impl<M: Machine> LogService<M> {
                 Err(response) => waiting.respond(response),
             },
             Operation::Read(query) => {
-                if let Err(response) = M::accept_query(&query) {
-                    waiting.respond(response);
-                } else if !self.sheds(&waiting) {
-                    self.waiting.read(query, waiting);
+                if self.admits_read(&query, &waiting) {
+                    self.waiting.read(query, waiting, Purpose::Reply);
                 }
             }
-            // A linearizable read ensures that the backup includes all acknowledged writes.
-            Operation::BeginBackup { backup } => self.confirm(Purpose::Backup(backup), waiting),
-            Operation::CopyPart { backup, part } => self.extras.copy_part(backup, part, &waiting),
+            Operation::BeginRange { range, query } => {
+                if self.admits_read(&query, &waiting) {
+                    self.begin_view(NewView::Range { range, query }, waiting);
+                }
+            }
+            Operation::BeginBackup { backup } => {
+                self.begin_view(NewView::Backup { backup }, waiting)
+            }
+            Operation::ContinueRange {
+                range,
+                index,
+                query,
+            } => match M::accept_query(&query) {
+                Ok(()) => {
+                    let request = PageRequest::Range {
+                        range,
+                        index,
+                        query,
+                    };
+                    self.extras.send_page(request, &waiting);
+                }
+                Err(response) => waiting.respond(response),
+            },
+            Operation::CopyPart { backup, part } => {
+                let request = PageRequest::Backup { backup, part };
+                self.extras.send_page(request, &waiting);
+            }
+            Operation::ReleaseView(view) => self.extras.release_view(view, &waiting),
             Operation::Hashes => self.extras.hashes(&waiting),
             Operation::Status => {
                 let Space { voters, disk, .. } = &self.space;
@@ -128,7 +152,22 @@ impl<M: Machine> LogService<M> {
                 ));
             }
             Operation::TransferLeadership { to } => self.transfer(state, to, waiting),
+            Operation::Versioned(never) => match never {},
         }
+    }
+
+    /// Whether a query is valid, and the node is not overloaded. Otherwise refuses the query.
+    fn admits_read(&mut self, query: &M::Query, waiting: &WaitingClient) -> bool {
+        if let Err(response) = M::accept_query(query) {
+            waiting.respond(response);
+            return false;
+        }
+        !self.sheds(waiting)
+    }
+
+    /// A linearizable read ensures that the view includes all acknowledged writes.
+    fn begin_view(&mut self, view: NewView<M::Query>, waiting: WaitingClient) {
+        self.confirm(Purpose::View(Box::new(view)), waiting);
     }
 
     /// Refuses a request that adds load if the node is overloaded, and returns whether it did.
@@ -162,9 +201,8 @@ impl<M: Machine> LogService<M> {
     }
 
     /// Queues a linearizable read only to confirm leadership. The value that it reads is ignored.
-    fn confirm(&mut self, purpose: Purpose, mut waiting: WaitingClient) {
-        waiting.purpose = purpose;
-        self.waiting.read(M::empty_query(), waiting);
+    fn confirm(&mut self, purpose: Purpose<M::Query>, waiting: WaitingClient) {
+        self.waiting.read(M::empty_query(), waiting, purpose);
     }
 
     fn transfer(&mut self, state: &View<'_, M>, to: Option<ProcessId>, waiting: WaitingClient) {
@@ -207,10 +245,7 @@ impl<M: Machine> LogService<M> {
                 Ok(Answer::Replied(reply)),
             ),
             Output::Ended { origin } => (self.waiting.take_by_origin(origin), Err(Refusal::Ended)),
-            Output::Answered { ticket, reply } => (
-                self.waiting.take_by_ticket(ticket),
-                Ok(Answer::Replied(reply)),
-            ),
+            Output::Answered { ticket, reply } => return self.on_read(ticket, reply),
             Output::Refused { request, why } => return self.refuse(request, why),
             Output::Leads { term } => return tracing::info!(term, "became leader"),
             Output::Compacted { last } => {
@@ -224,11 +259,19 @@ impl<M: Machine> LogService<M> {
         };
         if let Some(waiting) = waiting {
             self.window.on_response(waiting.arrival, false);
-            match waiting.purpose {
-                Purpose::Reply => waiting.respond(result),
-                Purpose::Backup(backup) => self.extras.begin_backup(backup, waiting),
-                Purpose::Leadership => waiting.name_leader(self.me),
-            }
+            waiting.respond(result);
+        }
+    }
+
+    fn on_read(&mut self, ticket: Ticket, reply: M::Reply) {
+        let Some((waiting, purpose)) = self.waiting.take_with_purpose(ticket) else {
+            return;
+        };
+        self.window.on_response(waiting.arrival, false);
+        match purpose {
+            Purpose::Reply => waiting.answer(Answer::Replied(reply)),
+            Purpose::View(view) => self.extras.begin_view(*view, waiting),
+            Purpose::Leadership => waiting.name_leader(self.me),
         }
     }
 
@@ -342,6 +385,7 @@ where
         let mut wire = P::State::wire();
         wire.features.neighbours = Some(Arc::clone(&self.space.neighbours));
         wire.features.application = self.extras.schema();
+        wire.features.has_views = !M::IS_USERS;
         if M::IS_USERS {
             let unusable = Unusable::default();
             unusable.set_election_timeout(self.settings.election);

@@ -1,8 +1,8 @@
 //! The request of a client that may know a roster.
 //!
-//! A client without a roster sends a bare [`Operation`]. Any other client sends one more variant of
-//! that enum, which holds the version of its roster and a [`Call`]. Serde cannot derive an enum that
-//! extends another, so the encoding is written by hand.
+//! A client without a roster sends a bare [`Operation`]. Any other client sends the variant that
+//! this enum reserves, with the version of its roster and a [`Call`]. Serde cannot derive an enum
+//! that extends another, so the encoding is written by hand.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -14,7 +14,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::extension::Call;
 use super::{Operation, Values};
 
-/// The index of the variant that follows the last one of [`Operation`].
+/// The index of the variant that [`Operation`] reserves.
 const VERSIONED: u32 = 8;
 
 pub(super) type ReceivedOf<V> = Received<<V as Values>::Command, <V as Values>::Query>;

@@ -8,18 +8,18 @@ use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{ClientId, Index, Origin, Proposal, Request, StateMachine, Ticket};
 use serde::Serialize;
 
-use super::{Answer, Operation, Refusal, Status};
+use super::{Answer, NewView, Operation, Refusal, Status};
 use crate::environment::elapsed;
 use crate::transport::{Caller, NoRoom, Presence};
 use crate::window::Arrival;
 
 /// The reason why a client waits for the server's output.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Purpose {
+#[derive(Debug)]
+pub(super) enum Purpose<Q> {
     /// The output is sent to the client as its answer.
     Reply,
-    /// The backup with this id begins once a linearizable read has completed.
-    Backup(u64),
+    /// A backup or a range begins once a linearizable read has completed.
+    View(Box<NewView<Q>>),
     /// A linearizable read confirms that this node is still the leader.
     Leadership,
 }
@@ -32,7 +32,6 @@ pub struct WaitingClient {
     known: Option<ProcessSet>,
     /// Replaces a long response for which the client's outbox has no room.
     if_unsent: Refusal,
-    pub(super) purpose: Purpose,
     pub(super) arrival: Arrival,
     latency: Histogram,
 }
@@ -49,7 +48,6 @@ impl WaitingClient {
             caller,
             known,
             if_unsent,
-            purpose: Purpose::Reply,
             arrival,
             latency,
         }
@@ -117,7 +115,7 @@ pub(super) struct Waiting<M: StateMachine> {
     proposals: Vec<Proposal<M::Command>>,
     reads: Vec<(Ticket, M::Query)>,
     /// The clients that are waiting for a session to open or for a read to complete.
-    by_ticket: HashMap<Ticket, WaitingClient>,
+    by_ticket: HashMap<Ticket, (WaitingClient, Purpose<M::Query>)>,
     /// The clients that are waiting for a command's result, each with the command's log index.
     by_origin: HashMap<Origin, (WaitingClient, Index)>,
     /// The index up to which the server has replied to commands.
@@ -135,7 +133,7 @@ impl<M: StateMachine> Waiting<M> {
     }
 
     pub(super) fn open(&mut self, client: ClientId, waiting: WaitingClient) {
-        let ticket = self.draw_ticket(waiting);
+        let ticket = self.draw_ticket(waiting, Purpose::Reply);
         (self.proposals).push(Proposal::OpenSession { client, ticket });
     }
 
@@ -161,17 +159,22 @@ impl<M: StateMachine> Waiting<M> {
         self.by_origin.insert(origin, (waiting, index));
     }
 
-    pub(super) fn read(&mut self, query: M::Query, waiting: WaitingClient) {
-        let ticket = self.draw_ticket(waiting);
+    pub(super) fn read(
+        &mut self,
+        query: M::Query,
+        waiting: WaitingClient,
+        purpose: Purpose<M::Query>,
+    ) {
+        let ticket = self.draw_ticket(waiting, purpose);
         self.reads.push((ticket, query));
     }
 
     /// Registers a waiting client under a new ticket. Tickets are random, so that nodes do not use
     /// the same ones. Otherwise a leader could match the reply to another node's request with one
     /// of its own clients.
-    fn draw_ticket(&mut self, waiting: WaitingClient) -> Ticket {
+    fn draw_ticket(&mut self, waiting: WaitingClient, purpose: Purpose<M::Query>) -> Ticket {
         let ticket = fastrand::u64(..);
-        self.by_ticket.insert(ticket, waiting);
+        self.by_ticket.insert(ticket, (waiting, purpose));
         ticket
     }
 
@@ -185,6 +188,13 @@ impl<M: StateMachine> Waiting<M> {
     }
 
     pub(super) fn take_by_ticket(&mut self, ticket: Ticket) -> Option<WaitingClient> {
+        self.take_with_purpose(ticket).map(|(waiting, _)| waiting)
+    }
+
+    pub(super) fn take_with_purpose(
+        &mut self,
+        ticket: Ticket,
+    ) -> Option<(WaitingClient, Purpose<M::Query>)> {
         self.by_ticket.remove(&ticket)
     }
 
@@ -206,6 +216,7 @@ impl<M: StateMachine> Waiting<M> {
         // Respond in sorted order, so that simulations are deterministic.
         let by_ticket = BTreeMap::from_iter(self.by_ticket.drain()).into_values();
         let by_origin = BTreeMap::from_iter(self.by_origin.drain()).into_values();
+        let by_ticket = by_ticket.map(|(waiting, _)| waiting);
         for waiting in by_ticket.chain(by_origin.map(|(waiting, _)| waiting)) {
             waiting.refuse(refusal.clone());
         }

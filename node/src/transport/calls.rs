@@ -274,7 +274,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
     }
 
     /// The connection to a node, if there is one.
-    fn known(&self, node: ProcessId) -> Option<Arc<Calling<A>>> {
+    pub(crate) fn known(&self, node: ProcessId) -> Option<Arc<Calling<A>>> {
         let key = Key::of(node);
         let mut connections = lock(&self.connections);
         let known = connections.get(&key)?;

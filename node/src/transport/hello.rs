@@ -5,7 +5,9 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{Error, frame};
-use crate::compatibility::{HAS_LAYOUTS, HAS_ROSTERS, NAME, SHRINKING, SLOW_DISK, VERSION};
+use crate::compatibility::{
+    HAS_LAYOUTS, HAS_ROSTERS, HAS_VIEWS, NAME, SHRINKING, SLOW_DISK, VERSION,
+};
 use crate::environment::roster_rules;
 use crate::storage::DiskDelay;
 use quorate::protocol::ProcessId;
@@ -107,6 +109,17 @@ impl Hello {
 
     pub(super) fn has_rosters(&self) -> bool {
         self.disks.contains_key(&HAS_ROSTERS)
+    }
+
+    /// Adds a dummy entry to `disks` to tell clients that this node keeps views for its readers.
+    pub(super) fn with_views(mut self) -> Self {
+        self.disks
+            .insert(HAS_VIEWS, Incarnation::new(String::new()));
+        self
+    }
+
+    pub(super) fn has_views(&self) -> bool {
+        self.disks.contains_key(&HAS_VIEWS)
     }
 
     /// Adds a dummy entry to `disks` to tell clients that they can request this node's layouts.

@@ -389,6 +389,9 @@ impl Reception {
         if self.checks.members.is_some() {
             hello = hello.with_rosters();
         }
+        if self.checks.features.has_views {
+            hello = hello.with_views();
+        }
         if self.checks.features.application.is_some() {
             hello = hello.with_layouts();
         }

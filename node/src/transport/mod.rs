@@ -112,7 +112,7 @@ pub use agreement::Agreement;
 pub use call_error::{CallError, NoAnswer};
 pub use caller::{Caller, Request, Response};
 pub(crate) use caller::{NoRoom, Presence};
-pub(crate) use calling::Sent;
+pub(crate) use calling::{Calling, Sent};
 pub(crate) use control::Report;
 pub use hello::{Hello, Speaker};
 pub(crate) use inboxes::Decoder;

@@ -25,6 +25,8 @@ pub struct Wire<M> {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Features {
     pub(crate) drops_repeats: bool,
+    /// Whether the service keeps views for its readers. The node's hello then tells its clients.
+    pub(crate) has_views: bool,
     /// Set if the messages carry a user's values. Both sides then compare their schemas. Messages
     /// between peers may exceed `frame_max`, because no protocol can split such a value.
     pub(crate) application: Option<Schema>,

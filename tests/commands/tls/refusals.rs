@@ -4,7 +4,7 @@ use std::fs;
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Origin};
-use quorate_node::key_value::{Answer, Change, Command, Operation, Query};
+use quorate_node::key_value::{Answer, Change, Command, Operation, Query, ViewId};
 use quorate_node::tls::ClientRole::{self, Admin, Read, Write};
 use quorate_node::transport::{CallError, Outbox, Speaker, TransportSettings};
 use quorate_test_support::{Cluster, PATIENCE, Running, eventually, free_address};
@@ -196,6 +196,8 @@ async fn every_raft_request_on_the_wire_is_denied_to_every_wrong_credential() {
         (Operation::Read(Query::Get { key: "key".into() }), Read),
         (Operation::Status, Read),
         (Operation::Hashes, Read),
+        (Operation::ReleaseView(ViewId::Range(1)), Read),
+        (Operation::ReleaseView(ViewId::Backup(1)), Admin),
         (Operation::Open { client }, Write),
         (Operation::Execute { origin, command }, Write),
         (Operation::TransferLeadership { to: None }, Admin),

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 use quorate_node::key_value::{
-    Backup, BackupHeader, BackupReader, BackupWriter, Client, Download, Summary,
+    Backup, BackupHeader, BackupReader, BackupWriter, Download, Summary,
 };
 use quorate_node::small_file::{self, PRIVATE};
 use serde_json::{Value, json};
@@ -37,7 +37,10 @@ pub(crate) fn backup(
     }
     let Some(directory) = from else {
         return ask(arguments, async |client| {
-            download(&client, to, arguments.format).await
+            let mut download = client.begin_backup().await?;
+            let saved = save(&mut download, to, arguments.format).await;
+            download.release().await;
+            saved
         });
     };
     let survivor = survivor::read(directory)?;
@@ -51,8 +54,7 @@ pub(crate) fn backup(
 }
 
 /// Writes each part of the cluster's backup as it arrives.
-async fn download(client: &Client, to: &Path, format: Format) -> Result<Exit> {
-    let mut download = client.begin_backup().await?;
+async fn save(download: &mut Download<'_>, to: &Path, format: Format) -> Result<Exit> {
     let stop = CancellationToken::new();
     if to != Path::new(STANDARD) {
         // A signal must not end the program before it has removed the unfinished file.
@@ -61,9 +63,7 @@ async fn download(client: &Client, to: &Path, format: Format) -> Result<Exit> {
         let _ignored = signal(SignalKind::hangup())?;
     }
     let destination = Destination::open(to)?;
-    let copied = stop
-        .run_until_cancelled(copy(&mut download, &destination))
-        .await;
+    let copied = stop.run_until_cancelled(copy(download, &destination)).await;
     copied.context("the backup was interrupted, and no file was written")??;
     destination.finish(download.header(), format)
 }

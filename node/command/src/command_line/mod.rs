@@ -127,7 +127,7 @@ enum Command {
     ///
     /// A tab separates key and value. Bytes that are not text are escaped.
     ///
-    /// A long range is read page by page, so it is not one atomic read.
+    /// The output shows one moment. If the leader stops before the last page, the command fails.
     Range {
         /// The first key.
         #[arg(default_value = "")]

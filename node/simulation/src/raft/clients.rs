@@ -22,11 +22,14 @@ use super::run::{Run, usable};
 use crate::cluster::{CLUSTER, until};
 use crate::events::Event;
 use crate::history::{Action, History, Key, Value, name};
-use crate::outcome::Violation::LostWrite;
+use crate::outcome::Violation::{InconsistentHistory, LostWrite};
 use crate::outcome::{count, history, violate};
 use crate::service::Service;
 use crate::workload::{Workload, check_kept, record, think};
 use crate::world::machine::Machine;
+
+/// The average number of operations after which a client reads all keys as a range.
+const OPERATIONS_PER_RANGE: u8 = 8;
 
 fn shared_key(run: &Run, rng: &mut Rng) -> Key {
     let key = run.workload.shared_key(rng, 2, 12);
@@ -156,6 +159,12 @@ async fn work_in_session(run: &Run, rng: &mut Rng) -> Result<Infallible, CallErr
     let choices = if rng.u8(..4) == 0 { 4 } else { 10 };
     loop {
         think(plan, rng).await;
+        if rng.u8(..OPERATIONS_PER_RANGE) == 0
+            && !workload.is_healed.get()
+            && let Err(error) = check_range(run, &mut session).await
+        {
+            tracing::debug!(%error, "a range has failed");
+        }
         let (key, new) = (shared_key(run, rng), || Some(workload.number()));
         let read = async { Ok(Action::Read(workload.decode(client.get(name(key)).await?))) };
         let operation = async {
@@ -295,6 +304,43 @@ async fn work_without_roster(run: &Run, rng: &mut Rng) -> Result<Infallible, Cal
         };
         workload.timed(record(key, intent, call)).await?;
     }
+}
+
+/// Reads all keys, and checks that the map has had exactly these pairs at some moment since the
+/// range began. Gives up once the cluster is healed, because operations must then be prompt.
+async fn check_range(run: &Run, session: &mut Session) -> Result<(), CallError> {
+    let (client, committed) = (Arc::clone(session.client()), run.monitor().committed.index);
+    let mut pages = client.range(Bytes::new(), None, u64::MAX).await?;
+    let (mut map, mut fetched) = (Map::default(), 0);
+    while let Some(pairs) = pages.next_page().await? {
+        for (key, value) in pairs {
+            map.apply(&Command::Put { key, value });
+        }
+        fetched += 1;
+        if fetched == 1 && pages.rest().is_some() {
+            // Write the lowest key and then the highest. No moment has only the second write.
+            let value = run.workload.encode(run.workload.short_number());
+            for key in ["!", "~"] {
+                if !run.workload.is_healed.get() {
+                    session.put(key.into(), value.clone()).await?;
+                }
+            }
+        }
+        if run.workload.is_healed.get() {
+            return Ok(());
+        }
+    }
+    let moment = run.monitor().moments.get(&map.pairs_hash()).copied();
+    if moment.is_none_or(|index| index < committed) {
+        let evidence = format!(
+            "a range of {fetched} pages shows a state that has not existed since index {committed}"
+        );
+        violate(InconsistentHistory, evidence);
+    }
+    if fetched > 1 {
+        count(Event::LongRange);
+    }
+    Ok(())
 }
 
 /// Takes a backup, and checks it as a read of every key.

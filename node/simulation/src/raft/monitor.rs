@@ -54,6 +54,8 @@ pub(super) struct Monitor {
     applied: BTreeMap<Index, (Term, u64, u64)>,
     /// The hash of the whole replicated state at some indices. It does not trust the map's own hash.
     complete: BTreeMap<Index, u64>,
+    /// The last index at which the map has had each hash of its pairs.
+    pub(super) moments: BTreeMap<u64, Index>,
     /// The latest shared keys, with their last committed values.
     watched: VecDeque<(Key, Value)>,
     /// The size of the snapshot and the later entries of the node that was inspected last.
@@ -94,6 +96,8 @@ impl Monitor {
                 ),
             );
         }
+        let moment = self.moments.entry(map.pairs_hash()).or_default();
+        *moment = index.max(*moment);
         if index.is_multiple_of(FULL_COMPARISON) {
             self.compare_all(node, index, applied);
         }

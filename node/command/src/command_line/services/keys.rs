@@ -5,14 +5,13 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result};
 use bytes::Bytes;
 use futures_util::future::{LocalBoxFuture, try_join_all};
 use quorate::protocol::ProcessId;
 use quorate_command::load::Sample;
 use quorate_node::key_value::{
-    Client, KeyValueSettings, MULTI_PAXOS, MemberSettings, PROTOCOL, Query, Reply, Role, Session,
-    Status,
+    Client, KeyValueSettings, MULTI_PAXOS, MemberSettings, PROTOCOL, Pages, Role, Session, Status,
 };
 use quorate_node::transport::CallError;
 use serde_json::Value;
@@ -198,46 +197,40 @@ pub(crate) fn compare_and_swap(
     })
 }
 
-/// Prints keys and values, page by page.
+/// Prints keys and values as they are at one moment, page by page.
 pub(crate) fn range(
     arguments: &KeyArguments,
     from: OsString,
     to: Option<OsString>,
     limit: Option<u64>,
 ) -> Result<Exit> {
-    let mut from = arguments.read(from)?;
+    let from = arguments.read(from)?;
     let to = to.map(|to| arguments.read(to)).transpose()?;
-    let mut left = limit.unwrap_or(u64::MAX);
     ask(&arguments.client, async |client| {
-        loop {
-            let query = Query::Range {
-                from: from.clone(),
-                to: to.clone(),
-                limit: left,
-            };
-            let Reply::Pairs { pairs, more } = client.read(query).await? else {
-                bail!("a node sent an unexpected response to a range query");
-            };
-            print_pairs(arguments.client.format, &pairs)?;
-            left -= pairs.len() as u64;
-            let last = pairs.last().map(|(key, _)| key).filter(|_| more);
-            let Some(last) = last else {
-                return Ok(Exit::Done);
-            };
-            // The first key behind it.
-            from = [last, &[0][..]].concat().into();
-            if left == 0 {
-                let mut bounds = quoted(data::escape(&from));
-                if let Some(to) = &to {
-                    bounds += &format!(" {}", quoted(data::escape(to)));
-                }
-                note(format_args!(
-                    "quorate: more keys follow; continue the range with --escaped -- {bounds}"
-                ));
-                return Ok(Exit::Done);
+        let limit = limit.unwrap_or(u64::MAX);
+        let mut pages = client.range(from, to.clone(), limit).await?;
+        let printed = print_pages(arguments.client.format, &mut pages).await;
+        let rest = pages.rest().cloned();
+        pages.release().await;
+        printed?;
+        if let Some(rest) = rest {
+            let mut bounds = quoted(data::escape(&rest));
+            if let Some(to) = &to {
+                bounds += &format!(" {}", quoted(data::escape(to)));
             }
+            note(format_args!(
+                "quorate: more keys follow; continue the range with --escaped -- {bounds}"
+            ));
         }
+        Ok(Exit::Done)
     })
+}
+
+async fn print_pages(format: Format, pages: &mut Pages<'_>) -> Result<()> {
+    while let Some(pairs) = pages.next_page().await.context("the range is incomplete")? {
+        print_pairs(format, &pairs)?;
+    }
+    Ok(())
 }
 
 /// Prints a page of a range with one write.
