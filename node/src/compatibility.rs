@@ -31,9 +31,10 @@ pub(crate) const HAS_ROSTERS: ProcessId = ProcessId(u16::MAX);
 pub(crate) const SLOW_DISK: ProcessId = ProcessId(u16::MAX - 1);
 pub(crate) const SHRINKING: ProcessId = ProcessId(u16::MAX - 2);
 
-/// A reserved node id that means "this node sends its layouts on request", in the same way as
-/// [`HAS_ROSTERS`].
+/// Reserved node ids that mean "this node sends its layouts on request" and "it also has version 2
+/// of their encoding", in the same way as [`HAS_ROSTERS`].
 pub(crate) const HAS_LAYOUTS: ProcessId = ProcessId(u16::MAX - 3);
+pub(crate) const HAS_LAYOUTS_2: ProcessId = ProcessId(u16::MAX - 5);
 
 /// A reserved node id that means "this node keeps views for ranges", in the same way as
 /// [`HAS_ROSTERS`].
@@ -59,8 +60,10 @@ pub(crate) const CONTROL: u32 = u32::MAX;
 /// A reserved frame length that announces the version of the sender's application.
 pub(crate) const APPLICATION: u32 = u32::MAX - 1;
 
-/// A reserved frame length with which a client requests a node's layouts. No frame follows it.
-pub(crate) const LAYOUTS_REQUEST: u32 = u32::MAX - 2;
+/// Reserved frame lengths with which a client requests a node's layouts, in version 1 or 2 of their
+/// encoding. No frame follows them.
+pub(crate) const LAYOUTS_1_REQUEST: u32 = u32::MAX - 2;
+pub(crate) const LAYOUTS_2_REQUEST: u32 = u32::MAX - 3;
 
 /// The prefix of a [`DENIAL`]'s reason if the node refuses the request itself, and not its sender.
 /// A client that ignores the prefix reports denied access, which also means that the request has no effect.

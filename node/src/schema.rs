@@ -5,26 +5,26 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::layout::Layouts;
+use crate::layout::Types;
 
 /// What decides whether two programs can exchange values. The layouts show whether both read the
 /// same bytes alike. Only the user's version can say that both also apply them alike.
 #[derive(Clone, Debug, Default)]
 pub struct Schema {
     pub(crate) version: Version,
-    pub(crate) layouts: Arc<Layouts>,
+    pub(crate) types: Arc<Types>,
 }
 
 impl Schema {
-    pub(crate) fn new(layouts: Layouts) -> Self {
+    pub(crate) fn new(types: Types) -> Self {
         Self {
             version: Version::default(),
-            layouts: Arc::new(layouts),
+            types: Arc::new(types),
         }
     }
 
-    pub(crate) fn note_rename(&mut self, old: &str, new: &str) {
-        Arc::make_mut(&mut self.layouts).note_rename(old, new);
+    pub(crate) fn types_mut(&mut self) -> &mut Types {
+        Arc::make_mut(&mut self.types)
     }
 }
 

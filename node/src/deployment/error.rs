@@ -118,6 +118,9 @@ pub enum Error {
     /// A setting is out of range.
     #[error("invalid setting: {0}")]
     Setting(String),
+    /// A part of a type has no readable layout. The text names the part, and the remedies.
+    #[error("{0}")]
+    UnreadableType(String),
 }
 
 impl Error {

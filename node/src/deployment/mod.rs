@@ -30,8 +30,9 @@ use std::time::Duration;
 
 use quorate::protocol::{ProcessId, Protocol, RecordOf};
 use quorate::timing::Timeouts;
+use serde::Serialize;
 
-use crate::layout::{Layouts, Role};
+use crate::layout::{Role, Types};
 use crate::runtime::draw;
 use crate::schema::{Schema, Version};
 use crate::transport::Address;
@@ -103,11 +104,11 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
                 processes,
             });
         }
-        let mut layouts = Layouts::default();
-        layouts.add::<RecordOf<P>>(Role::Record);
-        layouts.add::<P::Message>(Role::Message);
-        layouts.add::<P::Request>(Role::Request);
-        layouts.add::<P::Output>(Role::Output);
+        let mut types = Types::default();
+        types.add::<RecordOf<P>>(Role::Record);
+        types.add::<P::Message>(Role::Message);
+        types.add::<P::Request>(Role::Request);
+        types.add::<P::Output>(Role::Output);
         Ok(Self {
             name: name.to_owned(),
             protocol,
@@ -116,7 +117,7 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
             durations: None,
             patience: 1,
             unmatched: None,
-            schema: Schema::new(layouts),
+            schema: Schema::new(types),
             timeout: Duration::from_secs(5),
             pending_max: 1024,
             allows_remote: false,
@@ -159,14 +160,32 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
         self
     }
 
-    /// States that the variant or field which was called `old` is now called `new`.
+    /// States that the variant, field or type which was called `old` is now called `new`, and has
+    /// kept its meaning. A field of a tuple is called by its position, such as `"0"`.
     ///
-    /// Stores, peers and clients refuse a type in which a name has moved to another position. A
-    /// renaming looks like that only if the old name is used again, as when `Put` becomes `PutV1`
-    /// and a new `Put` is appended. This excuses no other change.
+    /// Stores, peers and clients refuse a new name for a variant or a field, unless this or serde's
+    /// `alias` states the renaming. The statement excuses no other change.
     #[must_use]
     pub fn renamed(mut self, old: &str, new: &str) -> Self {
-        self.schema.note_rename(old, new);
+        self.schema.types_mut().note_rename(old, new);
+        self
+    }
+
+    /// Gives a valid value of a type whose `Deserialize` rejects most values. The program needs one
+    /// to read the layout of what follows that type in a tuple, or of the values of a map with such
+    /// keys. [`Error::UnreadableType`] names the type.
+    #[must_use]
+    pub fn sample<T: Serialize + 'static>(mut self, value: &T) -> Self {
+        self.schema.types_mut().add_sample(value);
+        self
+    }
+
+    /// Lets the program start although it cannot read the layout at `place`, which
+    /// [`Error::UnreadableType`] names. **An edit of that part, or of a later field of its tuple,
+    /// can then silently change stored values.** A part that can be read is always compared.
+    #[must_use]
+    pub fn unchecked(mut self, place: &str) -> Self {
+        self.schema.types_mut().note_unchecked(place);
         self
     }
 
@@ -226,7 +245,9 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     /// * The store is missing, is damaged, is in use, or belongs to another node.
     /// * This program cannot read the records, or has incompatible types or an incompatible
     ///   [version](Self::version).
+    /// * A type needs a [sample](Self::sample).
     pub fn start(&self, node: ProcessId, directory: impl AsRef<Path>) -> Result<Server, Error> {
+        self.check_types()?;
         Server::start(self, node, directory.as_ref(), None)
     }
 
@@ -234,9 +255,16 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     ///
     /// # Errors
     ///
-    /// If the system lacks the resources for an event loop, or the TLS files are unusable.
+    /// If the system lacks the resources for an event loop, the TLS files are unusable, or a type
+    /// needs a [sample](Self::sample).
     pub fn client(&self) -> Result<Client<P>, Error> {
+        self.check_types()?;
         Client::new(self)
+    }
+
+    fn check_types(&self) -> Result<(), Error> {
+        let checked = self.schema.types.check_readable();
+        checked.map_err(Error::UnreadableType)
     }
 
     fn stores<'a>(&'a self, root: &'a Path) -> Stores<'a> {

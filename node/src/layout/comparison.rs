@@ -1,374 +1,318 @@
-//! Compares two layouts, and refuses only on evidence that bytes would change their meaning:
+//! Checks that a later layout follows from an earlier one by edits that are known to be harmless:
 //!
-//! * The name of a variant or a field has moved to another position.
-//! * The sequence of parts is encoded differently.
+//! * A variant is appended.
+//! * An integer is widened within its encoding, or a list of `u8` becomes bytes.
+//! * Adjacent fields are grouped, and keep their names. A newtype is added or removed.
+//! * A variant or a field is renamed, and an alias or a statement says so. A change of only case
+//!   and separators needs neither.
+//! * A type gets a new name, and its old one is gone.
 //!
-//! Variants at the end of one side's list are no evidence, because a rolling upgrade and a downgrade
-//! both have them. A value that uses one fails to decode. Neither is the width of a varint, because
-//! a number that is too large fails to decode too.
+//! All edits must have one direction. Otherwise `(u32, u64)` could become `(u64, u32)`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::ops::Range;
 
-use super::flattening::{Flat, Label};
-use super::graph::{Layout, Member, Primitive, Type, TypeIndex};
+use super::flattening::{FIELDS_MAX, Part, Parts, TooLarge};
+use super::graph::{Label, Layout, Member, Primitive, Type, TypeIndex};
 
 /// The renamings that a user has stated, each as the old and the new name.
 pub(super) type Renames = BTreeSet<(String, String)>;
 
-/// An error shows at most this many variants or parts of each side.
-const SHOWN_MAX: usize = 12;
+/// An edit that is not known to be harmless.
+pub(super) struct Difference {
+    place: String,
+    /// What each layout has at that place.
+    earlier: String,
+    later: String,
+    /// How to proceed if the edit is harmless after all.
+    advice: String,
+}
 
-#[derive(Clone, Copy)]
-pub(super) struct Side<'a> {
-    /// The side's name in an error.
-    pub(super) holder: &'a str,
-    pub(super) layout: &'a Layout,
-    pub(super) renames: &'a Renames,
+impl Difference {
+    fn new(place: &str, earlier: impl Into<String>, later: impl Into<String>) -> Self {
+        Self {
+            place: place.to_owned(),
+            earlier: earlier.into(),
+            later: later.into(),
+            advice: String::new(),
+        }
+    }
+
+    /// `kind` is "variant", "field" or "type". Each side has a name with its aliases.
+    fn of_names(place: &str, kind: &str, old: &[String], new: &[String]) -> Self {
+        let [earlier, later] = [old, new].map(|it| format!("the {kind} `{}`", it.join("/")));
+        let (old, new) = (&old[0], &new[0]);
+        let advice = format!(
+            ". Only if `{new}` is the old `{old}` under a new name, state that with \
+             `renamed({old:?}, {new:?})`"
+        );
+        Self {
+            advice,
+            ..Self::new(place, earlier, later)
+        }
+    }
+
+    /// `holder` has the earlier layout.
+    pub(super) fn describe(&self, holder: &str) -> String {
+        format!(
+            "a type has changed incompatibly: at `{}`, {holder} has {}, but this program has {}. \
+             Values are encoded by position, so undo the edit, and append a variant with the new \
+             form instead{}",
+            self.place, self.earlier, self.later, self.advice
+        )
+    }
 }
 
 /// Two types that are at the same place.
 struct Pair {
-    there: TypeIndex,
-    here: TypeIndex,
+    old: TypeIndex,
+    new: TypeIndex,
     place: String,
 }
 
 struct Comparison<'a> {
-    there: Side<'a>,
-    here: Side<'a>,
+    earlier: &'a Layout,
+    later: &'a Layout,
+    renames: &'a Renames,
     seen: BTreeSet<(TypeIndex, TypeIndex)>,
     open: VecDeque<Pair>,
+    fields_left: usize,
+    /// The names of types that some part has lost or gained, each with the first such place.
+    removed: BTreeMap<&'a str, String>,
+    added: BTreeMap<&'a str, String>,
 }
 
-/// Returns the description of a difference. `root` is the name of the outermost place.
-pub(super) fn compare(root: &str, there: Side<'_>, here: Side<'_>) -> Result<(), String> {
+/// `root` is the name of the outermost place, and `renames` are the later program's statements.
+pub(super) fn compare(
+    root: &str,
+    earlier: &Layout,
+    later: &Layout,
+    renames: &Renames,
+) -> Result<(), Difference> {
+    if earlier == later {
+        return Ok(());
+    }
     let mut comparison = Comparison {
-        there,
-        here,
+        earlier,
+        later,
+        renames,
         seen: BTreeSet::new(),
         open: VecDeque::new(),
+        fields_left: FIELDS_MAX,
+        removed: BTreeMap::new(),
+        added: BTreeMap::new(),
     };
-    comparison.add(there.layout.root, here.layout.root, root.to_owned());
+    comparison.add(earlier.root, later.root, root.to_owned());
     while let Some(pair) = comparison.open.pop_front() {
-        comparison.compare_pair(&pair)?;
+        comparison.compare_parts(&pair)?;
+    }
+    for (name, from) in &comparison.removed {
+        if let Some(to) = comparison.added.get(name) {
+            let (earlier, later) = (format!("the type `{name}`"), format!("it at `{to}`"));
+            let mut moved = Difference::new(from, earlier, later);
+            moved.advice = ". If these are two harmless edits, upgrade once for each".to_owned();
+            return Err(moved);
+        }
     }
     Ok(())
 }
 
 impl<'a> Comparison<'a> {
-    fn add(&mut self, there: TypeIndex, here: TypeIndex, place: String) {
-        if self.seen.insert((there, here)) {
-            self.open.push_back(Pair { there, here, place });
+    fn add(&mut self, old: TypeIndex, new: TypeIndex, place: String) {
+        if self.seen.insert((old, new)) {
+            self.open.push_back(Pair { old, new, place });
         }
     }
 
-    fn compare_pair(&mut self, pair: &Pair) -> Result<(), String> {
-        let (there, here) = (self.there.layout, self.here.layout);
-        match (there.get(pair.there), here.get(pair.here)) {
-            (Type::Enum(_, old), Type::Enum(name, new)) => {
-                self.compare_variants(&pair.place, name, old, new)
+    fn compare_parts(&mut self, Pair { old, new, place }: &Pair) -> Result<(), Difference> {
+        let (mut old, mut new) = (Parts::of(self.earlier, *old), Parts::of(self.later, *new));
+        let too_large = |TooLarge| Difference::new(place, "a type", "one too large to compare");
+        let at = |part: &Part<'_>| format!("{place}{}", part.path());
+        loop {
+            let parts = old.next_with(&mut new, &mut self.fields_left);
+            match parts.map_err(too_large)? {
+                [None, None] => return Ok(()),
+                [Some(old), None] => return Err(Difference::new(&at(&old), "a value", "none")),
+                [None, Some(new)] => return Err(Difference::new(&at(&new), "no value", "one")),
+                [Some(old), Some(new)] => {
+                    let place = at(&new);
+                    self.compare_contents(&place, old.index, new.index)?;
+                    self.compare_fields(&place, &old.labels, &new.labels)?;
+                    self.compare_type_names(&place, old, new)?;
+                }
             }
-            (Type::List(old), Type::List(new)) => self.compare_parts(
-                &format!("{}[]", pair.place),
-                Flat::of_element(there, old),
-                Flat::of_element(here, new),
-            ),
-            _ => self.compare_parts(
-                &pair.place,
-                Flat::of_type(there, pair.there),
-                Flat::of_type(here, pair.here),
-            ),
         }
+    }
+
+    fn compare_contents(
+        &mut self,
+        place: &str,
+        old: TypeIndex,
+        new: TypeIndex,
+    ) -> Result<(), Difference> {
+        let is_byte =
+            |it: &Member| *self.earlier.get(it.contents) == Type::Primitive(Primitive::U8);
+        match (self.earlier.get(old), self.later.get(new)) {
+            (Type::Unknown, _) | (_, Type::Unknown) | (Type::Any, Type::Any) => {}
+            (Type::Primitive(old), Type::Primitive(new)) if widens(*old, *new) => {}
+            (Type::List(old), Type::Primitive(Primitive::Bytes))
+                if old.len() == 1 && is_byte(&old[0]) => {}
+            (Type::List(old), Type::List(new)) if old.len() == new.len() => {
+                for (position, (before, now)) in old.iter().zip(new).enumerate() {
+                    let place = match new.len() {
+                        1 => format!("{place}[]"),
+                        _ => format!("{place}[].{position}"),
+                    };
+                    self.add(before.contents, now.contents, place);
+                }
+            }
+            (Type::Enum(_, old), Type::Enum(_, new)) => self.compare_variants(place, old, new)?,
+            (old, new) => return Err(Difference::new(place, show(old), show(new))),
+        }
+        Ok(())
     }
 
     fn compare_variants(
         &mut self,
         place: &str,
-        name: &str,
-        there: &[Member],
-        here: &[Member],
-    ) -> Result<(), String> {
-        if let Some(moved) = self.find_move(&variant_labels(there), &variant_labels(here)) {
-            let names = |variants: &[Member]| Vec::from_iter(variants.iter().map(name_of));
-            let what = format!("the variant `{}` of `{name}` has moved", moved.name);
-            let shown = [names(there), names(here)];
-            return Err(self.describe(place, &what, shown, moved.position) + &moved.advice());
-        }
-        for (old, new) in there.iter().zip(here) {
-            let place = format!("{place}.{}", name_of(new));
-            self.add(old.contents, new.contents, place);
+        old: &[Member],
+        new: &[Member],
+    ) -> Result<(), Difference> {
+        for (position, variant) in old.iter().enumerate() {
+            let [before, now] = [old, new].map(|members| Label { members, position });
+            let Some(successor) = new.get(position) else {
+                let missing = format!("the variant `{}`", before.shown());
+                return Err(Difference::new(place, missing, "none at its position"));
+            };
+            if !self.keeps_name(before, now) {
+                return Err(renamed(place, "variant", before, now));
+            }
+            let place = format!("{place}.{}", now.shown());
+            self.add(variant.contents, successor.contents, place);
         }
         Ok(())
     }
 
-    fn compare_parts(
-        &mut self,
-        place: &str,
-        there: Option<Flat<'a>>,
-        here: Option<Flat<'a>>,
-    ) -> Result<(), String> {
-        let (Some(mut there), Some(mut here)) = (there, here) else {
-            return Ok(());
-        };
-        let (old, new) = (self.there.layout, self.here.layout);
-        keep_comparable(old, &mut there, new, &mut here);
-        let shown = || [show_parts(old, &there), show_parts(new, &here)];
-        for position in 0..there.parts.len().max(here.parts.len()) {
-            let is_alike = match (there.parts.get(position), here.parts.get(position)) {
-                (Some(one), Some(other)) => {
-                    encoding(old, one.index).fits(encoding(new, other.index))
-                }
-                _ => false,
-            };
-            if !is_alike {
-                return Err(self.describe(place, "the encoding differs", shown(), position));
-            }
-        }
-        let moved = self.find_move(&there.labels, &here.labels);
-        if let Some(moved) = moved.or_else(|| Self::find_moved_path(&there, &here)) {
-            let what = format!("the field `{}` has moved", moved.name);
-            return Err(self.describe(place, &what, shown(), moved.position) + &moved.advice());
-        }
-        for (one, other) in there.parts.iter().zip(&here.parts) {
-            self.add(one.index, other.index, format!("{place}{}", other.path));
-        }
-        Ok(())
-    }
-
-    /// Finds a name that has left one position and appeared at another. A name may occur at
-    /// several, because nested structs are flattened.
-    fn find_move(&self, there: &[Label<'_>], here: &[Label<'_>]) -> Option<Move> {
-        let (old, new) = (by_name(there), by_name(here));
-        for label in there {
-            let Some(now) = new.get(label.name) else {
-                continue;
-            };
-            let before = &old[label.name];
-            let (Some(left), Some(entered)) = (find_apart(before, now), find_apart(now, before))
-            else {
-                continue;
-            };
-            if is_renamed(label.name, left, &old, &new, self.here.renames)
-                || is_renamed(label.name, entered, &new, &old, self.there.renames)
-            {
-                continue;
-            }
-            let mut successors = here.iter().filter(|it| overlap(&it.positions, left));
-            let successor = successors.find(|it| !old.contains_key(it.name));
-            return Some(Move {
-                name: label.name.to_owned(),
-                position: left.start,
-                successor: successor.map(|it| it.name.to_owned()),
-            });
-        }
-        None
-    }
-
-    /// Finds a moved field if both sides have the same paths of named fields, in different orders.
-    /// Single names do not show that if a nested struct repeats them, as in `min.min` and `max.min`.
-    fn find_moved_path(there: &Flat<'_>, here: &Flat<'_>) -> Option<Move> {
-        let [old, new] =
-            [there, here].map(|flat| Vec::from_iter(flat.parts.iter().map(|it| &*it.path)));
-        if BTreeSet::from_iter(&old) != BTreeSet::from_iter(&new) {
-            return None;
-        }
-        let is_named = |path: &str| path.split('.').all(|it| it.parse::<usize>().is_err());
-        let position = (0..old.len()).find(|at| old[*at] != new[*at] && is_named(old[*at]))?;
-        Some(Move {
-            name: old[position].trim_start_matches('.').to_owned(),
-            position,
-            successor: None,
-        })
-    }
-
-    /// `shown` has the variants or the parts of the other side, and of this one.
-    fn describe(
+    /// A part must keep its own field, and all fields around it. Grouping adds others among those.
+    fn compare_fields(
         &self,
         place: &str,
-        what: &str,
-        shown: [Vec<String>; 2],
-        position: usize,
-    ) -> String {
-        let [there, here] = shown.map(|items| excerpt(&items, position));
-        format!(
-            "a type has changed incompatibly: at `{place}`, {what}. In {}, the layout is \
-             {{{there}}}, but in {}, it is {{{here}}}. Values are encoded by position, so undo the \
-             edit, and append a new variant instead",
-            self.there.holder, self.here.holder
-        )
+        old: &[Label<'_>],
+        new: &[Label<'_>],
+    ) -> Result<(), Difference> {
+        let (mut old, mut new) = (old.iter().rev().copied(), new.iter().rev().copied());
+        let (before, now) = (
+            old.next().unwrap_or_default(),
+            new.next().unwrap_or_default(),
+        );
+        if !self.keeps_name(before, now) {
+            return Err(renamed(place, "field", before, now));
+        }
+        for before in old {
+            let nearest = new.clone().next();
+            if !new.any(|now| self.keeps_name(before, now)) {
+                return Err(match nearest {
+                    Some(now) => renamed(place, "field", before, now),
+                    None => {
+                        Difference::new(place, format!("the field `{}`", before.shown()), "none")
+                    }
+                });
+            }
+        }
+        Ok(())
     }
-}
 
-struct Move {
-    name: String,
-    /// The name's position on the other side.
-    position: usize,
-    /// A name that only this side has, at that position.
-    successor: Option<String>,
-}
-
-impl Move {
-    fn advice(&self) -> String {
-        let (old, Some(new)) = (&self.name, &self.successor) else {
-            return String::new();
+    fn keeps_name(&self, before: Label<'_>, now: Label<'_>) -> bool {
+        let (old, new) = (before.names(), now.names());
+        if old == new {
+            return true;
+        }
+        let is_shared = |name: &String| new.iter().any(|it| simplified(it) == simplified(name));
+        // This tells `Mb` from `MB`, and an alias from a new member that has taken its name.
+        let has_moved = |name: &String| {
+            !new.contains(name) && now.members.iter().any(|it| it.names.contains(name))
         };
-        format!(
-            ". Only if `{new}` is the old `{old}` under a new name, state that with \
-             `renamed({old:?}, {new:?})`"
-        )
-    }
-}
-
-/// The positions at which each name occurs.
-type Positions<'a> = BTreeMap<&'a str, Vec<Range<usize>>>;
-
-fn by_name<'a>(labels: &[Label<'a>]) -> Positions<'a> {
-    let mut positions = Positions::new();
-    for label in labels {
-        // A field without bytes has no position.
-        let ranges = positions.entry(label.name).or_default();
-        if !label.positions.is_empty() {
-            ranges.push(label.positions.clone());
+        if old.iter().any(is_shared) && !old.iter().any(has_moved) {
+            return true;
         }
+        let (old, new) = (before.names_or_position(), now.names_or_position());
+        (self.renames.iter()).any(|(from, to)| old.contains(from) && new.contains(to))
     }
-    positions
-}
 
-fn overlap(one: &Range<usize>, other: &Range<usize>) -> bool {
-    one.start.max(other.start) < one.end.min(other.end)
-}
-
-/// One of `ranges` that overlaps none of `others`.
-fn find_apart<'a>(ranges: &'a [Range<usize>], others: &[Range<usize>]) -> Option<&'a Range<usize>> {
-    (ranges.iter()).find(|range| !others.iter().any(|other| overlap(range, other)))
-}
-
-/// Whether the later program states that it has renamed what the earlier one calls `name` at
-/// `positions`. The new name must be unknown to the earlier program, so that the statement excuses
-/// no further edit.
-fn is_renamed(
-    name: &str,
-    positions: &Range<usize>,
-    earlier: &Positions<'_>,
-    later: &Positions<'_>,
-    renames: &Renames,
-) -> bool {
-    renames.iter().any(|(old, new)| {
-        let is_there = |ranges: &Vec<_>| ranges.iter().any(|it| overlap(it, positions));
-        old == name && !earlier.contains_key(&**new) && later.get(&**new).is_some_and(is_there)
-    })
-}
-
-fn variant_labels(variants: &[Member]) -> Vec<Label<'_>> {
-    let mut labels = Vec::new();
-    for (position, variant) in variants.iter().enumerate() {
-        for name in &variant.names {
-            let positions = position..position + 1;
-            labels.push(Label { name, positions });
+    /// A part may lose or gain the names of types. It may exchange one only by a renaming.
+    fn compare_type_names(
+        &mut self,
+        place: &str,
+        mut old: Part<'a>,
+        mut new: Part<'a>,
+    ) -> Result<(), Difference> {
+        let (before, now) = (self.earlier.get(old.index), self.later.get(new.index));
+        if *before == Type::Unknown || *now == Type::Unknown {
+            return Ok(());
         }
+        old.enclosing.extend(before.name());
+        new.enclosing.extend(now.name());
+        let (mut lost, mut gained) = (old.enclosing.clone(), new.enclosing.clone());
+        lost.retain(|name| !new.enclosing.contains(name));
+        gained.retain(|name| !old.enclosing.contains(name));
+        lost.retain(|name| {
+            let successor = gained.iter().position(|it| self.is_type_renamed(name, it));
+            if let Some(position) = successor {
+                gained.remove(position);
+            }
+            successor.is_none()
+        });
+        if let (Some(&old), Some(&new)) = (lost.last(), gained.last()) {
+            return Err(Difference::of_names(
+                place,
+                "type",
+                &[old.into()],
+                &[new.into()],
+            ));
+        }
+        for (names, places) in [(lost, &mut self.removed), (gained, &mut self.added)] {
+            for name in names {
+                places.entry(name).or_insert_with(|| place.to_owned());
+            }
+        }
+        Ok(())
     }
-    labels
+
+    fn is_type_renamed(&self, old: &str, new: &str) -> bool {
+        let is_evident = !self.later.has_type_called(old) && !self.earlier.has_type_called(new);
+        is_evident || self.renames.contains(&(old.to_owned(), new.to_owned()))
+    }
 }
 
-/// An unknown part may stand for any number of parts. Unless both sides have theirs at the same
-/// positions, this drops the first one and all that follows it.
-fn keep_comparable<'a>(old: &Layout, there: &mut Flat<'a>, new: &Layout, here: &mut Flat<'a>) {
-    let unknowns = |layout: &Layout, flat: &Flat<'_>| {
-        let parts = flat.parts.iter();
-        Vec::from_iter(parts.map(|part| *layout.get(part.index) == Type::Unknown))
+fn renamed(place: &str, kind: &str, before: Label<'_>, now: Label<'_>) -> Difference {
+    Difference::of_names(
+        place,
+        kind,
+        &before.names_or_position(),
+        &now.names_or_position(),
+    )
+}
+
+/// A name without what serde's `rename_all` changes.
+fn simplified(name: &str) -> String {
+    name.replace(['_', '-'], "").to_lowercase()
+}
+
+/// Integers of more than one byte are varints, whose encoding does not depend on their width.
+fn widens(old: Primitive, new: Primitive) -> bool {
+    use Primitive::{I16, I32, I64, I128, U16, U32, U64, U128};
+    let is_wider_in = |widths: [Primitive; 4]| {
+        let mut wider = widths.into_iter().skip_while(|it| *it != old);
+        wider.any(|it| it == new)
     };
-    let (one, other) = (unknowns(old, there), unknowns(new, here));
-    let first = |unknowns: &[bool]| unknowns.iter().position(|is_unknown| *is_unknown);
-    let Some(count) = first(&one).into_iter().chain(first(&other)).min() else {
-        return;
-    };
-    if one != other {
-        for flat in [there, here] {
-            flat.parts.truncate(count);
-            flat.labels.retain(|label| label.positions.end <= count);
-        }
+    old == new || is_wider_in([U16, U32, U64, U128]) || is_wider_in([I16, I32, I64, I128])
+}
+
+fn show(part: &Type) -> String {
+    match part {
+        Type::Primitive(primitive) => format!("`{primitive:?}`").to_lowercase(),
+        Type::Enum(name, _) => format!("the enum `{name}`"),
+        Type::List(element) if element.len() == 2 => "a map".to_owned(),
+        Type::List(_) => "a list".to_owned(),
+        _ => "a type that postcard cannot decode".to_owned(),
     }
-}
-
-/// How postcard encodes a part. The contents of enums and lists are compared separately.
-#[derive(Clone, Copy, PartialEq)]
-enum Encoding {
-    Unknown,
-    Fixed(Primitive),
-    Unsigned,
-    Signed,
-    Enum,
-    /// An enum whose variants have no contents, which can replace a `bool`.
-    PlainEnum,
-    List,
-    /// A list of `u8`, which can replace a string or bytes.
-    ByteList,
-    Bytes,
-}
-
-impl Encoding {
-    fn fits(self, other: Self) -> bool {
-        use Encoding::{ByteList, Bytes, Enum, Fixed, List, PlainEnum, Unknown};
-        match (self, other) {
-            (Unknown, _) | (_, Unknown) => true,
-            (Enum | PlainEnum, Enum | PlainEnum) | (List | ByteList, List | ByteList) => true,
-            (Fixed(Primitive::Bool), PlainEnum) | (PlainEnum, Fixed(Primitive::Bool)) => true,
-            (Bytes, ByteList) | (ByteList, Bytes) => true,
-            _ => self == other,
-        }
-    }
-}
-
-fn encoding(layout: &Layout, index: TypeIndex) -> Encoding {
-    use Primitive::{Bytes, Char, I16, I32, I64, I128, String, U8, U16, U32, U64, U128};
-    let has_no_parts = |variant: &Member| {
-        Flat::of_type(layout, variant.contents).is_some_and(|flat| flat.parts.is_empty())
-    };
-    match layout.get(index) {
-        Type::Unknown | Type::Struct(_) => Encoding::Unknown,
-        Type::Primitive(U16 | U32 | U64 | U128) => Encoding::Unsigned,
-        Type::Primitive(I16 | I32 | I64 | I128) => Encoding::Signed,
-        Type::Primitive(Char | String | Bytes) => Encoding::Bytes,
-        Type::Primitive(primitive) => Encoding::Fixed(*primitive),
-        Type::Enum(_, variants) if variants.iter().take(2).all(has_no_parts) => Encoding::PlainEnum,
-        Type::Enum(..) => Encoding::Enum,
-        Type::List(members) => match Flat::of_element(layout, members)
-            .map(|it| it.parts)
-            .as_deref()
-        {
-            Some([only]) if *layout.get(only.index) == Type::Primitive(U8) => Encoding::ByteList,
-            _ => Encoding::List,
-        },
-    }
-}
-
-fn name_of(member: &Member) -> String {
-    member.names.join("/")
-}
-
-fn show_parts(layout: &Layout, flat: &Flat<'_>) -> Vec<String> {
-    let mut shown = Vec::new();
-    for part in &flat.parts {
-        let kind = match layout.get(part.index) {
-            Type::Unknown | Type::Struct(_) => "unknown".to_owned(),
-            Type::Primitive(primitive) => format!("{primitive:?}").to_lowercase(),
-            Type::Enum(name, _) => name.clone(),
-            Type::List(_) => "list".to_owned(),
-        };
-        match part.path.strip_prefix('.') {
-            Some(path) => shown.push(format!("{path}: {kind}")),
-            None => shown.push(kind),
-        }
-    }
-    shown
-}
-
-/// Joins the items around `position`.
-fn excerpt(items: &[String], position: usize) -> String {
-    let begin = position.saturating_sub(SHOWN_MAX / 2).min(items.len());
-    let end = items.len().min(begin + SHOWN_MAX);
-    let before = if begin > 0 { "…, " } else { "" };
-    let after = if end < items.len() { ", …" } else { "" };
-    format!("{before}{}{after}", items[begin..end].join(", "))
 }

@@ -1,91 +1,107 @@
-//! Lists the parts of a type as postcard encodes them. A struct or a tuple adds no bytes of its own,
-//! so only its fields count.
+//! Pairs the parts of two types in the order in which postcard encodes them. A struct or a tuple
+//! adds no bytes of its own, so only its fields count.
 
-use std::ops::Range;
+use super::graph::{Label, Layout, Member, Type, TypeIndex};
 
-use super::graph::{Layout, Member, Type, TypeIndex};
-
-/// A type with more fields than this, or with structs that are nested more deeply, is unknown. Both
-/// limits stop only layouts that no real value has, such as a struct that contains itself.
-const FIELDS_MAX: usize = 1 << 16;
+/// These limits on the fields of one comparison, and on the nesting of structs, end the work on a
+/// layout that no real value has, such as a struct that contains itself.
+pub(super) const FIELDS_MAX: usize = 1 << 20;
 const DEPTH_MAX: usize = 1 << 7;
 
-/// A part that is no struct.
-pub(super) struct Part {
+/// A type within the flattened one.
+pub(super) struct Part<'a> {
     pub(super) index: TypeIndex,
-    /// The fields that lead to the part, such as `.route.from`.
-    pub(super) path: String,
-}
-
-/// A name, with the positions of the parts or of the variant that it refers to.
-pub(super) struct Label<'a> {
-    pub(super) name: &'a str,
-    pub(super) positions: Range<usize>,
-}
-
-#[derive(Default)]
-pub(super) struct Flat<'a> {
-    pub(super) parts: Vec<Part>,
+    /// The fields that lead to the part, outermost first. That of a newtype does not count.
     pub(super) labels: Vec<Label<'a>>,
-    fields: usize,
+    /// The names of the structs around the part, outermost first.
+    pub(super) enclosing: Vec<&'a str>,
+    depth: usize,
 }
 
-impl<'a> Flat<'a> {
-    /// Flattens a type. Returns `None` if it exceeds a limit.
-    pub(super) fn of_type(layout: &'a Layout, index: TypeIndex) -> Option<Self> {
-        let mut flat = Self::default();
-        flat.add_type(layout, index, "", 0)?;
-        Some(flat)
+impl Part<'_> {
+    /// The fields that lead to the part, such as `.route.from`.
+    pub(super) fn path(&self) -> String {
+        String::from_iter(self.labels.iter().map(|it| format!(".{}", it.shown())))
+    }
+}
+
+pub(super) struct TooLarge;
+
+/// The parts of a type that remain to be paired.
+pub(super) struct Parts<'a> {
+    layout: &'a Layout,
+    /// The next part is last.
+    stack: Vec<Part<'a>>,
+}
+
+impl<'a> Parts<'a> {
+    pub(super) fn of(layout: &'a Layout, index: TypeIndex) -> Self {
+        let whole = Part {
+            index,
+            labels: Vec::new(),
+            enclosing: Vec::new(),
+            depth: 0,
+        };
+        let stack = vec![whole];
+        Self { layout, stack }
     }
 
-    /// Flattens a list's element. Returns `None` if it exceeds a limit.
-    pub(super) fn of_element(layout: &'a Layout, members: &'a [Member]) -> Option<Self> {
-        let mut flat = Self::default();
-        flat.add_fields(layout, members, "", 0)?;
-        Some(flat)
-    }
-
-    fn add_type(
+    /// Takes the next part of each side. A part is a struct only opposite an unknown one, which
+    /// stands for that whole struct. Both sides therefore descend together.
+    pub(super) fn next_with(
         &mut self,
-        layout: &'a Layout,
-        index: TypeIndex,
-        path: &str,
-        depth: usize,
-    ) -> Option<()> {
-        match layout.get(index) {
-            Type::Struct(fields) => self.add_fields(layout, fields, path, depth + 1),
-            _ => {
-                let path = path.to_owned();
-                self.parts.push(Part { index, path });
-                Some(())
-            }
-        }
-    }
-
-    fn add_fields(
-        &mut self,
-        layout: &'a Layout,
-        fields: &'a [Member],
-        path: &str,
-        depth: usize,
-    ) -> Option<()> {
-        self.fields += fields.len();
-        if self.fields > FIELDS_MAX || depth > DEPTH_MAX {
-            return None;
-        }
-        for (position, field) in fields.iter().enumerate() {
-            let path = match field.names.first() {
-                Some(name) => format!("{path}.{name}"),
-                None if fields.len() > 1 => format!("{path}.{position}"),
-                None => path.to_owned(),
+        other: &mut Self,
+        fields_left: &mut usize,
+    ) -> Result<[Option<Part<'a>>; 2], TooLarge> {
+        loop {
+            let heads = [self.head(), other.head()];
+            let fields = heads.map(|head| head.and_then(Type::fields));
+            let opens = match fields.map(|fields| fields.is_some_and(is_newtype)) {
+                [false, false] if heads.contains(&Some(&Type::Unknown)) => [false, false],
+                [false, false] => fields.map(|fields| fields.is_some()),
+                newtypes => newtypes,
             };
-            let begin = self.parts.len();
-            self.add_type(layout, field.contents, &path, depth)?;
-            for name in &field.names {
-                let positions = begin..self.parts.len();
-                self.labels.push(Label { name, positions });
+            if opens == [false, false] {
+                return Ok([self.stack.pop(), other.stack.pop()]);
+            }
+            for (side, opens) in [&mut *self, &mut *other].into_iter().zip(opens) {
+                if opens {
+                    side.open(fields_left)?;
+                }
             }
         }
-        Some(())
     }
+
+    fn head(&self) -> Option<&'a Type> {
+        self.stack.last().map(|part| self.layout.get(part.index))
+    }
+
+    /// Replaces the next part, which is a struct, by its fields.
+    fn open(&mut self, fields_left: &mut usize) -> Result<(), TooLarge> {
+        let mut outer = self.stack.pop().expect("a struct is next");
+        let opened = self.layout.get(outer.index);
+        let members = opened.fields().expect("a struct is next");
+        *fields_left = fields_left.checked_sub(members.len()).ok_or(TooLarge)?;
+        if outer.depth == DEPTH_MAX {
+            return Err(TooLarge);
+        }
+        outer.enclosing.extend(opened.name());
+        for (position, field) in members.iter().enumerate().rev() {
+            let mut labels = outer.labels.clone();
+            if !is_newtype(members) {
+                labels.push(Label { members, position });
+            }
+            self.stack.push(Part {
+                index: field.contents,
+                labels,
+                enclosing: outer.enclosing.clone(),
+                depth: outer.depth + 1,
+            });
+        }
+        Ok(())
+    }
+}
+
+fn is_newtype(fields: &[Member]) -> bool {
+    matches!(fields, [only] if only.names.is_empty())
 }

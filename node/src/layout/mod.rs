@@ -1,7 +1,7 @@
 //! Detects edits of a user's types that would change what encoded values mean.
 //!
-//! Postcard encodes by position. A type's *layout* has the names of its variants and fields, and
-//! the kind of each primitive value. A program reads its layouts from `Deserialize` alone, and
+//! Postcard encodes by position. A type's *layout* has the names of its types, variants and fields,
+//! and the kind of each primitive value. A program reads its layouts from `Deserialize` alone, and
 //! compares them with those of its store and of each node that it dials. This module is public only
 //! for tests, and may change in any release.
 
@@ -11,15 +11,16 @@ mod graph;
 mod probe;
 mod reading;
 mod trial;
+mod types;
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use comparison::{Renames, Side};
+use comparison::{Renames, compare};
 use graph::Layout;
+pub use types::Types;
 
 /// What an application uses a type for. The encoding is stored and sent, so it must not change.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -62,16 +63,6 @@ pub struct Layouts {
 }
 
 impl Layouts {
-    /// Reads the layout of `T`.
-    pub fn add<T: DeserializeOwned>(&mut self, role: Role) {
-        self.by_role.insert(role, reading::read(probe::run::<T>));
-    }
-
-    /// Notes the user's word that the variant or field which was called `old` is now called `new`.
-    pub fn note_rename(&mut self, old: &str, new: &str) {
-        self.renames.insert((old.to_owned(), new.to_owned()));
-    }
-
     /// The layouts of the values that cross a boundary.
     pub(crate) fn at(&self, boundary: Boundary) -> Self {
         let mut crossing = self.clone();
@@ -79,26 +70,30 @@ impl Layouts {
         crossing
     }
 
+    /// What the programs of 0.2.0 can decode.
+    #[must_use]
+    pub fn in_version_1(mut self) -> Self {
+        for layout in self.by_role.values_mut() {
+            layout.reduce_to_version_1();
+        }
+        self
+    }
+
     /// Checks that each value which crosses a boundary means the same on both sides. `other` has the
-    /// layouts of `holder`, such as "the store". The error names the first difference.
+    /// layouts of `holder`, such as "the store". Either side may be the later program. The error
+    /// names the first difference, and takes this program for the later one.
     pub fn check(&self, other: &Self, holder: &str) -> Result<(), String> {
-        for (role, layout) in &self.by_role {
-            let Some(other_layout) = other.by_role.get(role) else {
+        for (role, here) in &self.by_role {
+            let Some(there) = other.by_role.get(role) else {
                 continue;
             };
-            let here = Side {
-                holder: "this program",
-                layout,
-                renames: &self.renames,
-            };
-            let there = Side {
-                holder,
-                layout: other_layout,
-                renames: &other.renames,
-            };
-            // The other side's names come from a disk or from the network.
-            comparison::compare(&role.to_string(), there, here)
-                .map_err(|text| text.replace(char::is_control, " "))?;
+            let root = role.to_string();
+            if let Err(difference) = compare(&root, there, here, &self.renames)
+                && compare(&root, here, there, &other.renames).is_err()
+            {
+                // The other side's names come from a disk or from the network.
+                return Err(difference.describe(holder).replace(char::is_control, " "));
+            }
         }
         Ok(())
     }

@@ -10,32 +10,41 @@ use serde::de::{self, DeserializeOwned, DeserializeSeed, Deserializer, Visitor};
 use super::graph::Primitive;
 use super::trial::{Answer, Finding, Goal, Kind, Names, Request, Step, Trial, stop};
 
-/// Samples for numbers, dates, URLs and addresses that are encoded as text.
-const TEXTS: [&str; 5] = [
+/// Samples for numbers, URLs, addresses and the types of `chrono` and `uuid` that are encoded as
+/// text. Those of `time` accept the samples for numbers.
+const TEXTS: [&str; 13] = [
     "1",
     "2000-01-01T00:00:00Z",
     "2000-01-01",
     "https://example.org",
     "name@example.org",
+    "2000-01-01T00:00:00",
+    "00:00:00",
+    "Monday",
+    "January",
+    "01010101-0101-0101-0101-010101010101",
+    "01010101010101010101010101010101",
+    "{01010101-0101-0101-0101-010101010101}",
+    "urn:uuid:01010101-0101-0101-0101-010101010101",
 ];
 /// Samples for UUIDs, hashes and keys.
 const BYTES: [&[u8]; 4] = [&[1; 16], &[1; 32], &[1; 20], &[1; 64]];
 
 /// Runs a trial on the type `T`.
-pub(super) fn run<T: DeserializeOwned>(trial: &mut Trial, path: &[Step]) {
+pub(super) fn run<T: DeserializeOwned>(trial: &mut Trial<'_>, path: &[Step]) {
     let goal = Goal::Follow(path);
     // A trial has only its finding, because it stops before the value is complete.
     let _ = T::deserialize(Probe { trial, goal });
 }
 
-struct Probe<'a> {
-    trial: &'a mut Trial,
+struct Probe<'a, 'de> {
+    trial: &'a mut Trial<'de>,
     goal: Goal<'a>,
 }
 
-impl<'a> Probe<'a> {
+impl<'a, 'de> Probe<'a, 'de> {
     /// Handles a request whose visitor has the type `V`.
-    fn enter<V>(self, kind: Kind) -> Result<Members<'a>, Error> {
+    fn enter<V>(self, kind: Kind) -> Result<Members<'a, 'de>, Error> {
         let visitor = typeid::of::<V>();
         let Answer { step, goal } = self.trial.answer(self.goal, Request { kind, visitor })?;
         Ok(Members {
@@ -48,16 +57,16 @@ impl<'a> Probe<'a> {
 }
 
 /// The members of a type, of which `step` selects one.
-struct Members<'a> {
-    trial: &'a mut Trial,
+struct Members<'a, 'de> {
+    trial: &'a mut Trial<'de>,
     step: Option<Step>,
     goal: Goal<'a>,
     /// The number of elements that the visitor may still take.
     left: usize,
 }
 
-impl<'a> Members<'a> {
-    fn into_probe(self) -> Probe<'a> {
+impl<'a, 'de> Members<'a, 'de> {
+    fn into_probe(self) -> Probe<'a, 'de> {
         Probe {
             trial: self.trial,
             goal: self.goal,
@@ -74,25 +83,40 @@ impl<'a> Members<'a> {
         self
     }
 
-    fn next<'de, S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, Error> {
+    fn next<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, Error> {
         let Some(left) = self.left.checked_sub(1) else {
             return Ok(None);
         };
         self.left = left;
-        let mut goal = self.goal;
-        if self.step.is_some() && left > 0 {
-            if cfg!(panic = "abort") && may_run_users_code(type_name::<S::Value>()) {
-                return stop();
-            }
-            goal = Goal::Fill(0);
-        }
         let trial = &mut *self.trial;
-        seed.deserialize(Probe { trial, goal }).map(Some)
+        let goal = match self.goal {
+            Goal::Follow(_) if left > 0 => Goal::Fill(0),
+            goal => goal,
+        };
+        let is_before_end = left == 1 && matches!(self.goal, Goal::Follow([]));
+        if is_before_end {
+            trial.rejecting = Some(type_name::<S::Value>());
+        }
+        let sample = match goal {
+            Goal::Follow(_) => None,
+            Goal::Fill(_) => trial.given_sample(typeid::of::<S::Value>()),
+        };
+        let value = match sample {
+            Some(bytes) => {
+                let decoded = seed.deserialize(&mut postcard::Deserializer::from_bytes(bytes));
+                decoded.or_else(|_| stop())?
+            }
+            None => seed.deserialize(Probe { trial, goal })?,
+        };
+        if is_before_end {
+            self.trial.rejecting = None;
+        }
+        Ok(Some(value))
     }
 
     /// Ends the trial with the identity of a name. Serde derives an enum for the names of a type,
     /// with one variant for each member. Any larger value was written by hand.
-    fn identify<'de, S: DeserializeSeed<'de>, T>(
+    fn identify<S: DeserializeSeed<'de>, T>(
         &mut self,
         seed: S,
         name: &'static str,
@@ -105,11 +129,6 @@ impl<'a> Members<'a> {
     }
 }
 
-/// A user's code may panic on a filler, which a program with `panic = "abort"` would not survive.
-fn may_run_users_code(type_name: &str) -> bool {
-    type_name.contains("::") && type_name != std::any::type_name::<String>()
-}
-
 macro_rules! primitives {
     ($($method:ident: $primitive:ident, $visit:ident($samples:expr);)+) => {$(
         fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
@@ -119,7 +138,7 @@ macro_rules! primitives {
     )+};
 }
 
-impl<'de> Deserializer<'de> for Probe<'_> {
+impl<'de> Deserializer<'de> for Probe<'_, 'de> {
     type Error = Error;
 
     primitives! {
@@ -155,24 +174,24 @@ impl<'de> Deserializer<'de> for Probe<'_> {
     }
 
     fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        self.enter::<V>(Kind::Tuple(0))?;
-        visitor.visit_unit()
+        self.deserialize_unit_struct("", visitor)
     }
 
     fn deserialize_unit_struct<V: Visitor<'de>>(
         self,
-        _: &'static str,
+        name: &'static str,
         visitor: V,
     ) -> Result<V::Value, Error> {
-        self.deserialize_unit(visitor)
+        self.enter::<V>(Kind::Tuple(name, 0))?;
+        visitor.visit_unit()
     }
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(
         self,
-        _: &'static str,
+        name: &'static str,
         visitor: V,
     ) -> Result<V::Value, Error> {
-        visitor.visit_newtype_struct(self.enter::<V>(Kind::Tuple(1))?.into_probe())
+        visitor.visit_newtype_struct(self.enter::<V>(Kind::Tuple(name, 1))?.into_probe())
     }
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
@@ -201,25 +220,26 @@ impl<'de> Deserializer<'de> for Probe<'_> {
         count: usize,
         visitor: V,
     ) -> Result<V::Value, Error> {
-        visitor.visit_seq(self.enter::<V>(Kind::Tuple(count))?.with_elements(count))
+        self.deserialize_tuple_struct("", count, visitor)
     }
 
     fn deserialize_tuple_struct<V: Visitor<'de>>(
         self,
-        _: &'static str,
+        name: &'static str,
         count: usize,
         visitor: V,
     ) -> Result<V::Value, Error> {
-        self.deserialize_tuple(count, visitor)
+        let members = self.enter::<V>(Kind::Tuple(name, count))?;
+        visitor.visit_seq(members.with_elements(count))
     }
 
     fn deserialize_struct<V: Visitor<'de>>(
         self,
-        _: &'static str,
+        name: &'static str,
         fields: Names,
         visitor: V,
     ) -> Result<V::Value, Error> {
-        let members = self.enter::<V>(Kind::Struct(fields))?;
+        let members = self.enter::<V>(Kind::Struct(name, fields))?;
         let members = members.with_elements(fields.len());
         match members.step {
             Some(Step::Field(_) | Step::Identify(_)) => visitor.visit_map(members),
@@ -241,7 +261,7 @@ impl<'de> Deserializer<'de> for Probe<'_> {
     }
 }
 
-impl<'de> de::SeqAccess<'de> for Members<'_> {
+impl<'de> de::SeqAccess<'de> for Members<'_, 'de> {
     type Error = Error;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(
@@ -252,7 +272,7 @@ impl<'de> de::SeqAccess<'de> for Members<'_> {
     }
 }
 
-impl<'de> de::MapAccess<'de> for Members<'_> {
+impl<'de> de::MapAccess<'de> for Members<'_, 'de> {
     type Error = Error;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(
@@ -274,14 +294,14 @@ impl<'de> de::MapAccess<'de> for Members<'_> {
     }
 }
 
-impl<'de, 'a> de::EnumAccess<'de> for Members<'a> {
+impl<'de, 'a> de::EnumAccess<'de> for Members<'a, 'de> {
     type Error = Error;
-    type Variant = Probe<'a>;
+    type Variant = Probe<'a, 'de>;
 
     fn variant_seed<S: DeserializeSeed<'de>>(
         mut self,
         seed: S,
-    ) -> Result<(S::Value, Probe<'a>), Error> {
+    ) -> Result<(S::Value, Probe<'a, 'de>), Error> {
         match self.step {
             Some(Step::Identify(name)) => self.identify(seed, name),
             Some(Step::Position(position)) => {
@@ -293,11 +313,11 @@ impl<'de, 'a> de::EnumAccess<'de> for Members<'a> {
     }
 }
 
-impl<'de> de::VariantAccess<'de> for Probe<'_> {
+impl<'de> de::VariantAccess<'de> for Probe<'_, 'de> {
     type Error = Error;
 
     fn unit_variant(self) -> Result<(), Error> {
-        self.enter::<()>(Kind::Tuple(0)).map(drop)
+        self.enter::<()>(Kind::Tuple("", 0)).map(drop)
     }
 
     fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, Error> {

@@ -2,7 +2,7 @@
 //!
 //! A struct's field is reached by its name. A tuple's field is reached only after the earlier ones
 //! have got values, which are called *fillers*. A type may reject a filler, so each has several
-//! samples, and a failed trial is repeated with other ones.
+//! samples, and a failed trial is repeated with other ones. The user can add samples.
 
 use std::any::TypeId;
 
@@ -21,10 +21,18 @@ pub(super) enum Kind {
     Option,
     List,
     Map,
-    Tuple(usize),
+    /// This and the following kinds begin with the name of the type, which may be empty.
+    Tuple(&'static str, usize),
     /// The names include aliases, so there may be fewer fields or variants.
-    Struct(Names),
+    Struct(&'static str, Names),
     Enum(&'static str, Names),
+}
+
+/// A value that the user has given, as postcard encodes it.
+#[derive(Clone, Debug)]
+pub(super) struct Sample {
+    pub(super) of_type: TypeId,
+    pub(super) bytes: Vec<u8>,
 }
 
 /// A request, with the type of its visitor. Equal requests are for the same type.
@@ -75,8 +83,12 @@ struct Choice {
 }
 
 #[derive(Default)]
-pub(super) struct Trial {
+pub(super) struct Trial<'de> {
     pub(super) finding: Option<Finding>,
+    /// The type directly before the end of the path, if it has accepted no filler. Only errors show
+    /// this name, because it differs between compilers.
+    pub(super) rejecting: Option<&'static str>,
+    given: &'de [Sample],
     /// The samples that the fillers have chosen, in order.
     choices: Vec<Choice>,
     next_choice: usize,
@@ -89,7 +101,14 @@ pub(super) fn stop<T>() -> Result<T, Error> {
     Err(de::Error::custom(""))
 }
 
-impl Trial {
+impl<'de> Trial<'de> {
+    pub(super) fn new(given: &'de [Sample]) -> Self {
+        Self {
+            given,
+            ..Self::default()
+        }
+    }
+
     /// Fails at the end of the path, and in a filler that would contain itself.
     pub(super) fn answer<'a>(
         &mut self,
@@ -133,6 +152,17 @@ impl Trial {
 
     pub(super) fn sample<T: Copy>(&mut self, samples: &[T]) -> T {
         samples[self.choose(samples.len()) % samples.len()]
+    }
+
+    /// Chooses one of the user's samples for a filler, or none. A sample of another type is the
+    /// last resort. It suits a wrapper with the same encoding, such as a `Box`.
+    pub(super) fn given_sample(&mut self, filler: TypeId) -> Option<&'de [u8]> {
+        let given = self.given;
+        let sample = match given.iter().find(|it| it.of_type == filler) {
+            Some(sample) => sample,
+            None => given.get(self.choose(given.len() + 1).checked_sub(1)?)?,
+        };
+        Some(&sample.bytes)
     }
 
     /// Prepares a repetition, in which the last choice that has an alternative takes it. Returns

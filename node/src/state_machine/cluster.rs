@@ -8,6 +8,7 @@ use derive_where::derive_where;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replicated_log::StateMachine;
 use quorate::roster::{Address, Roster};
+use serde::Serialize;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -18,7 +19,7 @@ use super::node::Node;
 use super::settings::{Certificates, Settings};
 use super::start::{Launch, Run, run_multi_paxos, run_raft};
 use crate::deployment::{Error, parse_addresses};
-use crate::layout::{Layouts, Role};
+use crate::layout::{Role, Types};
 use crate::schema::{Schema, Version};
 use crate::tls::{Files, Tls};
 
@@ -67,13 +68,13 @@ impl<M: StateMachine> Cluster<M> {
                 "a cluster needs 1 to {max} addresses, not {count}"
             )));
         }
-        let mut layouts = Layouts::default();
-        layouts.add::<M::Command>(Role::Command);
-        layouts.add::<M::Query>(Role::Query);
-        layouts.add::<M::Reply>(Role::Reply);
-        layouts.add::<M::Chunk>(Role::Chunk);
+        let mut types = Types::default();
+        types.add::<M::Command>(Role::Command);
+        types.add::<M::Query>(Role::Query);
+        types.add::<M::Reply>(Role::Reply);
+        types.add::<M::Chunk>(Role::Chunk);
         Ok(Self {
-            settings: Settings::new(name, protocol, addresses, Schema::new(layouts)),
+            settings: Settings::new(name, protocol, addresses, Schema::new(types)),
             run,
             machine: PhantomData,
         })
@@ -88,13 +89,29 @@ impl<M: StateMachine> Cluster<M> {
         self
     }
 
-    /// States that the variant or field which was called `old` is now called `new`.
+    /// States that the variant, field or type which was called `old` is now called `new`, and has
+    /// kept its meaning. A field of a tuple is called by its position, such as `"0"`.
     ///
-    /// Stores, peers and clients refuse a type in which a name has moved to another position. A
-    /// renaming looks like that only if the old name is used again, as when `Put` becomes `PutV1`
-    /// and a new `Put` is appended. This excuses no other change.
+    /// Stores, peers and clients refuse a new name for a variant or a field, unless this or serde's
+    /// `alias` states the renaming. The statement excuses no other change.
     pub fn renamed(mut self, old: &str, new: &str) -> Self {
-        self.settings.schema.note_rename(old, new);
+        self.settings.schema.types_mut().note_rename(old, new);
+        self
+    }
+
+    /// Gives a valid value of a type whose `Deserialize` rejects most values. The program needs one
+    /// to read the layout of what follows that type in a tuple, or of the values of a map with such
+    /// keys. [`Error::UnreadableType`] names the type.
+    pub fn sample<T: Serialize + 'static>(mut self, value: &T) -> Self {
+        self.settings.schema.types_mut().add_sample(value);
+        self
+    }
+
+    /// Lets the program start although it cannot read the layout at `place`, which
+    /// [`Error::UnreadableType`] names. **An edit of that part, or of a later field of its tuple,
+    /// can then silently change stored values.** A part that can be read is always compared.
+    pub fn unchecked(mut self, place: &str) -> Self {
+        self.settings.schema.types_mut().note_unchecked(place);
         self
     }
 
@@ -179,6 +196,7 @@ impl<M: StateMachine> Cluster<M> {
     /// * The store is missing, damaged or in use, or belongs to another node or to a `Deployment`.
     /// * This program cannot read the records, or has incompatible types or an incompatible
     ///   [version](Self::version).
+    /// * A type needs a [sample](Self::sample).
     pub async fn start(
         &self,
         node: ProcessId,
@@ -210,8 +228,9 @@ impl<M: StateMachine> Cluster<M> {
     ///
     /// # Errors
     ///
-    /// If the TLS files are unusable.
+    /// If the TLS files are unusable, or a type needs a [sample](Self::sample).
     pub fn client(&self) -> Result<Client<M>, Error> {
+        self.settings.check_types()?;
         let mut tls = None;
         if let Some(Certificates { directory, client }) = &self.settings.certificates {
             let files = Files::of_client(directory, client);

@@ -65,9 +65,14 @@ impl Settings {
         } else if self.sessions_max == 0 {
             "`sessions_max` must not be 0"
         } else {
-            return Ok(());
+            return self.check_types();
         };
         Err(Error::Setting(why.to_owned()))
+    }
+
+    pub(super) fn check_types(&self) -> Result<(), Error> {
+        let checked = self.schema.types.check_readable();
+        checked.map_err(Error::UnreadableType)
     }
 
     pub(super) fn stores<'a>(&'a self, root: &'a Path) -> Stores<'a> {

@@ -4,14 +4,19 @@
 //! its own. A program that states no version need not announce any, and has version 0.
 //!
 //! The listener also sends its layouts, to a client that requests them and to a peer that has offered
-//! [`LAYOUTS`](super::control::LAYOUTS). The dialling side compares them before it sends a value.
-//! A node without layouts shows that in its hello or its offer.
+//! [`LAYOUTS`]. The dialling side compares them before it sends a value.
+//! A node without layouts shows that in its hello or its offer. Programs of 0.2.0 get version 1
+//! of the layouts, because they cannot decode version 2.
 
 use super::connection::within;
+use super::control::LAYOUTS;
 use super::{Connection, Error, Receiver, Sender, TransportSettings};
-use crate::compatibility::LAYOUTS_REQUEST;
+use crate::compatibility::{LAYOUTS_1_REQUEST, LAYOUTS_2_REQUEST};
 use crate::layout::{Boundary, Layouts};
 use crate::schema::{Schema, Version};
+
+/// The first level at which a peer decodes version 2 of the layouts.
+const LAYOUTS_2: u16 = 5;
 
 fn compare(own: &Version, other: &Version) -> Result<(), Error> {
     if !own.agrees_with(other) {
@@ -35,11 +40,15 @@ pub(super) async fn check_listener(
         return Ok(());
     }
     let Connection {
-        receiver, sender, ..
+        hello,
+        receiver,
+        sender,
     } = connection;
     sender.announce(&own.version).await?;
-    if has_layouts {
-        sender.signal(LAYOUTS_REQUEST).await?;
+    if hello.has_layouts_2() {
+        sender.signal(LAYOUTS_2_REQUEST).await?;
+    } else if has_layouts {
+        sender.signal(LAYOUTS_1_REQUEST).await?;
     }
     let other = within(settings.hello_timeout, receiver.announcement()).await?;
     compare(&own.version, &other.ok_or(Error::Foreign)?)?;
@@ -56,8 +65,24 @@ pub(super) async fn check_layouts(
     own: &Schema,
 ) -> Result<(), Error> {
     let other = within(settings.hello_timeout, receiver.next::<Layouts>()).await?;
-    let checked = own.layouts.check(&other.ok_or(Error::Closed)?, "that node");
+    let other = other.ok_or(Error::Closed)?;
+    let checked = own.types.layouts().check(&other, "that node");
     checked.map_err(Error::OtherLayout)
+}
+
+/// Sends the layouts to a peer that has offered `level`, if it expects them.
+pub(super) async fn send_layouts(
+    sender: &mut Sender,
+    own: &Schema,
+    level: u16,
+) -> Result<(), Error> {
+    let layouts = own.types.layouts().at(Boundary::Peer);
+    if level >= LAYOUTS_2 {
+        sender.send(&layouts).await?;
+    } else if level >= LAYOUTS {
+        sender.send(&layouts.in_version_1()).await?;
+    }
+    Ok(())
 }
 
 /// Checks the dialling side's version, before its first message or request is read.
@@ -82,8 +107,14 @@ pub(super) async fn respond_to_client(
 ) -> Result<(), Error> {
     let compared = respond(receiver, sender, &own.version).await;
     let is_connected = matches!(compared, Ok(()) | Err(Error::OtherApplication { .. }));
-    if is_connected && receiver.has_signal(LAYOUTS_REQUEST).await? {
-        sender.send(&own.layouts.at(Boundary::Client)).await?;
+    if !is_connected {
+        return compared;
+    }
+    let layouts = || own.types.layouts().at(Boundary::Client);
+    if receiver.has_signal(LAYOUTS_2_REQUEST).await? {
+        sender.send(&layouts()).await?;
+    } else if receiver.has_signal(LAYOUTS_1_REQUEST).await? {
+        sender.send(&layouts().in_version_1()).await?;
     }
     compared
 }

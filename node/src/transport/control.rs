@@ -11,7 +11,7 @@ use super::{Error, frame};
 use crate::compatibility::CONTROL;
 
 /// This release's level.
-pub(super) const LEVEL: u16 = 4;
+pub(super) const LEVEL: u16 = 5;
 /// The lowest level that a peer may have.
 pub(super) const LEVEL_MIN: u16 = 3;
 /// The first level at which a listener with a user's values sends its layouts after its offer.

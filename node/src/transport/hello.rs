@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Error, frame};
 use crate::compatibility::{
-    HAS_LAYOUTS, HAS_ROSTERS, HAS_VIEWS, NAME, SHRINKING, SLOW_DISK, VERSION,
+    HAS_LAYOUTS, HAS_LAYOUTS_2, HAS_ROSTERS, HAS_VIEWS, NAME, SHRINKING, SLOW_DISK, VERSION,
 };
 use crate::environment::roster_rules;
 use crate::storage::DiskDelay;
@@ -122,15 +122,20 @@ impl Hello {
         self.disks.contains_key(&HAS_VIEWS)
     }
 
-    /// Adds a dummy entry to `disks` to tell clients that they can request this node's layouts.
+    /// Adds dummy entries to `disks` to tell clients that they can request this node's layouts.
     pub(super) fn with_layouts(mut self) -> Self {
-        self.disks
-            .insert(HAS_LAYOUTS, Incarnation::new(String::new()));
+        for id in [HAS_LAYOUTS, HAS_LAYOUTS_2] {
+            self.disks.insert(id, Incarnation::new(String::new()));
+        }
         self
     }
 
     pub(super) fn has_layouts(&self) -> bool {
         self.disks.contains_key(&HAS_LAYOUTS)
+    }
+
+    pub(super) fn has_layouts_2(&self) -> bool {
+        self.disks.contains_key(&HAS_LAYOUTS_2)
     }
 
     pub(super) fn with_disk_delay(mut self, delay: Option<DiskDelay>) -> Self {

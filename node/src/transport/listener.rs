@@ -17,7 +17,7 @@ use tokio::task::yield_now;
 use tokio_util::sync::CancellationToken;
 
 use super::connection::{Frame, within};
-use super::control::{Control, LAYOUTS, LEVEL};
+use super::control::{Control, LEVEL};
 use super::inboxes::Delivery;
 use super::long_frames::LongFrames;
 use super::outbox::ClientSlot;
@@ -34,7 +34,6 @@ use crate::environment::{
     Accept, Listener, Stream, Tunable, bind_tcp, elapsed, look_up, now, rarely, simulator, sleep,
     spawn,
 };
-use crate::layout::Boundary;
 use crate::network_error::UNRELATED_STORES;
 use crate::tls::Principal;
 use quorate::protocol::ProcessId;
@@ -490,9 +489,7 @@ impl Reception {
         sender.control(Control::Offer(LEVEL)).await?;
         if let Some(schema) = &self.checks.features.application {
             receiver.long_frames = Some(self.long_frames.clone());
-            if level >= LAYOUTS {
-                sender.send(&schema.layouts.at(Boundary::Peer)).await?;
-            }
+            application::send_layouts(sender, schema, level).await?;
         }
         let read = receiver.meter();
         let send_receipts = async {

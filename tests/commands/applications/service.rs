@@ -14,13 +14,13 @@ use crate::simulated_machine::journal::{Append, Journal};
 use crate::upgrade::build_old;
 
 /// [`fill`] wrote the fixtures. Those that name a release had its libraries.
-const FIXTURES: [&str; 4] = [
+const FIXTURES: [&str; 5] = [
     "state-machine-1",
     "state-machine-a4e64bba",
     "state-machine-5142b860",
-    WITH_LAYOUTS,
+    "state-machine-layouts-1",
+    "state-machine-layouts-2",
 ];
-const WITH_LAYOUTS: &str = "state-machine-layouts-1";
 const LOGS: [&str; 2] = ["raft", "multi-paxos"];
 const NODE: ProcessId = ProcessId(0);
 const VERSION: u32 = 7;
@@ -116,15 +116,44 @@ async fn each_fixture_of_the_service_is_refused_by_other_versions() {
 
 #[tokio::test]
 async fn stored_layouts_refuse_another_machine_and_a_store_without_them_adopts_the_first() {
-    for (fixture, log) in iproduct!(["state-machine-5142b860", WITH_LAYOUTS], LOGS) {
+    let without_layouts = "state-machine-5142b860";
+    let fixtures = [
+        without_layouts,
+        "state-machine-layouts-1",
+        "state-machine-layouts-2",
+    ];
+    for (fixture, log) in iproduct!(fixtures, LOGS) {
         let unpacked = unpack(fixture);
         let directory = unpacked.path().join(log);
-        if fixture != WITH_LAYOUTS {
+        if fixture == without_layouts {
             check(describe(log).version(VERSION, []), &directory).await;
         }
         let other = describe_with::<trees::Forest>(log).version(VERSION, []);
         let error = other.start(NODE, directory).await.unwrap_err().to_string();
-        error.assert_contains("In the store, the layout is {id: u64, text: string}");
+        error.assert_contains("the store has `u64`, but this program has the enum `Tree`");
+    }
+}
+
+/// That release's `trees LOG ADDRESS fill LOG` wrote the fixture.
+#[tokio::test]
+async fn a_store_of_8390e480_opens_whole_and_only_for_its_own_types() {
+    for log in LOGS {
+        let fixture = unpack("trees-8390e480");
+        let (directory, address) = (fixture.path().join(log), free_addresses(1).join(","));
+        let other = match log {
+            "raft" => Cluster::<Journal>::raft("trees", [&address]),
+            _ => Cluster::multi_paxos("trees", [&address]),
+        };
+        let error = other.unwrap().start(NODE, &directory).await.unwrap_err();
+        error
+            .to_string()
+            .assert_contains("the store has the enum `Tree`");
+        let node = trees::describe(log, &address)
+            .start(NODE, directory)
+            .await
+            .unwrap();
+        assert_eq!(node.client().execute(&trees::Tree::Leaf).await, Ok(4));
+        node.shutdown().await.unwrap();
     }
 }
 
@@ -132,17 +161,17 @@ async fn stored_layouts_refuse_another_machine_and_a_store_without_them_adopts_t
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
 async fn a_service_of_a4e64bba_with_a_deeply_nested_command_is_upgraded_one_node_at_a_time() {
     // This is beyond today's limit.
-    upgrade_trees("a4e64bba", "3200").await;
+    upgrade_trees("a4e64bba", "3200", false).await;
 }
 
 #[tokio::test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
-async fn a_service_of_5142b860_is_upgraded_one_node_at_a_time() {
-    upgrade_trees("5142b860", "3000").await;
+async fn a_service_of_8390e480_is_upgraded_and_downgraded_one_node_at_a_time() {
+    upgrade_trees("8390e480", "3000", true).await;
 }
 
 /// The release commits a tree with this many branches before the upgrade.
-async fn upgrade_trees(commit: &str, branches: &str) {
+async fn upgrade_trees(commit: &str, branches: &str, downgrades: bool) {
     let program = build_old(&[commit, "tests/commands/applications/trees.rs"]);
     for log in LOGS {
         let (addresses, directory) = (free_addresses(3).join(","), directory());
@@ -167,5 +196,17 @@ async fn upgrade_trees(commit: &str, branches: &str) {
         let (status, text) = status_and_text(&mut old(&["plant", "3200"]));
         assert!(status != 0 && text.contains("3072 levels"), "{text}");
         assert_eq!(client.query(&()).await, Ok(count));
+        if !downgrades {
+            continue;
+        }
+        let mut old_nodes = Vec::new();
+        for (node, new_node) in ["0", "1", "2"].into_iter().zip(new_nodes) {
+            new_node.shutdown().await.unwrap();
+            count += 1;
+            assert_eq!(plant_with_old_client("0").trim(), count.to_string());
+            old_nodes.push(serve(node));
+            count += 1;
+            assert_eq!(client.execute(&trees::Tree::Leaf).await, Ok(count));
+        }
     }
 }

@@ -2,7 +2,8 @@
 //! builds it as a program with the libraries of a release. It therefore uses only released items.
 //!
 //! Usage: `trees raft|multi-paxos ADDRESS,ADDRESS,ADDRESS COMMAND`, with one of the commands
-//! `create DIRECTORY`, `serve DIRECTORY NODE` and `plant BRANCHES`.
+//! `create DIRECTORY`, `serve DIRECTORY NODE`, `plant BRANCHES` and, with one address,
+//! `fill DIRECTORY`.
 
 use std::time::Duration;
 
@@ -13,7 +14,11 @@ use serde::{Deserialize, Serialize};
 pub(crate) enum Tree {
     Leaf,
     Branch(Box<Tree>),
+    Labelled { label: Label, is_alive: bool },
 }
+
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+pub(crate) struct Label(String);
 
 /// Replies with the number of its trees.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
@@ -51,9 +56,26 @@ pub(crate) fn describe(log: &str, addresses: &str) -> Cluster<Forest> {
     cluster.unwrap().timeout(Duration::from_secs(60))
 }
 
+/// Creates a store with one tree in a snapshot, and two in the log.
+async fn fill(cluster: Cluster<Forest>, directory: &str) {
+    let cluster = cluster.snapshot_bytes(10_000);
+    cluster.create(directory).unwrap();
+    let node = cluster.start(ProcessId(0), directory).await.unwrap();
+    let labelled = |length| Tree::Labelled {
+        label: Label("x".repeat(length)),
+        is_alive: true,
+    };
+    node.client().execute(&labelled(20_000)).await.unwrap();
+    while node.client().status(ProcessId(0)).await.unwrap().snapshot == 0 {}
+    node.client().execute(&labelled(1)).await.unwrap();
+    node.client().execute(&Tree::Leaf).await.unwrap();
+    node.shutdown().await.unwrap();
+}
+
 async fn run(cluster: Cluster<Forest>, command: &[&str]) {
     match command {
         ["create", directory] => cluster.create(directory).unwrap(),
+        ["fill", directory] => fill(cluster, directory).await,
         ["serve", directory, node] => {
             let node = cluster.start(ProcessId(node.parse().unwrap()), directory);
             let node = node.await.unwrap();

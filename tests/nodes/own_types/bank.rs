@@ -29,6 +29,12 @@ pub enum Edition {
     Appended,
     /// `Withdraw` has a new name, and the appended variant has its old one.
     NameReused,
+    /// Each amount is in a newtype of its own.
+    Wrapped,
+    /// Those newtypes have changed places, which version 1 of the layouts does not show.
+    Rewrapped,
+    /// The operation follows a [`Guard`] in a tuple.
+    Guarded,
 }
 
 static EDITIONS: Mutex<[Edition; 8]> = Mutex::new([Edition::First; 8]);
@@ -86,6 +92,40 @@ enum NameReused {
     Refund(u32),
 }
 
+#[derive(Deserialize)]
+struct Credit(u32);
+
+#[derive(Deserialize)]
+struct Debit(u32);
+
+#[derive(Deserialize)]
+#[serde(rename = "Operation")]
+enum Wrapped<D, W> {
+    Deposit(D),
+    Withdraw(W),
+}
+
+/// Decodes only from [`GUARD`].
+#[derive(Serialize, Deserialize)]
+#[serde(try_from = "u8")]
+pub struct Guard(u8);
+
+pub const GUARD: Guard = Guard(42);
+
+impl TryFrom<u8> for Guard {
+    type Error = &'static str;
+
+    fn try_from(number: u8) -> Result<Self, Self::Error> {
+        if number != GUARD.0 {
+            return Err("wrong guard");
+        }
+        Ok(GUARD)
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct Guarded(Guard, #[serde(with = "First")] Operation);
+
 /// An operation in the current edition of its role's type.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Edited<const ROLE: usize>(pub Operation);
@@ -97,7 +137,10 @@ fn edition_of(role: usize) -> Edition {
 impl<const ROLE: usize> Serialize for Edited<ROLE> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match edition_of(ROLE) {
-            Edition::First => First::serialize(&self.0, serializer),
+            Edition::First | Edition::Wrapped | Edition::Rewrapped => {
+                First::serialize(&self.0, serializer)
+            }
+            Edition::Guarded => Guarded(GUARD, self.0).serialize(serializer),
             Edition::Inserted => Inserted::serialize(&self.0, serializer),
             Edition::Appended => Appended::serialize(&self.0, serializer),
             Edition::NameReused => NameReused::serialize(&self.0, serializer),
@@ -112,6 +155,15 @@ impl<'de, const ROLE: usize> Deserialize<'de> for Edited<ROLE> {
             Edition::Inserted => Inserted::deserialize(deserializer),
             Edition::Appended => Appended::deserialize(deserializer),
             Edition::NameReused => NameReused::deserialize(deserializer),
+            Edition::Wrapped => Ok(match Wrapped::deserialize(deserializer)? {
+                Wrapped::Deposit(Credit(amount)) => Operation::Deposit(amount),
+                Wrapped::Withdraw(Debit(amount)) => Operation::Withdraw(amount),
+            }),
+            Edition::Rewrapped => Ok(match Wrapped::deserialize(deserializer)? {
+                Wrapped::Deposit(Debit(amount)) => Operation::Deposit(amount),
+                Wrapped::Withdraw(Credit(amount)) => Operation::Withdraw(amount),
+            }),
+            Edition::Guarded => Guarded::deserialize(deserializer).map(|it| it.1),
         };
         operation.map(Self)
     }

@@ -1,25 +1,27 @@
 //! Stores, peers and clients notice an incompatible edit of a type, and accept a harmless one.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use quorate::protocol::ProcessId;
+use quorate_node::layout::Layouts;
 use quorate_test_support::{Text, eventually, free_addresses};
+use redb::{Database, ReadableDatabase, TableDefinition};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, copy};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Runtime;
 
 use super::bank::{
-    self, CHUNK, COMMAND, Call, Edited, Edition, MESSAGE, OUTPUT, Operation, QUERY, RECORD, REPLY,
-    REQUEST, ROLES, edit, undo_edits, withdraw, withdrawals,
+    self, CHUNK, COMMAND, Call, Edited, Edition, GUARD, MESSAGE, OUTPUT, Operation, QUERY, RECORD,
+    REPLY, REQUEST, ROLES, edit, undo_edits, withdraw, withdrawals,
 };
 use super::relay::{self, Output, Relays, Request};
 use crate::own_machine::jobs::assert_fails;
 use crate::own_machine::own_process::{in_own_process, standard_error_of};
 use crate::own_machine::served::Served;
 
-const MOVED: &str = "the variant `Withdraw` of `Operation` has moved";
 const SHORT: Duration = Duration::from_millis(300);
 
 #[track_caller]
@@ -27,9 +29,7 @@ fn assert_refused<T>(result: Result<T, impl ToString>, role: usize) {
     let error = result.err().expect("the edit is accepted").to_string();
     error.assert_contains_all(&[
         &format!("at `{}", ROLES[role]),
-        MOVED,
-        "{Deposit, Withdraw}",
-        "{Deposit, Refund, Withdraw}",
+        "has the variant `Withdraw`, but this program has the variant `Refund`",
     ]);
 }
 
@@ -124,26 +124,29 @@ fn a_client_refuses_a_node_whose_commands_queries_or_replies_differ() {
 
 #[test]
 fn peers_form_a_majority_only_if_their_types_agree() {
-    in_own_process(&["at `chunk`, the variant `Withdraw`"], || {
-        let addresses = free_addresses(2);
-        let mut served = Served::new(bank::describe(&addresses), 1);
-        edit(CHUNK, Edition::Inserted);
-        served.cluster = bank::describe(&addresses);
-        served.start(1).unwrap();
-        let impatient = served.cluster.clone().timeout(5 * SHORT).client().unwrap();
-        assert_fails(served.run(impatient.query(&Call::Sample(0))), "no leader");
+    in_own_process(
+        &["at `chunk`, that node has the variant `Withdraw`"],
+        || {
+            let addresses = free_addresses(2);
+            let mut served = Served::new(bank::describe(&addresses), 1);
+            edit(CHUNK, Edition::Inserted);
+            served.cluster = bank::describe(&addresses);
+            served.start(1).unwrap();
+            let impatient = served.cluster.clone().timeout(5 * SHORT).client().unwrap();
+            assert_fails(served.run(impatient.query(&Call::Sample(0))), "no leader");
 
-        let addresses = free_addresses(2);
-        undo_edits();
-        let mut served = Served::new(bank::describe(&addresses), 1);
-        edit(COMMAND, Edition::Appended);
-        served.cluster = bank::describe(&addresses);
-        served.start(1).unwrap();
-        assert_eq!(
-            served.run(served.client.execute(&withdraw())),
-            Ok(withdrawals(1))
-        );
-    });
+            let addresses = free_addresses(2);
+            undo_edits();
+            let mut served = Served::new(bank::describe(&addresses), 1);
+            edit(COMMAND, Edition::Appended);
+            served.cluster = bank::describe(&addresses);
+            served.start(1).unwrap();
+            assert_eq!(
+                served.run(served.client.execute(&withdraw())),
+                Ok(withdrawals(1))
+            );
+        },
+    );
 }
 
 #[test]
@@ -176,14 +179,128 @@ fn reaches_peer(relays: &Relays) -> bool {
 
 #[test]
 fn the_nodes_of_a_deployment_exchange_messages_only_if_their_types_agree() {
-    in_own_process(&["at `message.Ping`, the variant `Withdraw`"], || {
+    in_own_process(
+        &["at `message.Ping`, that node has the variant `Withdraw`"],
+        || {
+            let mut relays = Relays::new();
+            edit(MESSAGE, Edition::Inserted);
+            relays.start(1).unwrap();
+            assert!(!(0..3).any(|_| reaches_peer(&relays)));
+            edit(MESSAGE, Edition::Appended);
+            relays.start(1).unwrap();
+            eventually(|| reaches_peer(&relays));
+        },
+    );
+}
+
+#[test]
+fn stores_and_clients_refuse_newtypes_that_have_changed_places() {
+    in_own_process(&[], || {
+        let addresses = free_addresses(1);
+        edit(COMMAND, Edition::Wrapped);
+        let mut served = Served::new(bank::describe(&addresses), 1);
+        served.run(served.client.execute(&withdraw())).unwrap();
+        edit(COMMAND, Edition::Rewrapped);
+        served.cluster = bank::describe(&addresses);
+        let client = served.cluster.client().unwrap();
+        let executed = served.run(client.execute(&withdraw()));
+        assert_fails(executed, "that node has the type `Credit`");
+        assert_fails(served.start(0), "the store has the type `Credit`");
+    });
+}
+
+#[test]
+fn peers_refuse_newtypes_that_have_changed_places() {
+    in_own_process(&["that node has the type `Credit`"], || {
+        edit(MESSAGE, Edition::Wrapped);
         let mut relays = Relays::new();
-        edit(MESSAGE, Edition::Inserted);
+        edit(MESSAGE, Edition::Rewrapped);
         relays.start(1).unwrap();
         assert!(!(0..3).any(|_| reaches_peer(&relays)));
-        edit(MESSAGE, Edition::Appended);
+        edit(MESSAGE, Edition::First);
         relays.start(1).unwrap();
         eventually(|| reaches_peer(&relays));
+    });
+}
+
+const IDENTITY: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("identity");
+
+fn stored(store: &Path, key: &str) -> Vec<u8> {
+    let database = Database::open(store).unwrap();
+    let table = database.begin_read().unwrap().open_table(IDENTITY).unwrap();
+    table.get(key).unwrap().unwrap().value().to_vec()
+}
+
+fn overwrite(store: &Path, key: &str, value: &[u8]) {
+    let database = Database::open(store).unwrap();
+    let transaction = database.begin_write().unwrap();
+    let mut table = transaction.open_table(IDENTITY).unwrap();
+    table.insert(key, value).unwrap();
+    drop(table);
+    transaction.commit().unwrap();
+}
+
+#[test]
+fn version_1_of_a_stores_layouts_stays_current_and_prevails_after_a_downgrade() {
+    in_own_process(&[], || {
+        let addresses = free_addresses(1);
+        let mut served = Served::new(bank::describe(&addresses), 1);
+        served.run(served.client.execute(&withdraw())).unwrap();
+        served.stop(0);
+        let store = served.directory.path().join("node-0/quorate.redb");
+        let outdated = stored(&store, "layouts 2");
+
+        edit(COMMAND, Edition::Appended);
+        served.cluster = bank::describe(&addresses);
+        served.start(0).unwrap();
+        let client = served.nodes[&0].client();
+        served.run(client.execute(&withdraw())).unwrap();
+        served.stop(0);
+        let [reduced, full] = ["layouts 1", "layouts 2"]
+            .map(|key| postcard::from_bytes::<Layouts>(&stored(&store, key)).unwrap());
+        assert_eq!(reduced, full.in_version_1());
+
+        // A program of 0.2.0 that appends the variant leaves this behind.
+        overwrite(&store, "layouts 2", &outdated);
+        edit(COMMAND, Edition::NameReused);
+        served.cluster = bank::describe(&addresses).renamed("Withdraw", "WithdrawV1");
+        assert_fails(served.start(0), "the store has the variant `Refund`");
+    });
+}
+
+#[test]
+fn a_cluster_with_an_unreadable_part_starts_only_with_a_sample_or_a_statement() {
+    in_own_process(&[], || {
+        edit(COMMAND, Edition::Guarded);
+        let cluster = bank::describe(&free_addresses(1));
+        assert_fails(cluster.client(), "bank::Guard` before it");
+        let mut served = Served::new(cluster.clone().sample(&GUARD), 1);
+        served.run(served.client.execute(&withdraw())).unwrap();
+        served.cluster = cluster.clone();
+        assert_fails(served.start(0), r#"`unchecked("command.Operate.1")`"#);
+        served.cluster = cluster.unchecked("command.Operate.1");
+        served.start(0).unwrap();
+        assert_eq!(
+            served.run(served.client.query(&withdraw())),
+            Ok(withdrawals(1))
+        );
+    });
+}
+
+#[test]
+fn a_deployment_with_an_unreadable_part_starts_only_with_a_sample_or_a_statement() {
+    in_own_process(&[], || {
+        let mut relays = Relays::new();
+        edit(MESSAGE, Edition::Guarded);
+        assert_fails(relays.describe().client(), "bank::Guard` before it");
+        assert_fails(relays.start(0), r#"`unchecked("message.Ping.1")`"#);
+        let (first, second) = (relays.describe().sample(&GUARD), relays.describe());
+        relays.start_as(&first, 0).unwrap();
+        relays
+            .start_as(&second.unchecked("message.Ping.1"), 1)
+            .unwrap();
+        let client = first.timeout(SHORT).client().unwrap();
+        eventually(|| client.submit(ProcessId(0), &Request::Ping).is_ok());
     });
 }
 

@@ -3,107 +3,223 @@
 #![expect(dead_code, reason = "only the layouts of these types are read")]
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{IpAddr, SocketAddr};
 use std::num::NonZeroU32;
-use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
-use quorate::{multi_paxos, raft};
-use quorate_node::layout::{Layouts, Role};
+use quorate_node::layout::{Layouts, Role, Types};
 use quorate_test_support::Text;
-use serde::de::{DeserializeOwned, Error, SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer};
-
-use super::samples::Sample;
-use crate::own_machine::jobs::Jobs;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
 
 macro_rules! types {
     ($($item:item)+) => {$(#[derive(Deserialize)] $item)+};
 }
+pub(super) use types;
 
-fn layouts<T: DeserializeOwned>(renames: &[(&str, &str)]) -> Layouts {
-    let mut layouts = Layouts::default();
-    layouts.add::<T>(Role::Command);
-    for (old, new) in renames {
-        layouts.note_rename(old, new);
-    }
+/// The layouts of a program that makes some statements about its command `T`.
+pub fn read<T: DeserializeOwned>(state: impl FnOnce(&mut Types)) -> Result<Layouts, String> {
+    let mut types = Types::default();
+    types.add::<T>(Role::Command);
+    state(&mut types);
+    types.check_readable()?;
     // This is how layouts reach the other side.
-    postcard::from_bytes(&postcard::to_stdvec(&layouts).unwrap()).unwrap()
+    Ok(postcard::from_bytes(&postcard::to_stdvec(types.layouts()).unwrap()).unwrap())
+}
+
+#[track_caller]
+pub fn layouts<T: DeserializeOwned>(renames: &[(&str, &str)]) -> Layouts {
+    let read = read::<T>(|types| {
+        for (old, new) in renames {
+            types.note_rename(old, new);
+        }
+    });
+    read.unwrap()
 }
 
 /// A downgrade must have the same verdict as the upgrade.
 #[track_caller]
-fn compare(old: &Layouts, new: &Layouts) -> Result<(), String> {
+pub fn compare(old: &Layouts, new: &Layouts) -> Result<(), String> {
     let upgrade = new.check(old, "the store");
     assert_eq!(upgrade.is_ok(), old.check(new, "").is_ok(), "{upgrade:?}");
     upgrade
 }
 
+/// A harmless edit is also accepted if the earlier program has version 1 of the layouts.
 #[track_caller]
-fn accepts<Old: DeserializeOwned, New: DeserializeOwned>() {
-    assert_eq!(compare(&layouts::<Old>(&[]), &layouts::<New>(&[])), Ok(()));
+pub fn accepts<Old: DeserializeOwned, New: DeserializeOwned>() {
+    let (old, new) = (layouts::<Old>(&[]), layouts::<New>(&[]));
+    assert_eq!(compare(&old, &new), Ok(()));
+    assert_eq!(compare(&old.in_version_1(), &new), Ok(()));
 }
 
 #[track_caller]
-fn refuses<Old: DeserializeOwned, New: DeserializeOwned>(cause: &str) {
-    let error = compare(&layouts::<Old>(&[]), &layouts::<New>(&[])).unwrap_err();
-    error.assert_contains(cause);
+pub fn refuses<Old: DeserializeOwned, New: DeserializeOwned>(cause: &str) {
+    let compared = compare(&layouts::<Old>(&[]), &layouts::<New>(&[]));
+    compared.expect_err("it is accepted").assert_contains(cause);
+}
+
+/// The edit is refused until the program makes each statement, which the errors propose in turn.
+#[track_caller]
+fn needs<Old: DeserializeOwned, New: DeserializeOwned>(renames: &[(&str, &str)]) {
+    let old = layouts::<Old>(&[]);
+    for (count, (from, to)) in renames.iter().enumerate() {
+        let compared = compare(&old, &layouts::<New>(&renames[..count]));
+        let statement = format!("`renamed({from:?}, {to:?})`");
+        compared
+            .expect_err("it is accepted")
+            .assert_contains(&statement);
+    }
+    assert_eq!(compare(&old, &layouts::<New>(renames)), Ok(()));
 }
 
 types! {
     #[derive(Eq, Ord, PartialEq, PartialOrd)]
-    enum Status { Active, Banned }
+    pub enum Status { Active, Banned }
     #[derive(Eq, Ord, PartialEq, PartialOrd)]
-    enum Swapped { Banned, Active }
-    struct Move { from: u8, to: u8, amount: u32 }
+    pub enum Swapped { Banned, Active }
+    pub struct Move { from: u8, to: u8, amount: u32 }
+    struct Route { from: u8, to: u8 }
+    struct Account(u64);
+    struct Cents(u64);
 }
 
 #[test]
-fn an_error_names_the_place_and_both_layouts() {
+fn an_error_names_the_place_and_what_each_side_has() {
     types! {
         enum Old { Pay { to: u8, status: Vec<Option<Status>> } }
         enum New { Pay { to: u8, status: Vec<Option<Swapped>> } }
         enum Wider { Pay { to: u16, status: Vec<Option<Status>> } }
     }
     refuses::<Old, New>(
-        "at `command.Pay.status[].Some`, the variant `Active` of `Swapped` has moved. In the \
-         store, the layout is {Active, Banned}, but in this program, it is {Banned, Active}.",
+        "at `command.Pay.status[].Some`, the store has the variant `Active`, but this program has \
+         the variant `Banned`.",
     );
-    refuses::<Old, Wider>(
-        "at `command.Pay`, the encoding differs. In the store, the layout is {to: u8, status: \
-         list}, but in this program, it is {to: u16, status: list}.",
-    );
+    refuses::<Old, Wider>("at `command.Pay.to`, the store has `u8`, but this program has `u16`.");
 }
 
 #[test]
-fn variants_may_be_renamed_aliased_and_appended_but_not_moved() {
+fn a_bool_cannot_become_an_enum() {
     types! {
-        enum Renamed { Enabled, Banned }
+        enum Switch { Enabled, Disabled }
+        struct Old { enabled: bool }
+        struct New { state: Switch }
+    }
+    refuses::<Old, New>("the store has `bool`, but this program has the enum `Switch`");
+    let stated = layouts::<New>(&[("enabled", "state")]);
+    assert!(compare(&layouts::<Old>(&[]), &stated).is_err());
+}
+
+#[test]
+fn types_with_the_same_encoding_cannot_change_places() {
+    types! {
+        enum Command<A, B> { Pay(A, B) }
+        struct Sender { id: u64 }
+        struct Receiver { id: u64 }
+        enum Door { Open, Closed }
+        enum Window { Open, Closed }
+    }
+    refuses::<Command<Account, Cents>, Command<Cents, Account>>(
+        "at `command.Pay.0`, the store has the type `Account`, but this program has the type \
+         `Cents`",
+    );
+    refuses::<(Sender, Receiver), (Receiver, Sender)>("the type `Sender`");
+    refuses::<(Door, Window), (Window, Door)>("the type `Door`");
+    refuses::<(Account, u64), (u64, Account)>("this program has it at `command.1`");
+    refuses::<(Vec<Account>, Vec<u64>), (Vec<u64>, Vec<Account>)>("it at `command.1[]`");
+    refuses::<(u32, u64), (u64, u32)>("at `command.1`");
+    refuses::<(Vec<u8>, Bytes), (Bytes, Vec<u8>)>("at `command.1`");
+}
+
+#[test]
+fn a_type_may_be_renamed_if_its_old_name_is_gone_and_the_new_one_was_unused() {
+    types! {
+        struct Euros(u64);
+        struct Before(Account, u64);
+        struct After(Account, Account);
+    }
+    accepts::<(Account, Cents), (Account, Euros)>();
+    accepts::<(Account, Cents), (Account, u64)>();
+    accepts::<Before, After>();
+    needs::<(Account, Account), (Account, Cents)>(&[("Account", "Cents")]);
+    needs::<(Account, Cents), (Cents, Cents)>(&[("Account", "Cents")]);
+}
+
+#[test]
+fn an_inserted_variant_is_found_although_the_same_edit_renames_others() {
+    types! {
+        #[serde(rename_all = "snake_case")]
+        enum Recased { Active, New, Banned }
+        enum Renamed { Active, New, Blocked }
+        enum Aliased { Active, New, #[serde(alias = "Banned")] Blocked }
+    }
+    let cause = "the store has the variant `Banned`";
+    refuses::<Status, Recased>(cause);
+    refuses::<Status, Renamed>(cause);
+    refuses::<Status, Aliased>(cause);
+    let stated = layouts::<Renamed>(&[("Banned", "Blocked")]);
+    assert!(compare(&layouts::<Status>(&[]), &stated).is_err());
+}
+
+#[test]
+fn variants_may_be_aliased_and_appended_but_not_moved() {
+    types! {
         enum Aliased { #[serde(alias = "A", alias = "Z")] Active, #[serde(alias = "B")] Banned }
         enum Appended { Active, Banned, Deleted(String) }
         enum Skipping { Active, #[serde(skip)] Internal, Banned }
         enum Inserted { Active, New, Banned }
         enum Removed { Banned }
         enum Filled { Active(u8), Banned }
+        enum AliasTaken { Active, B, Banned }
     }
-    accepts::<Status, Renamed>();
     accepts::<Status, Aliased>();
     accepts::<Status, Appended>();
     accepts::<Status, Skipping>();
-    refuses::<Status, Inserted>("`Banned` of `Inserted` has moved");
-    refuses::<Aliased, Inserted>("`Banned` of `Inserted` has moved");
-    refuses::<Status, Removed>("`Banned` of `Removed` has moved");
-    refuses::<Status, Filled>("at `command.Active`, the encoding differs");
+    refuses::<Status, Inserted>("the store has the variant `Banned`");
+    refuses::<Aliased, Inserted>("the store has the variant `B/Banned`");
+    refuses::<Aliased, AliasTaken>("the store has the variant `B/Banned`");
+    refuses::<Status, Removed>("the store has the variant `Active`");
+    refuses::<Status, Filled>("at `command.Active`, the store has no value");
 }
 
 #[test]
-fn fields_may_be_renamed_aliased_and_grouped_but_not_moved_added_or_removed() {
+fn a_new_name_needs_an_alias_or_a_statement() {
     types! {
-        struct Renamed { source: u8, #[serde(alias = "a", alias = "z")] to: u8, sum: u32 }
-        struct Route { from: u8, to: u8 }
+        enum Renamed { Enabled, Banned }
+        enum Aliased { #[serde(alias = "Active")] Enabled, Banned }
+        struct Source { source: u8, to: u8 }
+        struct AliasedSource { #[serde(alias = "from")] source: u8, to: u8 }
+        struct Trip { out: Route, back: Route }
+        struct Journey { there: Route, back: Route }
+        enum Maybe { Nothing, Just(u64) }
+    }
+    accepts::<Status, Aliased>();
+    accepts::<Route, AliasedSource>();
+    needs::<Status, Renamed>(&[("Active", "Enabled")]);
+    needs::<Route, Source>(&[("from", "source")]);
+    needs::<Trip, Journey>(&[("out", "there")]);
+    needs::<(u8, u8), Route>(&[("0", "from"), ("1", "to")]);
+    needs::<(Route, Route), Trip>(&[("0", "out"), ("1", "back")]);
+    needs::<Option<u32>, Maybe>(&[("None", "Nothing"), ("Some", "Just")]);
+}
+
+#[test]
+fn case_and_separators_may_change_unless_they_tell_names_apart() {
+    types! {
+        enum Plain { SetLimit { max_count: u8 } }
+        #[serde(rename_all = "SCREAMING-KEBAB-CASE", rename_all_fields = "camelCase")]
+        enum Recased { SetLimit { max_count: u8 } }
+        enum Units { Mb, #[serde(rename = "MB")] Megabyte }
+        enum Exchanged { #[serde(rename = "MB")] Megabyte, Mb }
+    }
+    accepts::<Plain, Recased>();
+    accepts::<(Units, u32), (Units, u64)>();
+    refuses::<Units, Exchanged>("the store has the variant `Mb`");
+}
+
+#[test]
+fn fields_may_be_grouped_but_not_moved_added_or_removed() {
+    types! {
         struct Grouped { route: Route, amount: u32 }
-        struct Money { to: u8, value: u32 }
-        struct NamedLikeAPart { from: u8, amount: Money }
         struct Cached { from: u8, #[serde(skip)] cache: u8, to: u8, amount: u32, unit: () }
         struct Reversed { to: u8, from: u8 }
         struct GroupedAndSwapped { route: Reversed, amount: u32 }
@@ -111,81 +227,54 @@ fn fields_may_be_renamed_aliased_and_grouped_but_not_moved_added_or_removed() {
         struct Trip { out: Route, back: Route }
         struct Return { back: Route, out: Route }
     }
-    accepts::<Move, Renamed>();
     accepts::<Move, Grouped>();
-    accepts::<Move, NamedLikeAPart>();
     accepts::<Move, Cached>();
-    accepts::<Move, (u8, u8, u32)>();
-    refuses::<Route, Reversed>("the field `from` has moved");
-    refuses::<Move, GroupedAndSwapped>("the field `from` has moved");
-    refuses::<Trip, Return>("the field `out` has moved");
-    refuses::<Move, Added>("the encoding differs");
-    refuses::<Move, Route>("the encoding differs");
+    accepts::<(u8, u8, u8), (u8, (u8, u8))>();
+    refuses::<Route, Reversed>("the store has the field `from`");
+    refuses::<Move, GroupedAndSwapped>("the store has the field `from`");
+    refuses::<Trip, Return>("the store has the field `out`");
+    refuses::<Move, Added>("at `command.note`, the store has no value");
+    refuses::<Move, Route>("at `command.amount`, the store has a value");
 }
 
 #[test]
-fn a_type_may_be_replaced_only_by_one_with_the_same_encoding() {
-    types! {
-        struct Id(u32);
-        enum Maybe { Nothing, Just(u64) }
-    }
+fn a_type_may_be_replaced_only_by_one_that_keeps_each_value() {
     accepts::<u32, u64>();
     accepts::<i16, i128>();
-    accepts::<u32, Id>();
+    accepts::<u32, Account>();
+    accepts::<(Account, u32), (u64, u64)>();
     accepts::<u32, NonZeroU32>();
     accepts::<Vec<u8>, Bytes>();
-    accepts::<String, Box<[u8]>>();
-    accepts::<Vec<u32>, BTreeSet<u64>>();
-    accepts::<Vec<(String, u8)>, BTreeMap<String, u8>>();
-    accepts::<Option<u32>, Maybe>();
-    accepts::<bool, Status>();
     accepts::<[u8; 2], (u8, u8)>();
-    let differs = "the encoding differs";
+    // No layout shows that a set drops repeated elements.
+    accepts::<Vec<u32>, BTreeSet<u64>>();
+    let differs = "at `command`";
     refuses::<u8, u16>(differs);
     refuses::<u8, i8>(differs);
     refuses::<u64, i64>(differs);
     refuses::<f32, f64>(differs);
     refuses::<u32, Option<u32>>(differs);
     refuses::<bool, Option<u8>>(differs);
+    refuses::<String, Bytes>(differs);
+    refuses::<String, Vec<u8>>(differs);
+    refuses::<String, char>(differs);
     refuses::<Bytes, Vec<u16>>(differs);
-    refuses::<Vec<u8>, Vec<u16>>(differs);
+    refuses::<Vec<(String, u8)>, BTreeMap<String, u8>>(differs);
+    refuses::<Vec<u8>, Vec<u16>>("at `command[]`");
     refuses::<[u8; 16], Bytes>(differs);
-    refuses::<[u8; 16], [u8; 32]>(differs);
-}
-
-/// Decodes only from 16 bytes, like a UUID.
-#[derive(Eq, Ord, PartialEq, PartialOrd)]
-struct Uuid;
-
-impl<'de> Deserialize<'de> for Uuid {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        match Bytes::deserialize(deserializer)?.len() {
-            16 => Ok(Self),
-            _ => Err(D::Error::custom("not a UUID")),
-        }
-    }
+    refuses::<[u8; 16], [u8; 32]>("at `command.16`");
 }
 
 #[test]
-fn an_edit_is_found_behind_elements_that_reject_most_values() {
-    types! {
-        enum Expression { Sum(Box<Expression>, Box<Expression>), Number(u8) }
-        enum Only { One(NonZeroU32) }
-    }
-    type Before = (
-        Uuid,
-        bool,
-        Expression,
-        Only,
-        Duration,
-        SystemTime,
-        IpAddr,
-        SocketAddr,
-        char,
+fn version_1_is_compared_on_what_it_records() {
+    let old = layouts::<(Account, Cents, Status, bool)>(&[]).in_version_1();
+    let compare_with = |new| compare(&old, &new);
+    assert_eq!(
+        compare_with(layouts::<(Cents, Account, Status, bool)>(&[])),
+        Ok(())
     );
-    refuses::<(Before, Status), (Before, Swapped)>("at `command.1`");
-    refuses::<BTreeMap<Uuid, Status>, BTreeMap<Uuid, Swapped>>("at `command[].1`");
-    refuses::<BTreeMap<Status, u8>, BTreeMap<Swapped, u8>>("at `command[].0`");
+    assert!(compare_with(layouts::<(Account, Cents, Swapped, bool)>(&[])).is_err());
+    assert!(compare_with(layouts::<(Account, Cents, Status, Status)>(&[])).is_err());
 }
 
 #[test]
@@ -194,8 +283,12 @@ fn swapped_fields_are_found_although_a_nested_struct_repeats_their_names() {
         struct Point { min: u8, max: u8 }
         struct Before { min: Point, max: Point }
         struct After { max: Point, min: Point }
+        struct User { id: u8 }
+        struct Owned { user: User, id: u8 }
+        struct Exchanged { id: u8, user: User }
     }
-    refuses::<Before, After>("the field `min.min` has moved");
+    refuses::<Before, After>("the store has the field `min`");
+    refuses::<Owned, Exchanged>("the store has the field `user`");
 }
 
 #[test]
@@ -224,78 +317,14 @@ fn recursive_types_and_types_with_equal_names_are_told_apart() {
         }
     }
     accepts::<Even<Status>, Even<Status>>();
-    accepts::<Endless, Endless>();
+    assert_eq!(
+        compare(&layouts::<Endless>(&[]), &layouts::<Endless>(&[])),
+        Ok(())
+    );
+    refuses::<Endless, u8>("too large to compare");
     refuses::<Even<Status>, Even<Swapped>>("at `command.Next.End`");
     refuses::<Variants<Status>, Variants<Swapped>>("at `command.Two.value`");
     refuses::<(Status, Status), (Status, other::Status)>("at `command.1`");
-}
-
-types! {
-    #[serde(try_from = "String")]
-    struct Picky;
-    #[serde(from = "String")]
-    struct Panicking;
-    #[serde(untagged)]
-    enum Untagged { Number(u8) }
-}
-
-impl TryFrom<String> for Picky {
-    type Error = &'static str;
-
-    fn try_from(_: String) -> Result<Self, Self::Error> {
-        Err("no sample suits")
-    }
-}
-
-impl From<String> for Panicking {
-    fn from(_: String) -> Self {
-        panic!("no sample suits")
-    }
-}
-
-#[test]
-fn what_cannot_be_read_matches_anything_and_hides_no_named_field() {
-    types! {
-        struct Named<A, S> { first: A, status: S }
-    }
-    accepts::<(Picky, u8, u8), (String, (u8, u8))>();
-    accepts::<(Picky, u8, u8), (Picky, (u8, u8))>();
-    accepts::<(Panicking, Status), (String, Status)>();
-    accepts::<Untagged, Move>();
-    refuses::<Named<Picky, Status>, Named<Picky, Swapped>>("at `command.status`");
-    refuses::<Named<Panicking, Status>, Named<Panicking, Swapped>>("at `command.status`");
-    refuses::<Named<Untagged, Status>, Named<Untagged, Swapped>>("at `command.status`");
-    refuses::<(Status, Picky, u8), (Swapped, Picky, u8)>("at `command.0`");
-}
-
-/// A [`Move`] whose visitor is written by hand, and accepts only a sequence.
-struct Handwritten;
-
-impl<'de> Deserialize<'de> for Handwritten {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_struct("Move", &["from", "to", "amount"], Self)
-    }
-}
-
-impl<'de> Visitor<'de> for Handwritten {
-    type Value = Self;
-
-    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("a move")
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut fields: A) -> Result<Self, A::Error> {
-        fields.next_element::<u8>()?;
-        fields.next_element::<u8>()?;
-        fields.next_element::<u32>()?;
-        Ok(self)
-    }
-}
-
-#[test]
-fn a_handwritten_visitor_has_the_layout_of_a_derived_one() {
-    accepts::<Move, Handwritten>();
-    refuses::<(u8, u8, u8), Handwritten>("amount: u32");
 }
 
 #[test]
@@ -317,20 +346,5 @@ fn a_statement_excuses_only_its_own_renaming() {
     assert!(compare(&first, &layouts::<Widened>(&statement)).is_err());
     assert!(compare(&first, &layouts::<Shifted>(&statement)).is_err());
     assert!(compare(&second, &layouts::<Exchanged>(&statement)).is_err());
-    refuses::<Old, New>(r#"`renamed("id", "key")`"#);
-    let renamed = layouts::<New>(&[("id", "key")]);
-    assert_eq!(compare(&layouts::<Old>(&[]), &renamed), Ok(()));
-}
-
-#[test]
-fn no_part_of_the_records_and_messages_of_either_log_stays_unknown() {
-    fn is_complete<T: DeserializeOwned>() -> bool {
-        !format!("{:?}", layouts::<T>(&[])).contains("contents: 0 ")
-    }
-    assert!(is_complete::<raft::Record<Jobs>>());
-    assert!(is_complete::<raft::Message<Jobs>>());
-    assert!(is_complete::<multi_paxos::Record<Jobs>>());
-    assert!(is_complete::<multi_paxos::Message<Jobs>>());
-    assert!(!is_complete::<(Picky, u8)>());
-    accepts::<Sample, Sample>();
+    needs::<Old, New>(&[("id", "key"), ("name", "id")]);
 }

@@ -7,4 +7,5 @@ mod read_back;
 mod relay;
 mod replies;
 mod samples;
+mod unreadable;
 mod wrapped;
