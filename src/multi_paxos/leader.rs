@@ -35,6 +35,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             transfer: None,
         });
         self.output(Output::Leads { term: ballot });
+        self.send_fingerprints();
         if adopted.is_empty() {
             return self.send_heartbeats();
         }
@@ -128,7 +129,6 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             commit: *commit,
             round: leader.round,
         };
-        self.send_previous(to, after);
         self.send_inherited(to);
         self.send(to, accept);
     }
@@ -140,15 +140,13 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             if let Role::Leader(leader) = &self.state.role
                 && !matches!(leader.progress[peer].sending, Sending::Snapshot(_))
             {
-                let after = leader.progress[peer].next - 1;
                 let heartbeat = Message::Accept {
                     ballot: self.state.promised,
-                    after,
+                    after: leader.progress[peer].next - 1,
                     entries: Entries::default(),
                     commit: self.state.commit,
                     round: leader.round,
                 };
-                self.send_previous(peer, after);
                 self.send_inherited(peer);
                 self.send(peer, heartbeat);
             }
@@ -189,8 +187,10 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 self.hand_over(from);
             }
             Message::Missing { after, through, .. } if !progress.is_stale(after) => {
-                progress.next = through.clamp(progress.matched, after - 1) + 1;
+                let previous = through.clamp(progress.matched, after - 1);
+                progress.next = previous + 1;
                 progress.sending = Sending::Probe;
+                self.send_fingerprint(from, previous);
                 self.send_entries(from);
             }
             Message::Missing { after, .. } => {
@@ -235,6 +235,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             }
         }
         self.check_transfer();
+        self.send_fingerprints();
         self.send_heartbeats();
         self.probe_stalled_snapshots();
     }

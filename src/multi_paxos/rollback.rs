@@ -4,22 +4,12 @@
 //! its own ballot. A follower therefore compares the values themselves.
 //!
 //! A follower acknowledges its chosen slots without receiving them, so the conflicting values may
-//! never be sent. The leader therefore names the value that *precedes* an Accept, as Raft does,
-//! until the follower has acknowledged a slot. It sends only a fingerprint, because a large value
-//! would delay each failover on a slow link.
-
-use core::hash::Hasher;
-
-use fnv::FnvHasher;
-use postcard::ser_flavors::Flavor;
-use serde::Serialize;
+//! never be sent. The leader therefore sends the fingerprint of the last slot that it will not send:
+//! with each periodic heartbeat, and whenever it resumes at the follower's position.
 
 use super::{Ballot, Message, Phase, Role, Rules, ServerStep, Slot};
 use crate::protocol::ProcessId;
-use crate::replicated_log::{Alarm, Entries, Entry, Output, StateMachine};
-
-/// A fingerprint covers this many bytes of an entry's encoding. The limit keeps heartbeats cheap.
-const FINGERPRINTED_BYTES: usize = 1 << 10;
+use crate::replicated_log::{Alarm, Entries, Entry, Output, StateMachine, fingerprint_of};
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// Reminds a follower of its acknowledgement if it lacks a slot that this covers. The leader
@@ -37,14 +27,12 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Names the value in slot `after`, unless the follower has responded with an acknowledgement.
-    /// The message may be lost, so the leader repeats it before each Accept.
-    #[inline(always)]
-    pub(super) fn send_previous(&mut self, to: ProcessId, after: Slot) {
-        if let Role::Leader(leader) = &self.state.role
-            && leader.progress[to].matched == 0
-        {
-            self.send_fingerprint(to, after);
+    /// Names the value that precedes each follower's next heartbeat.
+    pub(super) fn send_fingerprints(&mut self) {
+        for peer in self.peers() {
+            if let Role::Leader(leader) = &self.state.role {
+                self.send_fingerprint(peer, leader.progress[peer].next - 1);
+            }
         }
     }
 
@@ -128,41 +116,5 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.become_follower(None);
         self.state.alarm = Some(alarm);
         self.output(Output::Alarm(alarm));
-    }
-}
-
-/// The FNV-1a hash of the beginning of a value's encoding, which is the same in all releases.
-fn fingerprint_of(value: &impl Serialize) -> u64 {
-    let mut hasher = FnvHasher::default();
-    let prefix = HashedPrefix {
-        hasher: &mut hasher,
-        room: FINGERPRINTED_BYTES,
-    };
-    // The error only ends the encoding once the prefix is complete.
-    let _ = postcard::serialize_with_flavor(value, prefix);
-    hasher.finish()
-}
-
-/// Passes the first bytes of an encoding to a hasher.
-struct HashedPrefix<'a> {
-    hasher: &'a mut FnvHasher,
-    /// The number of bytes that may follow.
-    room: usize,
-}
-
-impl Flavor for HashedPrefix<'_> {
-    type Output = ();
-
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
-        if self.room == 0 {
-            return Err(postcard::Error::SerializeBufferFull);
-        }
-        self.room -= 1;
-        self.hasher.write_u8(byte);
-        Ok(())
-    }
-
-    fn finalize(self) -> postcard::Result<()> {
-        Ok(())
     }
 }

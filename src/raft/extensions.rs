@@ -32,8 +32,9 @@ pub struct Extensions {
     ///
     /// This needs `pre_vote`. Ids break ties, so the servers are not interchangeable.
     pub breaks_ties: bool,
-    /// Lets a follower notice that its own disk was [rolled back](super::Alarm::Lost). The leader
-    /// sends a [reminder](super::Message::Reminder) if a rejection suggests that.
+    /// Makes a leader send [reminders](super::Message::Reminder) and
+    /// [fingerprints](super::Message::Fingerprint), by which its followers notice a rolled-back
+    /// disk. Equal commands must then have equal encodings.
     pub rollback_checks: bool,
 }
 

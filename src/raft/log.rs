@@ -91,6 +91,12 @@ impl<C> Log<C> {
         self.runs.term(index)
     }
 
+    /// The entry at this index, if it has this term and is still held in memory.
+    pub(super) fn entry(&self, position: Position) -> Option<&Entry<C>> {
+        let (_, term, entries) = self.range(position.index, position.index).next()?;
+        entries.first().filter(|_| term == position.term)
+    }
+
     /// Finds the first entry with the same term as the entry at `index`. The result is never lower
     /// than the first index after the snapshot.
     pub fn first_of_run(&self, index: Index) -> Option<Index> {

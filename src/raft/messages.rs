@@ -144,6 +144,16 @@ pub enum Message<M: StateMachine> {
         /// The position of the last entry that the follower has acknowledged.
         acknowledged: Position,
     },
+    /// A leader names one of its entries by a hash. The follower does not respond, but
+    /// [stops](super::Alarm::Contradicted) if it has another entry at the same position.
+    Fingerprint {
+        /// The leader's term.
+        term: Term,
+        /// The position of the entry.
+        position: Position,
+        /// The hash of the entry.
+        fingerprint: u64,
+    },
 }
 
 impl<M: StateMachine> Message<M> {
@@ -163,6 +173,7 @@ impl<M: StateMachine> Message<M> {
             | Message::TimeoutNow { term }
             | Message::StaleTerm { term }
             | Message::Reminder { term, .. }
+            | Message::Fingerprint { term, .. }
             | Message::RequestVoteInTransfer { term, .. } => *term,
         }
     }
@@ -177,6 +188,7 @@ impl<M: StateMachine> Message<M> {
             | Self::RequestPreVote { .. }
             | Self::TimeoutNow { .. }
             | Self::Reminder { .. }
+            | Self::Fingerprint { .. }
             | Self::RequestVoteInTransfer { .. } => true,
             Self::Vote { .. }
             | Self::Appended { .. }
@@ -185,6 +197,18 @@ impl<M: StateMachine> Message<M> {
             | Self::PreVote { .. }
             | Self::StaleTerm { .. } => false,
         }
+    }
+
+    /// Whether this message tells a follower about the leader's log.
+    pub(super) fn is_from_leader(&self) -> bool {
+        matches!(
+            self,
+            Self::AppendEntries { .. }
+                | Self::Commit { .. }
+                | Self::InstallSnapshot { .. }
+                | Self::Reminder { .. }
+                | Self::Fingerprint { .. }
+        )
     }
 
     /// Returns a small substitute for this message, or `None` if this kind of message is always
@@ -233,6 +257,7 @@ impl<M: StateMachine> Message<M> {
                 highest.max(*commit).max(*round)
             }
             Message::Reminder { acknowledged, .. } => acknowledged.highest(),
+            Message::Fingerprint { position, .. } => position.highest(),
             Message::Commit { last, commit, .. } => last.highest().max(*commit),
             Message::Appended { matched, round, .. } => *matched.max(round),
             Message::NotAppended {

@@ -235,7 +235,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         // Accept messages from non-members too, because this server's view of the membership may be
         // outdated (thesis §4.1).
         let is_peer = from != self.me && self.protocol.ids.contains(from);
-        if !is_peer || !message.is_possible() {
+        if !is_peer || !message.is_possible() || self.is_from_rival(from, &message) {
             return;
         }
         if self.ignores(from, &message) {
@@ -265,8 +265,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             Message::TimeoutNow { term } => self.on_timeout_now(term),
             // Only the message's term matters, and `adopt_term` has already handled it.
             Message::StaleTerm { .. } => {}
-            // `alarm_for` has already checked it.
-            Message::Reminder { .. } => {}
+            // `alarm_for` has already checked these.
+            Message::Reminder { .. } | Message::Fingerprint { .. } => {}
             Message::AppendEntries {
                 term,
                 previous,
@@ -440,7 +440,10 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
     }
 
     fn is_rollback_check(message: &Message<M>) -> bool {
-        matches!(message, Message::Reminder { .. })
+        matches!(
+            message,
+            Message::Reminder { .. } | Message::Fingerprint { .. }
+        )
     }
 
     fn log_event(output: &Output<M>) -> Option<LogEvent> {

@@ -30,7 +30,7 @@ use super::reconfiguration::change_in;
 use super::roles::{FollowerStep, InRole, LeaderStep, ServerStep};
 use super::{
     Batch, Entries, Entry, Index, Message, Position, Progress, Proposal, Record, Refusal, Request,
-    Role, Rules, Sending, StateMachine, Term, Timer,
+    Rules, Sending, StateMachine, Term, Timer,
 };
 use crate::protocol::ProcessId;
 use crate::replicated_log::size;
@@ -138,12 +138,14 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     #[inline(always)]
     fn send_behind(&mut self, previous: Index, entries: Entries<M::Command>, to: ProcessId) {
         let term = self.state.log.term(previous);
+        let previous = Position {
+            term: term.expect("the log has the entry, or the snapshot ends there"),
+            index: previous,
+        };
+        self.send_fingerprint(to, previous);
         let message = Message::AppendEntries {
             term: self.state.term,
-            previous: Position {
-                term: term.expect("the log has the entry, or the snapshot ends there"),
-                index: previous,
-            },
+            previous,
             entries,
             commit: *self.state.commit,
             round: self.state.role.round,
@@ -219,10 +221,6 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if term != self.state.term {
             let term = self.state.term;
             self.send(from, Message::StaleTerm { term });
-            return None;
-        }
-        // This should never happen, because a term has at most one leader (Election Safety).
-        if let Role::Leader(_) = self.state.role {
             return None;
         }
         if self.state.leader(self.me) != Some(from) {

@@ -1,8 +1,15 @@
 //! Detects a disk that was rolled back, and raises an [`Alarm`]. The paper assumes that no disk is.
+//!
+//! A server that has lost its vote can elect a second leader in the same term. Two different entries
+//! then have the same position, so a follower also compares the entries themselves. While a leader
+//! searches for the end of the common prefix, it sends the fingerprint of each entry that it tries.
 
 use super::roles::{LeaderStep, ServerStep};
-use super::{Alarm, Entries, Index, Message, Output, Position, Rules, State, StateMachine, Term};
+use super::{
+    Alarm, Entries, Index, Message, Output, Position, Rules, Sending, State, StateMachine, Term,
+};
 use crate::protocol::ProcessId;
+use crate::replicated_log::fingerprint_of;
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// Reminds a follower of its acknowledgement if it has rejected an index that this covers. The
@@ -21,9 +28,35 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
             self.send(follower, reminder);
         }
     }
+
+    /// Names the entry at `previous`, unless the follower's log is known to match.
+    #[inline(always)]
+    pub(super) fn send_fingerprint(&mut self, to: ProcessId, previous: Position) {
+        if let Sending::Probe = self.state.role.progress[to].sending
+            && self.protocol.extensions.rollback_checks
+            && let Some(entry) = self.state.log.entry(previous)
+        {
+            let message = Message::Fingerprint {
+                term: self.state.term,
+                position: previous,
+                fingerprint: fingerprint_of(entry),
+            };
+            self.send(to, message);
+        }
+    }
 }
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
+    /// Whether `message` comes from a second leader of this server's term, which only a rolled-back
+    /// disk can cause. The server ignores it, so that it does not mix two logs. A leader that a
+    /// majority ignores steps down, and then compares its log with the other's.
+    #[inline]
+    pub(super) fn is_from_rival(&self, from: ProcessId, message: &Message<M>) -> bool {
+        message.term() == self.state.term
+            && self.state.leader(self.me).is_some_and(|it| it != from)
+            && message.is_from_leader()
+    }
+
     /// The alarm that `message` raises, if any. The server has adopted the message's term.
     #[inline]
     pub(super) fn alarm_for(&self, message: &Message<M>) -> Option<Alarm> {
@@ -36,6 +69,15 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 ref entries,
                 ..
             } => self.check_entries(previous, entries),
+            Message::Fingerprint {
+                position,
+                fingerprint,
+                ..
+            } => {
+                let differs = fingerprint_of(self.state.log.entry(position)?) != fingerprint;
+                let index = position.index;
+                differs.then_some(Alarm::Contradicted { index })
+            }
             Message::Commit { last, .. } | Message::InstallSnapshot { last, .. } => {
                 self.check_position(last)
             }
@@ -53,17 +95,20 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         has_lost.then_some(Alarm::Lost { index })
     }
 
-    /// If two logs agree at an index, they agree at all earlier ones (Log Matching, §5.3). The last
-    /// committed index that the message names therefore decides.
+    /// Compares the part of a message that overlaps this server's log.
     #[inline]
     fn check_entries(&self, previous: Position, entries: &Entries<M::Command>) -> Option<Alarm> {
-        let committed = self.state.commit.saturating_sub(previous.index);
-        let mut last = previous;
-        for (term, _) in entries.iter().take(committed as usize) {
-            let index = last.index + 1;
-            last = Position { term, index };
+        let log = &self.state.log;
+        for (index, (term, entry)) in (previous.index + 1..=log.last().index).zip(entries.iter()) {
+            let position = Position { term, index };
+            if log.entry(position).is_some_and(|own| own != entry) {
+                return Some(Alarm::Contradicted { index });
+            }
+            if let Some(alarm) = self.check_position(position) {
+                return Some(alarm);
+            }
         }
-        self.check_position(last)
+        self.check_position(previous)
     }
 
     /// Compares a position in the leader's log with this server's committed entries.

@@ -167,6 +167,57 @@ fn a_server_whose_committed_entries_are_contradicted_stops_before_it_changes_its
     a_contradicted_server_stops::<MultiPaxos<Register>>();
 }
 
+/// A leads with the original B in a round that its older copy and C have never heard of.
+fn diverged_in_a_forgotten_round<P: Log>(own: u8, others: u8) -> [Cluster<P>; 2] {
+    let [mut first, mut second] = [(); 2].map(|()| common_history::<P>(Limits::default()));
+    restart_and_elect(&mut first, &[A, B]);
+    for command in 0..own {
+        write(&mut first, &[A, B], 100 + command);
+    }
+    restart_and_elect(&mut second, &[C, B]);
+    for command in 0..others {
+        write(&mut second, &[C, B], 200 + command);
+    }
+    [first, second]
+}
+
+#[test]
+fn of_two_raft_leaders_of_one_term_the_one_without_followers_steps_down_and_stops() {
+    for (own, others, is_replaced) in iproduct!(1..=3, 1..=3, [false, true]) {
+        let [mut first, mut second] = diverged_in_a_forgotten_round::<Raft<Register>>(own, others);
+        assert_eq!(first.disk(A).term, second.disk(C).term);
+        while first.timers(A).contains(&Timer::Heartbeat) {
+            first.expire(A, Timer::Heartbeat);
+            let sent = first.in_flight.drain(..);
+            sent.for_each(|envelope| second.deliver(envelope));
+            assert!(second.in_flight.is_empty());
+        }
+        if is_replaced {
+            restart_and_elect(&mut second, &[C, B]);
+        }
+        let before = first.disk(A).log.clone();
+        second.expire(C, Timer::Heartbeat);
+        exchange((&mut second, C), (&mut first, A));
+        let raised = alarms(&first);
+        let is_contradicted = matches!(raised[..], [(A, Alarm::Contradicted { .. })]);
+        assert!(is_contradicted, "{own} {others} {is_replaced}: {raised:?}");
+        assert_eq!(first.disk(A).log, before);
+        assert_eq!(alarms(&second), []);
+    }
+}
+
+#[test]
+fn a_copy_that_has_chosen_values_in_a_lower_ballot_stops_when_its_former_leader_returns() {
+    for (own, others) in iproduct!(1..=3, 1..=3) {
+        let clusters = diverged_in_a_forgotten_round::<MultiPaxos<Register>>(own, others);
+        let [mut first, mut second] = clusters;
+        assert!(first.disk(A).promised > second.disk(B).promised);
+        first.expire(A, Timer::Heartbeat);
+        exchange((&mut first, A), (&mut second, B));
+        assert!(matches!(alarms(&second)[..], [(B, _)]), "{own} {others}");
+    }
+}
+
 #[test]
 fn a_server_of_raft_notices_a_contradiction_that_its_own_snapshot_covers() {
     for others in 3..=6 {
@@ -219,7 +270,9 @@ fn a_late_rejection_is_harmless<P: Log>() {
     write(&mut cluster, &[A, C], 2);
     cluster.expire(A, Timer::Heartbeat);
     cluster.in_flight.retain(|it| it.to == B);
-    assert!(cluster.deliver_next());
+    while cluster.in_flight[0].to == B {
+        cluster.deliver_next();
+    }
     let rejection = cluster.in_flight[0].clone();
     cluster.settle();
 

@@ -46,7 +46,15 @@ pub fn is_spent<M: StateMachine>(server: &paxos::State<M>, message: &paxos::Mess
             (ballot, matches!(server.role, Role::Leader(_)))
         }
         Rejected { ballot } => (ballot, false),
-        Fingerprint { ballot, .. } | Reminder { ballot, .. } => (ballot, true),
+        Fingerprint { ballot, slot, .. }
+        | Reminder {
+            ballot,
+            acknowledged: slot,
+        } => {
+            let mut uncommitted = server.commit + 1..=slot;
+            let lacks_a_vote = uncommitted.any(|it| server.log.ballot(it) != Some(ballot));
+            (ballot, lacks_a_vote)
+        }
         _ => return false,
     };
     ballot < server.promised || ballot == server.promised && !is_awaited
