@@ -76,3 +76,6 @@ pub(crate) const UNSENDABLE: u64 = 1 << 63;
 
 /// The name of the key-value store on Raft, in handshakes and stores.
 pub(crate) const RAFT_KEY_VALUE: &str = "raft key-value";
+
+/// The name of a user's state machine on Raft, in handshakes and stores.
+pub(crate) const RAFT_STATE_MACHINE: &str = "raft state machine";

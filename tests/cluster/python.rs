@@ -34,6 +34,7 @@ pub async fn is_served() -> Result<(), String> {
         ("a4e64bba", true),
         ("de798319", true),
         ("5142b860", true),
+        ("8390e480", true),
     ] {
         let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
         let archive = format!("{fixtures}/{release}.tar.gz");

@@ -35,6 +35,7 @@ mod promotion;
 mod recorded;
 mod recover;
 mod registers;
+mod rollbacks;
 mod safe_defaults;
 mod sessions;
 mod simulate;

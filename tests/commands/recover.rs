@@ -224,9 +224,11 @@ fn backup_and_recovery_write_nothing_to_the_read_only_directory_of_a_crashed_nod
 fn a_cluster_inspects_the_store_of_a_node_that_cannot_start_without_writing_to_it() {
     let cluster = Cluster::made(&["--nodes", "1"]);
     // The node then exits before it opens its store.
-    fs::write(cluster.node(0).join("contradicted"), "a peer objects").unwrap();
+    let cause =
+        "node 1 runs in a cluster of the same name, in which node 0 has a different store\n";
+    fs::write(cluster.node(0).join("contradicted"), cause).unwrap();
     let before = fingerprint(&cluster.node(0));
-    fails(cluster.command(), "a peer objects");
+    fails(cluster.command(), cause.trim());
     assert_eq!(fingerprint(&cluster.node(0)), before);
 }
 

@@ -227,3 +227,29 @@ fn a_store_does_not_open_if_its_mark_may_not_be_read_or_written() {
     });
     unprivileged.join().unwrap();
 }
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_store_whose_mark_cannot_be_written_acknowledges_nothing_more_and_does_not_open() {
+    use std::os::fd::AsRawFd;
+
+    use quorate_node::storage::{Batch, Error, MARK_FILE_NAME, Store};
+    use rustix::fs::{MemfdFlags, SealFlags, fcntl_add_seals, memfd_create};
+
+    let directory = tempfile::tempdir().unwrap();
+    let identity = crate::identities::identity_of("marked", 0, "test");
+    // A seal makes writes fail, even through a descriptor that is already open.
+    let mark = memfd_create("mark", MemfdFlags::ALLOW_SEALING | MemfdFlags::CLOEXEC).unwrap();
+    let target = format!("/proc/self/fd/{}", mark.as_raw_fd());
+    std::os::unix::fs::symlink(target, directory.path().join(MARK_FILE_NAME)).unwrap();
+    let mut store = Store::create(directory.path(), &identity, 0).unwrap();
+    store.write(Batch::new()).unwrap();
+
+    fcntl_add_seals(&mark, SealFlags::WRITE).unwrap();
+    let error = store.write(Batch::new()).unwrap_err().to_string();
+    error.assert_contains_all(&[MARK_FILE_NAME, "the node has stopped writing"]);
+    assert!(matches!(store.write(Batch::new()), Err(Error::Stopped)));
+    drop(store);
+    let error = Store::open(directory.path(), &identity).unwrap_err();
+    error.to_string().assert_contains(MARK_FILE_NAME);
+}

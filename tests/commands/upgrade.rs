@@ -67,10 +67,10 @@ fn a_running_node_and_a_directory_without_a_store_are_not_converted() {
 
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_rolling_upgrade_and_downgrade_of_5142b860_lose_no_write_with_either_protocol() {
-    upgrade_and_downgrade("5142b860", "raft", false);
-    upgrade_and_downgrade("5142b860", "raft", true);
-    upgrade_and_downgrade("5142b860", "multi-paxos", false);
+fn a_rolling_upgrade_and_downgrade_of_8390e480_lose_no_write_with_either_protocol() {
+    upgrade_and_downgrade("8390e480", "raft", false);
+    upgrade_and_downgrade("8390e480", "raft", true);
+    upgrade_and_downgrade("8390e480", "multi-paxos", false);
 }
 
 #[test]

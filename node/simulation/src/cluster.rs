@@ -10,7 +10,9 @@ use futures_util::future::LocalBoxFuture;
 use quorate::protocol::{ProcessId, Protocol};
 use quorate_node::environment::sleep;
 use quorate_node::runtime::{self, Assembly, Readiness, Service, Site};
-use quorate_node::storage::{self, DiskSpace, FILE_NAME, Identity, LOG_FILE_NAME, Store};
+use quorate_node::storage::{
+    self, Contradiction, DiskSpace, FILE_NAME, Identity, LOG_FILE_NAME, Store,
+};
 use quorate_node::transport::{Address, Listener, listen};
 use tokio::sync::{oneshot, watch};
 use tokio_util::sync::CancellationToken;
@@ -61,8 +63,14 @@ impl From<runtime::Error> for Exit {
                 Self::Retry(it.to_string())
             }
             runtime::Error::Storage(it) if it.is_data_loss() => Self::DataLoss(it.to_string()),
-            runtime::Error::Storage(it) => Self::Disk(it.to_string()),
-            runtime::Error::Contradicted { .. } => Self::OtherDisk,
+            runtime::Error::Storage(it) => match **it {
+                storage::Error::Contradicted(
+                    Contradiction::OtherStore(_) | Contradiction::Unknown,
+                ) => Self::OtherDisk,
+                // The simulation rolls no disk back.
+                storage::Error::Contradicted(_) => Self::Failed(format!("a false alarm: {it}")),
+                _ => Self::Disk(it.to_string()),
+            },
             _ => Self::Failed(error.to_string()),
         }
     }

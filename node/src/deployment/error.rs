@@ -54,6 +54,17 @@ pub enum Error {
         /// The cause.
         error: Box<storage::Error>,
     },
+    /// The cluster has contradicted a node's store, so the node has stopped, and does not start.
+    #[error("{}: {cause}. {advice}", .directory.display())]
+    #[non_exhaustive]
+    Contradicted {
+        /// The store's directory.
+        directory: PathBuf,
+        /// How the store was contradicted.
+        cause: storage::Contradiction,
+        /// What the operator can do.
+        advice: &'static str,
+    },
     /// A node's address is reachable from other machines, which requires `tls` or `allow_remote`.
     #[error(
         "{0} can be reached from other machines, but traffic is neither encrypted nor \

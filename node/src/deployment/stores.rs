@@ -6,6 +6,7 @@ use std::sync::Arc;
 use quorate::protocol::ProcessId;
 
 use super::Error;
+use crate::compatibility::RAFT_STATE_MACHINE;
 use crate::runtime;
 use crate::schema::Schema;
 use crate::storage::{self, Disks, Identity, Store, is_lost_and_found};
@@ -84,10 +85,26 @@ impl Stores<'_> {
         let directory = self.directory(node);
         match error {
             storage::Error::Empty | storage::Error::Unfinished => Error::NoStore(directory),
+            storage::Error::Contradicted(cause) => Error::Contradicted {
+                directory,
+                cause,
+                advice: self.way_out(),
+            },
             error => Error::Store {
                 directory,
                 error: Box::new(error),
             },
+        }
+    }
+
+    /// What an operator can do without a node. These clusters have no backups.
+    fn way_out(&self) -> &'static str {
+        if self.protocol == RAFT_STATE_MACHINE {
+            "The other nodes keep serving while a majority is up. To get a complete cluster again, \
+             call `Client::replace` with this node's id"
+        } else {
+            "Leave this node out, because this cluster cannot replace a node. To get a complete \
+             cluster again, copy the data to a new one through clients"
         }
     }
 

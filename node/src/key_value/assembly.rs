@@ -10,7 +10,7 @@ use crate::runtime::{Assembly, Error, Site};
 /// If [`Site::disks`] is empty, an initial node with an empty store cannot tell whether it is new
 /// or has lost its data. The node therefore delays its first campaign, so that the members of any
 /// existing cluster have time to connect. If a member reports that the node used to have another
-/// store, the node stops with [`Error::Contradicted`].
+/// store, the node stops with a [`Contradiction`](crate::storage::Contradiction).
 ///
 /// # Errors
 ///

@@ -7,7 +7,7 @@ use quorate::replicated_log::{Index, Limits, Position, StateMachine};
 use quorate::{multi_paxos, raft};
 
 use super::{Backup, MULTI_PAXOS, MultiPaxosProtocol, PROTOCOL, migration};
-use crate::storage::{Error, Identity, Store};
+use crate::storage::{Contradiction, Error, Identity, Store};
 
 /// The data recovered from the store of a surviving node.
 ///
@@ -29,6 +29,9 @@ pub struct Survivor {
     pub committed: Index,
     /// `false` if the log shows that the node is a learner, or was removed.
     pub is_voter: bool,
+    /// Whether the node has stopped because a leader contradicted its committed entries. Its log
+    /// then has writes that no log of a later term or ballot has.
+    pub is_only_copy: bool,
     /// The keys and values that result from applying the whole log.
     pub backup: Backup,
 }
@@ -44,10 +47,13 @@ impl Survivor {
         let (store, identity) = open(directory)?;
         let node = u16::try_from(identity.node).map(ProcessId);
         let node = node.map_err(|_| Error::Damaged("its node id is too large".to_owned()))?;
-        match identity.protocol == MULTI_PAXOS {
-            true => Self::of_multi_paxos(store, node, identity.cluster),
-            false => Self::of_raft(store, node, identity.cluster),
-        }
+        let mut survivor = match identity.protocol == MULTI_PAXOS {
+            true => Self::of_multi_paxos(store, node, identity.cluster)?,
+            false => Self::of_raft(store, node, identity.cluster)?,
+        };
+        let contradiction = Contradiction::recorded_in(directory);
+        survivor.is_only_copy = matches!(contradiction, Some(Contradiction::OnlyCopy(_)));
+        Ok(survivor)
     }
 
     fn of_raft(store: Store, node: ProcessId, cluster: String) -> Result<Self, Error> {
@@ -66,6 +72,7 @@ impl Survivor {
             protocol: PROTOCOL,
             last,
             committed,
+            is_only_copy: false,
             backup: Backup::of(cluster, &state.applied.machine, state.commit),
         })
     }
@@ -85,6 +92,7 @@ impl Survivor {
             protocol: MULTI_PAXOS,
             last: Position { term, index },
             committed,
+            is_only_copy: false,
             backup: Backup::of(cluster, &state.applied.machine, state.commit),
         })
     }

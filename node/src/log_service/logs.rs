@@ -40,10 +40,6 @@ pub trait Log<M: Machine> {
     /// it, and the durable state after that record.
     fn compaction(&self) -> Option<(RecordOf<Self::Durable>, Self::Durable)>;
 
-    /// Whether `message` shows that `follower` has lost entries that it had acknowledged. Returns
-    /// `None` if the message is no evidence either way.
-    fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool>;
-
     /// Whether a message only announces the commit index. Such a message can be delayed, because
     /// the next message with entries also carries that index.
     fn is_commit_notice(message: &Self::Message) -> bool;
@@ -127,13 +123,6 @@ impl<M: Machine> Log<M> for raft::State<M> {
             keeps_suffix: true,
         };
         Some((record, self.durable_with(snapshot)))
-    }
-
-    fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool> {
-        match message {
-            raft::Message::Appended { .. } => Some(false),
-            _ => self.shows_lost_entries(follower, message).then_some(true),
-        }
     }
 
     fn is_commit_notice(message: &Self::Message) -> bool {
@@ -226,18 +215,6 @@ impl<M: Machine> Log<M> for multi_paxos::State<M> {
         let snapshot = self.taken.as_ref()?;
         let record = multi_paxos::Record::Snapshot(Arc::clone(snapshot));
         Some((record, self.durable_with(snapshot)))
-    }
-
-    fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool> {
-        use multi_paxos::{Message, Role};
-        match (message, &self.role) {
-            (Message::Accepted { .. }, _) => Some(false),
-            (Message::Missing { ballot, after, .. }, Role::Leader(leader)) => {
-                let acknowledged = leader.progress.get(follower)?.matched;
-                (*ballot == self.promised && *after <= acknowledged).then_some(true)
-            }
-            _ => None,
-        }
     }
 
     fn is_commit_notice(message: &Self::Message) -> bool {

@@ -183,9 +183,8 @@ pub struct Status {
     pub keys: u64,
     /// The match index of each follower. Empty unless the node is the leader.
     pub matched: Vec<(ProcessId, Index)>,
-    /// The followers that have lost acknowledged entries, which indicates that their disks were
-    /// restored from older copies. Empty unless the node is the leader.
-    pub forgetful: Vec<ProcessId>,
+    /// Keeps the position of the following field in the encoding.
+    pub(super) unused: Vec<ProcessId>,
     /// Whether the node's disk is nearly full. If so, a leader accepts no writes except deletes.
     pub is_disk_low: bool,
 }

@@ -7,7 +7,7 @@ use super::access::authorise;
 use super::compaction::{Compaction, entry_bytes};
 use super::metrics::Metrics;
 use super::space::Space;
-use super::status::Observations;
+use super::status::status;
 use super::transfers::Transfers;
 use super::waiting::{Purpose, Waiting, WaitingClient, refusal_if_unsent};
 use super::{
@@ -38,7 +38,6 @@ pub struct LogService<M: Machine> {
     compaction: Compaction,
     extras: M::Extras,
     transfers: Transfers,
-    observations: Observations,
     metrics: Metrics,
 }
 
@@ -67,7 +66,6 @@ impl<M: Machine> LogService<M> {
             window: Window::new(&ACCEPTED),
             extras,
             transfers: Transfers::default(),
-            observations: Observations::default(),
             metrics: Metrics::new(),
         }
     }
@@ -143,13 +141,7 @@ impl<M: Machine> LogService<M> {
             Operation::Hashes => self.extras.hashes(&waiting),
             Operation::Status => {
                 let Space { voters, disk, .. } = &self.space;
-                waiting.report(self.observations.status(
-                    self.me,
-                    *voters,
-                    &self.settings,
-                    disk,
-                    state,
-                ));
+                waiting.report(status(self.me, *voters, &self.settings, disk, state));
             }
             Operation::TransferLeadership { to } => self.transfer(state, to, waiting),
             Operation::Versioned(never) => match never {},
@@ -255,6 +247,8 @@ impl<M: Machine> LogService<M> {
             Output::Malformed { last } => {
                 return tracing::error!(?last, "the leader sent an invalid snapshot");
             }
+            // The runtime stops the node.
+            Output::Alarm(_) => return,
             Output::Committed { last, .. } => return self.waiting.on_committed(last),
         };
         if let Some(waiting) = waiting {
@@ -286,7 +280,6 @@ impl<M: Machine> LogService<M> {
             if let Some(term) = leads {
                 self.transfers.on_election(term);
             }
-            self.observations.on_leadership_change();
             self.leads = leads;
         }
         if let Some(leader) = leader.filter(|leader| *leader != self.me) {
@@ -425,12 +418,8 @@ where
         }
     }
 
-    fn arrived(&mut self, log: &P::State, from: ProcessId, message: &P::Message) {
+    fn arrived(&mut self, _: &P::State, from: ProcessId, _: &P::Message) {
         self.space.on_message(from);
-        if let Some(has_forgotten) = log.has_forgotten(from, message) {
-            self.observations
-                .on_response(from, has_forgotten, M::IS_USERS);
-        }
     }
 
     fn submit(&mut self, log: &P::State) -> Vec<Request<M>> {

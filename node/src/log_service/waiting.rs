@@ -77,7 +77,6 @@ impl WaitingClient {
         if let Some(known) = self.known {
             status.leader.take_if(|leader| !known.contains(*leader));
             status.matched.retain(|(node, _)| known.contains(*node));
-            status.forgetful.retain(|node| known.contains(*node));
         }
         self.answer(Answer::<()>::Status(status));
     }

@@ -186,8 +186,7 @@ impl<P: Protocol, S: Service<P>> Assembly<P, S> {
     ///
     /// # Errors
     ///
-    /// If the disk fails, the store is damaged or removed, or a peer has recorded a different store
-    /// id for this node.
+    /// As for [`Node::run`].
     pub async fn run(self, stop: CancellationToken, readiness: &Readiness) -> Result<(), Error> {
         self.node.run_with(stop, readiness, self.checks).await
     }

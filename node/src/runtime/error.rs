@@ -4,7 +4,6 @@ use std::io;
 use std::sync::Arc;
 
 use quorate::codec;
-use quorate::protocol::ProcessId;
 use quorate::raft::ConfigurationError;
 use thiserror::Error;
 
@@ -26,19 +25,6 @@ pub enum Error {
     /// A setting is invalid.
     #[error(transparent)]
     Configuration(#[from] ConfigurationError),
-    /// A running peer has recorded a different store id (incarnation) for this node, so this node
-    /// may have lost its data.
-    #[error(
-        "node {} runs in a cluster of the same name, in which node {} has a different store",
-        .peer.0,
-        .node.0
-    )]
-    Contradicted {
-        /// This node.
-        node: ProcessId,
-        /// The peer.
-        peer: ProcessId,
-    },
     /// The process has written a record that does not survive the codec. Nothing that waits for the
     /// record has left the node.
     #[error("a record cannot be stored: {0}")]

@@ -10,7 +10,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{Error, Readiness, Service, Trace, turns};
 use crate::environment::{Accept, Listener, rarely};
-use crate::storage::{Integrity, Store};
+use crate::storage::{Contradiction, Integrity, Store};
 use crate::transport::{Address, Checks, Hello, Peers, TransportSettings};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::ConfigurationError;
@@ -103,7 +103,7 @@ where
     ///
     /// # Errors
     ///
-    /// If the disk fails, or the store is damaged or removed.
+    /// If the disk fails, or the store is damaged, removed or [contradicted](Contradiction).
     pub async fn run(self, stop: CancellationToken) -> Result<(), Error> {
         self.run_with(stop, &Readiness::default(), Checks::default())
             .await
@@ -156,7 +156,7 @@ fn failure(node: ProcessId, members: Option<Peers>, store: Integrity) -> BoxFutu
     Box::pin(async move {
         tokio::select! {
             biased;
-            peer = contradiction => Error::Contradicted { node, peer },
+            peer = contradiction => Contradiction::other_store(node, peer).record(&store).into(),
             error = store.failure() => error.into(),
         }
     })

@@ -4,7 +4,8 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use quorate::codec;
-use quorate::protocol::{Effect, Input, ProcessId, Protocol, ValueChecks};
+use quorate::protocol::{Effect, Input, LogEvent, ProcessId, Protocol, ValueChecks};
+use quorate::replicated_log::Alarm;
 use tokio::sync::mpsc::Sender;
 
 use super::{Host, Inspection, Service, Trace};
@@ -69,6 +70,8 @@ pub(super) struct Surroundings<P: Protocol, S> {
     pub(super) checks: Option<ValueChecks<P>>,
     /// Why a message has failed its check. The node then stops at the end of the turn.
     pub(super) unsendable: Option<codec::Error>,
+    /// The alarm that has stopped the process. The node then stops at the end of the turn.
+    pub(super) alarm: Option<Alarm>,
 }
 
 impl<P: Protocol, S> Surroundings<P, S> {
@@ -109,6 +112,9 @@ impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<P, S> {
         if to == self.me {
             return self.send_to_self(message);
         }
+        if P::is_rollback_check(&message) && !self.network.transport.has_rollback_checks(to) {
+            return;
+        }
         if let Some(checks) = &self.checks
             && let Err(error) = (checks.message)(&message)
         {
@@ -127,10 +133,10 @@ impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<P, S> {
     }
 
     fn emit(&mut self, output: P::Output) {
-        if let Some(unusable) = &self.wire.features.unusable
-            && let Some(event) = P::log_event(&output)
-        {
-            unusable.on_event(event);
+        match (P::log_event(&output), &self.wire.features.unusable) {
+            (Some(LogEvent::Alarm(alarm)), _) => self.alarm = Some(alarm),
+            (Some(event), Some(unusable)) => unusable.on_event(event),
+            _ => {}
         }
         self.service.tell(output);
     }

@@ -15,11 +15,13 @@ use super::{Error, Given, Inspection, Node, NodeSettings, Process, Readiness, Se
 use crate::alert::alert;
 use crate::environment::{Levels, Listener, Milestone, Tunable, deadline_in, elapsed, now, reach};
 use crate::storage::{
-    self, Batch, Blob, BlobId, Blobs, DiskSpace, Refused, Replayed, Stall, Writer,
+    self, Batch, Blob, BlobId, Blobs, Contradiction, DiskSpace, Integrity, Refused, Replayed,
+    Stall, Writer,
 };
 use crate::transport::{Checks, Decoder, Inboxes, Peers, ReplyTo, Transport};
 use quorate::codec;
 use quorate::protocol::{DiskState, Input, ProcessId, Protocol, RecordOf};
+use quorate::replicated_log::Alarm;
 
 /// The capacity of the writer's queue. Each iteration of the event loop adds at most one batch.
 const BATCHES_MAX: Tunable = Tunable::new("batches that wait for the disk", 1, 1 << 8);
@@ -72,6 +74,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
         wire,
         checks: node.service.value_checks(),
         unsendable: None,
+        alarm: None,
         service: node.service,
         trace: node.trace,
         own_messages: VecDeque::new(),
@@ -107,6 +110,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
         peers: checks.members,
         process,
         surroundings,
+        integrity: node.store.integrity(),
         writer: Writer::new(node.store, BATCHES_MAX.get()),
         to_written,
         to_messages,
@@ -122,7 +126,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
     turns.run(messages, requests, wakeups, readiness).await
 }
 
-/// Logs a fault of the user's types, because the program may never ask why its node has stopped.
+/// Logs an error, because a user's program may never ask why its node has stopped.
 fn alerted(error: Error) -> Error {
     alert(format_args!("the node stops, because {error}"));
     error
@@ -144,6 +148,7 @@ struct Turns<P: Protocol, S> {
     stall: Stall,
     /// The cluster's current members, or `None` if the membership cannot change.
     peers: Option<Peers>,
+    integrity: Integrity,
     writer: Writer,
     to_written: UnboundedSender<Written>,
     to_messages: Sender<(ProcessId, P::Message)>,
@@ -205,8 +210,28 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                     break;
                 }
             }
-            self.turn(&mut wakeups.done, &mut received, &mut asked)?;
+            let turned = self.turn(&mut wakeups.done, &mut received, &mut asked);
+            if let Some(alarm) = self.surroundings.alarm {
+                return Err(self.stop_at(alarm));
+            }
+            turned?;
         }
+        self.close()
+    }
+
+    /// Keeps the node from starting again, and closes its store.
+    #[cold]
+    fn stop_at(self, alarm: Alarm) -> Error {
+        let error = Contradiction::from(alarm).record(&self.integrity);
+        // A former leader may have committed entries that it has not written yet.
+        if let Err(error) = self.close() {
+            tracing::error!(%error, "cannot close the store");
+        }
+        alerted(error.into())
+    }
+
+    /// Writes the remaining records, and closes the store.
+    fn close(mut self) -> Result<(), Error> {
         if self.process.has_more() {
             self.give()?;
         }

@@ -21,7 +21,7 @@ use crate::log_service::{Encoded, Machine, Response};
 use crate::{panics, values};
 
 /// The names of the service in handshakes and stores.
-pub(super) const ON_RAFT: &str = "raft state machine";
+pub(super) const ON_RAFT: &str = crate::compatibility::RAFT_STATE_MACHINE;
 pub(super) const ON_MULTI_PAXOS: &str = "multi-paxos state machine";
 
 /// What the nodes replicate: the user's machine and the roster.

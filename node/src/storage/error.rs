@@ -3,7 +3,7 @@
 use std::io;
 
 use super::tables::{FORMAT, FORMAT_WITH_LOG};
-use super::{Identity, VERSION};
+use super::{Contradiction, Identity, VERSION};
 use quorate::codec;
 use quorate::protocol::ProcessId;
 use thiserror::Error;
@@ -135,6 +135,9 @@ pub enum Error {
         "the data is damaged or an older copy: it lacks writes that were synced and may have been acknowledged"
     )]
     LostCommit,
+    /// The cluster has contradicted the store, so no node may run on it. It can still be read.
+    #[error(transparent)]
+    Contradicted(Contradiction),
     /// One of the store's files was removed, moved or replaced while the store was open.
     #[error("a file of the store was removed, moved or replaced while the node was running")]
     Removed,

@@ -89,39 +89,26 @@ impl Display for Gap {
 /// Writes the mark of one store.
 #[derive(Debug)]
 pub(super) struct Mark {
-    /// The mark's file, or `None` after an I/O error such as a full disk. The store then works
-    /// without a mark. `AssertUnwindSafe` keeps [`Store`](super::Store) unwind-safe.
-    file: Option<AssertUnwindSafe<Box<dyn Disk>>>,
+    /// `AssertUnwindSafe` keeps [`Store`](super::Store) unwind-safe.
+    file: AssertUnwindSafe<Box<dyn Disk>>,
     seed: u64,
 }
 
 impl Mark {
-    /// Fails only if access is denied, which would disable the mark in every run. Other errors
-    /// must not keep a node on a full disk from starting.
     pub(super) fn new(directory: &Path, incarnation: &Incarnation) -> io::Result<Self> {
-        let file = match file_system().open(&directory.join(MARK_FILE_NAME), Access::Create) {
-            Err(error) if error.kind() == ErrorKind::PermissionDenied => return Err(named(&error)),
-            opened => opened.inspect_err(warn).ok(),
-        };
+        let opened = file_system().open(&directory.join(MARK_FILE_NAME), Access::Create);
         Ok(Self {
-            file: file.map(AssertUnwindSafe),
+            file: AssertUnwindSafe(opened.map_err(|error| named(&error))?),
             seed: seed(incarnation),
         })
     }
 
-    /// Advances the mark to `progress`. The store must already be synced up to that point.
-    pub(super) fn write(&mut self, progress: Progress) {
-        if let Some(file) = &self.file
-            && let Err(error) = file.write(0, &encode(progress, self.seed))
-        {
-            warn(&error);
-            self.file = None;
-        }
+    /// Advances the mark to `progress`. The store must already be synced up to that point. After an
+    /// error, it must not acknowledge the commit, because damage to that would go undetected.
+    pub(super) fn write(&self, progress: Progress) -> io::Result<()> {
+        let written = self.file.write(0, &encode(progress, self.seed));
+        written.map_err(|error| named(&error))
     }
-}
-
-fn warn(error: &io::Error) {
-    tracing::warn!(%error, "cannot write {MARK_FILE_NAME}: damage to the last commit would go undetected");
 }
 
 /// Adds the file's name to an error.

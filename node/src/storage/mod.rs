@@ -82,6 +82,7 @@ use tables::{CLOSED_KEY, DISKS_KEY, INCARNATION_KEY};
 mod application;
 mod batch;
 mod blobs;
+mod contradiction;
 mod conversion;
 mod directory;
 mod engine;
@@ -106,6 +107,7 @@ mod writer;
 
 pub use quorate::roster::{Disks, Incarnation};
 
+pub use contradiction::{CONTRADICTED_FILE_NAME, Contradiction};
 pub use conversion::Conversion;
 pub use directory::{FILE_NAME, LOG_FILE_NAME, MARK_FILE_NAME};
 pub use error::Error;
@@ -332,12 +334,11 @@ impl Store {
         let committed = self.commit(batch);
         // Check the files after the sync, because the batch is lost if one of them was removed
         // during the write.
-        let written = self.integrity.check().and(committed);
-        self.has_failed = written.is_err();
-        let progress = self.progress();
-        if let (Ok(()), Some(mark)) = (&written, &mut self.mark) {
-            mark.write(progress);
+        let mut written = self.integrity.check().and(committed);
+        if let (Ok(()), Some(mark)) = (&written, &self.mark) {
+            written = mark.write(self.progress()).map_err(Error::Disk);
         }
+        self.has_failed = written.is_err();
         written
     }
 

@@ -19,8 +19,8 @@ use super::tables::{
 };
 use super::verified::VerifiedDisk;
 use super::{
-    BlobId, Disk, Error, Identity, Incarnation, LOG_FILE_NAME, MARK_FILE_NAME, Recovery, Store,
-    blobs, directory, free_bytes, migration,
+    BlobId, Contradiction, Disk, Error, Identity, Incarnation, LOG_FILE_NAME, MARK_FILE_NAME,
+    Recovery, Store, blobs, directory, free_bytes, migration,
 };
 use crate::environment::{Access, cache_bytes, file_system};
 
@@ -40,6 +40,9 @@ impl Store {
     ///
     /// If the directory is not empty, or cannot be written.
     pub fn create(directory: &Path, identity: &Identity, room: u64) -> Result<Self, Error> {
+        if let Some(contradiction) = Contradiction::recorded_in(directory) {
+            return Err(Error::Contradicted(contradiction));
+        }
         let disk = directory::create(directory)?;
         let log = || {
             check_room(directory, room)?;
@@ -116,7 +119,8 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// If the store is missing, damaged or in use, or has another identity.
+    /// If the store is missing, damaged, in use or [contradicted](Contradiction), or has another
+    /// identity.
     pub fn open(directory: &Path, identity: &Identity) -> Result<(Self, Recovery), Error> {
         Self::open_in(directory, Access::Write, Some(identity))
     }
@@ -127,7 +131,7 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// As for [`Store::open`].
+    /// As for [`Store::open`], except that the store may be contradicted.
     pub fn open_read_only(
         directory: &Path,
         identity: &Identity,
@@ -142,6 +146,11 @@ impl Store {
         access: Access,
         identity: Option<&Identity>,
     ) -> Result<(Self, Recovery), Error> {
+        if access != Access::Read
+            && let Some(contradiction) = Contradiction::recorded_in(directory)
+        {
+            return Err(Error::Contradicted(contradiction));
+        }
         let (mut store, records) = Self::load_from(directory, access, identity)?;
         // Check the mark before `begin_run` increments `opened`. With a higher `opened`, a store
         // that has lost a commit could pass this check at the next restart.
@@ -306,11 +315,11 @@ impl Store {
     fn attach(&mut self, directory: &Path) -> Result<(), Error> {
         let has_log = shared(&self.engine).log.is_some();
         self.integrity.watch_files(directory, has_log)?;
-        let mut mark = Mark::new(directory, &self.incarnation()?)?;
-        mark.write(self.progress());
+        let mark = Mark::new(directory, &self.incarnation()?)?;
+        mark.write(self.progress())?;
         self.mark = Some(mark);
         // Give both files to the store's owner, because root may have created them. Errors are
-        // ignored, because the mark is optional and the log file is already open.
+        // ignored, because both files are already open.
         for name in [MARK_FILE_NAME, LOG_FILE_NAME] {
             let _ = directory::share(directory, name);
         }

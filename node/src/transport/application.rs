@@ -9,14 +9,11 @@
 //! of the layouts, because they cannot decode version 2.
 
 use super::connection::within;
-use super::control::LAYOUTS;
+use super::control::{LAYOUTS, LAYOUTS_2};
 use super::{Connection, Error, Receiver, Sender, TransportSettings};
 use crate::compatibility::{LAYOUTS_1_REQUEST, LAYOUTS_2_REQUEST};
 use crate::layout::{Boundary, Layouts};
 use crate::schema::{Schema, Version};
-
-/// The first level at which a peer decodes version 2 of the layouts.
-const LAYOUTS_2: u16 = 5;
 
 fn compare(own: &Version, other: &Version) -> Result<(), Error> {
     if !own.agrees_with(other) {

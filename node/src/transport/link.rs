@@ -100,6 +100,7 @@ impl Link {
             (None, None) => self.dial(address).await?,
         };
         let level = connection.offer(&self.settings).await?;
+        self.outbox.set_level(level);
         if let Some(schema) = &self.checks.features.application
             && level >= LAYOUTS
         {

@@ -413,6 +413,12 @@ impl Transport {
         }
     }
 
+    /// Whether a peer has offered to understand the messages that detect a rolled-back disk.
+    pub(crate) fn has_rollback_checks(&self, peer: ProcessId) -> bool {
+        let outbox = self.outboxes.get(&peer);
+        outbox.is_some_and(|it| it.level() >= control::ROLLBACK_CHECKS)
+    }
+
     /// Counts and reports a message that is dropped because of the protocol's own mistake.
     pub(crate) fn report_unsendable(&self, to: ProcessId, why: &dyn Display) {
         count(&self.counters.dropped);

@@ -9,6 +9,7 @@ pub mod jobs;
 mod long_frames;
 pub mod own_process;
 mod resets;
+mod rollbacks;
 pub mod served;
 mod service;
 mod service_faults;

@@ -231,21 +231,21 @@ async fn start_up(
         if !cluster.voters().contains(&node) {
             continue;
         }
-        let has_data =
-            store::inspect(cluster, node, &data(&arguments.directory, node)) != Data::Lost;
+        let found = store::inspect(cluster, node, &data(&arguments.directory, node));
         let voters = cluster.voters().into_iter();
         let serves =
             data_loss::serves_without(cluster, voters.filter(|it| lost.contains(it)).count());
-        match (has_data, serves) {
-            // The others must run, so that the operator can correct a wrong `set-address`.
-            (true, true) if cluster.roster.is_some() => {
-                note(format_args!("{error:#}: the cluster runs without it"));
-            }
-            (true, _) => return Err(error),
-            (false, false) => return Err(error.context("too few nodes have their data")),
-            (false, true) => note(format_args!(
+        match (found, serves) {
+            (Data::Lost, true) => note(format_args!(
                 "node {node} has lost its data: the cluster runs without it"
             )),
+            (Data::Lost, false) => return Err(error.context("too few nodes have their data")),
+            // With a roster, the others must run, so that the operator can correct a wrong
+            // `set-address`.
+            (_, true) if found == Data::Contradicted || cluster.roster.is_some() => {
+                note(format_args!("{error:#}: the cluster runs without it"));
+            }
+            _ => return Err(error),
         }
     }
 }

@@ -3,9 +3,10 @@
 use std::path::Path;
 
 use anyhow::{Error, anyhow};
-use quorate_node::storage::{self, MARK_FILE_NAME, Store};
+use quorate_node::storage::{self, CONTRADICTED_FILE_NAME, Contradiction, MARK_FILE_NAME, Store};
 
 use super::config::{Cluster, Protocol};
+use super::output::quoted;
 
 /// Whether the cluster can still serve some requests after it has lost this many nodes.
 pub(crate) fn serves_without(cluster: &Cluster, lost: usize) -> bool {
@@ -30,6 +31,10 @@ pub(crate) fn serves_without(cluster: &Cluster, lost: usize) -> bool {
 
 /// Names the place of a store's error. If data is lost, also names the way out.
 pub(crate) fn explain(error: &storage::Error, cluster: &Cluster, directory: &Path) -> Error {
+    if let storage::Error::Contradicted(cause) = error {
+        let advice = after_contradiction(cause, cluster, directory);
+        return anyhow!("{}: {cause}. {advice}", directory.display());
+    }
     if !error.is_data_loss() {
         return anyhow!("{}: {error}", directory.display());
     }
@@ -54,6 +59,34 @@ pub(crate) fn explain(error: &storage::Error, cluster: &Cluster, directory: &Pat
         );
     }
     anyhow!(text)
+}
+
+fn after_contradiction(cause: &Contradiction, cluster: &Cluster, directory: &Path) -> String {
+    let from = quoted(directory);
+    match cause {
+        Contradiction::OtherStore(_) => format!(
+            "If this node was started on an empty directory, run `quorate member replace` with its \
+             id in that cluster; `quorate backup --from {from} --to FILE` reads what was written \
+             here. If the other node is the stray one, stop it, and delete {}",
+            directory.join(CONTRADICTED_FILE_NAME).display()
+        ),
+        Contradiction::OlderCopy(_) => format!(
+            "If the node's latest directory still exists, start the node on that. {}",
+            way_out(cluster)
+        ),
+        _ => {
+            let without = match cluster.protocol {
+                Protocol::Raft => "run `quorate member replace` with this node's id",
+                _ => "leave this node out",
+            };
+            format!(
+                "Save its data with `quorate backup --from {from} --to FILE`. The other nodes may \
+                 have acknowledged different writes. If they still have a majority, {without} to \
+                 continue with theirs. Otherwise, or to continue with this node's writes, stop all \
+                 nodes, and run `quorate recover --from {from} --directory NEW`."
+            )
+        }
+    }
 }
 
 /// Says how far a store is behind its high-water mark.

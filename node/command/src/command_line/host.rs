@@ -151,9 +151,6 @@ impl Host<'_> {
             runtime::Error::Storage(error) => {
                 data_loss::explain(&error, self.cluster, self.directory)
             }
-            runtime::Error::Contradicted { .. } => {
-                member_start::on_contradiction(&error, self.me, self.directory)
-            }
             error => Error::from(error),
         }
     }

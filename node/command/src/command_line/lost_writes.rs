@@ -111,6 +111,10 @@ fn may_have_more(other: &Survivor, survivor: &Survivor) -> bool {
     if theirs.cluster != ours.cluster || theirs.summary.hash == ours.summary.hash {
         return false;
     }
+    // A contradicted log has committed entries that the logs of later leaders lack.
+    if other.is_only_copy != survivor.is_only_copy {
+        return other.is_only_copy;
+    }
     // In Multi-Paxos, a log with a higher ballot need not have all earlier chosen values.
     let is_longer = survivor.protocol == MULTI_PAXOS && other.last.index > survivor.last.index;
     other.last.index > survivor.committed && (other.last > survivor.last || is_longer)

@@ -1,22 +1,16 @@
 //! The start of a node: the files beside its store, and the errors for its operator.
 
-use std::fmt::Display;
-use std::fs::{self, File};
 use std::path::Path;
 
 use anyhow::{Error, Result, anyhow};
 use quorate::protocol::ProcessId;
 use quorate_node::key_value::{Located, StartError, Startup};
-use quorate_node::small_file::{self, PUBLIC};
 use quorate_node::storage::{self, Store};
 use quorate_node::transport::{Address, Listener, listen};
 
 use super::config::Cluster;
 use super::roster_file::{RosterFile, check_nodes};
 use super::{data_loss, last_cluster, relocation, store};
-
-/// The file whose existence says that a peer has contradicted the node. It has the reason as text.
-const CONTRADICTED: &str = "contradicted";
 
 /// A node that is being started.
 #[derive(Clone, Copy, Debug)]
@@ -30,7 +24,6 @@ pub(crate) struct Start<'a> {
 impl<'a> Start<'a> {
     /// Refuses to create a node of Raft that the roster file knows already.
     pub(crate) fn check_new(self) -> Result<()> {
-        self.check_not_contradicted()?;
         self.startup()
             .check_new()
             .map_err(|error| self.explain(error))
@@ -38,7 +31,6 @@ impl<'a> Start<'a> {
 
     /// Opens the store of a node of Raft. With `may_join`, an added node creates it.
     pub(crate) async fn open(self, may_join: bool) -> Result<Located> {
-        self.check_not_contradicted()?;
         let (startup, explain) = (self.startup(), |error| self.explain(error));
         let (store, roster) = startup.open(may_join).await.map_err(explain)?;
         let relocation = relocation::read(self.directory, roster.version)?;
@@ -116,40 +108,6 @@ impl<'a> Start<'a> {
             error => error.into(),
         }
     }
-
-    fn check_not_contradicted(self) -> Result<()> {
-        let file = self.directory.join(CONTRADICTED);
-        if !file.exists() {
-            return Ok(());
-        }
-        let why = fs::read_to_string(file).ok().filter(|why| !why.is_empty());
-        let why = why
-            .as_deref()
-            .unwrap_or("a peer has contradicted this node");
-        Err(contradiction(why.trim(), self.me, self.directory))
-    }
-}
-
-/// Keeps a node that a peer has contradicted from starting again, and returns its error.
-pub(crate) fn on_contradiction(why: &impl Display, me: ProcessId, directory: &Path) -> Error {
-    let file = directory.join(CONTRADICTED);
-    let written = small_file::replace(&file, format!("{why}\n").as_bytes(), PUBLIC);
-    // An empty file has the same effect, and may fit on a full disk.
-    let create_empty = |_| File::create(&file).and_then(|_| small_file::sync_name(&file));
-    if let Err(error) = written.or_else(create_empty) {
-        tracing::error!(%error, "cannot record that this node must not start again");
-    }
-    contradiction(why, me, directory)
-}
-
-fn contradiction(why: impl Display, me: ProcessId, directory: &Path) -> Error {
-    anyhow!(
-        "{why}. If this node was started on an empty directory, run `quorate member replace {}` \
-         in that cluster; `quorate backup --from` reads what was written here. If the other node is \
-         the stray one, stop it, and delete {}",
-        me.0,
-        directory.join(CONTRADICTED).display()
-    )
 }
 
 /// Opens the store of a node that the cluster file lists, and compares its settings with the file.

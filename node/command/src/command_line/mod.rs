@@ -323,8 +323,6 @@ enum Command {
     ///
     /// With keys, exits with 4 if there is no leader or its disk is nearly full.
     ///
-    /// Also exits with 4 if such a node runs on an older copy of its data.
-    ///
     /// With other protocols, exits with 4 if a node is down or its disk is nearly full.
     ///
     /// With TLS, warns about certificates that expire within 30 days.

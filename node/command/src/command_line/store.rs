@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use quorate::protocol::ProcessId;
-use quorate_node::storage::{Identity, Store};
+use quorate_node::storage::{Contradiction, Identity, Store};
 
 use super::config::Cluster;
 
@@ -25,6 +25,8 @@ pub(crate) fn create(
 pub(crate) enum Data {
     /// The store is missing, damaged or replaced.
     Lost,
+    /// The node must not run on its store, although that is intact.
+    Contradicted,
     /// The node has not learned its peers' disks, so it waits until all of them are up.
     NotIntroduced,
     /// The store is usable, or fails for a reason that the node itself reports.
@@ -33,6 +35,9 @@ pub(crate) enum Data {
 
 /// Reads the store of a node that is down, without changing it.
 pub(crate) fn inspect(cluster: &Cluster, node: u16, directory: &Path) -> Data {
+    if Contradiction::recorded_in(directory).is_some() {
+        return Data::Contradicted;
+    }
     let identity = identity(cluster, cluster.service().handshake(), ProcessId(node));
     let inspected = Store::open_read_only(directory, &identity).and_then(|(store, _)| {
         Ok(match cluster.disks.get(usize::from(node)) {

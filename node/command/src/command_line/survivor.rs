@@ -31,9 +31,16 @@ pub(crate) fn read(directory: &Path) -> Result<Survivor> {
             "use the one with the highest term, and then the highest index",
         ),
     };
+    let others = if survivor.is_only_copy {
+        "A later leader has contradicted this log, so other nodes may have acknowledged different \
+         writes, which only a backup of their data keeps"
+            .to_owned()
+    } else {
+        format!("If other nodes survive, {choice}")
+    };
     note(format_args!(
         "node {node}'s log ends at index {} of {epoch} {}. Later writes are missing, even if the \
-         cluster acknowledged them. If other nodes survive, {choice}.",
+         cluster acknowledged them. {others}.",
         last.index, last.term
     ));
     if survivor.committed < last.index {

@@ -274,7 +274,6 @@ async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> 
         .flat_map(|(.., status)| status)
         .filter(leads)
         .max_by_key(|status| status.term);
-    let forgetful = leader.map_or(&[][..], |leader| &leader.forgetful);
     let is_raft = cluster.protocol == Protocol::Raft;
     let mut rows = Rows::new(&[
         "node",
@@ -308,10 +307,7 @@ async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> 
                 status.snapshot.into(),
                 status.keys.into(),
                 behind.map_or("no leader answered".into(), Value::from),
-                match forgetful.contains(node) {
-                    true => "older copy".into(),
-                    false => disk(status.is_disk_low, client.disk_delay(*node)),
-                },
+                disk(status.is_disk_low, client.disk_delay(*node)),
             ]
         });
         rows.add_node(*node, address, cells.map_err(Clone::clone));
@@ -331,24 +327,10 @@ async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> 
             node.0
         ))?;
     }
-    for node in forgetful {
-        let repair = match is_raft {
-            true => format!("`quorate member replace {}`", node.0),
-            false => "`quorate backup` and `quorate restore`".to_owned(),
-        };
-        let warning = format!(
-            "node {} has lost entries that it had acknowledged: its disk is an older \
-                 copy.\nStop the node, because it could help elect a leader that lacks these \
-                 entries.\nThen run {repair}.",
-            node.0
-        );
-        warn(warning)?;
-    }
     let errors = || all.iter().filter_map(|(.., status)| status.as_ref().err());
     let with_space = answers().filter(|it| !it.is_disk_low).count();
     let is_well = leader.is_some_and(|leader| !leader.is_disk_low)
         && (with_space == answers().count() || 2 * with_space > all.len())
-        && forgetful.is_empty()
         && !errors().any(CallError::is_wrong_store);
     Ok(Exit::done_if(is_well, Exit::unanswered(errors())))
 }
