@@ -5,7 +5,7 @@
 use std::fmt::Display;
 
 /// Each phrase with its replacement, in the order in which they are applied.
-const PHRASES: [(&str, &str); 12] = [
+const PHRASES: [(&str, &str); 11] = [
     ("another --address", "another address"),
     ("set allow-remote = true", "call `allow_remote`"),
     ("delete keys, or free space", "free space"),
@@ -32,7 +32,6 @@ const PHRASES: [(&str, &str); 12] = [
     ),
     ("the cluster file", "the cluster's description"),
     ("run `quorate ", "call `quorate "),
-    ("with `status`", "with `Client::status`"),
 ];
 
 /// Each command, without its arguments, and the method that does the same.

@@ -57,6 +57,8 @@
 mod advice;
 mod alert;
 mod backoff;
+#[doc(hidden)]
+pub mod cluster_name;
 mod compatibility;
 mod compiled;
 #[expect(clippy::disallowed_methods, reason = "its threads are not simulated")]

@@ -25,9 +25,17 @@ pub const PUBLIC: u32 = 0o644;
 
 /// Reads a text file that a person may have saved, and returns its contents without a byte order mark.
 pub fn read(file: &Path) -> io::Result<Vec<u8>> {
-    let mut text = DecodeReaderBytes::new(File::open(file)?).take(BYTES_MAX);
+    read_bounded(DecodeReaderBytes::new(File::open(file)?))
+}
+
+/// Reads a file's bytes as they are.
+pub(crate) fn read_undecoded(file: &Path) -> io::Result<Vec<u8>> {
+    read_bounded(File::open(file)?)
+}
+
+fn read_bounded(source: impl Read) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    if text.read_to_end(&mut bytes)? as u64 == BYTES_MAX {
+    if source.take(BYTES_MAX).read_to_end(&mut bytes)? as u64 == BYTES_MAX {
         return Err(ErrorKind::FileTooLarge.into());
     }
     Ok(bytes)

@@ -144,7 +144,7 @@ fn unsafe_changes_are_refused_with_the_reason_and_a_stuck_one_can_be_cancelled()
         [&learner["role"], &learner["state"]],
         ["learner", "not started"]
     );
-    cluster.refuses("member remove 2", "`quorate member remove 3`");
+    cluster.refuses("member remove 2", "`quorate member remove 3 --config ");
     cluster.rows("member remove 3");
     assert!(stuck.ends().1.contains("the change was cancelled"));
     fails(cluster.join(3), "node 3 was removed");
@@ -271,7 +271,10 @@ fn the_65th_id_is_refused_with_the_way_out() {
             client.change(Change::Remove { node }).await.unwrap();
         }
     });
-    cluster.refuses(&format!("member add {address}"), "`quorate recover`");
+    cluster.refuses(
+        &format!("member add {address}"),
+        "`quorate recover --config ",
+    );
 }
 
 #[test]

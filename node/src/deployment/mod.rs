@@ -89,13 +89,15 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     ///
     /// # Errors
     ///
-    /// If an address is invalid or repeated, or there is not exactly one for each process.
+    /// If an address is invalid or repeated, or there is not exactly one for each process. If the
+    /// name has more than 2,048 bytes.
     pub fn new(
         name: &str,
         protocol: P,
         addresses: impl IntoIterator<Item: AsRef<str>>,
         answers: fn(&P::Request, &P::Output) -> bool,
     ) -> Result<Self, Error> {
+        crate::cluster_name::check(name).map_err(Error::Setting)?;
         let parsed = parse_addresses(addresses)?;
         let (addresses, processes) = (parsed.len(), protocol.processes());
         if addresses != processes {

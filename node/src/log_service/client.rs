@@ -501,8 +501,8 @@ impl Display for Trouble {
             Self::Refused(Refusal::NotLeader { .. } | Refusal::Deposed { .. }) => {
                 write!(
                     f,
-                    "no leader responded in time: raise the timeout, or check with `status` that \
-                     a majority is up"
+                    "no leader responded in time: raise the timeout, or check with `quorate \
+                     status` that a majority is up"
                 )
             }
             Self::Pending => write!(

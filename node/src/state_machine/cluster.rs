@@ -38,7 +38,8 @@ impl<M: StateMachine> Cluster<M> {
     ///
     /// # Errors
     ///
-    /// If an address is invalid or repeated, or there are none or more than 64.
+    /// If an address is invalid or repeated, or there are none or more than 64. If the name has
+    /// more than 2,048 bytes.
     pub fn raft(name: &str, addresses: impl IntoIterator<Item: AsRef<str>>) -> Result<Self, Error> {
         Self::new(name, ON_RAFT, parse_addresses(addresses)?, run_raft::<M>)
     }
@@ -62,6 +63,7 @@ impl<M: StateMachine> Cluster<M> {
         addresses: Vec<Address>,
         run: Run,
     ) -> Result<Self, Error> {
+        crate::cluster_name::check(name).map_err(Error::Setting)?;
         let (count, max) = (addresses.len(), ProcessSet::PROCESSES_MAX);
         if !(1..=max).contains(&count) {
             return Err(Error::Setting(format!(

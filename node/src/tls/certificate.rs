@@ -17,6 +17,12 @@ use super::principal::SCHEME;
 
 /// The encoded object identifier 2.5.29.17.
 const SUBJECT_ALT_NAME: &[u8] = &[0x06, 0x03, 0x55, 0x1d, 0x11];
+/// The encoded object identifier 2.5.29.19.
+const BASIC_CONSTRAINTS: &[u8] = &[0x06, 0x03, 0x55, 0x1d, 0x13];
+/// The encoded object identifier 2.5.29.15.
+const KEY_USAGE: &[u8] = &[0x06, 0x03, 0x55, 0x1d, 0x0f];
+/// The bit `keyCertSign` in the first byte of a key usage.
+const SIGNS_CERTIFICATES: u8 = 0x04;
 const VERSION: Tag = context(0);
 const EXTENSIONS: Tag = context(3);
 const DNS_NAME: Tag = context(2);
@@ -58,9 +64,7 @@ pub(super) fn key_hash(certificate: &CertificateDer) -> Result<String, String> {
 /// that had already expired at `verified_at` are ignored, because the verification cannot have used
 /// them.
 pub(super) fn expiry(chain: &[CertificateDer], verified_at: SystemTime) -> Option<SystemTime> {
-    let mut times = chain
-        .iter()
-        .map(|it| not_after(it).ok().map(SystemTime::from));
+    let mut times = chain.iter().map(|it| Some(validity(it).ok()?.not_after));
     let leaf = times.next()?;
     let intermediates = times.flatten().filter(|at| invalid_from(*at) > verified_at);
     intermediates.chain(leaf).min()
@@ -86,7 +90,10 @@ fn field(sequence: &[u8], index: usize) -> ASN1Result<Vec<u8>> {
 /// They are parsed here, because webpki does not expose IP addresses.
 pub(super) fn hosts(certificate: &[u8]) -> ASN1Result<Vec<String>> {
     let mut hosts = Vec::new();
-    for name in alternative_names(certificate)? {
+    let Some(names) = extension(certificate, SUBJECT_ALT_NAME)? else {
+        return Ok(hosts);
+    };
+    for name in fields(&names)? {
         let name = yasna::parse_der(&name, |it| it.read_tagged_der())?;
         let bytes = name.value();
         if name.tag() == DNS_NAME {
@@ -100,34 +107,66 @@ pub(super) fn hosts(certificate: &[u8]) -> ASN1Result<Vec<String>> {
     Ok(hosts)
 }
 
-/// The encoded subject alternative names.
-fn alternative_names(certificate: &[u8]) -> ASN1Result<Vec<Vec<u8>>> {
+/// The encoded value of the extension with this object identifier.
+fn extension(certificate: &[u8], wanted: &[u8]) -> ASN1Result<Option<Vec<u8>>> {
     let last = fields(&field(certificate, 0)?)?.pop().unwrap_or_default();
     let last = yasna::parse_der(&last, |it| it.read_tagged_der())?;
     if last.tag() != EXTENSIONS {
-        return Ok(Vec::new());
+        return Ok(None);
     }
     for extension in fields(last.value())? {
         if let [id, .., value] = &fields(&extension)?[..]
-            && id == SUBJECT_ALT_NAME
+            && id == wanted
         {
-            return fields(&yasna::parse_der(value, |it| it.read_bytes())?);
+            return yasna::parse_der(value, |it| it.read_bytes()).map(Some);
         }
     }
-    Ok(Vec::new())
+    Ok(None)
 }
 
-/// Finds the end of the validity period (RFC 5280, section 4.1), which webpki does not expose.
-pub(super) fn not_after(certificate: &[u8]) -> ASN1Result<OffsetDateTime> {
-    let signed = field(certificate, 0)?;
-    // A root may have version 1, which omits the first field.
-    let first = yasna::parse_der(&field(&signed, 0)?, |it| it.read_tagged_der())?;
-    let validity = field(&signed, if first.tag() == VERSION { 4 } else { 3 })?;
-    yasna::parse_der(&field(&validity, 1)?, |time: BERReader| {
-        Ok(match time.lookahead_tag()? {
-            TAG_UTCTIME => *time.read_utctime()?.datetime(),
-            _ => *time.read_generalized_time()?.datetime(),
+/// A root may have version 1, which omits the first field and has no extensions.
+fn has_version_1(certificate: &[u8]) -> ASN1Result<bool> {
+    let first = field(&field(certificate, 0)?, 0)?;
+    Ok(yasna::parse_der(&first, |it| it.read_tagged_der())?.tag() != VERSION)
+}
+
+/// Whether a certificate's key may sign certificates (RFC 5280, sections 4.2.1.3 and 4.2.1.9).
+pub(super) fn is_authority(certificate: &[u8]) -> ASN1Result<bool> {
+    if let Some(usage) = extension(certificate, KEY_USAGE)? {
+        let (bits, _) = yasna::parse_ber(&usage, |it| it.read_bitvec_bytes())?;
+        if bits.first().is_none_or(|it| it & SIGNS_CERTIFICATES == 0) {
+            return Ok(false);
+        }
+    }
+    let Some(constraints) = extension(certificate, BASIC_CONSTRAINTS)? else {
+        return has_version_1(certificate);
+    };
+    // The first field, `cA`, is omitted if it is false.
+    Ok(yasna::parse_der(&field(&constraints, 0)?, |it| it.read_bool()) == Ok(true))
+}
+
+/// The period in which a certificate is valid, including both ends.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) struct Validity {
+    pub(super) not_before: SystemTime,
+    pub(super) not_after: SystemTime,
+}
+
+/// Finds the validity period (RFC 5280, section 4.1), which webpki does not expose.
+pub(super) fn validity(certificate: &[u8]) -> ASN1Result<Validity> {
+    let index = if has_version_1(certificate)? { 3 } else { 4 };
+    let period = field(&field(certificate, 0)?, index)?;
+    let time = |index| {
+        yasna::parse_der(&field(&period, index)?, |time: BERReader| {
+            Ok(SystemTime::from(match time.lookahead_tag()? {
+                TAG_UTCTIME => *time.read_utctime()?.datetime(),
+                _ => *time.read_generalized_time()?.datetime(),
+            }))
         })
+    };
+    Ok(Validity {
+        not_before: time(0)?,
+        not_after: time(1)?,
     })
 }
 

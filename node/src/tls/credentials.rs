@@ -16,8 +16,8 @@ use rustls::version::TLS13;
 use rustls::{ClientConfig, ServerConfig};
 
 use super::certificate::{self, defect};
-use super::files::{read_certificates, read_key};
 use super::list::Keys;
+use super::pem::{read_certificates, read_key};
 use super::roots::Roots;
 use super::verifier::NodeVerifier;
 use super::{Error, Files, Principal};

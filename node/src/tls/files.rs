@@ -1,15 +1,11 @@
 //! The files that hold certificates, keys and revocations.
 
-use std::fs;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use quorate::protocol::ProcessId;
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
+use super::pem::read_certificates;
 use super::{Error, certificate};
-use crate::small_file::read;
 
 /// The paths of a node's or client's TLS files. Certificates and keys are in PEM format.
 #[derive(Clone, Debug)]
@@ -61,28 +57,6 @@ impl Files {
             last_revoked: None,
         }
     }
-}
-
-/// Reads the certificates in a PEM file. Fails if there are none.
-pub(super) fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, Error> {
-    let bytes = read(file).map_err(|error| Error::new(file, error))?;
-    // Discard the parser's errors, because they quote the file, which may also hold a key.
-    let parsed: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&bytes).collect();
-    let certificates = parsed.ok().filter(|it| !it.is_empty());
-    certificates.ok_or_else(|| Error::new(file, "expected certificates in PEM"))
-}
-
-pub(super) fn read_key(file: &Path) -> Result<PrivateKeyDer<'static>, Error> {
-    let metadata = fs::metadata(file).map_err(|error| Error::new(file, error))?;
-    // Allow group read access if root owns the key, because service managers pass secrets that way.
-    let forbidden = if metadata.uid() == 0 { 0o037 } else { 0o077 };
-    if metadata.mode() & forbidden != 0 {
-        let why = "other users have access to this private key: run `chmod 600` on it";
-        return Err(Error::new(file, why));
-    }
-    let bytes = read(file).map_err(|error| Error::new(file, error))?;
-    PrivateKeyDer::from_pem_slice(&bytes)
-        .map_err(|_| Error::new(file, "expected an unencrypted private key in PEM"))
 }
 
 pub(super) fn key_hash(file: &Path) -> Result<String, Error> {

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-use super::files::{key_hash, read_certificates};
+use super::files::key_hash;
+use super::pem::read_certificates;
 use super::{Error, certificate};
 use crate::environment::secret;
 use crate::small_file::{self, PRIVATE, PUBLIC};

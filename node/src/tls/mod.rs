@@ -25,6 +25,7 @@ mod error;
 mod files;
 mod handshake;
 mod list;
+mod pem;
 mod principal;
 mod reload;
 mod roots;
@@ -39,6 +40,8 @@ pub use principal::{ClientRole, Principal};
 // Only Quorate's own programs and tests use these.
 #[doc(hidden)]
 pub use certificate::format_time;
+#[doc(hidden)]
+pub use pem::{Pem, read_key};
 
 use credentials::Credentials;
 use list::Keys;

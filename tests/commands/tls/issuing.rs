@@ -243,3 +243,19 @@ fn a_role_is_lowered_only_after_the_earlier_certificate_is_revoked() {
     cluster.prints(0, ["certificate", "revoke", file.to_str().unwrap()]);
     cluster.does("certificate client alice --role read");
 }
+
+#[test]
+fn no_certificate_is_issued_with_a_key_that_other_users_may_read() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let before = fs::read(cluster.tls_file("node-0.pem")).unwrap();
+    for name in ["ca.key", "node-0.key"] {
+        let set_mode =
+            |mode| fs::set_permissions(cluster.tls_file(name), Permissions::from_mode(mode));
+        set_mode(0o644).unwrap();
+        let mut renew = quorate(["certificate", "node", "--config"]);
+        renew.arg(cluster.file());
+        fails(renew, &format!("{name}: other users have access"));
+        set_mode(0o600).unwrap();
+    }
+    assert_eq!(fs::read(cluster.tls_file("node-0.pem")).unwrap(), before);
+}

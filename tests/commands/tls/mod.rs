@@ -16,6 +16,7 @@ mod issuing;
 mod lifecycle;
 mod limits;
 mod openssl;
+mod pem;
 mod recovery;
 mod refusals;
 mod revocation;

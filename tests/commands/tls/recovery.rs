@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use quorate_test_support::{Cluster, Running, fails, quorate};
+use quorate_test_support::{Cluster, Running, fails, quorate, succeeds};
 use toml::Table;
 
 use super::Secured;
@@ -149,4 +149,43 @@ fn a_restored_cluster_has_the_settings_of_the_old_one_and_lacks_tls_only_on_requ
     let new = beside(&old, "found");
     let settings = create(restore(&new).current_dir(old.path("")), &new);
     assert_tuned(&settings, true);
+}
+
+#[test]
+fn no_name_gains_rights_in_a_recovered_or_restored_cluster() {
+    for (reader, admin) in [("alice", "admin"), ("admin", "admin-2")] {
+        let old = tuned();
+        old.revoke("client-admin");
+        old.does(&format!("certificate client {reader} --role read"));
+        old.edit("identity = \"admin\"", &format!("identity = {reader:?}"));
+        // The node copies the settings into its directory.
+        let node = old.start(0);
+        old.does("get key");
+        drop(node);
+        let backup = beside(&old, "backup");
+        let mut save = quorate(["backup", "--from"]);
+        succeeds(save.arg(old.node(0)).arg("--to").arg(&backup));
+        let [recovered, restored] = ["recovered", "restored"].map(|name| beside(&old, name));
+        let mut restore = quorate(["restore", "--port=0", "--from"]);
+        restore.arg(backup).arg("--config").arg(old.file());
+        restore.arg("--directory").arg(&restored);
+        let recover = recover(&old.node(0), &recovered);
+        for (mut command, new) in [(recover, recovered), (restore, restored)] {
+            let settings = create(&mut command, &new);
+            assert_eq!(settings["tls"]["identity"], admin.into());
+            assert!(new.join(format!("tls/client-{admin}.pem")).exists());
+            assert!(!new.join(format!("tls/client-{reader}.pem")).exists());
+        }
+    }
+}
+
+#[test]
+fn the_hint_for_new_certificates_names_the_new_cluster() {
+    let old = tuned();
+    let new = beside(&old, "new");
+    let mut command = recover(&old.node(0), &new);
+    let output = command.arg("--config").arg(old.file()).output().unwrap();
+    let notes = String::from_utf8(output.stderr).unwrap();
+    let hint = format!("--role ROLE --config {}/cluster.toml`", new.display());
+    assert!(notes.contains(&hint), "{notes}");
 }

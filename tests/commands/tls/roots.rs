@@ -1,11 +1,13 @@
-//! The expiry of the root certificates in `ca.pem`.
+//! The validity of the root certificates in `ca.pem`.
 
 use std::fs;
 use std::time::{Duration, SystemTime};
 
 use quorate_node::transport::Speaker;
 use quorate_test_support::{Cluster, Text, fails};
-use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
+use rcgen::{
+    BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, KeyUsagePurpose,
+};
 use rustix::process::Signal;
 
 use super::{Secured, TestAuthority, until_closed, uri};
@@ -14,12 +16,20 @@ const DAY: Duration = Duration::from_hours(24);
 
 /// Adds a root that expires at `end` to `ca.pem`.
 fn trust(cluster: &Cluster, key: &KeyPair, end: SystemTime) -> TestAuthority {
+    trust_edited(cluster, key, |it| it.not_after = end.into())
+}
+
+fn trust_edited(
+    cluster: &Cluster,
+    key: &KeyPair,
+    edit: impl FnOnce(&mut CertificateParams),
+) -> TestAuthority {
     let mut parameters = CertificateParams::default();
     parameters
         .distinguished_name
         .push(DnType::CommonName, "old");
     parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-    parameters.not_after = end.into();
+    edit(&mut parameters);
     let key = KeyPair::from_pem(&key.serialize_pem()).unwrap();
     let root = CertifiedIssuer::self_signed(parameters, key).unwrap();
     let file = cluster.tls_file("ca.pem");
@@ -59,6 +69,48 @@ fn an_expired_root_admits_nobody_until_it_is_renewed_and_disturbs_no_other_root(
     fs::write(cluster.tls_file("ca.pem"), expired).unwrap();
     let denial = cluster.denies("get key");
     denial.assert_contains("the node's certificate has a root in ca.pem that expired on");
+}
+
+#[test]
+fn a_root_that_is_not_valid_yet_admits_nobody_and_disturbs_no_other_root() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let (key, tomorrow) = (KeyPair::generate().unwrap(), SystemTime::now() + DAY);
+    let root = trust_edited(&cluster, &key, |it| it.not_before = tomorrow.into());
+    root.issue(&cluster, "client-guest", |_| {});
+    let node = cluster.start(0);
+    let denial = cluster.denies("put key value --identity guest");
+    denial.assert_contains("root in ca.pem that is not valid before");
+    cluster.does("put key value");
+    drop(node);
+
+    issue_node(&cluster, &root);
+    let mut serve = cluster.serve(0);
+    serve.arg("--stop-at-end-of-input");
+    fails(serve, "root in ca.pem that is not valid before");
+    // This root has the same key, and expires before the other one.
+    trust(&cluster, &key, tomorrow);
+    let _node = cluster.start(0);
+    cluster.does("put key value --identity guest");
+}
+
+#[test]
+fn a_root_must_be_an_authority() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let original = fs::read(cluster.tls_file("ca.pem")).unwrap();
+    let edits: [fn(&mut CertificateParams); 3] = [
+        |it| it.is_ca = IsCa::ExplicitNoCa,
+        |it| it.is_ca = IsCa::NoCa,
+        |it| it.key_usages = vec![KeyUsagePurpose::DigitalSignature],
+    ];
+    for edit in edits {
+        fs::write(cluster.tls_file("ca.pem"), &original).unwrap();
+        trust_edited(&cluster, &KeyPair::generate().unwrap(), edit);
+        let mut serve = cluster.serve(0);
+        serve.arg("--stop-at-end-of-input");
+        for command in [serve, cluster.client("get key")] {
+            fails(command, "ca.pem: certificate 2 is not that of an authority");
+        }
+    }
 }
 
 #[test]

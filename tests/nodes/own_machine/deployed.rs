@@ -216,3 +216,18 @@ impl<P: Log> Deployed<P> {
         self.start(2).unwrap();
     }
 }
+
+#[test]
+fn a_name_that_is_too_long_for_a_handshake_is_refused() {
+    type Cluster = quorate_node::state_machine::Cluster<Jobs>;
+    let (name, addresses) = ("n".repeat(2049), free_addresses(1));
+    let deployment = Deployment::new(&name, Raft::of(1), &addresses, answers::<Raft<Jobs>>);
+    for error in [
+        deployment.err(),
+        Cluster::raft(&name, &addresses).err(),
+        Cluster::multi_paxos(&name, &addresses).err(),
+    ] {
+        let error = error.expect("the name is refused").to_string();
+        assert!(error.contains("name has 2049 bytes"), "{error}");
+    }
+}

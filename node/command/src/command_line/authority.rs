@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::io::ErrorKind;
 use std::net::IpAddr;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -10,13 +9,11 @@ use std::time::{Duration, SystemTime};
 use anyhow::{Context, Result, bail};
 use quorate::protocol::ProcessId;
 use quorate_node::small_file::{self, PRIVATE, PUBLIC};
-use quorate_node::tls::{self, ClientRole, Files, Principal};
+use quorate_node::tls::{self, ClientRole, Files, Pem, Principal};
 use rcgen::ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose, SanType,
 };
-use rustls_pki_types::CertificateDer;
-use rustls_pki_types::pem::PemObject;
 
 use super::config::Cluster;
 use super::output::quoted;
@@ -51,12 +48,10 @@ impl<'a> Authority<'a> {
         created.with_context(|| format!("cannot create {}", directory.display()))?;
         let key = new_key()?;
         let certificate = authority_parameters(&key).self_signed(&key)?.pem();
-        let earlier = match fs::read_to_string(&trusted) {
-            Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
-            read => read.with_context(|| format!("cannot read {}", trusted.display()))? + "\n",
-        };
-        write(&trusted, &(earlier + &certificate), PUBLIC)?;
-        write(&key_file, &key.serialize_pem(), PRIVATE)?;
+        let mut roots = earlier_roots(&trusted)?;
+        roots.extend(certificate.bytes());
+        write(&trusted, roots, PUBLIC)?;
+        write(&key_file, key.serialize_pem(), PRIVATE)?;
         Self::open(directory, cluster)
     }
 
@@ -152,7 +147,7 @@ impl<'a> Authority<'a> {
         if is_in_force(&files)? {
             check_renewable(&files)?;
         } else {
-            write(&files.key, &new_key()?.serialize_pem(), PRIVATE)?;
+            write(&files.key, new_key()?.serialize_pem(), PRIVATE)?;
         }
         describe(&mut parameters, principal.to_string(), days);
         let uri = principal.uri(&self.cluster.name).try_into()?;
@@ -163,9 +158,35 @@ impl<'a> Authority<'a> {
         // By default the serial number derives from the key, and a renewal would repeat it.
         parameters.serial_number = Some(fastrand::u64(1..).into());
         let certificate = parameters.signed_by(&private_key::read(&files.key)?, &self.issuer)?;
-        write(&files.certificate, &certificate.pem(), PUBLIC)?;
+        write(&files.certificate, certificate.pem(), PUBLIC)?;
         Ok(files)
     }
+}
+
+/// The contents of `ca.pem`, with its comments, in a form to which a root can be appended.
+fn earlier_roots(file: &Path) -> Result<Vec<u8>> {
+    if !file.exists() {
+        return Ok(Vec::new());
+    }
+    Pem::read(file)?;
+    let mut bytes = fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
+    // Other programs could not read a file that is partly in UTF-16.
+    if bytes.contains(&0) {
+        bytes = Pem::ascii(&bytes).into_bytes();
+    }
+    bytes.push(b'\n');
+    Ok(bytes)
+}
+
+/// Whether a client has a certificate in `directory` that is not known to have the role `admin`.
+pub(crate) fn is_restricted(directory: &Path, cluster: &Cluster, name: &str) -> bool {
+    let file = Files::of_client(directory, name).certificate;
+    let admin = Principal::Client {
+        name: name.to_owned(),
+        role: ClientRole::Admin,
+    };
+    let uri = admin.uri(&cluster.name);
+    file.exists() && !any_certificate_contains(&file, uri.as_bytes()).unwrap_or(false)
 }
 
 /// Whether the certificate exists, and is not revoked.
@@ -229,14 +250,13 @@ fn new_key() -> Result<KeyPair> {
 }
 
 fn any_certificate_contains(file: &Path, part: &[u8]) -> Result<bool> {
-    let pem = small_file::read(file).with_context(|| format!("cannot read {}", file.display()))?;
-    let mut certificates = CertificateDer::pem_slice_iter(&pem).flatten();
+    let mut certificates = Pem::read(file)?.certificates.into_iter();
     Ok(certificates.any(|it| it.windows(part.len()).any(|it| it == part)))
 }
 
 /// Replaces a file atomically, because a node may reload it at any time.
-fn write(file: &Path, text: &str, mode: u32) -> Result<()> {
+fn write(file: &Path, text: impl AsRef<[u8]>, mode: u32) -> Result<()> {
     let written = small_file::lock_directory_of(file)
-        .and_then(|_lock| small_file::replace(file, text.as_bytes(), mode));
+        .and_then(|_lock| small_file::replace(file, text.as_ref(), mode));
     written.with_context(|| format!("cannot write {}", file.display()))
 }

@@ -21,6 +21,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 pub(crate) const DEFAULT_FILE: &str = "quorate-data/cluster.toml";
 /// The default directory of the certificates, beside the cluster file.
 pub(crate) const TLS_DIRECTORY: &str = "tls";
+/// The client that `quorate` creates with a cluster.
+pub(crate) const ADMIN: &str = "admin";
 
 /// A cluster.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -66,6 +68,9 @@ pub(crate) struct Cluster {
     /// `None` for a cluster in plain text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) tls: Option<TlsSettings>,
+    /// The path of the cluster file. It is empty for a new cluster.
+    #[serde(skip)]
+    pub(crate) file: PathBuf,
     /// The certificate of this process, once it has been loaded.
     #[serde(skip)]
     pub(crate) credentials: Option<Tls>,
@@ -159,7 +164,7 @@ impl Default for TlsSettings {
         Self {
             mode: Mode::Require,
             directory: TLS_DIRECTORY.into(),
-            identity: "admin".to_owned(),
+            identity: ADMIN.to_owned(),
             metrics: false,
         }
     }
@@ -453,6 +458,7 @@ impl Cluster {
             paxos: PaxosSettings::default(),
             objects: ObjectSettings::default(),
             tls: None,
+            file: PathBuf::new(),
             credentials: None,
             roster: None,
         })
@@ -469,6 +475,7 @@ impl Cluster {
         self.tls = earlier.tls.clone().map(|tls| TlsSettings {
             mode: Mode::Require,
             directory: TLS_DIRECTORY.into(),
+            identity: earlier.name_of_next_admin(),
             ..tls
         });
     }

@@ -32,6 +32,9 @@ pub(crate) fn read(directory: &Path) -> Result<Option<Cluster>> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         text => text.map_err(anyhow::Error::from),
     };
-    let cluster = text.and_then(|text| Ok(Some(toml::from_str(&text)?)));
-    cluster.with_context(|| format!("cannot read {}", file.display()))
+    let cluster = text.and_then(|text| Ok(toml::from_str::<Cluster>(&text)?));
+    let mut cluster = cluster.with_context(|| format!("cannot read {}", file.display()))?;
+    // `quorate cluster` keeps the original there.
+    cluster.file = directory.join("../cluster.toml");
+    Ok(Some(cluster))
 }

@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep};
 use super::config::Cluster;
 use super::output::{Exit, Rows, note};
 use super::roster_file::RosterFile;
-use super::{ClientArguments, relocate, single_threaded};
+use super::{ClientArguments, hints, relocate, single_threaded};
 
 /// The time between two requests for the progress of a change.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -219,10 +219,10 @@ fn describe(change: &Change, node: ProcessId, overview: &Overview) -> Result<(bo
         _ if is_done && !progress.is_up => "is a voter, but is down".to_owned(),
         (Some(old), _) if is_done => format!("has replaced node {}", old.0),
         (None, _) if is_done => "is a voter".to_owned(),
-        _ if member.disk.is_none() => format!(
-            "has not started. Unless `quorate cluster` starts it, run:\n  quorate serve --join \
-             --node {id} --config FILE --directory DIR"
-        ),
+        _ if member.disk.is_none() => hints::complete(&format!(
+            "has not started. Unless `quorate cluster` starts it, run:\n  `quorate serve --join \
+             --node {id} --directory DIR`"
+        )),
         _ if !progress.is_up => "does not respond yet".to_owned(),
         (_, Some((received, all))) => format!("has {received} of {all} parts of a snapshot"),
         (_, None) => format!("is {} entries behind", progress.lag),

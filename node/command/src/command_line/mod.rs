@@ -27,6 +27,7 @@ mod config;
 mod convert;
 mod data;
 mod data_loss;
+mod hints;
 mod host;
 mod last_cluster;
 mod lost_writes;
@@ -52,6 +53,7 @@ mod setting;
 mod simulate;
 mod store;
 mod survivor;
+mod switches;
 mod table;
 mod whole_file;
 mod zipf;
@@ -405,7 +407,7 @@ fn seconds(text: &str) -> Result<Duration, String> {
 fn parser() -> clap::Command {
     Arguments::command()
         .mut_subcommands(allow_any_case)
-        .mut_subcommands(allow_boolean_values)
+        .mut_subcommands(switches::allow_values)
         .mut_subcommands(drop_short_help)
         .mut_subcommand("restore", |restore| restore.mut_args(hide_unless_of_keys))
         .mut_subcommand("recover", |recover| recover.mut_args(hide_unless_of_keys))
@@ -443,26 +445,11 @@ fn drop_short_help(command: clap::Command) -> clap::Command {
 
 /// Parses the command line, or exits with the help or a usage error.
 fn parse() -> Arguments {
-    Arguments::from_arg_matches(&parser().get_matches()).unwrap_or_else(|error| error.exit())
-}
-
-/// Lets each boolean flag take an optional `true` or `false`. A command with positional arguments
-/// needs `--flag=true`, because `get --escaped true` reads the key `true`.
-fn allow_boolean_values(command: clap::Command) -> clap::Command {
-    let has_positionals = command.get_positionals().next().is_some();
-    let command = command.mut_subcommands(allow_boolean_values);
-    command.mut_args(|flag| match flag.get_action() {
-        ArgAction::SetTrue => flag
-            .action(ArgAction::Set)
-            .num_args(0..=1)
-            .require_equals(has_positionals)
-            .value_name("BOOL")
-            .default_value("false")
-            .default_missing_value("true")
-            .hide_default_value(true)
-            .hide_possible_values(true),
-        _ => flag,
-    })
+    let syntax = parser();
+    let words = switches::without_false(&syntax, &Vec::from_iter(std::env::args_os()));
+    let matches = syntax.clone().get_matches_from(words);
+    hints::select(syntax, &matches);
+    Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
 }
 
 /// `restore` and `recover` share the flags of `cluster`, but create only key-value clusters.

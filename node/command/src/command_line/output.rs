@@ -14,6 +14,7 @@ use quorate_node::transport::CallError;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
+use super::hints;
 use super::table::{WIDTH, layout, wrap};
 
 /// The format of results.
@@ -94,14 +95,14 @@ pub(crate) fn quoted(argument: impl AsRef<OsStr>) -> String {
     quoted.expect("only a NUL cannot be quoted").into_owned()
 }
 
-/// Prints a line to standard output.
+/// Prints a line to standard output. Commands that it suggests are [completed](hints).
 pub(crate) fn print_line(line: impl Display) -> Result<()> {
-    write_all(format!("{line}\n").as_bytes())
+    write_all(hints::complete(&format!("{line}\n")).as_bytes())
 }
 
 /// Prints a table within 80 columns. Its first `keys` columns identify a row.
 pub(crate) fn print_table(table: &Table, keys: usize) -> Result<()> {
-    print_line(layout(table, keys))
+    write_all(format!("{}\n", layout(table, keys)).as_bytes())
 }
 
 /// Prints each row as a line of JSON.
@@ -159,6 +160,7 @@ impl Rows {
     ) {
         let mut cells = Vec::from(first);
         let error = others.map(|others| cells.extend(others)).err();
+        let error = error.map(|error| hints::complete(&error));
         self.rows.push((cells, error));
     }
 
@@ -202,12 +204,18 @@ impl Rows {
             table.add_row(cells);
         }
         print_table(&table, self.keys)?;
-        errors.into_iter().try_for_each(print_line)
+        (errors.iter()).try_for_each(|line| write_all(format!("{line}\n").as_bytes()))
     }
 }
 
-/// Writes a line to standard error. A command goes on if that fails.
+/// Writes a line to standard error. A command goes on if that fails. Commands that the line
+/// suggests are [completed](hints).
 pub(crate) fn note(line: impl Display) {
+    note_verbatim(hints::complete(&line.to_string()));
+}
+
+/// Like [`note`], for a line with a user's data, which must stay unchanged.
+pub(crate) fn note_verbatim(line: impl Display) {
     // In one write: standard error has no buffer, and the nodes of a cluster share it.
     let (mut errors, line) = (io::stderr(), format!("{line}\n"));
     let _ = errors.write_all(&harmless(line.as_bytes(), &errors));

@@ -6,31 +6,28 @@
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use quorate_node::small_file;
+use quorate_node::tls;
 use rcgen::KeyPair;
 use rustls_pki_types::PrivateKeyDer;
 use rustls_pki_types::alg_id::{ECDSA_P256, ECDSA_P384, RSA_ENCRYPTION};
-use rustls_pki_types::pem::PemObject;
 
 const INTEGER: u8 = 0x02;
 const OCTET_STRING: u8 = 0x04;
 const SEQUENCE: u8 = 0x30;
 
 pub(super) fn read(file: &Path) -> Result<KeyPair> {
-    let what = || format!("cannot read {}", file.display());
-    let pem = small_file::read(file).with_context(what)?;
-    // The parsers' errors may quote the key.
-    let key = parse(&pem);
-    key.context("expected an unencrypted P-256, P-384, Ed25519 or RSA key in PEM")
-        .with_context(what)
+    // The parser's errors may quote the key.
+    parse(&tls::read_key(file)?).with_context(|| {
+        let file = file.display();
+        format!("cannot use {file}: expected a P-256, P-384, Ed25519 or RSA key")
+    })
 }
 
-fn parse(pem: &[u8]) -> Option<KeyPair> {
-    let key = PrivateKeyDer::from_pem_slice(pem).ok()?;
+fn parse(key: &PrivateKeyDer) -> Option<KeyPair> {
     let algorithms: &[_] = match key {
         PrivateKeyDer::Sec1(_) => &[ECDSA_P256, ECDSA_P384],
         PrivateKeyDer::Pkcs1(_) => &[RSA_ENCRYPTION],
-        _ => return KeyPair::try_from(&key).ok(),
+        _ => return KeyPair::try_from(key).ok(),
     };
     algorithms.iter().find_map(|algorithm| {
         let fields = [

@@ -76,11 +76,12 @@ impl Replacement {
             note("the new cluster has no TLS");
             return Ok(cluster.name);
         }
-        let directory = cluster.tls_directory(&self.cluster.directory.join("cluster.toml"));
+        let file = self.cluster.directory.join("cluster.toml");
         note(format_args!(
             "the new cluster has a new certificate authority in {}: issue each client a new \
-             certificate with `quorate certificate client`",
-            directory.display()
+             certificate with `quorate certificate client NAME --role ROLE --config {}`",
+            cluster.tls_directory(&file).display(),
+            quoted(&file)
         ));
         Ok(cluster.name)
     }

@@ -7,7 +7,7 @@ use quorate::protocol::ProcessId;
 use quorate_node::tls::{ClientRole, Files, Mode, Principal, Tls};
 
 use super::authority::{self, Authority, DAYS};
-use super::config::Cluster;
+use super::config::{ADMIN, Cluster};
 
 /// Parses the name of a client on the command line.
 pub(crate) fn client_name(text: &str) -> Result<String, String> {
@@ -73,6 +73,18 @@ impl Cluster {
             self.credentials = Some(tls.with_context(what)?);
         }
         Ok(())
+    }
+
+    /// The name of the first client of a cluster that replaces this one. That client gets the role
+    /// `admin`, so it cannot be `identity`, or any other name that may have had a lower role here.
+    pub(crate) fn name_of_next_admin(&self) -> String {
+        let directory = self.tls_directory(&self.file);
+        let (mut name, mut number) = (ADMIN.to_owned(), 1);
+        while authority::is_restricted(&directory, self, &name) {
+            number += 1;
+            name = format!("{ADMIN}-{number}");
+        }
+        name
     }
 
     /// Creates the authority and all certificates of a new cluster, if it uses TLS.

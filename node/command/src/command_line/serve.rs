@@ -21,7 +21,7 @@ use super::member_start::Start;
 use super::output::Exit;
 use super::renewal::Hangups;
 use super::roster_file::RosterFile;
-use super::{agreement, prometheus};
+use super::{agreement, hints, prometheus};
 use crate::command_line::single_threaded;
 
 /// The lines of the log that may wait to be written. If there are more, they are dropped.
@@ -88,7 +88,7 @@ enum LogFormat {
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
     // Written by a thread of its own, so that the node runs on if standard error is slow, full or closed.
     let writer = NonBlockingBuilder::default().buffered_lines_limit(LOG_LINES_MAX);
-    let (writer, _written_at_the_end) = writer.finish(StandardError);
+    let (writer, _written_at_the_end) = writer.finish(StandardError(arguments.log_format));
     let dropped = writer.error_counter();
     let log = tracing_subscriber::fmt()
         .with_env_filter(EnvFilter::try_from_default_env().unwrap_or_else(|_| "info".into()))
@@ -148,11 +148,16 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
 static UNWRITTEN: AtomicUsize = AtomicUsize::new(0);
 
 /// Standard error, written a line at a time. A line that it refuses is counted, and dropped.
-struct StandardError;
+struct StandardError(LogFormat);
 
 impl Write for StandardError {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        if io::stderr().write_all(line).is_err() {
+        let text = String::from_utf8_lossy(line);
+        let text = match self.0 {
+            LogFormat::Text => hints::complete(&text),
+            LogFormat::Json => hints::complete_json(&text),
+        };
+        if io::stderr().write_all(text.as_bytes()).is_err() {
             UNWRITTEN.fetch_add(1, Ordering::Relaxed);
         }
         Ok(line.len())

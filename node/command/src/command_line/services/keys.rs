@@ -22,7 +22,7 @@ use crate::command_line::data::{self, ValueArguments};
 use crate::command_line::host::Host;
 use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
 use crate::command_line::output::{
-    Exit, Format, Rows, note, print_json, print_line, quoted, write_all,
+    Exit, Format, Rows, note, note_verbatim, print_json, print_line, quoted, write_all,
 };
 use crate::command_line::setting::WrongSetting;
 use crate::command_line::{ClientArguments, KeyArguments, services, single_threaded};
@@ -218,7 +218,7 @@ pub(crate) fn range(
             if let Some(to) = &to {
                 bounds += &format!(" {}", quoted(data::escape(to)));
             }
-            note(format_args!(
+            note_verbatim(format_args!(
                 "quorate: more keys follow; continue the range with --escaped -- {bounds}"
             ));
         }

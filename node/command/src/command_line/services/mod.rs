@@ -10,6 +10,7 @@ use bytes::Bytes;
 use futures_util::future::LocalBoxFuture;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_command::load::Sample;
+use quorate_node::cluster_name;
 use quorate_node::storage::DiskDelay;
 use quorate_node::tls::Principal;
 use quorate_node::transport::CallError;
@@ -157,6 +158,7 @@ impl Cluster {
         };
         let text = read_text(file).with_context(what)?;
         let mut cluster: Self = toml::from_str(&text).with_context(what)?;
+        cluster.file = file.to_owned();
         if let Err(wrong) = cluster.check() {
             let file = file.display();
             let place = wrong.line(&text);
@@ -193,7 +195,7 @@ impl Cluster {
         let cluster = Self::read_with(arguments, &["keys"])?;
         if cluster.protocol != Protocol::Raft {
             bail!(
-                "`quorate {command}` needs Raft, but {} describes a {} cluster: to switch, run \
+                "`{command}` needs Raft, but {} describes a {} cluster: to switch, run \
                  `quorate backup` and `quorate restore --protocol raft`",
                 arguments.config.display(),
                 cluster.protocol
@@ -204,6 +206,7 @@ impl Cluster {
 
     /// Refuses settings that make no sense.
     pub(crate) fn check(&self) -> Result<(), WrongSetting> {
+        cluster_name::check(&self.name).map_err(|why| WrongSetting::new("name", why))?;
         let nodes = self.nodes.len();
         expect(nodes > 0, "nodes", "a cluster needs at least one node")?;
         let max = ProcessSet::PROCESSES_MAX;
