@@ -63,6 +63,7 @@ pub mod acceptor;
 pub mod candidate;
 mod display;
 pub mod extensions;
+mod fingerprint;
 mod leader;
 pub mod learner;
 mod log;

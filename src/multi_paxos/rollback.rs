@@ -7,9 +7,10 @@
 //! never be sent. The leader therefore sends the fingerprint of the last slot that it will not send:
 //! with each periodic heartbeat, and whenever it resumes at the follower's position.
 
+use super::fingerprint::fingerprint_of;
 use super::{Ballot, Message, Phase, Role, Rules, ServerStep, Slot};
 use crate::protocol::ProcessId;
-use crate::replicated_log::{Alarm, Entries, Entry, Output, StateMachine, fingerprint_of};
+use crate::replicated_log::{Alarm, Entries, Entry, Output, StateMachine};
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// Reminds a follower of its acknowledgement if it lacks a slot that this covers. The leader

@@ -32,14 +32,6 @@ impl<M: StateMachine> Debug for Message<M> {
             Message::Reminder { term, acknowledged } => {
                 write!(f, "Reminder(term {term}, acknowledged {acknowledged:?})")
             }
-            Message::Fingerprint {
-                term,
-                position,
-                fingerprint,
-            } => write!(
-                f,
-                "Fingerprint(term {term}, entry {position:?}: {fingerprint:x})"
-            ),
             Message::RequestVoteInTransfer { term, last } => {
                 write!(
                     f,

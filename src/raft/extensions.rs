@@ -32,9 +32,8 @@ pub struct Extensions {
     ///
     /// This needs `pre_vote`. Ids break ties, so the servers are not interchangeable.
     pub breaks_ties: bool,
-    /// Makes a leader send [reminders](super::Message::Reminder) and
-    /// [fingerprints](super::Message::Fingerprint), by which its followers notice a rolled-back
-    /// disk. Equal commands must then have equal encodings.
+    /// Helps followers to notice a [rolled-back disk](super::Alarm). After a rejection, a leader
+    /// sends a [reminder](super::Message::Reminder), or resends one entry for comparison.
     pub rollback_checks: bool,
 }
 

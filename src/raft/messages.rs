@@ -144,16 +144,6 @@ pub enum Message<M: StateMachine> {
         /// The position of the last entry that the follower has acknowledged.
         acknowledged: Position,
     },
-    /// A leader names one of its entries by a hash. The follower does not respond, but
-    /// [stops](super::Alarm::Contradicted) if it has another entry at the same position.
-    Fingerprint {
-        /// The leader's term.
-        term: Term,
-        /// The position of the entry.
-        position: Position,
-        /// The hash of the entry.
-        fingerprint: u64,
-    },
 }
 
 impl<M: StateMachine> Message<M> {
@@ -173,7 +163,6 @@ impl<M: StateMachine> Message<M> {
             | Message::TimeoutNow { term }
             | Message::StaleTerm { term }
             | Message::Reminder { term, .. }
-            | Message::Fingerprint { term, .. }
             | Message::RequestVoteInTransfer { term, .. } => *term,
         }
     }
@@ -188,7 +177,6 @@ impl<M: StateMachine> Message<M> {
             | Self::RequestPreVote { .. }
             | Self::TimeoutNow { .. }
             | Self::Reminder { .. }
-            | Self::Fingerprint { .. }
             | Self::RequestVoteInTransfer { .. } => true,
             Self::Vote { .. }
             | Self::Appended { .. }
@@ -207,7 +195,6 @@ impl<M: StateMachine> Message<M> {
                 | Self::Commit { .. }
                 | Self::InstallSnapshot { .. }
                 | Self::Reminder { .. }
-                | Self::Fingerprint { .. }
         )
     }
 
@@ -257,7 +244,6 @@ impl<M: StateMachine> Message<M> {
                 highest.max(*commit).max(*round)
             }
             Message::Reminder { acknowledged, .. } => acknowledged.highest(),
-            Message::Fingerprint { position, .. } => position.highest(),
             Message::Commit { last, commit, .. } => last.highest().max(*commit),
             Message::Appended { matched, round, .. } => *matched.max(round),
             Message::NotAppended {

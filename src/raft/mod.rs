@@ -265,8 +265,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             Message::TimeoutNow { term } => self.on_timeout_now(term),
             // Only the message's term matters, and `adopt_term` has already handled it.
             Message::StaleTerm { .. } => {}
-            // `alarm_for` has already checked these.
-            Message::Reminder { .. } | Message::Fingerprint { .. } => {}
+            // `alarm_for` has already checked it.
+            Message::Reminder { .. } => {}
             Message::AppendEntries {
                 term,
                 previous,
@@ -440,10 +440,7 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
     }
 
     fn is_rollback_check(message: &Message<M>) -> bool {
-        matches!(
-            message,
-            Message::Reminder { .. } | Message::Fingerprint { .. }
-        )
+        matches!(message, Message::Reminder { .. })
     }
 
     fn log_event(output: &Output<M>) -> Option<LogEvent> {

@@ -138,14 +138,12 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     #[inline(always)]
     fn send_behind(&mut self, previous: Index, entries: Entries<M::Command>, to: ProcessId) {
         let term = self.state.log.term(previous);
-        let previous = Position {
-            term: term.expect("the log has the entry, or the snapshot ends there"),
-            index: previous,
-        };
-        self.send_fingerprint(to, previous);
         let message = Message::AppendEntries {
             term: self.state.term,
-            previous,
+            previous: Position {
+                term: term.expect("the log has the entry, or the snapshot ends there"),
+                index: previous,
+            },
             entries,
             commit: *self.state.commit,
             round: self.state.role.round,
@@ -198,15 +196,14 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         conflict: Option<Term>,
         first: Index,
     ) {
-        let InRole { log, role, .. } = &mut self.state;
-        let progress = &mut role.progress[from];
-        if progress.is_stale(rejected) {
+        if self.state.role.progress[from].is_stale(rejected) {
             self.remind(from, rejected);
             return self.on_probed(from, rejected);
         }
-        let last_of_term = conflict.and_then(|term| log.last_of_term(term));
+        let last_of_term = conflict.and_then(|term| self.state.log.last_of_term(term));
         let last_of_term = last_of_term.filter(|last| *last < rejected);
-        let hint = last_of_term.map_or(first, |last| last + 1);
+        let hint = self.with_overlap(last_of_term.map_or(first, |last| last + 1));
+        let progress = &mut self.state.role.progress[from];
         progress.next = hint.clamp(progress.matched + 1, rejected);
         progress.sending = Sending::Probe;
         self.send_entries(from);

@@ -1,15 +1,12 @@
 //! Detects a disk that was rolled back, and raises an [`Alarm`]. The paper assumes that no disk is.
 //!
 //! A server that has lost its vote can elect a second leader in the same term. Two different entries
-//! then have the same position, so a follower also compares the entries themselves. While a leader
-//! searches for the end of the common prefix, it sends the fingerprint of each entry that it tries.
+//! then have the same position, so a follower also compares the entries themselves. After a
+//! rejection, the leader resends the last entry that the follower seems to have.
 
 use super::roles::{LeaderStep, ServerStep};
-use super::{
-    Alarm, Entries, Index, Message, Output, Position, Rules, Sending, State, StateMachine, Term,
-};
+use super::{Alarm, Entries, Index, Message, Output, Position, Rules, State, StateMachine, Term};
 use crate::protocol::ProcessId;
-use crate::replicated_log::fingerprint_of;
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// Reminds a follower of its acknowledgement if it has rejected an index that this covers. The
@@ -29,19 +26,13 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// Names the entry at `previous`, unless the follower's log is known to match.
-    #[inline(always)]
-    pub(super) fn send_fingerprint(&mut self, to: ProcessId, previous: Position) {
-        if let Sending::Probe = self.state.role.progress[to].sending
-            && self.protocol.extensions.rollback_checks
-            && let Some(entry) = self.state.log.entry(previous)
-        {
-            let message = Message::Fingerprint {
-                term: self.state.term,
-                position: previous,
-                fingerprint: fingerprint_of(entry),
-            };
-            self.send(to, message);
+    /// Where to resume if the logs seem to match before `next`: one entry earlier, so that the
+    /// follower can compare that entry, unless it is compacted.
+    pub(super) fn with_overlap(&self, next: Index) -> Index {
+        if self.protocol.extensions.rollback_checks && next > self.state.log.begin().index + 1 {
+            next - 1
+        } else {
+            next
         }
     }
 }
@@ -69,15 +60,6 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 ref entries,
                 ..
             } => self.check_entries(previous, entries),
-            Message::Fingerprint {
-                position,
-                fingerprint,
-                ..
-            } => {
-                let differs = fingerprint_of(self.state.log.entry(position)?) != fingerprint;
-                let index = position.index;
-                differs.then_some(Alarm::Contradicted { index })
-            }
             Message::Commit { last, .. } | Message::InstallSnapshot { last, .. } => {
                 self.check_position(last)
             }

@@ -184,6 +184,10 @@ fn diverged_in_a_forgotten_round<P: Log>(own: u8, others: u8) -> [Cluster<P>; 2]
 #[test]
 fn of_two_raft_leaders_of_one_term_the_one_without_followers_steps_down_and_stops() {
     for (own, others, is_replaced) in iproduct!(1..=3, 1..=3, [false, true]) {
+        // A later leader sends none of the conflicting entries if both logs end at one position.
+        if is_replaced && own == others {
+            continue;
+        }
         let [mut first, mut second] = diverged_in_a_forgotten_round::<Raft<Register>>(own, others);
         assert_eq!(first.disk(A).term, second.disk(C).term);
         while first.timers(A).contains(&Timer::Heartbeat) {

@@ -103,7 +103,6 @@ fn term_of<M: StateMachine>(message: &mut raft::Message<M>) -> &mut Term {
     | Received { term, .. }
     | TimeoutNow { term }
     | Reminder { term, .. }
-    | Fingerprint { term, .. }
     | StaleTerm { term }) = message;
     term
 }
@@ -123,7 +122,6 @@ impl<M: StateMachine> Renumber for raft::Message<M> {
                 entries.renumber(to);
             }
             Self::Reminder { acknowledged, .. } => acknowledged.renumber(to),
-            Self::Fingerprint { position, .. } => position.renumber(to),
             Self::NotAppended { conflict, .. } => *conflict = conflict.map(to),
             _ => {}
         }

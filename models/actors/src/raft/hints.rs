@@ -60,7 +60,7 @@ pub(super) fn with_hints(mut check: Phased, size: Size) -> Phased {
 /// Whether `server` will always ignore a message, such as a vote from an earlier term. The search
 /// may then discard it.
 pub fn is_spent<M: StateMachine>(server: &Server<M>, message: &raft::Message<M>) -> bool {
-    use raft::Message::{Appended, Fingerprint, NotAppended, Received, Reminder, StaleTerm, Vote};
+    use raft::Message::{Appended, NotAppended, Received, Reminder, StaleTerm, Vote};
     let is_candidate = matches!(server.role, Role::Candidate { .. });
     match *message {
         Vote { term, granted } => {
@@ -70,14 +70,10 @@ pub fn is_spent<M: StateMachine>(server: &Server<M>, message: &raft::Message<M>)
         Appended { term, .. } | NotAppended { term, .. } | Received { term, .. } => {
             term < server.term
         }
-        Fingerprint { term, position, .. }
-        | Reminder {
-            term,
-            acknowledged: position,
-        } => {
-            let has_entry = position.index < server.log.before().index
-                || server.log.term(position.index) == Some(position.term);
-            term < server.term || term == server.term && has_entry
+        Reminder { term, acknowledged } => {
+            let keeps_entry = acknowledged.index < server.log.before().index
+                || server.log.term(acknowledged.index) == Some(term);
+            term < server.term || term == server.term && acknowledged.term == term && keeps_entry
         }
         _ => false,
     }

@@ -11,7 +11,7 @@ use serde::Serialize;
 const FINGERPRINTED_BYTES: usize = 1 << 10;
 
 /// The FNV-1a hash of the beginning of a value's encoding, which is the same in all releases.
-pub(crate) fn fingerprint_of(value: &impl Serialize) -> u64 {
+pub(super) fn fingerprint_of(value: &impl Serialize) -> u64 {
     let mut hasher = FnvHasher::default();
     let prefix = HashedPrefix {
         hasher: &mut hasher,
