@@ -111,6 +111,9 @@ pub enum Error {
         /// This side's cluster name.
         expected: String,
     },
+    /// A caller without a certificate has named another cluster. It is not told this one's name.
+    #[error("the node belongs to another cluster, which requires TLS: check the addresses")]
+    NotThisCluster,
     /// The other side runs a different protocol.
     #[error(
         "protocol mismatch: received {found:?}, expected {expected:?}; check that all addresses \

@@ -46,6 +46,7 @@ mod slow_links;
 mod stalled_links;
 mod status;
 mod surroundings;
+mod survivors;
 mod switches;
 mod tight_disk;
 mod tls;

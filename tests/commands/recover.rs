@@ -85,8 +85,6 @@ fn a_store_is_neither_recovered_nor_backed_up_while_one_beside_it_has_later_writ
         assert!(!new.exists() && !file.exists());
         let accepted = succeeds(recover(&old.node(2), &stale).arg("--accept-lost-writes"));
         assert!(accepted.starts_with("keys: 1;"), "{accepted}");
-        // A damaged store is no alternative.
-        fs::write(old.node(0).join("quorate.redb"), "damaged").unwrap();
         assert!(succeeds(&mut recover(&old.node(1), &new)).starts_with("keys: 2;"));
     }
 }

@@ -7,7 +7,10 @@ use quorate::replicated_log::{Index, Limits, Position, StateMachine};
 use quorate::{multi_paxos, raft};
 
 use super::{Backup, MULTI_PAXOS, MultiPaxosProtocol, PROTOCOL, migration};
-use crate::storage::{Contradiction, Error, Identity, Store};
+use crate::storage::{Contradiction, Error, Identity, Recovery, Store};
+
+/// One of the ways to open a store without changing it.
+type Opener = fn(&Path, &Identity) -> Result<(Store, Recovery), Error>;
 
 /// The data recovered from the store of a surviving node.
 ///
@@ -44,7 +47,22 @@ impl Survivor {
     /// If the directory has no store, or the store is damaged, is in use or belongs to another
     /// protocol.
     pub fn read(directory: &Path) -> Result<Self, Error> {
-        let (store, identity) = open(directory)?;
+        Self::read_with(Store::open_read_only, directory)
+    }
+
+    /// Like [`Survivor::read`], but does not keep the directory's node from starting meanwhile.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Survivor::read`].
+    pub fn peek(directory: &Path) -> Result<Self, Error> {
+        let read = Self::read_with(Store::peek, directory);
+        // A node that has started meanwhile makes its store look damaged.
+        read.or_else(|error| Store::check_unused(directory).and(Err(error)))
+    }
+
+    fn read_with(opener: Opener, directory: &Path) -> Result<Self, Error> {
+        let (store, identity) = open(opener, directory)?;
         let node = u16::try_from(identity.node).map(ProcessId);
         let node = node.map_err(|_| Error::Damaged("its node id is too large".to_owned()))?;
         let mut survivor = match identity.protocol == MULTI_PAXOS {
@@ -99,20 +117,20 @@ impl Survivor {
 }
 
 /// Opens a key-value store read-only, whichever node and cluster it belongs to.
-fn open(directory: &Path) -> Result<(Store, Identity), Error> {
+fn open(opener: Opener, directory: &Path) -> Result<(Store, Identity), Error> {
     let mut identity = Identity {
         cluster: String::new(),
         node: u64::MAX,
         protocol: PROTOCOL.to_owned(),
     };
     // Discover the store's identity by opening it with a wrong one: the error reports the real one.
-    if let Err(Error::Foreign { found, .. }) = Store::open_read_only(directory, &identity) {
+    if let Err(Error::Foreign { found, .. }) = opener(directory, &identity) {
         (identity.cluster, identity.node) = (found.cluster, found.node);
         if found.protocol == MULTI_PAXOS {
             identity.protocol = found.protocol;
         }
     }
-    let (store, _) = Store::open_read_only(directory, &identity)?;
+    let (store, _) = opener(directory, &identity)?;
     Ok((store, identity))
 }
 

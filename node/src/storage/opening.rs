@@ -1,5 +1,6 @@
 //! Creates and opens stores.
 
+use std::ops::Bound;
 use std::path::Path;
 use std::sync::{Arc, RwLock};
 
@@ -11,6 +12,7 @@ use super::entry::Numbering;
 use super::integrity::Integrity;
 use super::log::Log;
 use super::mark::{self, Gap, Mark};
+use super::overlay::Unlocked;
 use super::reader::Contents;
 use super::record::{self, Reference};
 use super::tables::{
@@ -139,6 +141,26 @@ impl Store {
         Self::open_in(directory, Access::Read, Some(identity))
     }
 
+    /// Like [`Store::open_read_only`], but takes no lock. If the store's node starts meanwhile,
+    /// reads may fail.
+    pub(crate) fn peek(directory: &Path, identity: &Identity) -> Result<(Self, Recovery), Error> {
+        Self::check_unused(directory)?;
+        let tables = Box::new(Unlocked(directory::open(directory, Access::Read)?));
+        let log = || directory::open_log(directory, Access::Read);
+        let (store, records) = Self::load(tables, log, Access::Read, Some(identity))?;
+        store.begin_in(directory, Access::Read, records)
+    }
+
+    /// Fails if a node runs on the store. This never keeps one from starting.
+    pub(crate) fn check_unused(directory: &Path) -> Result<(), Error> {
+        let tables = directory::open(directory, Access::Read)?;
+        let (start, end) = (Bound::Included(0), Bound::Included(0));
+        // The holder of a lock may also be a reader, whose lock can be shared.
+        let is_used = matches!(tables.query_lock_range(start, end), Ok(true))
+            && matches!(tables.try_lock_shared_range(start, end), Ok(false));
+        if is_used { Err(Error::InUse) } else { Ok(()) }
+    }
+
     /// Opens a store, and fails if it is behind its high-water mark. If `identity` is `None`, the
     /// store may belong to any node.
     pub(super) fn open_in(
@@ -151,18 +173,27 @@ impl Store {
         {
             return Err(Error::Contradicted(contradiction));
         }
-        let (mut store, records) = Self::load_from(directory, access, identity)?;
+        let (store, records) = Self::load_from(directory, access, identity)?;
+        store.begin_in(directory, access, records)
+    }
+
+    fn begin_in(
+        mut self,
+        directory: &Path,
+        access: Access,
+        records: u64,
+    ) -> Result<(Self, Recovery), Error> {
         // Check the mark before `begin_run` increments `opened`. With a higher `opened`, a store
         // that has lost a commit could pass this check at the next restart.
-        if store.gap_in(directory)?.is_some() {
+        if self.gap_in(directory)?.is_some() {
             return Err(Error::LostCommit);
         }
-        let recovery = store.begin_run(records)?;
+        let recovery = self.begin_run(records)?;
         match access {
-            Access::Read => store.is_read_only = true,
-            _ => store.attach(directory)?,
+            Access::Read => self.is_read_only = true,
+            _ => self.attach(directory)?,
         }
-        Ok((store, recovery))
+        Ok((self, recovery))
     }
 
     /// Measures how far a store is behind its high-water mark, without changing the directory.

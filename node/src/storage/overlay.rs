@@ -163,3 +163,29 @@ impl Disk for Overlay {
         unlock_range => unlock_range -> ()
     }
 }
+
+/// Hides a disk's support for locks, so that redb takes none.
+#[derive(Debug)]
+pub(super) struct Unlocked(pub(super) Box<dyn Disk>);
+
+impl Disk for Unlocked {
+    fn len(&self) -> io::Result<u64> {
+        self.0.len()
+    }
+
+    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        self.0.read(offset, out)
+    }
+
+    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        self.0.write(offset, data)
+    }
+
+    fn set_len(&self, len: u64) -> io::Result<()> {
+        self.0.set_len(len)
+    }
+
+    fn sync_data(&self) -> io::Result<()> {
+        self.0.sync_data()
+    }
+}

@@ -13,7 +13,7 @@ use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 
 use super::certificate::{self, defect};
 use super::credentials::{Credentials, any_name};
-use super::{Principal, Tls};
+use super::{Mode, Principal, Tls};
 use crate::environment::{sleep, timeout};
 use crate::locks::lock;
 use crate::network_error::Error;
@@ -125,6 +125,21 @@ impl Tls {
                 Err(Error::denied(Error::Removed { node }))
             }
             _ => Ok(()),
+        }
+    }
+
+    /// Checks that a caller may use plain text. `cluster` is the name in its hello, if it has one.
+    /// A denial tells `recover` that this cluster still runs, so another name gets another error.
+    pub(crate) fn admit_plain_text(&self, cluster: Option<&str>) -> Result<(), Error> {
+        if self.mode() != Mode::Require {
+            Ok(())
+        } else if cluster.is_some_and(|name| name != self.0.cluster) {
+            Err(Error::NotThisCluster)
+        } else {
+            Err(Error::denied(
+                "the node requires TLS, but received plain text: use a cluster file with its [tls] \
+                 table",
+            ))
         }
     }
 

@@ -135,6 +135,11 @@ impl Connection {
             let (mut receiver, mut sender) = ends(halves);
             let found = read::<Hello>(receiver.frame().await?.ok_or(Error::Closed)?);
             let found = other.and_then(|other| {
+                if other.is_none()
+                    && let Some(tls) = tls
+                {
+                    tls.admit_plain_text(found.as_ref().ok().map(|it| it.cluster.as_str()))?;
+                }
                 receiver.other = other.map(Arc::new);
                 let found = found?;
                 check_speaker(&found, receiver.principal())?;

@@ -82,15 +82,8 @@ pub(super) async fn accept(
             Err(error)
         }
         _ => {
-            let credential = match tls.map(Tls::mode) {
-                Some(Mode::Require) => Err(Error::denied(
-                    "the node requires TLS, but received plain text: use a cluster file with its \
-                     [tls] table",
-                )),
-                _ => Ok(None),
-            };
             let (reader, writer) = stream.into_split();
-            Ok((boxed((Cursor::new(head).chain(reader), writer)), credential))
+            Ok((boxed((Cursor::new(head).chain(reader), writer)), Ok(None)))
         }
     }
 }

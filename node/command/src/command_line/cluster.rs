@@ -1,63 +1,57 @@
 //! A cluster on this machine.
 
-use std::fs::{self, File};
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 use futures_util::future::OptionFuture;
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_command::load::free_ports;
-use quorate_node::key_value::{Backup, PROTOCOL};
-use quorate_node::small_file;
-use quorate_node::storage::{Store, create_directory, is_lost_and_found};
+use quorate_node::key_value::PROTOCOL;
+use quorate_node::storage::Store;
 use quorate_node::transport::Roster;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 
-use super::config::{Cluster, DEFAULT_FILE, ObjectArguments, Protocol, TLS_DIRECTORY, TlsSettings};
+use super::config::{Cluster, DEFAULT_FILE, ObjectArguments, Protocol};
 use super::output::{Exit, Format, note, print_json, quoted};
 use super::renewal::Hangups;
 use super::roster_file::RosterFile;
 use super::running::{Running, data};
 use super::services::{all_answer, is_response};
 use super::store::{self, Data};
-use super::{data_loss, single_threaded};
+use super::{creation, data_loss, single_threaded};
 
 /// The shortest time between two notes that the cluster does not serve yet.
 const NOTE_INTERVAL: Duration = Duration::from_secs(1);
 /// The time between two reads of the roster file.
 const ROSTER_INTERVAL: Duration = Duration::from_millis(100);
-/// The mark of a directory in which a cluster is being made; it becomes the cluster's file.
-const UNFINISHED: &str = "cluster.toml.unfinished";
 
 /// Runs a cluster on this machine.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
     /// The protocol of a new cluster [default: raft].
     #[arg(long)]
-    protocol: Option<Protocol>,
+    pub(super) protocol: Option<Protocol>,
     /// 3PC: assume that a node has failed if it does not respond in time.
     #[arg(long)]
-    assume_synchronous: bool,
+    pub(super) assume_synchronous: bool,
     #[command(flatten)]
-    objects: ObjectArguments,
+    pub(super) objects: ObjectArguments,
     /// The number of nodes of a new cluster [default: 3].
     #[arg(long)]
-    nodes: Option<u16>,
+    pub(super) nodes: Option<u16>,
     /// The directory for the cluster file and the nodes' data.
     #[arg(long, default_value = "quorate-data")]
     pub(crate) directory: PathBuf,
     /// The first of consecutive ports; 0 picks free ones [default: 4100].
     #[arg(long)]
-    port: Option<u16>,
+    pub(super) port: Option<u16>,
     /// The bytes that each new node preallocates [default: 128 MiB].
     #[arg(long)]
-    room_bytes: Option<u64>,
+    pub(super) room_bytes: Option<u64>,
     /// Serve Prometheus metrics on the ports after the nodes' own.
     #[arg(long)]
-    metrics: bool,
+    pub(super) metrics: bool,
     /// Require mutual TLS, and create an authority and all certificates.
     #[arg(long)]
     pub(crate) tls: bool,
@@ -77,7 +71,7 @@ async fn run_all(arguments: &Arguments) -> Result<()> {
     let file = arguments.directory.join("cluster.toml");
     let mut cluster = match file.exists() {
         true => existing(arguments, &file)?,
-        false => create(arguments, arguments.protocol, &file, None, None)?,
+        false => creation::create(arguments)?,
     };
     cluster.load_client(&file, None)?;
     if cluster.roster.is_none() {
@@ -296,162 +290,6 @@ fn existing(arguments: &Arguments, file: &Path) -> Result<Cluster> {
             cluster.protocol
         );
     }
-    Ok(cluster)
-}
-
-/// Makes a new cluster whose nodes hold a backup, with the settings of an `earlier` cluster. It
-/// does not run yet.
-pub(crate) fn restore(
-    arguments: &Arguments,
-    backup: &Backup,
-    protocol: Option<Protocol>,
-    earlier: Option<&Cluster>,
-) -> Result<Cluster> {
-    let file = arguments.directory.join("cluster.toml");
-    if file.exists() {
-        bail!(
-            "{} already has a cluster: use another --directory",
-            arguments.directory.display()
-        );
-    }
-    if let Some(protocol) = arguments.protocol.filter(|protocol| !protocol.has_keys()) {
-        bail!(
-            "a backup can be restored only to raft or multi-paxos, not to {protocol}: omit --protocol"
-        );
-    }
-    let inherited = earlier.map(|it| it.protocol).filter(|it| it.has_keys());
-    let protocol = arguments.protocol.or(inherited).or(protocol);
-    create(arguments, protocol, &file, Some(backup), earlier)
-}
-
-/// Makes a new cluster, whose nodes hold the backup if there is one. Flags override the settings
-/// of the `earlier` cluster.
-fn create(
-    arguments: &Arguments,
-    protocol: Option<Protocol>,
-    file: &Path,
-    backup: Option<&Backup>,
-    earlier: Option<&Cluster>,
-) -> Result<Cluster> {
-    let directory = &arguments.directory;
-    // No two clusters have the same name, so that none takes the nodes or clients of another.
-    let name = format!("quorate-{:016x}", fastrand::u64(..));
-    let protocol = protocol.unwrap_or_default();
-    let nodes = arguments.nodes.unwrap_or(3);
-    let at = |port| Cluster::local(&name, protocol, nodes, port, arguments.metrics);
-    let port = arguments.port.filter(|port| *port != 0);
-    let mut cluster = at(port.unwrap_or(4100))?;
-    if let Some(earlier) = earlier {
-        cluster.inherit(earlier);
-    }
-    cluster.commit.assume_synchronous = arguments.assume_synchronous;
-    cluster.objects = arguments.objects.settings(cluster.protocol)?;
-    cluster.room_bytes = arguments.room_bytes.unwrap_or(cluster.room_bytes);
-    if arguments.tls {
-        cluster.tls.get_or_insert_with(TlsSettings::default);
-    }
-    cluster.check()?;
-    if arguments.port == Some(0) {
-        // The nodes keep them, so that clients find them again.
-        let ports = cluster.nodes.len() + cluster.metrics.len();
-        let free = at(free_ports(ports as u16))?;
-        (cluster.nodes, cluster.metrics) = (free.nodes, free.metrics);
-    }
-    note(format_args!(
-        "creating {} nodes in {}, each with {} MiB preallocated",
-        cluster.nodes.len(),
-        directory.display(),
-        cluster.room_bytes >> 20
-    ));
-    let prepared = prepare(directory);
-    let _locked =
-        prepared.with_context(|| format!("cannot create a cluster in {}", directory.display()))?;
-    make_with(&cluster, directory, file, backup)
-}
-
-/// Empties a directory, but for a mark that a cluster is being made there, and returns the mark, which is locked. Files of an earlier attempt that did
-/// not finish are removed: without the cluster's file, none of its nodes has run.
-fn prepare(directory: &Path) -> Result<File> {
-    create_directory(directory)?;
-    let mark = directory.join(UNFINISHED);
-    let mut entries = fs::read_dir(directory)?;
-    if !mark.exists() && !entries.all(|entry| entry.is_ok_and(|entry| is_lost_and_found(&entry))) {
-        bail!("the directory is not empty, and has no cluster.toml: use another --directory");
-    }
-    let mut options = File::options();
-    options.append(true).mode(0o600);
-    let locked = match options.clone().create_new(true).open(&mark) {
-        Ok(new) => small_file::inherit_owner(&new, &mark).map(|()| new)?,
-        Err(_) => options.create(true).open(&mark)?,
-    };
-    if locked.try_lock().is_err() {
-        bail!("another command is creating a cluster there: use another --directory");
-    }
-    // The other command may have finished in the meantime: the mark has become its file.
-    if directory.join("cluster.toml").exists() {
-        let _ = fs::remove_file(mark);
-        bail!("another command has created a cluster there: use another --directory");
-    }
-    let is_node = |name: &str| {
-        let number = name.strip_prefix("node-");
-        number.is_some_and(|number| number.parse::<u16>().is_ok())
-    };
-    for entry in fs::read_dir(directory)? {
-        let entry = entry?;
-        let name = entry.file_name();
-        match name.to_str() {
-            Some(UNFINISHED) => {}
-            _ if is_lost_and_found(&entry) => {}
-            Some(name) if is_node(name) || name == TLS_DIRECTORY => {
-                fs::remove_dir_all(entry.path())?
-            }
-            _ => bail!(
-                "the directory is not empty, and has no cluster.toml: use another --directory"
-            ),
-        }
-    }
-    locked.sync_all()?;
-    Ok(locked)
-}
-
-/// Makes the data of a cluster's nodes in this directory, and then its file, which names them. Without the file, it is no cluster. Returns
-/// the cluster with these names.
-pub(crate) fn make(cluster: &Cluster, directory: &Path, file: &Path) -> Result<Cluster> {
-    make_with(cluster, directory, file, None)
-}
-
-/// The same; the data of each node is the backup, if there is one.
-fn make_with(
-    cluster: &Cluster,
-    directory: &Path,
-    file: &Path,
-    backup: Option<&Backup>,
-) -> Result<Cluster> {
-    let mut cluster = cluster.clone();
-    let handshake = cluster.service().handshake();
-    for node in cluster.numbers() {
-        let node = ProcessId(node);
-        let directory = data(directory, node.0);
-        let created = small_file::create_directory(&directory);
-        created.with_context(|| format!("cannot create {}", directory.display()))?;
-        let mut store = store::create(&cluster, handshake, node, &directory)?;
-        store.keep_settings(&cluster.fixed_settings())?;
-        if let Some(backup) = backup {
-            let restored = match cluster.protocol {
-                Protocol::MultiPaxos => backup.restore_multi_paxos(&mut store, node),
-                _ => backup.restore(&mut store, node),
-            };
-            restored.with_context(|| format!("{}", directory.display()))?;
-        }
-        cluster.disks.push(store.incarnation()?);
-        store.close()?;
-    }
-    cluster.create_certificates(file)?;
-    let mark = directory.join(UNFINISHED);
-    cluster.write(&mark)?;
-    fs::rename(mark, file)?;
-    // Before any node runs.
-    File::open(directory)?.sync_all()?;
     Ok(cluster)
 }
 

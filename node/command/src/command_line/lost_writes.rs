@@ -2,18 +2,19 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::io::ErrorKind;
 use std::path::{self, Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Result, bail};
 use quorate_node::key_value::{MULTI_PAXOS, Survivor};
-use quorate_node::storage::{self, FILE_NAME, Store};
+use quorate_node::storage::{self, FILE_NAME, LOG_FILE_NAME, Store};
 use quorate_node::transport::Roster;
 
 use super::config::Cluster;
 use super::output::quoted;
 use super::services::is_response;
-use super::{last_cluster, single_threaded, store};
+use super::{last_cluster, single_threaded, store, survivor};
 
 /// How long an old node has to respond. A lost machine delays the recovery by this time.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -61,33 +62,52 @@ impl Stores {
     fn around(survivor: &Survivor, directory: &Path) -> Self {
         let (node, cluster) = (survivor.node.0, &survivor.backup.cluster);
         let mut found = Self::default();
-        if !survivor.is_voter {
-            found.later.push(format!(
-                "node {node} was removed or is a learner: name a voter's directory with --from"
-            ));
-        }
+        let mut has_alternative = false;
         for path in stores_beside(directory) {
             let kept = last_cluster::read(&path).ok().flatten();
-            // Reading another cluster's store could keep its node from starting.
             if kept.as_ref().is_some_and(|kept| kept.name != *cluster) {
                 continue;
             }
-            match Survivor::read(&path) {
-                Ok(other) if may_have_more(&other, survivor) => found.later.push(format!(
-                    "node {} may have writes that node {node} lacks (its log ends at index {} of \
-                     term or ballot {}): use --from {}",
-                    other.node.0,
-                    other.last.index,
-                    other.last.term,
-                    quoted(&path)
-                )),
+            match Survivor::peek(&path) {
+                Ok(other) if may_have_more(&other, survivor) => {
+                    // Only this direction is advised, so that the advice cannot lead in a circle.
+                    let is_better = rank(&other) > rank(survivor);
+                    has_alternative |= is_better;
+                    let advice = match is_better {
+                        true => format!("use --from {}", quoted(&path)),
+                        false => {
+                            format!("no store has all writes, and node {node}'s is preferable")
+                        }
+                    };
+                    found.later.push(format!(
+                        "node {} may have writes that node {node} lacks (its log ends at index {} \
+                         of term or ballot {}): {advice}",
+                        other.node.0, other.last.index, other.last.term,
+                    ));
+                }
                 Err(storage::Error::InUse) if kept.is_some() => found.running.push(format!(
                     "a node still runs in {}: stop it first",
                     path.display()
                 )),
-                // A store that cannot be read is no alternative.
-                Ok(_) | Err(_) => {}
+                Ok(_)
+                | Err(
+                    storage::Error::InUse
+                    | storage::Error::Unfinished
+                    | storage::Error::Foreign { .. },
+                ) => {}
+                Err(error) => found.later.push(format!(
+                    "{} may have writes that node {node} lacks, but cannot be read: {}",
+                    path.display(),
+                    survivor::explain(&error, &path)
+                )),
             }
+        }
+        if !survivor.is_voter && !has_alternative {
+            found.later.push(format!(
+                "node {node} was removed or is a learner, so the voters may have had later writes. \
+                 No readable store beside it is better, so it is the best choice unless a voter's \
+                 directory survives elsewhere"
+            ));
         }
         found
     }
@@ -96,12 +116,47 @@ impl Stores {
 /// The other data directories beside this one. If it is a symbolic link, also those beside its target.
 fn stores_beside(directory: &Path) -> BTreeSet<PathBuf> {
     let own = directory.canonicalize().ok();
-    let names = [path::absolute(directory).ok(), own.clone()];
-    let parents = names.iter().flatten().filter_map(|name| name.parent());
-    let entries = parents.flat_map(fs::read_dir).flatten().flatten();
-    let paths = entries.filter_map(|entry| entry.path().canonicalize().ok());
-    let others = paths.filter(|path| Some(path) != own.as_ref());
-    others.filter(|it| it.join(FILE_NAME).exists()).collect()
+    let mut stores = BTreeSet::new();
+    for name in [path::absolute(directory).ok(), own.clone()]
+        .iter()
+        .flatten()
+    {
+        for entry in name
+            .parent()
+            .into_iter()
+            .flat_map(fs::read_dir)
+            .flatten()
+            .flatten()
+        {
+            if let Ok(path) = entry.path().canonicalize()
+                && Some(&path) != own.as_ref()
+                && may_be_store(&entry.path(), name)
+            {
+                stores.insert(path);
+            }
+        }
+    }
+    stores
+}
+
+/// Whether `path` has a file of a store. If this user may not look into it, its name decides: it
+/// must differ from the survivor's only in its number, or be one that `quorate cluster` gives.
+fn may_be_store(path: &Path, survivor: &Path) -> bool {
+    let stem = |path: &Path| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        name.trim_end_matches(char::is_numeric).to_owned()
+    };
+    let has = |name: &&str| match path.join(name).try_exists() {
+        Err(error) if error.kind() == ErrorKind::NotADirectory => false,
+        Err(_) => stem(path) == stem(survivor) || stem(path) == "node-",
+        Ok(exists) => exists,
+    };
+    [FILE_NAME, LOG_FILE_NAME].iter().any(has)
+}
+
+/// The order of preference among stores that each may have writes that the other lacks.
+fn rank(survivor: &Survivor) -> impl Ord {
+    (survivor.is_only_copy, survivor.last)
 }
 
 /// Whether `other` may have an acknowledged write that `survivor` lacks.
@@ -132,7 +187,8 @@ fn with_stored_roster(settings: &Cluster, survivor: &Survivor, directory: &Path)
     }
 }
 
-/// A reason for each member that responds. A denial counts too, so this needs no certificate.
+/// A reason for each member that responds. A denial counts too, so this needs no certificate. A node
+/// of another cluster refuses with a different error.
 fn responding(cluster: &Cluster) -> Result<Vec<String>> {
     let client = cluster.key_client(PATIENCE);
     let responses = client.ask_members(async |node| is_response(client.status(node).await));

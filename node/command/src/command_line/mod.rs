@@ -25,6 +25,7 @@ mod check;
 mod cluster;
 mod config;
 mod convert;
+mod creation;
 mod data;
 mod data_loss;
 mod hints;

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::config::{Cluster, DEFAULT_FILE, Protocol};
 use super::output::{Exit, note, quoted};
-use super::{backup, cluster, last_cluster, lost_writes, survivor};
+use super::{backup, cluster, creation, last_cluster, lost_writes, survivor};
 
 /// The flags of a cluster that replaces another.
 #[derive(Debug, clap::Args)]
@@ -71,7 +71,7 @@ impl Replacement {
         {
             earlier.tls = None;
         }
-        let cluster = cluster::restore(&self.cluster, backup, protocol, earlier.as_ref())?;
+        let cluster = creation::restore(&self.cluster, backup, protocol, earlier.as_ref())?;
         if cluster.tls.is_none() {
             note("the new cluster has no TLS");
             return Ok(cluster.name);

@@ -54,7 +54,7 @@ pub(crate) fn read(directory: &Path) -> Result<Survivor> {
 }
 
 /// The store's own texts advise an operator who starts a node, which does not apply here.
-fn explain(error: &storage::Error, directory: &Path) -> String {
+pub(crate) fn explain(error: &storage::Error, directory: &Path) -> String {
     match error {
         storage::Error::Empty | storage::Error::Unfinished => {
             "it has no node's data: name a node's own directory, such as quorate-data/node-0".into()

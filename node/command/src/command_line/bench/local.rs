@@ -10,8 +10,8 @@ use quorate_node::links::DelayedNetwork;
 use super::delay;
 use super::plan::Plan;
 use super::target::Target;
-use crate::command_line::cluster::make;
 use crate::command_line::config::Cluster;
+use crate::command_line::creation::make;
 use crate::command_line::running::Running;
 
 /// Creates and starts the cluster, measures it, and removes it.

@@ -16,8 +16,8 @@ use tokio::time::Instant;
 
 use super::Arguments;
 use super::runner::{Runner, show_finished};
-use crate::command_line::cluster::make;
 use crate::command_line::config::Cluster;
+use crate::command_line::creation::make;
 use crate::command_line::measurement::{Bench, PATIENCE};
 use crate::command_line::output::{Format, note, print_json, print_table};
 use crate::command_line::running::Running;

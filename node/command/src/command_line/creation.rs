@@ -1,0 +1,258 @@
+//! Creates the directory of a new cluster: its nodes' stores, its certificates and its file.
+//!
+//! A directory is no cluster without its `cluster.toml`, which is written last. Until then, a locked
+//! *mark* shows what is being created, so that a repeated command can start over. An interrupted
+//! restore has a mark of its own, because `quorate cluster` must not create an empty cluster in
+//! its place.
+
+use std::fs::{self, File};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Error, Result, anyhow, bail};
+use quorate::protocol::ProcessId;
+use quorate_command::load::free_ports;
+use quorate_node::key_value::Backup;
+use quorate_node::small_file;
+use quorate_node::storage::{self, create_directory, is_lost_and_found};
+
+use super::cluster::Arguments;
+use super::config::{Cluster, Protocol, TLS_DIRECTORY, TlsSettings};
+use super::output::note;
+use super::running::data;
+use super::store;
+
+const FILE_NAME: &str = "cluster.toml";
+/// The mark of an empty cluster that is being created. A mark finally becomes the cluster's file.
+const CREATING: &str = "cluster.toml.unfinished";
+/// The mark of a cluster that is being restored or recovered.
+const RESTORING: &str = "restore.unfinished";
+
+/// Creates an empty cluster.
+pub(crate) fn create(arguments: &Arguments) -> Result<Cluster> {
+    let directory = &arguments.directory;
+    for partial in [directory.clone(), beside(directory)] {
+        if partial.join(RESTORING).exists() {
+            bail!(
+                "a `restore` or `recover` into {} has not finished: repeat that command. To create \
+                 an empty cluster instead, delete {}",
+                directory.display(),
+                partial.display()
+            );
+        }
+    }
+    let cluster = describe(arguments, arguments.protocol, None)?;
+    let prepared = prepare(directory, CREATING);
+    let _locked = prepared.with_context(|| cannot_create(directory))?;
+    make(&cluster, directory, &directory.join(FILE_NAME))
+}
+
+/// Creates a cluster whose nodes hold a backup, with the settings of an `earlier` cluster.
+pub(crate) fn restore(
+    arguments: &Arguments,
+    backup: &Backup,
+    protocol: Option<Protocol>,
+    earlier: Option<&Cluster>,
+) -> Result<Cluster> {
+    let directory = &arguments.directory;
+    if directory.join(FILE_NAME).exists() {
+        bail!(
+            "{} already has a cluster: use another --directory",
+            directory.display()
+        );
+    }
+    if let Some(protocol) = arguments.protocol.filter(|protocol| !protocol.has_keys()) {
+        bail!(
+            "a backup can be restored only to raft or multi-paxos, not to {protocol}: omit --protocol"
+        );
+    }
+    let inherited = earlier.map(|it| it.protocol).filter(|it| it.has_keys());
+    let protocol = arguments.protocol.or(inherited).or(protocol);
+    let cluster = describe(arguments, protocol, earlier)?;
+    // An existing directory is filled in place, because it may be a mount point.
+    let partial = match directory.symlink_metadata() {
+        Ok(_) => directory.clone(),
+        Err(_) => beside(directory),
+    };
+    let _locked = prepare(&partial, RESTORING).with_context(|| cannot_create(&partial))?;
+    let filled = fill(&cluster, &partial, RESTORING, Some(backup));
+    let cluster = filled.map_err(|error| abandon(&partial, directory, error))?;
+    if partial != *directory {
+        let renamed = fs::rename(&partial, directory);
+        renamed.map_err(|error| abandon(&partial, directory, error.into()))?;
+        small_file::sync_name(directory).with_context(|| cannot_create(directory))?;
+    }
+    finish(directory, RESTORING, &directory.join(FILE_NAME))?;
+    Ok(cluster)
+}
+
+/// Creates the stores of an empty cluster in `directory`, and then its `file`. Returns the cluster
+/// with the stores' ids.
+pub(crate) fn make(cluster: &Cluster, directory: &Path, file: &Path) -> Result<Cluster> {
+    let cluster = fill(cluster, directory, CREATING, None)?;
+    finish(directory, CREATING, file)?;
+    Ok(cluster)
+}
+
+/// The name under which a restore builds a directory that does not exist yet.
+fn beside(directory: &Path) -> PathBuf {
+    directory.with_added_extension("unfinished")
+}
+
+fn cannot_create(directory: &Path) -> String {
+    format!("cannot create a cluster in {}", directory.display())
+}
+
+/// Frees the space of a failed restore, but keeps its mark. Returns the error to report.
+fn abandon(partial: &Path, directory: &Path, error: Error) -> Error {
+    // The next attempt repeats this, and reports its failure.
+    let _ = clear(partial);
+    // A store's own text advises starting its node.
+    let cause = match error.downcast_ref() {
+        Some(storage::Error::Disk(cause)) => cause.to_string(),
+        Some(cause @ storage::Error::NoRoom { .. }) => format!("{cause} with --room-bytes"),
+        _ => format!("{error:#}"),
+    };
+    anyhow!(
+        "{}: {cause}. No data was restored, so repeat this command once that is fixed, or with \
+         another --directory",
+        cannot_create(directory)
+    )
+}
+
+/// The settings of a new cluster. Flags override those of the `earlier` cluster.
+fn describe(
+    arguments: &Arguments,
+    protocol: Option<Protocol>,
+    earlier: Option<&Cluster>,
+) -> Result<Cluster> {
+    let directory = &arguments.directory;
+    // No two clusters have the same name, so that none takes the nodes or clients of another.
+    let name = format!("quorate-{:016x}", fastrand::u64(..));
+    let protocol = protocol.unwrap_or_default();
+    let nodes = arguments.nodes.unwrap_or(3);
+    let at = |port| Cluster::local(&name, protocol, nodes, port, arguments.metrics);
+    let port = arguments.port.filter(|port| *port != 0);
+    let mut cluster = at(port.unwrap_or(4100))?;
+    if let Some(earlier) = earlier {
+        cluster.inherit(earlier);
+    }
+    cluster.commit.assume_synchronous = arguments.assume_synchronous;
+    cluster.objects = arguments.objects.settings(cluster.protocol)?;
+    cluster.room_bytes = arguments.room_bytes.unwrap_or(cluster.room_bytes);
+    if arguments.tls {
+        cluster.tls.get_or_insert_with(TlsSettings::default);
+    }
+    cluster.check()?;
+    if arguments.port == Some(0) {
+        // The nodes keep them, so that clients find them again.
+        let ports = cluster.nodes.len() + cluster.metrics.len();
+        let free = at(free_ports(ports as u16))?;
+        (cluster.nodes, cluster.metrics) = (free.nodes, free.metrics);
+    }
+    note(format_args!(
+        "creating {} nodes in {}, each with {} MiB preallocated",
+        cluster.nodes.len(),
+        directory.display(),
+        cluster.room_bytes >> 20
+    ));
+    Ok(cluster)
+}
+
+/// Empties a directory except for a mark with this name, and returns the mark, which is locked.
+fn prepare(directory: &Path, name: &str) -> Result<File> {
+    create_directory(directory)?;
+    let mark = directory.join(name);
+    // A restore may take over from an interrupted creation, which has no data to lose.
+    if !mark.exists()
+        && let Ok(other) = File::open(directory.join(CREATING))
+        && other.try_lock().is_ok()
+    {
+        fs::rename(directory.join(CREATING), &mark)?;
+    }
+    let mut entries = fs::read_dir(directory)?;
+    if !mark.exists() && !entries.all(|entry| entry.is_ok_and(|entry| is_lost_and_found(&entry))) {
+        bail!("the directory is not empty, and has no cluster.toml: use another --directory");
+    }
+    let mut options = File::options();
+    options.append(true).mode(0o600);
+    let locked = match options.clone().create_new(true).open(&mark) {
+        Ok(new) => small_file::inherit_owner(&new, &mark).map(|()| new)?,
+        Err(_) => options.create(true).open(&mark)?,
+    };
+    if locked.try_lock().is_err() {
+        bail!("another command is creating a cluster there: use another --directory");
+    }
+    // The other command may have finished in the meantime: the mark has become its file.
+    if directory.join(FILE_NAME).exists() {
+        let _ = fs::remove_file(mark);
+        bail!("another command has created a cluster there: use another --directory");
+    }
+    clear(directory)?;
+    locked.sync_all()?;
+    small_file::sync_name(&mark)?;
+    Ok(locked)
+}
+
+/// Removes the files of an attempt that did not finish. Without the cluster's file, none of its
+/// nodes has run.
+fn clear(directory: &Path) -> Result<()> {
+    let is_node = |name: &str| {
+        let number = name.strip_prefix("node-");
+        number.is_some_and(|number| number.parse::<u16>().is_ok())
+    };
+    for entry in fs::read_dir(directory)? {
+        let entry = entry?;
+        let name = entry.file_name();
+        match name.to_str() {
+            Some(CREATING | RESTORING) => {}
+            _ if is_lost_and_found(&entry) => {}
+            Some(name) if is_node(name) || name == TLS_DIRECTORY => {
+                fs::remove_dir_all(entry.path())?
+            }
+            _ => bail!(
+                "the directory is not empty, and has no cluster.toml: use another --directory"
+            ),
+        }
+    }
+    Ok(())
+}
+
+/// Creates the stores and the certificates, and writes the cluster's settings into the mark.
+fn fill(
+    cluster: &Cluster,
+    directory: &Path,
+    mark: &str,
+    backup: Option<&Backup>,
+) -> Result<Cluster> {
+    let mut cluster = cluster.clone();
+    let handshake = cluster.service().handshake();
+    for node in cluster.numbers() {
+        let node = ProcessId(node);
+        let directory = data(directory, node.0);
+        let created = small_file::create_directory(&directory);
+        created.with_context(|| format!("cannot create {}", directory.display()))?;
+        let mut store = store::create(&cluster, handshake, node, &directory)?;
+        store.keep_settings(&cluster.fixed_settings())?;
+        if let Some(backup) = backup {
+            let restored = match cluster.protocol {
+                Protocol::MultiPaxos => backup.restore_multi_paxos(&mut store, node),
+                _ => backup.restore(&mut store, node),
+            };
+            restored.with_context(|| format!("{}", directory.display()))?;
+        }
+        cluster.disks.push(store.incarnation()?);
+        store.close()?;
+    }
+    let mark = directory.join(mark);
+    cluster.create_certificates(&mark)?;
+    cluster.write(&mark)?;
+    Ok(cluster)
+}
+
+/// Turns the mark into the cluster's file, durably, before any node runs.
+fn finish(directory: &Path, mark: &str, file: &Path) -> Result<()> {
+    let renamed = fs::rename(directory.join(mark), file);
+    let synced = renamed.and_then(|()| File::open(directory)?.sync_all());
+    synced.with_context(|| cannot_create(directory))
+}
