@@ -53,4 +53,6 @@ mod tls;
 mod transfer;
 mod uneven_disks;
 mod upgrade;
+#[cfg(target_os = "linux")]
+mod user_files;
 mod views;

@@ -11,7 +11,7 @@ use quorate_node::storage::DiskDelay;
 use quorate_test_support::{Cluster, PATIENCE, Running, eventually, fails, free_address, quorate};
 
 /// Compiles a library of this directory for `LD_PRELOAD`.
-fn compile(cluster: &Cluster, name: &str) -> PathBuf {
+pub fn compile(cluster: &Cluster, name: &str) -> PathBuf {
     let library = cluster.data().with_file_name(format!("{name}.so"));
     let source = format!("../../tests/commands/{name}.c");
     let mut compile = Command::new("cc");

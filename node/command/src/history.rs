@@ -82,10 +82,15 @@ impl Recorder {
     ///
     /// If it cannot be written.
     pub fn create(path: &Path) -> io::Result<Self> {
-        Ok(Self {
-            file: Mutex::new(BufWriter::new(File::create(path)?)),
+        File::create(path).map(Self::new)
+    }
+
+    /// Writes to a file that is already open.
+    pub fn new(file: File) -> Self {
+        Self {
+            file: Mutex::new(BufWriter::new(file)),
             begin: Instant::now(),
-        })
+        }
     }
 
     /// A process invokes an operation: to be told before anything is sent.

@@ -16,3 +16,5 @@
 pub mod history;
 pub mod load;
 pub mod namespaces;
+#[doc(hidden)]
+pub mod user_file;

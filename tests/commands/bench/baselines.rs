@@ -5,7 +5,7 @@ use std::fs;
 use quorate_test_support::Text;
 use serde_json::{Value, json};
 
-use super::{Site, number};
+use super::{Site, json_lines, number};
 
 const FLAGS: &str = "--nodes 1 --rounds 3 --read-percent 0";
 
@@ -84,6 +84,23 @@ fn messages_and_syncs_per_operation_are_compared_without_a_flag() {
     assert_eq!(change["messages"], expected);
     assert_eq!(change["syncs"]["verdict"], "fewer");
     assert!(number(&change["syncs"]["now"]) > 0.0, "{change}");
+}
+
+#[test]
+fn a_run_that_has_no_row_of_the_baseline_fails_but_keeps_its_results() {
+    let site = Site::new();
+    saved(&site);
+    let flags = "--nodes 1 --rounds 1 --clients 2 --json --baseline base --save-baseline new";
+    let output = site.command(flags).output().unwrap();
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    let errors = String::from_utf8(output.stderr).unwrap();
+    errors.assert_contains_all(&["nothing was compared", "--read-percent 0"]);
+    let rows = json_lines(str::from_utf8(&output.stdout).unwrap());
+    assert_eq!(rows.len(), 2);
+    for row in rows {
+        assert_eq!(row["baseline"], json!({"verdict": "not in the baseline"}));
+    }
+    assert!(site.path("new").exists());
 }
 
 #[test]

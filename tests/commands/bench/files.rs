@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::net::TcpListener;
+use std::os::unix::fs::symlink;
 
 use quorate_test_support::{Text, fails};
 use serde_json::Value;
@@ -54,6 +55,46 @@ fn a_report_is_one_page_with_the_plots_the_machine_and_the_escaped_command() {
     );
     for reference in ["<script", "src=", "href=", "url("] {
         assert!(!page.contains(reference), "{reference}");
+    }
+}
+
+#[test]
+fn reports_and_plots_are_written_in_place_but_baselines_and_histories_are_replaced() {
+    let site = Site::new();
+    let files = [
+        ("report", true),
+        ("plot", true),
+        ("save-baseline", false),
+        ("history", false),
+    ];
+    let mut flags = "--nodes 1 --rounds 1".to_owned();
+    for (name, _) in files {
+        fs::write(site.path(name), "old").unwrap();
+        fs::hard_link(site.path(name), site.path(format!("{name}.link"))).unwrap();
+        flags += &format!(" --{name} {name}");
+    }
+    site.run(&flags);
+    for (name, is_in_place) in files {
+        let new = fs::read_to_string(site.path(name)).unwrap();
+        let linked = fs::read_to_string(site.path(format!("{name}.link"))).unwrap();
+        assert_ne!(new, "old", "{name}");
+        assert!(linked == if is_in_place { &new } else { "old" }, "{name}");
+    }
+}
+
+#[test]
+fn a_link_to_a_new_file_stays_a_link() {
+    let site = Site::new();
+    let names = ["report", "plot", "save-baseline", "history"];
+    let mut flags = "--nodes 1 --rounds 1".to_owned();
+    for name in names {
+        symlink(format!("{name}.new"), site.path(name)).unwrap();
+        flags += &format!(" --{name} {name}");
+    }
+    site.run(&flags);
+    for name in names {
+        assert!(site.path(name).is_symlink(), "{name}");
+        assert!(site.path(name).metadata().unwrap().len() > 0, "{name}");
     }
 }
 

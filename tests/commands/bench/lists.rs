@@ -25,7 +25,8 @@ fn a_list_of_sizes_measures_each_and_has_a_plot_and_a_baseline() {
     assert_eq!([&alone["nodes"], &pair["nodes"]], [1, 2]);
     assert_eq!(number(&alone["messages_per_operation"]), 0.0);
     assert!(number(&pair["messages_per_operation"]) >= 2.0, "{pair}");
-    assert!(alone["baseline"].is_object() && pair["baseline"].is_null());
+    assert!(number(&alone["baseline"]["p50_ratio"]) > 0.0, "{alone}");
+    assert_eq!(pair["baseline"]["verdict"], "not in the baseline");
     let differences = alone["baseline"]["differences"].to_string();
     assert!(!differences.contains("workload"), "{differences}");
 }

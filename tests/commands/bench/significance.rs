@@ -76,7 +76,7 @@ impl Machine {
 }
 
 fn has_changed(test: Test, old: &[f64], new: &[f64]) -> bool {
-    let finding = test.compare(old, new).unwrap();
+    let finding = test.compare_times(old, new).unwrap();
     finding.has_risen() || finding.has_fallen()
 }
 
@@ -126,9 +126,30 @@ fn a_rule_that_marks_ranges_without_overlap_fails_the_same_simulation() {
 #[test]
 fn a_loss_of_a_third_is_nearly_always_marked_on_a_quiet_machine() {
     let has_fallen =
-        |test: Test, old: &[f64], new: &[f64]| test.compare(old, new).unwrap().has_fallen();
+        |test: Test, old: &[f64], new: &[f64]| test.compare_times(old, new).unwrap().has_fallen();
     let share = QUIET.marked_runs(1, 2.0 / 3.0, has_fallen);
     assert!(share > 0.9, "{share}");
+}
+
+#[test]
+fn a_count_has_no_allowance_for_drift_but_a_resolution() {
+    let test = Test {
+        comparisons: FIGURES,
+        drift: 1.4,
+    };
+    let marks = |old: f64, new: f64| {
+        let finding = test.compare_counts(&[old; 5], &[new; 3]).unwrap();
+        (finding.has_fallen(), finding.has_risen())
+    };
+    assert_eq!(marks(11.0, 12.0), (false, true));
+    assert_eq!(marks(12.0, 11.0), (true, false));
+    assert_eq!(marks(0.0, 0.1), (false, true));
+    for (old, new) in [(0.0, 0.0), (11.0, 11.0), (11.0, 11.05), (0.001, 0.002)] {
+        assert_eq!(marks(old, new), (false, false), "{old} to {new}");
+    }
+    let noisy = test.compare_counts(&[10.0, 11.0, 12.0], &[11.0, 12.0, 13.0]);
+    assert!(!noisy.unwrap().has_risen());
+    assert!(!has_changed(test, &[11.0; 5], &[12.0; 5]));
 }
 
 #[test]

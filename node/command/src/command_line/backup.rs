@@ -1,21 +1,27 @@
 //! Backups of a cluster of keys.
 
 use std::fs::{self, File};
-use std::io::{self, BufReader, BufWriter, IsTerminal, Write};
+use std::io::{self, BufReader, BufWriter, IsTerminal, Seek};
+use std::os::fd::AsFd;
+use std::os::unix::fs::FileTypeExt;
 use std::path::Path;
+use std::sync::Arc;
 
 use anyhow::{Context, Result, bail};
+use quorate_command::user_file;
 use quorate_node::key_value::{
     Backup, BackupHeader, BackupReader, BackupWriter, Download, Summary,
 };
 use quorate_node::small_file::{self, PRIVATE};
 use serde_json::{Value, json};
-use tokio::signal::unix::{SignalKind, signal};
+use signal_hook::consts::SIGHUP;
+use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
 use super::data::STANDARD;
 use super::host::stop_at_signal;
 use super::output::{Exit, Format, note};
+use super::runtime::single_threaded;
 use super::services::keys::ask;
 use super::whole_file::Unfinished;
 use super::{ClientArguments, lost_writes, survivor};
@@ -28,49 +34,46 @@ pub(crate) fn backup(
     to: &Path,
     accepts_lost_writes: bool,
 ) -> Result<Exit> {
-    // Before the copy, which may take minutes.
-    if to != Path::new(STANDARD) {
-        check_vacant(to).with_context(|| cannot_write(to))?;
-        Unfinished::beside(to, PRIVATE).with_context(|| cannot_write(to))?;
-    } else if io::stdout().is_terminal() {
-        bail!("a backup is binary: redirect standard output, or use --to FILE");
-    }
+    // Catching SIGHUP lets the backup finish without its terminal, as under `nohup`.
+    signal_hook::flag::register(SIGHUP, Arc::default()).context("cannot handle SIGHUP")?;
     let Some(directory) = from else {
         return ask(arguments, async |client| {
-            let mut download = client.begin_backup().await?;
-            let saved = save(&mut download, to, arguments.format).await;
+            let destination = Destination::prepare(to, arguments.format)?;
+            let begin = async { Ok(client.begin_backup().await?) };
+            let mut download = destination.until_signal(begin).await?;
+            let header = download.header().clone();
+            let write = async |file| copy(&mut download, file, to).await;
+            let saved = destination.save(header, write).await;
             download.release().await;
             saved
         });
     };
+    single_threaded()?.block_on(async {
+        let destination = Destination::prepare(to, arguments.format)?;
+        let directory = directory.to_owned();
+        let read = spawn_blocking(move || read_stopped(&directory, accepts_lost_writes));
+        let backup = destination.until_signal(async { read.await? }).await?;
+        let header = backup.header();
+        let write = async move |file| {
+            let written = spawn_blocking(move || backup.write(&mut BufWriter::new(file)));
+            written.await?.with_context(|| cannot_write(to))
+        };
+        destination.save(header, write).await
+    })
+}
+
+fn read_stopped(directory: &Path, accepts_lost_writes: bool) -> Result<Backup> {
     let survivor = survivor::read(directory)?;
     if !accepts_lost_writes {
         lost_writes::check_backup(&survivor, directory)?;
     }
-    let destination = Destination::open(to)?;
-    let written = survivor.backup.write(&mut destination.writer());
-    written.with_context(|| cannot_write(to))?;
-    destination.finish(&survivor.backup.header(), arguments.format)
+    Ok(survivor.backup)
 }
 
 /// Writes each part of the cluster's backup as it arrives.
-async fn save(download: &mut Download<'_>, to: &Path, format: Format) -> Result<Exit> {
-    let stop = CancellationToken::new();
-    if to != Path::new(STANDARD) {
-        // A signal must not end the program before it has removed the unfinished file.
-        tokio::spawn(stop_at_signal(stop.clone())?);
-        // Registering SIGHUP lets the backup finish without its terminal, as under `nohup`.
-        let _ignored = signal(SignalKind::hangup())?;
-    }
-    let destination = Destination::open(to)?;
-    let copied = stop.run_until_cancelled(copy(download, &destination)).await;
-    copied.context("the backup was interrupted, and no file was written")??;
-    destination.finish(download.header(), format)
-}
-
-async fn copy(download: &mut Download<'_>, destination: &Destination<'_>) -> Result<()> {
-    let cannot = || cannot_write(destination.name);
-    let writer = BackupWriter::new(destination.writer(), download.header().clone());
+async fn copy(download: &mut Download<'_>, file: File, name: &Path) -> Result<()> {
+    let cannot = || cannot_write(name);
+    let writer = BackupWriter::new(BufWriter::new(file), download.header().clone());
     let mut writer = writer.with_context(cannot)?;
     while let Some(part) = download.next_part().await? {
         writer.write(part).with_context(cannot)?;
@@ -78,43 +81,113 @@ async fn copy(download: &mut Download<'_>, destination: &Destination<'_>) -> Res
     writer.finish().with_context(cannot)
 }
 
-/// A new file, or standard output.
+/// A new file, a pipe or standard output.
+///
+/// For a file, SIGINT and SIGTERM are caught, so that the unfinished file is always removed. Long
+/// work must therefore run in [`Self::until_signal`], and on another thread if it blocks.
 struct Destination<'a> {
     name: &'a Path,
-    /// `None` for standard output.
-    unfinished: Option<Unfinished>,
+    /// `None` for a file.
+    stream: Option<File>,
+    stop: CancellationToken,
+    format: Format,
 }
 
 impl<'a> Destination<'a> {
-    fn open(name: &'a Path) -> Result<Self> {
-        let unfinished = match name == Path::new(STANDARD) {
-            true => None,
-            false => Some(Unfinished::beside(name, PRIVATE).with_context(|| cannot_write(name))?),
-        };
-        Ok(Self { name, unfinished })
-    }
-
-    fn writer(&self) -> BufWriter<Box<dyn Write + '_>> {
-        BufWriter::new(match &self.unfinished {
-            Some(unfinished) => Box::new(&unfinished.file),
-            None => Box::new(io::stdout().lock()),
+    /// Fails if the backup could not be written. The copy may take minutes, so this comes first.
+    fn prepare(name: &'a Path, format: Format) -> Result<Self> {
+        let cannot = || cannot_write(name);
+        let stream = open_stream(name).with_context(cannot)?;
+        let stop = CancellationToken::new();
+        match &stream {
+            Some(stream) if stream.is_terminal() => {
+                bail!("a backup is binary: redirect standard output, or use --to FILE");
+            }
+            Some(_) => {}
+            None => {
+                tokio::spawn(stop_at_signal(stop.clone())?);
+                check_vacant(name).with_context(cannot)?;
+                Unfinished::beside(name, PRIVATE).with_context(cannot)?;
+            }
+        }
+        Ok(Self {
+            name,
+            stream,
+            stop,
+            format,
         })
     }
 
-    /// Gives the file its name, and prints the summary. If the backup has gone to standard output,
-    /// the summary goes to standard error.
-    fn finish(self, header: &BackupHeader, format: Format) -> Result<Exit> {
-        let (text, json) = summary(header);
-        match (&self.unfinished, format) {
-            (Some(unfinished), _) => {
-                keep(unfinished, header, self.name).with_context(|| cannot_write(self.name))?;
-                format.print(text, json)?;
+    async fn until_signal<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
+        let done = self.stop.run_until_cancelled(work).await;
+        done.context("the backup was interrupted, and no file was written")?
+    }
+
+    /// Lets `write` fill the destination, and prints the summary. If the backup has gone to
+    /// standard output, the summary goes to standard error.
+    async fn save(
+        mut self,
+        header: BackupHeader,
+        write: impl AsyncFnOnce(File) -> Result<()>,
+    ) -> Result<Exit> {
+        let (text, json) = summary(&header);
+        let is_output =
+            self.name == Path::new(STANDARD) || user_file::leads_to(self.name, io::stdout());
+        match self.stream.take() {
+            Some(stream) => write(stream).await?,
+            None => {
+                self.until_signal(write_file(self.name, header, write))
+                    .await?
             }
-            (None, Format::Text) => note(text),
-            (None, Format::Json) => note(json),
+        }
+        match (is_output, self.format) {
+            (false, format) => format.print(text, json)?,
+            (true, Format::Text) => note(text),
+            (true, Format::Json) => note(json),
         }
         Ok(Exit::Done)
     }
+}
+
+fn open_stream(name: &Path) -> io::Result<Option<File>> {
+    if name == Path::new(STANDARD) {
+        return Ok(Some(io::stdout().as_fd().try_clone_to_owned()?.into()));
+    }
+    // A disk holds data, so it is refused like any file that is not empty.
+    if (name.metadata()).is_ok_and(|it| it.file_type().is_block_device()) {
+        return Ok(None);
+    }
+    user_file::open_stream(name)
+}
+
+/// Writes a backup, syncs it, reads it back, and only then gives it its name.
+async fn write_file(
+    name: &Path,
+    header: BackupHeader,
+    write: impl AsyncFnOnce(File) -> Result<()>,
+) -> Result<()> {
+    let cannot = || cannot_write(name);
+    let unfinished = Unfinished::beside(name, PRIVATE).with_context(cannot)?;
+    write(unfinished.file.try_clone()?).await?;
+    let file = unfinished.file.try_clone()?;
+    let verified = spawn_blocking(move || sync_and_verify(file, &header));
+    verified.await?.with_context(cannot)?;
+    keep(&unfinished, name).with_context(cannot)
+}
+
+fn sync_and_verify(mut file: File, header: &BackupHeader) -> Result<()> {
+    file.sync_all()?;
+    file.rewind()?;
+    if BackupReader::new(BufReader::new(file))?.verify()? != *header {
+        bail!("the file differs from the data that was written: the disk may be faulty");
+    }
+    Ok(())
+}
+
+fn keep(unfinished: &Unfinished, name: &Path) -> Result<()> {
+    check_vacant(name)?;
+    fs::rename(&unfinished.path, name)?;
+    small_file::sync_name(name).context("the file is complete, but a power cut may remove it")
 }
 
 fn cannot_write(name: &Path) -> String {
@@ -133,18 +206,6 @@ fn check_vacant(path: &Path) -> Result<()> {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
         Ok(_) | Err(_) => Ok(()),
     }
-}
-
-/// Syncs a backup, reads it back, and only then gives it its name.
-fn keep(unfinished: &Unfinished, header: &BackupHeader, name: &Path) -> Result<()> {
-    unfinished.file.sync_all()?;
-    let reader = BackupReader::new(BufReader::new(File::open(&unfinished.path)?))?;
-    if reader.verify()? != *header {
-        bail!("the file differs from the data that was written: the disk may be faulty");
-    }
-    check_vacant(name)?;
-    fs::rename(&unfinished.path, name)?;
-    small_file::sync_name(name).context("the file is complete, but a power cut may remove it")
 }
 
 pub(super) fn read(file: &Path) -> Result<Backup> {

@@ -12,6 +12,7 @@ use base64::prelude::BASE64_STANDARD;
 use bstr::ByteVec;
 use bytes::Bytes;
 use clap::Args;
+use quorate_command::user_file;
 use quorate_node::key_value::VALUE_MAX;
 use quorate_node::small_file::PRIVATE;
 use serde_json::{Map, Value};
@@ -68,7 +69,7 @@ pub(crate) fn read_at_most(input: impl Read, bytes_max: usize) -> io::Result<Opt
 pub(crate) fn write(file: &Path, value: &[u8]) -> Result<()> {
     match file == Path::new(STANDARD) {
         true => super::output::write_all(value),
-        false => super::whole_file::write(file, value, PRIVATE)
+        false => user_file::write(file, value, PRIVATE)
             .with_context(|| format!("cannot write {}", file.display())),
     }
 }

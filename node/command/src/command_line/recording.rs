@@ -6,7 +6,6 @@ use std::path::Path;
 use anyhow::{Context, Error, Result};
 use bytes::Bytes;
 use quorate_command::history::{End, Operation, Recorder};
-use quorate_node::small_file::PUBLIC;
 
 use super::whole_file::WholeFile;
 
@@ -24,9 +23,9 @@ const FILLER: u8 = b'.';
 impl Recording {
     pub(super) fn create(path: &Path) -> Result<Self> {
         let name = || format!("cannot write {}", path.display());
-        let file = WholeFile::begin(path, PUBLIC).with_context(name)?;
+        let file = WholeFile::begin(path).with_context(name)?;
         Ok(Self {
-            recorder: Recorder::create(file.path()).with_context(name)?,
+            recorder: Recorder::new(file.file().try_clone()?),
             file,
             values: Cell::new(0),
             processes: Cell::new(0),
@@ -77,9 +76,9 @@ impl Recording {
     }
 
     /// Completes the history. The old file stays if nothing was recorded, or a write has failed.
-    pub(super) fn finish(&self) -> Result<()> {
+    pub(super) fn finish(self) -> Result<()> {
         self.recorder.flush()?;
-        if self.file.path().metadata()?.len() == 0 {
+        if self.file.file().metadata()?.len() == 0 {
             return Ok(());
         }
         Ok(self.file.finish()?)

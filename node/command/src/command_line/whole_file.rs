@@ -1,11 +1,32 @@
-//! Output files that get their name only when they are complete.
+//! Files in Quorate's own formats, which get their name only when they are complete.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use quorate_command::user_file::{is_stream, open_stream};
 use quorate_node::small_file::{self, PRIVATE, PUBLIC};
+
+/// The paths of all [`Unfinished`] files.
+static UNFINISHED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+
+fn unfinished_paths() -> MutexGuard<'static, BTreeSet<PathBuf>> {
+    UNFINISHED.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Removes the unfinished files of all threads, because the process is about to exit. While the
+/// result lives, a thread that begins or drops such a file waits.
+#[must_use]
+pub(crate) fn abandon_all() -> impl Sized {
+    let paths = unfinished_paths();
+    for path in paths.iter() {
+        let _ = fs::remove_file(path);
+    }
+    paths
+}
 
 /// A file that is being written under a temporary name. It is removed unless it gets its real name.
 pub(crate) struct Unfinished {
@@ -18,11 +39,10 @@ impl Unfinished {
         let name = format!("quorate-{:016x}.unfinished", fastrand::u64(..));
         let path = target.with_file_name(name);
         let mut options = File::options();
-        let file = options
-            .write(true)
-            .create_new(true)
-            .mode(mode)
-            .open(&path)?;
+        options.read(true).write(true).create_new(true).mode(mode);
+        let mut paths = unfinished_paths();
+        let file = options.open(&path)?;
+        paths.insert(path.clone());
         Ok(Self { file, path })
     }
 }
@@ -31,56 +51,61 @@ impl Drop for Unfinished {
     fn drop(&mut self) {
         // The name is gone if the file was renamed.
         let _ = fs::remove_file(&self.path);
+        unfinished_paths().remove(&self.path);
     }
 }
 
 /// A file that atomically replaces an earlier one, and takes its owner and permissions.
-pub(crate) struct WholeFile {
-    target: PathBuf,
-    /// `None` for a device or a pipe, which is written directly.
-    unfinished: Option<Unfinished>,
+pub(crate) enum WholeFile {
+    Replacement {
+        unfinished: Unfinished,
+        target: PathBuf,
+    },
+    /// A pipe, a device or standard output, which is written directly.
+    Stream(File),
 }
 
 impl WholeFile {
-    /// `mode` sets the permissions if there is no earlier file.
-    pub(crate) fn begin(target: &Path, mode: u32) -> io::Result<Self> {
-        let mut target = target.to_owned();
-        let unfinished = match target.metadata() {
-            Ok(earlier) if earlier.is_file() => {
-                // A rename would ignore a write protection, and would replace a symbolic link.
-                File::options().write(true).open(&target)?;
-                target = target.canonicalize()?;
-                Some(Unfinished::beside(&target, PRIVATE)?)
-            }
-            Ok(_) => None,
-            Err(_) => Some(Unfinished::beside(&target, mode)?),
+    pub(crate) fn begin(target: &Path) -> io::Result<Self> {
+        if let Some(stream) = open_stream(target)? {
+            return Ok(Self::Stream(stream));
+        }
+        // A rename would ignore a write protection, and would replace a symbolic link.
+        let target = match target.symlink_metadata() {
+            Ok(_) => writable(target)?,
+            Err(_) => target.to_owned(),
         };
-        Ok(Self { target, unfinished })
+        let mode = if target.exists() { PRIVATE } else { PUBLIC };
+        let unfinished = Unfinished::beside(&target, mode)?;
+        Ok(Self::Replacement { unfinished, target })
     }
 
-    /// The path to which the contents must be written.
-    pub(crate) fn path(&self) -> &Path {
-        self.unfinished.as_ref().map_or(&self.target, |it| &it.path)
+    /// The file to which the contents must be written.
+    pub(crate) fn file(&self) -> &File {
+        match self {
+            Self::Replacement { unfinished, .. } => &unfinished.file,
+            Self::Stream(stream) => stream,
+        }
     }
 
     /// Makes the contents durable, and gives them the file's name.
-    pub(crate) fn finish(&self) -> io::Result<()> {
-        let Some(unfinished) = &self.unfinished else {
+    pub(crate) fn finish(self) -> io::Result<()> {
+        let Self::Replacement { unfinished, target } = self else {
             return Ok(());
         };
-        if let Ok(earlier) = self.target.metadata() {
+        if let Ok(earlier) = target.metadata() {
             small_file::copy_access(&unfinished.file, &earlier, PUBLIC)?;
         }
         unfinished.file.sync_all()?;
-        fs::rename(&unfinished.path, &self.target)?;
-        small_file::sync_name(&self.target)
+        fs::rename(&unfinished.path, &target)?;
+        small_file::sync_name(&target)
     }
 }
 
-/// Checks that a file can be written, and returns its path without symbolic links.
+/// Checks that a file can be written in place, and returns its path without symbolic links.
 pub(crate) fn writable(target: &Path) -> io::Result<PathBuf> {
     // The reader of a pipe would take a trial for the end of its input.
-    if (target.metadata()).is_ok_and(|it| !it.is_file() && !it.is_dir()) {
+    if is_stream(target) {
         return Ok(target.to_owned());
     }
     let existed = target.exists();
@@ -89,14 +114,21 @@ pub(crate) fn writable(target: &Path) -> io::Result<PathBuf> {
     if !existed {
         fs::remove_file(&path)?;
     }
-    // A replacement also needs the right to write the directory.
-    Unfinished::beside(&path, PRIVATE)?;
+    Ok(path)
+}
+
+/// Like [`writable`], for a [`WholeFile`], which also needs the right to write the directory.
+pub(crate) fn replaceable(target: &Path) -> io::Result<PathBuf> {
+    let path = writable(target)?;
+    if !is_stream(target) {
+        Unfinished::beside(&path, PRIVATE)?;
+    }
     Ok(path)
 }
 
 /// Writes a [`WholeFile`] at once.
-pub(crate) fn write(target: &Path, contents: &[u8], mode: u32) -> io::Result<()> {
-    let file = WholeFile::begin(target, mode)?;
-    fs::write(file.path(), contents)?;
-    file.finish()
+pub(crate) fn write(target: &Path, contents: &[u8]) -> io::Result<()> {
+    let whole = WholeFile::begin(target)?;
+    whole.file().write_all(contents)?;
+    whole.finish()
 }

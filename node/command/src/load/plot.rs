@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::error::Error;
-use std::fs;
 use std::path::Path;
 
 use plotters::coord::Shift;
@@ -12,8 +11,10 @@ use plotters::prelude::{
     SVGBackend, Text,
 };
 use plotters::style::{Color, IntoFont, RGBColor, ShapeStyle, WHITE};
+use quorate_node::small_file::PUBLIC;
 
 use super::Measured;
+use crate::user_file;
 
 mod against;
 
@@ -80,7 +81,8 @@ pub fn colour(measured: &[Measured], system: &str) -> (u8, u8, u8) {
 ///
 /// If the file cannot be written, or nothing was measured.
 pub fn plot(measured: &[Measured], title: &str, file: &Path) -> Result<(), Box<dyn Error>> {
-    Ok(fs::write(file, plot_to_string(measured, title)?)?)
+    let svg = plot_to_string(measured, title)?;
+    Ok(user_file::write(file, svg.as_bytes(), PUBLIC)?)
 }
 
 /// The picture of [`plot`], as an `<svg>` element.

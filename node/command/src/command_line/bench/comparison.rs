@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use anyhow::{Result, bail};
 use serde::Serialize;
 
 use super::Arguments;
@@ -15,8 +16,8 @@ use super::sweep::Sweep;
 const DRIFT_MAX: f64 = 1.5;
 /// A row has verdicts on its speed, its messages and its syncs.
 const VERDICTS_PER_ROW: usize = 3;
-/// This is added to counts per operation, because zero has no logarithm.
-const NEGLIGIBLE_COUNT: f64 = 0.01;
+/// The verdict on a row that has no [`Change`].
+pub(super) const NOT_IN_BASELINE: &str = "not in the baseline";
 
 pub(super) struct Comparison {
     pub(super) baseline: Baseline,
@@ -85,17 +86,30 @@ impl Comparison {
         }
     }
 
+    /// Fails if the baseline has none of the rows, so that nothing was compared.
+    pub(super) fn check_shares_a_row(&self, rows: &[Row]) -> Result<()> {
+        if rows.iter().all(|row| self.baseline.row_like(row).is_none()) {
+            bail!(
+                "nothing was compared, because no row of this run is in the baseline: use the \
+                 protocols, operations and clients of its command, `{}`",
+                self.baseline.setup.command
+            );
+        }
+        Ok(())
+    }
+
     /// Compares a row with the same measurement of the baseline, if there is one. An open loop
     /// fixes the throughput, so its verdict is about the median latency.
     pub(super) fn change(&self, row: &Row) -> Option<Change<'_>> {
         let saved = self.baseline.row_like(row)?;
-        let (old, new) = (&saved.series, &row.series);
+        let (test, old, new) = (self.test, &saved.series, &row.series);
         let speed = if self.is_open_loop {
             // The order is reversed, because a lower latency is faster.
-            self.find(&new.p50_milliseconds, &old.p50_milliseconds)
+            test.compare_times(&new.p50_milliseconds, &old.p50_milliseconds)
         } else {
-            self.find(&old.operations_per_second, &new.operations_per_second)
+            test.compare_times(&old.operations_per_second, &new.operations_per_second)
         };
+        let speed = speed.filter(|_| self.differences.is_empty());
         let (before, now) = (saved.ranges, &row.median);
         Some(Change {
             operations_per_second_ratio: now.operations_per_second
@@ -114,21 +128,12 @@ impl Comparison {
         if old.is_empty() || new.is_empty() {
             return None;
         }
-        let positive =
-            |counts: &[f64]| Vec::from_iter(counts.iter().map(|it| it + NEGLIGIBLE_COUNT));
-        let finding = self.find(&positive(old), &positive(new));
+        let finding = self.test.compare_counts(old, new);
         Some(CountChange {
             before: Range::of(old).median,
             now: Range::of(new).median,
             verdict: self.verdict(finding.as_ref(), "more", "fewer"),
         })
-    }
-
-    fn find(&self, old: &[f64], new: &[f64]) -> Option<Finding> {
-        if !self.differences.is_empty() {
-            return None;
-        }
-        self.test.compare(old, new)
     }
 
     fn verdict(
@@ -138,8 +143,8 @@ impl Comparison {
         fallen: &'static str,
     ) -> &'static str {
         match finding {
-            None if self.differences.is_empty() => "too few rounds",
-            None => "not comparable",
+            _ if !self.differences.is_empty() => "not comparable",
+            None => "too few rounds",
             Some(finding) if finding.has_risen() => risen,
             Some(finding) if finding.has_fallen() => fallen,
             Some(_) => "no clear change",

@@ -1,22 +1,25 @@
 //! Prints the results, and writes the files that the flags request.
 
-use std::path::PathBuf;
+use std::io;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 use comfy_table::{Cell, Table};
 use quorate_command::load::table;
+use quorate_command::user_file;
 use quorate_node::small_file::PUBLIC;
 use serde::Serialize;
 
 use super::baseline::Baseline;
-use super::comparison::Change;
+use super::comparison::{Change, NOT_IN_BASELINE};
 use super::results::Results;
 use super::rows::Row;
+use super::runner::Runner;
 use super::summary::{self, KEYS, Section};
 use super::{Arguments, report, warnings};
 use crate::command_line::output::{Format, note, print_json, print_line, print_table};
 use crate::command_line::table::{WIDTH, wrap};
-use crate::command_line::whole_file::{self, writable};
+use crate::command_line::whole_file::{self, replaceable, writable};
 
 /// Fails if a result could not be kept, or would overwrite another file of the run. Changes no file.
 pub(super) fn check_files(arguments: &Arguments) -> Result<()> {
@@ -39,7 +42,11 @@ pub(super) fn check_files(arguments: &Arguments) -> Result<()> {
         ("--history", &arguments.history),
     ] {
         let Some(file) = file else { continue };
-        let path = writable(file).with_context(|| format!("cannot write {}", file.display()))?;
+        let path = match flag {
+            "--report" | "--plot" => writable(file),
+            _ => replaceable(file),
+        };
+        let path = path.with_context(|| format!("cannot write {}", file.display()))?;
         if scratch
             .as_ref()
             .is_some_and(|scratch| path.starts_with(scratch))
@@ -71,22 +78,38 @@ pub(super) fn print(arguments: &Arguments, results: &Results) -> Result<()> {
 }
 
 /// Attempts every output even if an earlier one fails, because the results took long to measure.
-pub(super) fn all(arguments: &Arguments, results: &Results) -> Result<()> {
+pub(super) fn all(arguments: &Arguments, runner: &Runner, results: &Results) -> Result<()> {
+    let in_place = |file: &Path, contents: &[u8]| user_file::write(file, contents, PUBLIC);
+    let baseline = || Baseline::text_of(&results.setup, &results.rows);
+    let report = || report::page(arguments, results);
+    let plot = || results.plot(arguments);
+    let comparison = results.comparison.as_ref();
     let outcomes = [
-        print(arguments, results),
-        write(&arguments.save_baseline, || {
-            Baseline::text_of(&results.setup, &results.rows)
-        }),
-        write(&arguments.report, || report::page(arguments, results)),
-        write(&arguments.plot, || results.plot(arguments)),
+        runner.blocking(|| print(arguments, results)),
+        save(
+            runner,
+            &arguments.save_baseline,
+            baseline,
+            whole_file::write,
+        ),
+        save(runner, &arguments.report, report, in_place),
+        save(runner, &arguments.plot, plot, in_place),
+        comparison.map_or(Ok(()), |it| it.check_shares_a_row(&results.rows)),
     ];
     outcomes.into_iter().collect()
 }
 
-fn write(file: &Option<PathBuf>, contents: impl Fn() -> Result<String>) -> Result<()> {
+fn save(
+    runner: &Runner,
+    file: &Option<PathBuf>,
+    contents: impl Fn() -> Result<String>,
+    write: fn(&Path, &[u8]) -> io::Result<()>,
+) -> Result<()> {
     let Some(file) = file else { return Ok(()) };
-    let written = contents().and_then(|text| Ok(whole_file::write(file, text.as_bytes(), PUBLIC)?));
-    written.with_context(|| format!("cannot write {}", file.display()))
+    let cannot = || format!("cannot write {}", file.display());
+    let text = contents().with_context(cannot)?;
+    let written = runner.writing(file, || write(file, text.as_bytes()));
+    written.with_context(cannot)
 }
 
 fn print_rows(arguments: &Arguments, results: &Results) -> Result<()> {
@@ -96,13 +119,24 @@ fn print_rows(arguments: &Arguments, results: &Results) -> Result<()> {
         row: &'a Row,
         sync_milliseconds: Option<f64>,
         #[serde(skip_serializing_if = "Option::is_none")]
-        baseline: Option<Change<'a>>,
+        baseline: Option<Compared<'a>>,
         warnings: Vec<String>,
+    }
+    #[derive(Serialize)]
+    #[serde(untagged)]
+    enum Compared<'a> {
+        Change(Change<'a>),
+        Missing { verdict: &'static str },
     }
     let line = |row| Line {
         row,
         sync_milliseconds: results.setup.sync_milliseconds,
-        baseline: results.comparison.as_ref().and_then(|it| it.change(row)),
+        baseline: results.comparison.as_ref().map(|it| match it.change(row) {
+            Some(change) => Compared::Change(change),
+            None => Compared::Missing {
+                verdict: NOT_IN_BASELINE,
+            },
+        }),
         warnings: warnings::of_row(arguments, row),
     };
     print_json(&Vec::from_iter(results.rows.iter().map(line)))

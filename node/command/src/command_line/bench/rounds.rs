@@ -21,7 +21,7 @@ use crate::command_line::recording::Recording;
 pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) -> Result<()> {
     let read = |file| runner.blocking(|| Baseline::read(file));
     let baseline = arguments.baseline.as_deref().map(read).transpose()?;
-    let recorder = runner.blocking(|| recorder(arguments, &targets[0].cluster))?;
+    let recorder = recorder(arguments, runner, &targets[0].cluster)?;
     let plan = Plan {
         arguments,
         workload: arguments.workload(),
@@ -31,7 +31,7 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) ->
     let (mut probes, mut samples) = (Probes::default(), vec![Vec::new(); targets.len()]);
     let measured = runner.block_on(measure(&plan, targets, &mut probes, &mut samples));
     // The history is useful even if the run has failed.
-    let recorded = recorder.as_ref().map_or(Ok(()), Recording::finish);
+    let recorded = recorder.map_or(Ok(()), Recording::finish);
     let rows = targets.iter().zip(&samples);
     let rows = Vec::from_iter(rows.flat_map(|(target, rounds)| Row::all(target, rounds)));
     let setup = Setup::new(arguments, &targets[0].cluster, &probes);
@@ -42,7 +42,7 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) ->
     };
     let outcome = recorded.and(measured);
     if outcome.is_ok() {
-        return runner.blocking(|| publish::all(arguments, &results));
+        return publish::all(arguments, runner, &results);
     }
     if !results.rows.is_empty() {
         note("the run has ended early, so its finished measurements are shown but not saved");
@@ -52,7 +52,11 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) ->
     outcome
 }
 
-fn recorder(arguments: &Arguments, cluster: &Cluster) -> Result<Option<Recording>> {
+fn recorder(
+    arguments: &Arguments,
+    runner: &Runner,
+    cluster: &Cluster,
+) -> Result<Option<Recording>> {
     let Some(file) = &arguments.history else {
         return Ok(None);
     };
@@ -63,7 +67,7 @@ fn recorder(arguments: &Arguments, cluster: &Cluster) -> Result<Option<Recording
             cluster.service().objects()
         );
     }
-    Recording::create(file).map(Some)
+    runner.writing(file, || Recording::create(file)).map(Some)
 }
 
 /// Each round visits all targets, so that a change in the machine's speed affects all of them.

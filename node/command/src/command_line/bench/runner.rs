@@ -1,10 +1,12 @@
 //! Runs the measurements of a benchmark, and cancels them at SIGINT or SIGTERM.
 
 use std::io;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Error, Result};
+use quorate_command::user_file::is_stream;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag::register_conditional_default;
 use signal_hook::low_level::emulate_default_handler;
@@ -65,6 +67,15 @@ impl Runner {
         let output = io();
         self.is_blocked.store(false, Ordering::SeqCst);
         output
+    }
+
+    /// Runs I/O on an output file. A signal ends it only if the file is a stream, which may block
+    /// forever. Any other file would be left unfinished.
+    pub(super) fn writing<T>(&self, file: &Path, io: impl FnOnce() -> T) -> T {
+        match is_stream(file) {
+            true => self.blocking(io),
+            false => io(),
+        }
     }
 
     async fn next_signal(&self) -> Error {

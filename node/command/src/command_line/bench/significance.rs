@@ -2,7 +2,7 @@
 //!
 //! The rounds of a run show its noise, which Welch's t-test on their logarithms allows for. They
 //! cannot show drift, which shifts a whole run. The test therefore asks whether the change exceeds
-//! a margin, and not whether it exceeds zero.
+//! a margin, and not whether it exceeds zero. Only times have an allowance for drift.
 
 use std::f64::consts::FRAC_PI_2;
 
@@ -10,8 +10,11 @@ use std::f64::consts::FRAC_PI_2;
 const ROUNDS_MIN: usize = 3;
 /// The probability that chance marks any figure of a run is below this.
 const FALSE_MARKS_MAX: f64 = 0.05;
-/// The factor by which a figure may drift although the machine's probes show nothing.
+/// The factor by which a time may drift although the machine's probes show nothing.
 const UNSEEN_DRIFT: f64 = 1.15;
+/// The least change of a count that is marked: this share of it, plus this much per operation.
+/// Heartbeats and the operations at the ends of a round add a little even to an exact count.
+const COUNT_RESOLUTION: f64 = 0.01;
 
 /// The test for all figures of one run.
 #[derive(Clone, Copy)]
@@ -41,8 +44,21 @@ impl Finding {
 }
 
 impl Test {
-    /// Compares the positive values of two runs' rounds. Returns `None` if either has too few.
-    pub(super) fn compare(self, old: &[f64], new: &[f64]) -> Option<Finding> {
+    /// Compares the latencies or throughputs of two runs' rounds. Returns `None` if either run has
+    /// too few.
+    pub(super) fn compare_times(self, old: &[f64], new: &[f64]) -> Option<Finding> {
+        self.compare(old, new, self.drift * UNSEEN_DRIFT)
+    }
+
+    /// Like [`Self::compare_times`], for counts per operation.
+    pub(super) fn compare_counts(self, old: &[f64], new: &[f64]) -> Option<Finding> {
+        // Zero has no logarithm. Adding one also gives the resolution its absolute part.
+        let positive = |counts: &[f64]| Vec::from_iter(counts.iter().map(|count| count + 1.0));
+        self.compare(&positive(old), &positive(new), 1.0 + COUNT_RESOLUTION)
+    }
+
+    /// Compares positive values. `margin` is the factor that is allowed beyond their noise.
+    fn compare(self, old: &[f64], new: &[f64], margin: f64) -> Option<Finding> {
         if old.len().min(new.len()) < ROUNDS_MIN {
             return None;
         }
@@ -58,7 +74,7 @@ impl Test {
         }
         Some(Finding {
             ratio: (new.mean - old.mean).exp(),
-            tolerance: noise.exp() * self.drift * UNSEEN_DRIFT,
+            tolerance: noise.exp() * margin,
         })
     }
 }

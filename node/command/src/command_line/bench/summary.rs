@@ -3,7 +3,7 @@
 use quorate_command::load::{Disk, count_cell};
 
 use super::Arguments;
-use super::comparison::{Comparison, CountChange};
+use super::comparison::{Comparison, CountChange, NOT_IN_BASELINE};
 use super::results::Results;
 use super::rows::Row;
 use crate::command_line::config::Protocol;
@@ -229,7 +229,7 @@ fn changes(arguments: &Arguments, results: &Results, comparison: &Comparison) ->
             percent(change.p50_ratio),
             percent(change.p99_ratio),
         ],
-        None => ["not in the baseline", MISSING, MISSING, MISSING, MISSING]
+        None => [NOT_IN_BASELINE, MISSING, MISSING, MISSING, MISSING]
             .map(String::from)
             .into(),
     };

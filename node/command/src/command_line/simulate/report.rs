@@ -5,7 +5,6 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use quorate_node::small_file::PUBLIC;
 use quorate_simulation::{Outcome, Plan};
 use serde_json::{Value, json};
 
@@ -62,6 +61,6 @@ pub(super) fn describe(plan: &Plan, outcome: &Outcome, directory: &Path) -> (Str
 pub(super) fn write_history(outcome: &Outcome, file: &Path) -> Result<()> {
     let mut lines = Vec::new();
     outcome.history.write(&mut lines)?;
-    let written = whole_file::write(file, &lines, PUBLIC);
+    let written = whole_file::write(file, &lines);
     written.with_context(|| format!("cannot write {}", file.display()))
 }

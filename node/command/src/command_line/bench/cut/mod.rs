@@ -14,6 +14,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use comfy_table::Table;
 use quorate::consistency::{Budget, Consistency, Register, satisfies};
 use quorate_command::namespaces::{Entrance, Side};
+use quorate_command::user_file;
 use quorate_node::small_file::PUBLIC;
 use serde::Serialize;
 use tokio::sync::{oneshot, watch};
@@ -28,7 +29,7 @@ use crate::command_line::config::{Cluster, Protocol};
 use crate::command_line::creation::make;
 use crate::command_line::output::{Format, note, print_line, print_table};
 use crate::command_line::running::Running;
-use crate::command_line::{single_threaded, whole_file};
+use crate::command_line::single_threaded;
 
 mod clients;
 mod network;
@@ -103,7 +104,7 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> 
         let svg = picture::svg(&outcomes)
             .map_err(|error| anyhow!("cannot draw {}: {error}", file.display()))?;
         runner
-            .blocking(|| whole_file::write(file, svg.as_bytes(), PUBLIC))
+            .writing(file, || user_file::write(file, svg.as_bytes(), PUBLIC))
             .with_context(|| format!("cannot write {}", file.display()))?;
     }
     Ok(())
