@@ -157,7 +157,10 @@ fn bad_arguments_are_refused_with_their_cause() {
         ("sample raft --down 2", "tolerates no set of 2"),
         ("sample raft --property blue", "a leader exists"),
         ("sample raft --election-max-milliseconds 1", "is below"),
-        ("sample 2pc --runs 1 --plot no/where.svg", "cannot write"),
+        (
+            "sample 2pc --runs 1 --plot no/where.svg",
+            "cannot be written",
+        ),
         ("explore raft --mutant nothing", "unknown mutant"),
         ("explore raft --address nowhere", "nowhere"),
         ("spawn raft --port 65535", "no room for 3 processes"),

@@ -101,3 +101,18 @@ fn a_plot_shows_a_curve_for_each_beginning_and_all_of_its_text() {
     }
     assert_eq!(hidden, [""; 0]);
 }
+
+#[test]
+#[cfg(unix)]
+fn a_plot_of_which_only_a_part_fits_leaves_the_old_file() {
+    use quorate_test_support::{Text, in_shell, status_and_text};
+
+    let file = std::path::Path::new(crate::SCRATCH).join("plot-without-space.svg");
+    std::fs::write(&file, "old").unwrap();
+    let mut sample = crate::command("sample 2pc --runs 1 --plot");
+    let mut limited = in_shell("trap '' XFSZ; ulimit -f 1", sample.arg(&file));
+    status_and_text(&mut limited)
+        .1
+        .assert_contains("File too large");
+    assert_eq!(std::fs::read_to_string(&file).unwrap(), "old");
+}

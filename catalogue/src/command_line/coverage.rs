@@ -9,7 +9,7 @@ use itertools::Itertools;
 use serde::Serialize;
 
 use crate::features::{Array, Combination, Coverage, Declaration, FeatureFiles, Matrix, generate};
-use quorate_checker::cli::layout::{Table, count, counted, paragraph, print};
+use quorate_checker::cli::layout::{Table, count, counted, paragraph, print, write_file};
 use quorate_checker::cli::{CommandLine, Format, json};
 use quorate_checker::entry::{Entry, UsageError, find};
 use quorate_checker::report::Outcome;
@@ -186,7 +186,7 @@ fn write(
     };
     match generate(&matrix, threads, &|progress| tell!("{progress}")) {
         Ok(new) => {
-            std::fs::write(file, new.text(&declaration)).map_err(|error| in_file(&error))?;
+            write_file(file, &new.text(&declaration))?;
             let added = counted(new.rows.len() - array.rows.len(), "instance");
             paragraph(&format!("Added {added} to {}.", file.display()));
             Ok(Outcome::AsExpected)

@@ -1,11 +1,12 @@
 //! Reads each history file, and runs the requested check on it.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{BufReader, stdin};
 use std::path::{Path, PathBuf};
 
 use quorate::consistency::{Budget, Consistency, Least};
 use quorate_checker::cli::Format;
+use quorate_checker::cli::layout::write_file;
 
 use super::inputs::Inputs;
 use super::question::Question;
@@ -69,9 +70,9 @@ impl Judging {
         }
         if let Some(path) = &self.svg
             && output.send(Message::Stage("drawing the SVG".into()))
-            && let Err(error) = fs::write(path, picture::svg(&pictures))
+            && let Err(error) = write_file(path, &picture::svg(&pictures))
         {
-            output.send(Message::Error(format!("{}: {error}", path.display())));
+            output.send(Message::Error(error.to_string()));
         }
     }
 

@@ -2,7 +2,8 @@
 
 use std::borrow::Cow;
 use std::fmt::{self, Display};
-use std::io::{self, ErrorKind, Write};
+use std::fs::File;
+use std::io::{self, ErrorKind, Seek, Write};
 use std::path::Path;
 use std::sync::OnceLock;
 
@@ -205,9 +206,32 @@ impl Display for Table {
     }
 }
 
+/// Writes a file in place, as `cp` does. That is not atomic, but a full disk leaves the old contents.
 pub fn write_file(file: &Path, contents: &str) -> Result<(), UsageError> {
-    std::fs::write(file, contents)
+    overwrite(file, contents.as_bytes())
         .map_err(|error| UsageError(format!("{} cannot be written: {error}", file.display())))
+}
+
+fn overwrite(path: &Path, contents: &[u8]) -> io::Result<()> {
+    let mut file = File::options()
+        .write(true)
+        .create(true)
+        .truncate(false)
+        .open(path)?;
+    let old = file.metadata()?;
+    if !old.is_file() {
+        return file.write_all(contents);
+    }
+    // Only the part beyond the old end needs more space, so it is written first.
+    let (within, beyond) = contents.split_at(contents.len().min(old.len() as usize));
+    file.seek(io::SeekFrom::End(0))?;
+    if let Err(error) = file.write_all(beyond) {
+        let _ = file.set_len(old.len());
+        return Err(error);
+    }
+    file.rewind()?;
+    file.write_all(within)?;
+    file.set_len(contents.len() as u64)
 }
 
 #[cfg(test)]

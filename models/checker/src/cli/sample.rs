@@ -9,7 +9,7 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
 use itertools::Itertools;
 
-use super::layout::{count, counted};
+use super::layout::{count, counted, write_file};
 use super::{AddedCommand, Format, Table, interrupt, json, paragraph, print};
 use crate::explorer::{About, DEFAULT_ADDRESS, Opened, Site};
 use crate::reports::listed::UsageError;
@@ -236,8 +236,7 @@ impl SampleFlags {
             }
         }
         if let Some(file) = &self.plot {
-            std::fs::write(file, report.plot())
-                .map_err(|it| UsageError(format!("cannot write {file:?}: {it}")))?;
+            write_file(file, &report.plot())?;
         }
         let Some(site) = site else {
             return Ok(report.outcome());
