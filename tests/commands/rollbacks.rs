@@ -62,7 +62,9 @@ fn stays_stopped(cluster: &Cluster, node: usize, mut running: Running) -> String
     assert_eq!(status.code(), Some(1), "{log}");
     let (status, refusal) = Running::start(cluster.serve(node)).ends();
     assert_eq!(status.code(), Some(1), "{refusal}");
-    assert_eq!(log.lines().last(), refusal.lines().last());
+    // The suggested commands name the cluster file, which may differ.
+    let (cause, _) = refusal.lines().last().unwrap().split_once('`').unwrap();
+    log.assert_contains(cause);
     refusal
 }
 
@@ -93,7 +95,9 @@ fn the_healthy_copy_survives(cluster: Cluster, (healthy, copy): (Running, PathBu
     let backup_of = |node| {
         let mut command = quorate(["backup", "--from"]);
         command.arg(cluster.node(node));
-        command.arg("--to").arg(cluster.path("backup"));
+        command
+            .arg("--to")
+            .arg(cluster.path(&format!("backup-{node}")));
         command
     };
     succeeds(&mut backup_of(0)).assert_contains("keys: 2");

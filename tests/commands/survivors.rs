@@ -7,9 +7,8 @@ use std::process::Command;
 use std::thread;
 
 use quorate::protocol::ProcessId;
-use quorate_node::key_value::PROTOCOL;
 use quorate_node::storage::Store;
-use quorate_test_support::{Cluster, Running, Text, fails, quorate, succeeds};
+use quorate_test_support::{Cluster, Running, Text, eventually, fails, quorate, succeeds};
 
 use crate::identities::identity_of;
 use crate::recover::recover;
@@ -145,18 +144,20 @@ fn the_advice_for_a_longer_log_and_one_of_a_higher_ballot_ends_at_the_higher_bal
 }
 
 #[test]
-fn a_store_can_be_opened_at_any_moment_while_a_backup_compares_it() {
+#[cfg(target_os = "linux")]
+fn a_node_can_lock_its_store_while_a_backup_compares_it() {
     let old = with_stale_node();
-    let identity = identity_of(&old.name(), 2, PROTOCOL);
-    for _ in 0..3 {
-        // A store that changes while it is read may be reported as unreadable.
-        let mut running = Running::start(backup(&old, 0));
-        while running.child.try_wait().unwrap().is_none() {
-            let store = redb::Database::open(old.node(2).join("quorate.redb"));
-            drop(store.expect("the store is not locked"));
-        }
-    }
-    Store::open(&old.node(2), &identity).unwrap();
+    // The backup then hangs in the middle of reading this store.
+    let mark = old.node(2).join("quorate.mark");
+    fs::remove_file(&mark).unwrap();
+    succeeds(Command::new("mkfifo").arg(mark));
+    let running = Running::start(backup(&old, 0));
+    eventually(|| {
+        let files = fs::read_dir(format!("/proc/{}/fd", running.child.id())).unwrap();
+        let mut paths = files.flatten().flat_map(|it| it.path().read_link());
+        paths.any(|it| it.ends_with("node-2/quorate.wal"))
+    });
+    redb::Database::open(old.node(2).join("quorate.redb")).unwrap();
 }
 
 #[test]

@@ -233,7 +233,7 @@ enum Command {
     },
     /// Back up all keys and values at one log index.
     Backup {
-        /// A new or empty file (`-` is standard output).
+        /// A new or empty file, or a pipe (`-` is standard output).
         #[arg(long, value_name = "FILE")]
         to: PathBuf,
         /// Read this stopped node's data directory instead of a running cluster.
