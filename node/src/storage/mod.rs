@@ -26,7 +26,7 @@
 //! After a power cut, the store recovers a prefix of its log that includes every record reported
 //! durable. If its files are corrupted, it either fails with an error or still returns the original
 //! records. It verifies checksums on opening and on every later read from the disk.
-//! `docs/operating/operating.md` lists the faults that remain undetected.
+//! `docs/operating/disks.md` lists the faults that remain undetected.
 //!
 //! After a failed sync, the store stops writing, because even a successful retry would not prove
 //! that the data reached the disk. When the store is next opened, it rewrites any data that may
