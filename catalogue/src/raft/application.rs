@@ -109,7 +109,7 @@ impl View {
                 }),
                 Request::TakeSnapshot | Request::Compact | Request::Transfer(_) => {}
             },
-            Output::Ended { .. } | Output::Malformed { .. } => {}
+            Output::Ended { .. } | Output::Malformed { .. } | Output::Alarm(_) => {}
         }
     }
 

@@ -33,6 +33,7 @@ pub fn is_late<M: StateMachine>(
         | Message::RequestPreVote { .. }
         | Message::AppendEntries { .. }
         | Message::Commit { .. }
+        | Message::Reminder { .. }
         | Message::InstallSnapshot { .. } => false,
     }
 }

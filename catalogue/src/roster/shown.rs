@@ -130,6 +130,7 @@ fn kind(message: &Message<Machine>) -> &'static str {
         Message::Received { .. } => "Received",
         Message::TimeoutNow { .. } => "TimeoutNow",
         Message::StaleTerm { .. } => "StaleTerm",
+        Message::Reminder { .. } => "Reminder",
     }
 }
 

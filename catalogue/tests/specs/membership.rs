@@ -232,6 +232,7 @@ fn message(message: &Message<Machine>) -> Value {
         Message::RequestVote { last, .. } => ("RequestVote", at(last)),
         Message::Vote { granted, .. } => ("Vote", vec![("granted", (*granted).into())]),
         Message::StaleTerm { .. } => ("StaleTerm", Vec::new()),
+        Message::Reminder { .. } => unreachable!("no instance has `rollback_checks`"),
         Message::AppendEntries {
             previous,
             entries,

@@ -534,6 +534,7 @@ impl Translator<Protocol> for Rendering {
             ),
             Message::TimeoutNow { .. } => ("TimeoutNow", Vec::new()),
             Message::StaleTerm { .. } => ("StaleTerm", Vec::new()),
+            Message::Reminder { .. } => unreachable!("no instance has `rollback_checks`"),
             Message::Vote { granted, .. } => ("Vote", vec![("granted", (*granted).into())]),
             Message::PreVote { granted, .. } => ("PreVote", vec![("granted", (*granted).into())]),
             Message::AppendEntries {
