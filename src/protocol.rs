@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::codec;
 
+pub(crate) mod alarm;
 mod driver;
 mod hold_back;
 mod permutation;
@@ -257,7 +258,7 @@ pub enum LogEvent {
     /// The state machine cannot restore a snapshot that the server has received.
     RejectedSnapshot,
     /// The server has stopped, so its node must stop too.
-    Alarm(crate::replicated_log::Alarm),
+    Alarm(alarm::Alarm),
 }
 
 /// The contents of a disk, obtained by applying its records in order. The default is an empty disk.

@@ -26,8 +26,8 @@ pub struct Extensions {
     /// has the values of a peer's snapshot, but does not know that they are chosen, then does not
     /// download them.
     pub snapshot_spans: bool,
-    /// Makes a leader send [reminders](super::Message::Reminder) and
-    /// [fingerprints](super::Message::Fingerprint), by which its followers notice a rolled-back
-    /// disk. Equal commands must then have equal encodings.
+    /// Stops a server that has proof of a [rolled-back disk](crate::replicated_log::Alarm). A leader
+    /// then sends [reminders](super::Message::Reminder) and
+    /// [fingerprints](super::Message::Fingerprint), so equal commands must have equal encodings.
     pub rollback_checks: bool,
 }

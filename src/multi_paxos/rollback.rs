@@ -55,6 +55,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     #[inline]
     pub(super) fn alarm_for(&self, message: &Message<M>) -> Option<Alarm> {
         match *message {
+            _ if !self.protocol.extensions.rollback_checks => None,
             Message::Reminder {
                 ballot,
                 acknowledged,

@@ -32,8 +32,8 @@ pub struct Extensions {
     ///
     /// This needs `pre_vote`. Ids break ties, so the servers are not interchangeable.
     pub breaks_ties: bool,
-    /// Helps followers to notice a [rolled-back disk](super::Alarm). After a rejection, a leader
-    /// sends a [reminder](super::Message::Reminder), or resends one entry for comparison.
+    /// Stops a server that has proof of a [rolled-back disk](super::Alarm). After a rejection, a
+    /// leader sends a [reminder](super::Message::Reminder), or resends one entry for comparison.
     pub rollback_checks: bool,
 }
 

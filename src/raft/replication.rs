@@ -30,7 +30,7 @@ use super::reconfiguration::change_in;
 use super::roles::{FollowerStep, InRole, LeaderStep, ServerStep};
 use super::{
     Batch, Entries, Entry, Index, Message, Position, Progress, Proposal, Record, Refusal, Request,
-    Rules, Sending, StateMachine, Term, Timer,
+    Role, Rules, Sending, StateMachine, Term, Timer,
 };
 use crate::protocol::ProcessId;
 use crate::replicated_log::size;
@@ -218,6 +218,10 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if term != self.state.term {
             let term = self.state.term;
             self.send(from, Message::StaleTerm { term });
+            return None;
+        }
+        // This should never happen, because a term has at most one leader (Election Safety).
+        if let Role::Leader(_) = self.state.role {
             return None;
         }
         if self.state.leader(self.me) != Some(from) {

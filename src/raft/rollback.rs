@@ -43,7 +43,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// majority ignores steps down, and then compares its log with the other's.
     #[inline]
     pub(super) fn is_from_rival(&self, from: ProcessId, message: &Message<M>) -> bool {
-        message.term() == self.state.term
+        self.protocol.extensions.rollback_checks
+            && message.term() == self.state.term
             && self.state.leader(self.me).is_some_and(|it| it != from)
             && message.is_from_leader()
     }
@@ -52,6 +53,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     #[inline]
     pub(super) fn alarm_for(&self, message: &Message<M>) -> Option<Alarm> {
         match *message {
+            _ if !self.protocol.extensions.rollback_checks => None,
             Message::Reminder { term, acknowledged } => self.check_reminder(term, acknowledged),
             // An earlier leader need not have the entries that were committed after its term.
             _ if message.term() != self.state.term => None,

@@ -2,6 +2,7 @@
 
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
+use core::hash::{Hash, Hasher};
 
 use derive_where::derive_where;
 
@@ -12,7 +13,7 @@ use super::{
 use crate::protocol::{PerProcess, Permute, ProcessId, ProcessSet};
 
 /// A server's state.
-#[derive_where(Clone, Eq, Hash, PartialEq)]
+#[derive_where(Clone, Eq, PartialEq)]
 #[derive(Permute)]
 pub struct State<M: StateMachine> {
     /// The latest term that the server has seen. On disk.
@@ -35,6 +36,30 @@ pub struct State<M: StateMachine> {
     pub role: Role<M>,
     /// The alarm that has stopped the server, if any.
     pub alarm: Option<Alarm>,
+}
+
+/// Hashes decide how a symmetric counterexample numbers its servers. A running server's hash does
+/// not depend on `alarm`, so that the runs in the manual keep their numbers.
+impl<M: StateMachine> Hash for State<M> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let Self {
+            term,
+            voted_for,
+            log,
+            snapshot,
+            commit,
+            applied,
+            taken,
+            installing,
+            role,
+            alarm,
+        } = self;
+        (term, voted_for, log, snapshot, commit).hash(hasher);
+        (applied, taken, installing, role).hash(hasher);
+        if let Some(alarm) = alarm {
+            alarm.hash(hasher);
+        }
+    }
 }
 
 impl<M: StateMachine> State<M> {

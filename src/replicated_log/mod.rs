@@ -11,7 +11,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::protocol::Permute;
 
-mod alarm;
 mod applied;
 mod configuration;
 mod display;
@@ -30,7 +29,7 @@ mod sessions;
 mod snapshot;
 mod transfer;
 
-pub use alarm::Alarm;
+pub use crate::protocol::alarm::Alarm;
 pub use applied::Applied;
 pub use configuration::ConfigurationError;
 pub(crate) use configuration::server_ids;

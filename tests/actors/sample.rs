@@ -109,8 +109,9 @@ fn a_plot_of_which_only_a_part_fits_leaves_the_old_file() {
 
     let file = std::path::Path::new(crate::SCRATCH).join("plot-without-space.svg");
     std::fs::write(&file, "old").unwrap();
-    let mut sample = crate::command("sample 2pc --runs 1 --plot");
-    let mut limited = in_shell("trap '' XFSZ; ulimit -f 1", sample.arg(&file));
+    let sample = crate::command("sample 2pc --runs 1 --plot plot-without-space.svg");
+    let mut limited = in_shell("trap '' XFSZ; ulimit -f 1", &sample);
+    limited.current_dir(crate::SCRATCH);
     status_and_text(&mut limited)
         .1
         .assert_contains("File too large");

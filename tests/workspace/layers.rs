@@ -36,6 +36,7 @@ const NODE: [&str; 27] = [
     "schema",
     "backoff",
     "compatibility",
+    "cluster_name",
     "network_error",
     "tls",
     "storage",

@@ -13,11 +13,10 @@ use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 
 use super::certificate::{self, defect};
 use super::credentials::{Credentials, any_name};
-use super::{Mode, Principal, Tls};
+use super::{IsRemoved, Mode, Principal, Tls};
 use crate::environment::{sleep, timeout};
 use crate::locks::lock;
 use crate::network_error::Error;
-use crate::transport::Peers;
 
 /// The size of the socket's read buffer. rustls reads 4 KiB at a time, so buffering a whole TLS
 /// record saves system calls.
@@ -113,15 +112,15 @@ impl Tls {
         Ok(stream)
     }
 
-    /// Sets the members from which this node learns of removals.
-    pub(crate) fn set_members(&self, members: Option<Peers>) {
-        *lock(&self.0.members) = members;
+    /// Sets the function by which this node learns of removals.
+    pub(crate) fn set_removals(&self, is_removed: IsRemoved) {
+        *lock(&self.0.is_removed) = Some(is_removed);
     }
 
     /// Refuses a node that was removed from the cluster.
     pub(crate) fn check_not_removed(&self, principal: &Principal) -> Result<(), Error> {
-        match (principal, &*lock(&self.0.members)) {
-            (&Principal::Node(node), Some(members)) if members.roster().is_removed(node) => {
+        match (principal, &*lock(&self.0.is_removed)) {
+            (&Principal::Node(node), Some(is_removed)) if is_removed(node) => {
                 Err(Error::denied(Error::Removed { node }))
             }
             _ => Ok(()),

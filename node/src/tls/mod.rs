@@ -17,7 +17,6 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use crate::locks::lock;
-use crate::transport::Peers;
 
 mod certificate;
 mod credentials;
@@ -47,6 +46,9 @@ use credentials::Credentials;
 use list::Keys;
 use reload::Listed;
 
+/// Says whether a node has been removed from the cluster.
+pub(crate) type IsRemoved = Box<dyn Fn(ProcessId) -> bool + Send>;
+
 /// How a node uses TLS. To migrate a plain-text cluster, switch all nodes to `Accept`, then all to
 /// `Prefer`, then all to `Require`. Restart one node at a time.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
@@ -74,8 +76,8 @@ struct Shared {
     mode: Mode,
     credentials: watch::Sender<Arc<Credentials>>,
     dialled: Mutex<BTreeMap<ProcessId, SystemTime>>,
-    /// The node's view of the members, or `None` if they are fixed or the node does not run yet.
-    members: Mutex<Option<Peers>>,
+    /// `None` if the members are fixed, or the node does not run yet.
+    is_removed: Mutex<Option<IsRemoved>>,
     /// This lock also serialises all changes of `credentials`.
     listed: Mutex<Listed>,
     /// The keys that are durable in the node's copy, or `None` until [`Tls::keep_revoked`].
@@ -145,7 +147,7 @@ impl Tls {
             mode,
             credentials: watch::Sender::new(Arc::new(credentials)),
             dialled: Mutex::default(),
-            members: Mutex::default(),
+            is_removed: Mutex::default(),
             listed: Mutex::new(Listed {
                 keys: listed,
                 has_changed: false,

@@ -166,7 +166,12 @@ impl Reception {
     pub(super) async fn receive_all(self: Arc<Self>, mut listener: Listener) {
         let members = self.checks.members.as_ref();
         if let Some(tls) = &self.checks.tls {
-            tls.set_members(members.cloned());
+            let members = members.cloned();
+            tls.set_removals(Box::new(move |node| {
+                members
+                    .as_ref()
+                    .is_some_and(|it| it.roster().is_removed(node))
+            }));
         }
         let Some((peers, mut address)) = members.and_then(|it| Some((it, it.listens_at.clone()?)))
         else {

@@ -20,7 +20,7 @@ pub fn raft<M: StateMachine>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
                 NO_ALARM,
                 "a follower raises an alarm if a leader contradicts an uncommitted entry",
             )
-            .at(sizes::HEARTBEATS),
+            .at(sizes::LOST_WRITES),
     ]
 }
 

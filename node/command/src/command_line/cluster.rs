@@ -1,6 +1,6 @@
 //! A cluster on this machine.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
@@ -12,7 +12,8 @@ use quorate_node::transport::Roster;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 
-use super::config::{Cluster, DEFAULT_FILE, ObjectArguments, Protocol};
+use super::config::{Cluster, DEFAULT_FILE};
+use super::creation::Arguments;
 use super::output::{Exit, Format, note, print_json, quoted};
 use super::renewal::Hangups;
 use super::roster_file::RosterFile;
@@ -25,40 +26,6 @@ use super::{creation, data_loss, single_threaded};
 const NOTE_INTERVAL: Duration = Duration::from_secs(1);
 /// The time between two reads of the roster file.
 const ROSTER_INTERVAL: Duration = Duration::from_millis(100);
-
-/// Runs a cluster on this machine.
-#[derive(Debug, clap::Args)]
-pub(crate) struct Arguments {
-    /// The protocol of a new cluster [default: raft].
-    #[arg(long)]
-    pub(super) protocol: Option<Protocol>,
-    /// 3PC: assume that a node has failed if it does not respond in time.
-    #[arg(long)]
-    pub(super) assume_synchronous: bool,
-    #[command(flatten)]
-    pub(super) objects: ObjectArguments,
-    /// The number of nodes of a new cluster [default: 3].
-    #[arg(long)]
-    pub(super) nodes: Option<u16>,
-    /// The directory for the cluster file and the nodes' data.
-    #[arg(long, default_value = "quorate-data")]
-    pub(crate) directory: PathBuf,
-    /// The first of consecutive ports; 0 picks free ones [default: 4100].
-    #[arg(long)]
-    pub(super) port: Option<u16>,
-    /// The bytes that each new node preallocates [default: 128 MiB].
-    #[arg(long)]
-    pub(super) room_bytes: Option<u64>,
-    /// Serve Prometheus metrics on the ports after the nodes' own.
-    #[arg(long)]
-    pub(super) metrics: bool,
-    /// Require mutual TLS, and create an authority and all certificates.
-    #[arg(long)]
-    pub(crate) tls: bool,
-    /// The output format. With JSON, `cluster` prints its addresses.
-    #[arg(long, default_value = "text")]
-    pub(crate) format: Format,
-}
 
 /// Runs a cluster until it is told to stop. Nodes that end once it has served are restarted.
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {

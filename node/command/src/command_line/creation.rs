@@ -16,9 +16,8 @@ use quorate_node::key_value::Backup;
 use quorate_node::small_file;
 use quorate_node::storage::{self, create_directory, is_lost_and_found};
 
-use super::cluster::Arguments;
-use super::config::{Cluster, Protocol, TLS_DIRECTORY, TlsSettings};
-use super::output::note;
+use super::config::{Cluster, ObjectArguments, Protocol, TLS_DIRECTORY, TlsSettings};
+use super::output::{Format, note};
 use super::running::data;
 use super::store;
 
@@ -27,6 +26,40 @@ const FILE_NAME: &str = "cluster.toml";
 const CREATING: &str = "cluster.toml.unfinished";
 /// The mark of a cluster that is being restored or recovered.
 const RESTORING: &str = "restore.unfinished";
+
+/// Runs a cluster on this machine.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Arguments {
+    /// The protocol of a new cluster [default: raft].
+    #[arg(long)]
+    pub(super) protocol: Option<Protocol>,
+    /// 3PC: assume that a node has failed if it does not respond in time.
+    #[arg(long)]
+    pub(super) assume_synchronous: bool,
+    #[command(flatten)]
+    pub(super) objects: ObjectArguments,
+    /// The number of nodes of a new cluster [default: 3].
+    #[arg(long)]
+    pub(super) nodes: Option<u16>,
+    /// The directory for the cluster file and the nodes' data.
+    #[arg(long, default_value = "quorate-data")]
+    pub(crate) directory: PathBuf,
+    /// The first of consecutive ports; 0 picks free ones [default: 4100].
+    #[arg(long)]
+    pub(super) port: Option<u16>,
+    /// The bytes that each new node preallocates [default: 128 MiB].
+    #[arg(long)]
+    pub(super) room_bytes: Option<u64>,
+    /// Serve Prometheus metrics on the ports after the nodes' own.
+    #[arg(long)]
+    pub(super) metrics: bool,
+    /// Require mutual TLS, and create an authority and all certificates.
+    #[arg(long)]
+    pub(crate) tls: bool,
+    /// The output format. With JSON, `cluster` prints its addresses.
+    #[arg(long, default_value = "text")]
+    pub(crate) format: Format,
+}
 
 /// Creates an empty cluster.
 pub(crate) fn create(arguments: &Arguments) -> Result<Cluster> {

@@ -4,12 +4,11 @@
 //! that command would act on the default cluster. Messages also come from the library and from
 //! other nodes, which do not know the flags, so they are completed when they are printed.
 
+use std::ffi::OsStr;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use clap::{Arg, ArgMatches, Command};
-
-use super::output::quoted;
 
 const START: &str = "`quorate ";
 
@@ -21,6 +20,13 @@ struct Selection {
     /// `None` if the command line names no cluster file, but only a store or a backup.
     config: Option<PathBuf>,
     identity: Option<String>,
+}
+
+/// An argument of a suggested command, as one word for a shell.
+pub(crate) fn quoted(argument: impl AsRef<OsStr>) -> String {
+    let text = argument.as_ref().to_string_lossy();
+    let quoted = shlex::Quoter::new().allow_nul(true).quote(&text);
+    quoted.expect("only a NUL cannot be quoted").into_owned()
 }
 
 /// Remembers which cluster the command line selects.

@@ -73,7 +73,7 @@ struct Arguments {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Run a local cluster until Ctrl-C, one process per node.
-    Cluster(cluster::Arguments),
+    Cluster(creation::Arguments),
     /// Run one node.
     Serve(serve::Arguments),
     /// Write the value of a key.

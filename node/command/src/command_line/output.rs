@@ -2,7 +2,6 @@
 //! functions do not.
 
 use std::borrow::Cow;
-use std::ffi::OsStr;
 use std::fmt::Display;
 use std::io::{self, IsTerminal, Write};
 use std::process::ExitCode;
@@ -15,6 +14,7 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 
 use super::hints;
+pub(crate) use super::hints::quoted;
 use super::table::{WIDTH, layout, wrap};
 
 /// The format of results.
@@ -86,13 +86,6 @@ pub(crate) fn escape_except(bytes: &[u8], spelling: fn(char) -> Option<&'static 
         in_hex(&mut escaped, chunk.invalid());
     }
     escaped
-}
-
-/// An argument of a suggested command, as one word for a shell.
-pub(crate) fn quoted(argument: impl AsRef<OsStr>) -> String {
-    let text = argument.as_ref().to_string_lossy();
-    let quoted = shlex::Quoter::new().allow_nul(true).quote(&text);
-    quoted.expect("only a NUL cannot be quoted").into_owned()
 }
 
 /// Prints a line to standard output. Commands that it suggests are [completed](hints).

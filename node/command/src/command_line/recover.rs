@@ -8,13 +8,13 @@ use serde_json::json;
 
 use super::config::{Cluster, DEFAULT_FILE, Protocol};
 use super::output::{Exit, note, quoted};
-use super::{backup, cluster, creation, last_cluster, lost_writes, survivor};
+use super::{backup, creation, last_cluster, lost_writes, survivor};
 
 /// The flags of a cluster that replaces another.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Replacement {
     #[command(flatten)]
-    cluster: cluster::Arguments,
+    cluster: creation::Arguments,
     /// Take the TLS and tuning settings from this cluster file.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,

@@ -7,8 +7,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Index;
-use crate::protocol::Permute;
+use super::Permute;
 
 /// Why a server has stopped. It ignores all further inputs, and must not be started again.
 #[derive(
@@ -19,12 +18,12 @@ pub enum Alarm {
     /// The server lacks an entry that it has acknowledged, so its own disk is an older copy.
     Lost {
         /// The index of the entry.
-        index: Index,
+        index: u64,
     },
     /// The leader contradicts an entry that the server has committed. The server's disk may hold
     /// the only copy of acknowledged writes.
     Contradicted {
         /// The index of the entry.
-        index: Index,
+        index: u64,
     },
 }
