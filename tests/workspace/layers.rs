@@ -22,7 +22,7 @@ const SYSTEM: [&str; 7] = [
     "checks",
 ];
 
-const NODE: [&str; 27] = [
+const NODE: [&str; 28] = [
     "compiled",
     "links",
     "locks",

@@ -386,6 +386,7 @@ fn nothing() -> State<Register> {
         taken: None,
         installing: None,
         role: Role::Follower(Follower::default()),
+        alarm: None,
     }
 }
 

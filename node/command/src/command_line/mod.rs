@@ -130,7 +130,7 @@ enum Command {
     ///
     /// A tab separates key and value. Bytes that are not text are escaped.
     ///
-    /// The output shows one moment. If the leader stops before the last page, the command fails.
+    /// The output shows one moment. It fails if the leader stops meanwhile.
     Range {
         /// The first key.
         #[arg(default_value = "")]
