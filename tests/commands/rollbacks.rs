@@ -68,8 +68,9 @@ fn stays_stopped(cluster: &Cluster, node: usize, mut running: Running) -> String
     refusal
 }
 
-fn keys_of_recovery(from: &Path, to: &Path) -> String {
-    succeeds(&mut recover(from, to));
+fn keys_of_recovery(cluster: &Cluster, from: &Path, to: &Path) -> String {
+    // The settings that a patient node has kept would let no node campaign.
+    succeeds(recover(from, to).arg("--config").arg(cluster.file()));
     let mut command = quorate(["cluster", "--directory"]);
     command.arg(to);
     let _running = Running::start_until(command, "nodes serve");
@@ -102,7 +103,7 @@ fn the_healthy_copy_survives(cluster: Cluster, (healthy, copy): (Running, PathBu
     };
     succeeds(&mut backup_of(0)).assert_contains("keys: 2");
     fails(backup_of(1), "node 0 may have writes that node 1 lacks");
-    let recovered = keys_of_recovery(&cluster.node(0), &cluster.path("new"));
+    let recovered = keys_of_recovery(&cluster, &cluster.node(0), &cluster.path("new"));
     assert_eq!(recovered, "common\t1\nfirst\thistory\n");
     error
 }
