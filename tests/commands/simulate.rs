@@ -48,7 +48,7 @@ fn fixed_seeds_pass_and_have_the_same_traces_in_separate_processes() {
 
 #[test]
 fn a_seed_that_would_damage_both_the_mark_and_the_last_commit_passes() {
-    let [_, log] = simulate(0, "--protocol multi-paxos --seed 122 --log");
+    let [_, log] = simulate(0, "--protocol multi-paxos --seed 620 --log");
     assert!(log.contains("spared the mark"), "choose another seed");
 }
 
@@ -67,7 +67,7 @@ fn a_peer_learns_of_a_reset_although_the_listener_keeps_its_socket_open() {
 
 #[test]
 fn a_replaced_log_is_recycled_once_a_full_disk_has_space_again() {
-    let [_, log] = simulate(0, "--protocol raft --seed 432 --log");
+    let [_, log] = simulate(0, "--protocol raft --seed 725 --log");
     let postponed = "recycling the replaced log waits for free space";
     assert!(log.contains(postponed), "choose another seed");
 }
