@@ -35,7 +35,7 @@ jobs:
     runs-on: ${{ endsWith(matrix.command, ' deep') && vars.DEEP_RUNNER || 'ubuntu-latest' }}
     # tools/install needs Debian's packages.
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100-bookworm
       # The parts `nodes` and `faults` mount file systems and make network namespaces.
       options: >-
         --init --shm-size 1g
@@ -49,5 +49,8 @@ jobs:
         with:
           # tools/released and the tests of upgrades read earlier commits.
           fetch-depth: 0
+      - uses: actions/setup-node@v4
+        with:
+          node-version-file: tools/page/package.json
       - run: git config --global safe.directory '*' && rustup component add clippy rustfmt
       - run: ${{ matrix.command }}

@@ -213,7 +213,7 @@ impl<P: Protocol> Driver<P> {
 }
 
 /// The positions to deliver as `Input::Durable`, in order. There is rarely more than one.
-type Reports = SmallVec<[u64; 1]>;
+type Reports = SmallVec<u64, 1>;
 
 /// Carries out released effects, and collects the durability reports.
 struct Releasing<'a, O> {

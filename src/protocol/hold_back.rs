@@ -83,7 +83,7 @@ pub struct Pending<P: Protocol + ?Sized> {
     /// Whether later messages and outputs must wait until the record is durable.
     pub forced: bool,
     /// The effects to release once the record is durable, in order.
-    pub releases: SmallVec<[Release<P>; 1]>,
+    pub releases: SmallVec<Release<P>, 1>,
 }
 
 /// The hold-back queue of one process: its pending records, and the effects that wait for them.

@@ -126,7 +126,7 @@ impl<K: Permute + Ord, V: Permute> Permute for BTreeMap<K, V> {
     }
 }
 
-impl<T: Permute, const N: usize> Permute for SmallVec<[T; N]> {
+impl<T: Permute, const N: usize> Permute for SmallVec<T, N> {
     fn permuted(&self, permutation: &Permutation) -> Self {
         self.iter()
             .map(|element| element.permuted(permutation))

@@ -89,7 +89,7 @@ struct Taken<C> {
 #[derive(Permute, Serialize)]
 #[permute(no_ids)]
 #[serde(bound(serialize = "C: Serialize"), transparent)]
-pub struct Entries<C>(pub(super) SmallVec<[Batch<C>; 1]>);
+pub struct Entries<C>(pub(super) SmallVec<Batch<C>, 1>);
 
 impl<C> Batch<C> {
     /// Creates a batch without copying the entries.
@@ -184,7 +184,7 @@ impl<C> Entries<C> {
         if count == 0 {
             return self;
         }
-        self.0.retain(|batch| {
+        self.0.retain_mut(|batch| {
             let skipped = count.min(batch.len());
             count -= skipped;
             *batch = batch.part(skipped, batch.len());

@@ -287,7 +287,7 @@ impl<R: Rules> Protocol for TwoPhaseCommit<R> {
         // Recompute only the affected transaction's timer. Starting affects all transactions.
         let transaction = state.transaction(&input);
         let is_start = matches!(input, Input::Start(_));
-        let timers = |state: &State| -> SmallVec<[Timer; 1]> {
+        let timers = |state: &State| -> SmallVec<Timer, 1> {
             match transaction {
                 Some(transaction) => SmallVec::from_iter(state.timer_of(transaction)),
                 None if is_start => self.timers(state).into(),

@@ -1,7 +1,6 @@
 //! When a write is acknowledged: not before the disks of a majority have synced it. Each disk is asked, and one may stall.
 
 use std::collections::HashSet;
-use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,8 +14,8 @@ use quorate_node::runtime::{NodeSettings, Readiness};
 use quorate_node::storage::Store;
 use quorate_node::transport::CallError;
 use quorate_test_support::Cluster;
-use redb::StorageBackend;
 use redb::backends::InMemoryBackend;
+use redb::{BackendError, StorageBackend};
 use tokio::task::LocalSet;
 use tokio_util::sync::CancellationToken;
 
@@ -65,19 +64,19 @@ fn numbers(data: &[u8]) -> impl Iterator<Item = u64> {
 }
 
 impl StorageBackend for Watched {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.disk.len()
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         self.disk.read(offset, out)
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         self.disk.set_len(length)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         let written = std::mem::take(&mut self.values().written);
         sleep(SYNC);
         while self.is_stalled.load(Ordering::Relaxed) {
@@ -88,7 +87,7 @@ impl StorageBackend for Watched {
         Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         self.values().written.extend(numbers(data));
         self.disk.write(offset, data)
     }

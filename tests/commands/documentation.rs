@@ -6,7 +6,7 @@ use std::process::Command;
 use quorate_test_support::documentation::{Example, QUORATE, in_directory, pages};
 use quorate_test_support::{Running, current_program, free_ports};
 
-/// Damages a node's data, if the example does so, and waits until the node has exited.
+/// Damages a node's data, if the example does so, and waits for the exit that its comment announces.
 fn inject_fault(example: &Example, directory: &Path, cluster: &mut Running) {
     if let Some((_, node)) = example.command.split_once("quorate-data/node-")
         && example.is_fault()
@@ -14,11 +14,9 @@ fn inject_fault(example: &Example, directory: &Path, cluster: &mut Running) {
         let mut shell = Command::new("sh");
         shell.args(["-c", &example.command]).current_dir(directory);
         assert!(shell.status().unwrap().success(), "{example:?}");
-        if example.command.starts_with("truncate") {
-            // The node finds the damage when the page restarts the cluster.
-            return;
+        if example.comment.contains("exits") {
+            cluster.says(&format!("node {} exited", &node[..1]));
         }
-        cluster.says(&format!("node {} exited", &node[..1]));
     }
 }
 

@@ -347,10 +347,13 @@ fn a_checkpoint_and_its_reference_have_these_bytes() {
     drop((blobs, store));
     let database = database(&disk);
     let transaction = database.begin_read().unwrap();
-    let reference = transaction.open_table(RECORDS).unwrap().get((0, 1, 0));
+    let reference = transaction
+        .open_table(RECORDS)
+        .unwrap()
+        .get_owned((0, 1, 0));
     assert_eq!(reference.unwrap().unwrap().value(), b"\xfe\0\0\0\0\0\0\0\0");
     // The version, the number of records, and these: accepted, promised.
-    let blob = transaction.open_table(BLOBS).unwrap().get((0, 0));
+    let blob = transaction.open_table(BLOBS).unwrap().get_owned((0, 0));
     assert_eq!(blob.unwrap().unwrap().value(), [3, 2, 2, 1, 0, 7, 1, 1, 0]);
 }
 

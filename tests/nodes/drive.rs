@@ -3,7 +3,9 @@
 use std::io;
 use std::sync::{Arc, Mutex};
 
-use quorate_node::storage::{Disk, Error, ForgetfulDisk, Identity, Recovery, Store, Survives};
+use quorate_node::storage::{
+    BackendError, Disk, Error, ForgetfulDisk, Identity, Recovery, Store, Survives,
+};
 
 #[derive(Clone, Debug)]
 pub struct Drive {
@@ -133,28 +135,28 @@ impl Powered {
 }
 
 impl Disk for Powered {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.0.len()
     }
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         self.0.read(offset, out)
     }
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         self.file()?.set_len(len)
     }
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         let file = self.file()?;
         let failing_sync = &mut self.1.lock().unwrap().failing_sync;
         if let Some((0, percent_lost)) = *failing_sync {
             *failing_sync = None;
             let mut rng = fastrand::Rng::with_seed(file.operations() as u64);
             file.lose_sectors(|| rng.u8(..100) < percent_lost);
-            return Err(io::Error::other("the sync has failed"));
+            return Err(io::Error::other("the sync has failed").into());
         }
         failing_sync.iter_mut().for_each(|(left, _)| *left -= 1);
         file.sync_data()
     }
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         self.file()?.write(offset, data)
     }
 }

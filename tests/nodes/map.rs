@@ -199,7 +199,7 @@ fn pairs_of_a_snapshot_have_these_bytes_and_those_out_of_order_are_refused() {
     // One part: the bytes of all commands, and two pairs.
     let golden = [1, 36, 2, 1, b'a', 1, b'1', 1, b'b', 1, b'2'];
     assert_eq!(encoded, golden);
-    for key in [b'b', b'c'] {
+    for key in *b"bc" {
         let mut wrong = golden;
         wrong[4] = key;
         assert!(postcard::from_bytes::<Vec<Chunk>>(&wrong).is_err());

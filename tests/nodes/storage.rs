@@ -11,7 +11,8 @@ use proptest::test_runner::{RngAlgorithm, TestRng, TestRunner};
 use quorate::protocol::{DiskState, ProcessId};
 use quorate::two_phase_commit::{Durable, Record, TransactionId, TwoPhaseCommit};
 use quorate_node::storage::{
-    Batch, Disk, Error, ForgetfulDisk, Identity, Refused, Store, Survives, Writer, size,
+    BackendError, Batch, Disk, Error, ForgetfulDisk, Identity, Refused, Store, Survives, Writer,
+    size,
 };
 use quorate_test_support::assert_matches;
 
@@ -183,19 +184,19 @@ fn a_disk_that_lies_about_its_syncs_is_found_out_by_that_test() {
     struct Liar(ForgetfulDisk);
 
     impl Disk for Liar {
-        fn len(&self) -> io::Result<u64> {
+        fn len(&self) -> Result<u64, BackendError> {
             self.0.len()
         }
-        fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
             self.0.read(offset, out)
         }
-        fn set_len(&self, len: u64) -> io::Result<()> {
+        fn set_len(&self, len: u64) -> Result<(), BackendError> {
             self.0.set_len(len)
         }
-        fn sync_data(&self) -> io::Result<()> {
+        fn sync_data(&self) -> Result<(), BackendError> {
             Ok(())
         }
-        fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
             self.0.write(offset, data)
         }
     }
@@ -517,22 +518,22 @@ fn all_that_wait_while_a_sync_runs_share_the_next_and_are_told_in_order() {
     struct Gate(ForgetfulDisk, Arc<(Mutex<bool>, Condvar)>);
 
     impl Disk for Gate {
-        fn len(&self) -> io::Result<u64> {
+        fn len(&self) -> Result<u64, BackendError> {
             self.0.len()
         }
-        fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
             self.0.read(offset, out)
         }
-        fn set_len(&self, len: u64) -> io::Result<()> {
+        fn set_len(&self, len: u64) -> Result<(), BackendError> {
             self.0.set_len(len)
         }
-        fn sync_data(&self) -> io::Result<()> {
+        fn sync_data(&self) -> Result<(), BackendError> {
             let (is_open, changed) = &*self.1;
             let is_open = is_open.lock().expect("nobody panics");
             drop(changed.wait_while(is_open, |is_open| !*is_open));
             self.0.sync_data()
         }
-        fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
             self.0.write(offset, data)
         }
     }

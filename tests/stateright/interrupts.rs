@@ -122,7 +122,8 @@ fn a_sample_stops_within_a_run() {
             };
             fuse.flag.store(false, SeqCst);
             let check = fuse.actors().partial_synchrony().with_durations();
-            check.main_with_args(["fuse", "sample", "--threads=1", "--from", beginning]);
+            let _status =
+                check.main_with_args(["fuse", "sample", "--threads=1", "--from", beginning]);
             fuse.assert_later_calls(LATER_CALLS_MAX);
         }
     });

@@ -34,9 +34,9 @@ impl Counts {
 impl Recorder for Counts {
     fn register_counter(&self, key: &Key, _: &Metadata<'_>) -> Counter {
         match key.name() {
-            "quorate_peer_connections_total" => Counter::from_arc(Arc::clone(&self.connections)),
-            "quorate_messages_sent_total" => Counter::from_arc(Arc::clone(&self.messages)),
-            "quorate_syncs_total" => Counter::from_arc(Arc::clone(&self.syncs)),
+            "quorate_peer_connections_total" => Counter::from_arc(self.connections.clone()),
+            "quorate_messages_sent_total" => Counter::from_arc(self.messages.clone()),
+            "quorate_syncs_total" => Counter::from_arc(self.syncs.clone()),
             _ => Counter::noop(),
         }
     }

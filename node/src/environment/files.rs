@@ -40,7 +40,7 @@ pub trait FileSystem: Sync {
     fn file_id(&self, path: &Path) -> io::Result<(u64, u64)>;
     /// The length of a file.
     fn file_length(&self, path: &Path) -> io::Result<u64> {
-        self.open(path, Access::Read)?.len()
+        Ok(self.open(path, Access::Read)?.len()?)
     }
     /// The results of [`FileSystem::file_id`] and [`FileSystem::file_length`].
     fn file_id_and_length(&self, path: &Path) -> io::Result<((u64, u64), u64)> {
@@ -91,7 +91,7 @@ impl FileSystem for OsFiles {
             // Release the lock, because redb locks the file itself.
             file.unlock()?;
         }
-        Ok(Box::new(FileBackend::new(file).map_err(io::Error::other)?))
+        Ok(Box::new(FileBackend::new(file)))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {

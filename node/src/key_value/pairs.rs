@@ -67,7 +67,7 @@ pub struct Pairs {
 struct First {
     /// The key's first 16 bytes, padded with zeros.
     prefix: u128,
-    key: SmallVec<[u8; 24]>,
+    key: SmallVec<u8, 24>,
 }
 
 impl From<&[u8]> for First {
@@ -77,7 +77,7 @@ impl From<&[u8]> for First {
         prefix[..length].copy_from_slice(&key[..length]);
         Self {
             prefix: u128::from_be_bytes(prefix),
-            key: SmallVec::from_slice(key),
+            key: SmallVec::from(key),
         }
     }
 }

@@ -82,7 +82,7 @@ struct Clocked<'a, P: Protocol, H> {
     timers: &'a mut Timers<P::Timer>,
     /// The timers that the current step has set. They start after the step, because their durations
     /// may depend on the new state.
-    set: SmallVec<[P::Timer; 2]>,
+    set: SmallVec<P::Timer, 2>,
 }
 
 impl<'a, P: Protocol, H: Host<P>> Clocked<'a, P, H> {

@@ -256,4 +256,6 @@ macro_rules! from_redb {
     )*};
 }
 
-from_redb! { CommitError CompactionError DatabaseError StorageError TableError TransactionError }
+from_redb! {
+    BackendError CommitError CompactionError DatabaseError StorageError TableError TransactionError
+}

@@ -4,7 +4,7 @@ use std::fmt::{self, Debug};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 
 /// The unit of atomic disk writes, in bytes.
 const SECTOR: usize = 512;
@@ -244,11 +244,11 @@ fn take(left: &mut Option<usize>, otherwise: &str) -> io::Result<()> {
 }
 
 impl StorageBackend for ForgetfulDisk {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(self.contents().now.len() as u64)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let contents = self.contents();
         let end = offset.checked_add(out.len() as u64);
         match end.and_then(|end| contents.now.get(offset as usize..end as usize)) {
@@ -256,15 +256,15 @@ impl StorageBackend for ForgetfulDisk {
                 out.copy_from_slice(bytes);
                 Ok(())
             }
-            None => Err(io::ErrorKind::UnexpectedEof.into()),
+            None => Err(io::Error::from(io::ErrorKind::UnexpectedEof).into()),
         }
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
-        self.contents().change(Operation::SetLength(len))
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
+        Ok(self.contents().change(Operation::SetLength(len))?)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         let mut contents = self.contents();
         contents.operate()?;
         take(&mut contents.syncs_left, "the sync has failed")?;
@@ -275,8 +275,8 @@ impl StorageBackend for ForgetfulDisk {
         Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.contents()
-            .change(Operation::Write(offset, data.to_vec()))
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
+        let write = Operation::Write(offset, data.to_vec());
+        Ok(self.contents().change(write)?)
     }
 }

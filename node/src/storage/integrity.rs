@@ -157,10 +157,14 @@ struct WatchedDisk {
 impl WatchedDisk {
     /// Runs an operation that resizes the file. First checks whether another program has truncated
     /// the file, because resizing would erase the evidence.
-    fn resize(&self, to: u64, change: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
+    fn resize(
+        &self,
+        to: u64,
+        change: impl FnOnce() -> Result<(), BackendError>,
+    ) -> Result<(), BackendError> {
         let mut length = self.length.write().unwrap_or_else(PoisonError::into_inner);
         if self.disk.len()? < *length {
-            return Err(self.integrity.report_truncation(self.name));
+            return Err(self.integrity.report_truncation(self.name).into());
         }
         *length = to.min(*length);
         change().map(|()| *length = to)
@@ -168,14 +172,16 @@ impl WatchedDisk {
 }
 
 impl Disk for WatchedDisk {
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        (self.disk.read(offset, out)).map_err(|error| match error.kind() {
-            io::ErrorKind::UnexpectedEof => self.integrity.report_truncation(self.name),
-            _ => error,
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
+        (self.disk.read(offset, out)).map_err(|error| match error {
+            BackendError::Io(cause) if cause.kind() == io::ErrorKind::UnexpectedEof => {
+                self.integrity.report_truncation(self.name).into()
+            }
+            other => other,
         })
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         let length = *self.length.read().unwrap_or_else(PoisonError::into_inner);
         match offset + data.len() as u64 {
             end if end < length => self.disk.write(offset, data),
@@ -183,19 +189,19 @@ impl Disk for WatchedDisk {
         }
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         self.resize(len, || self.disk.set_len(len))
     }
 
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.disk.len()
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.disk.sync_data()
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), BackendError> {
         self.disk.close()
     }
 

@@ -107,7 +107,7 @@ impl Mark {
     /// error, it must not acknowledge the commit, because damage to that would go undetected.
     pub(super) fn write(&self, progress: Progress) -> io::Result<()> {
         let written = self.file.write(0, &encode(progress, self.seed));
-        written.map_err(|error| named(&error))
+        written.map_err(|error| named(&error.into()))
     }
 }
 
@@ -124,7 +124,7 @@ fn named(error: &io::Error) -> io::Error {
 pub(super) fn read(directory: &Path, incarnation: &Incarnation) -> io::Result<Option<Progress>> {
     let mut bytes = [0; BYTES];
     let file = file_system().open(&directory.join(MARK_FILE_NAME), Access::Read);
-    if let Err(error) = file.and_then(|file| file.read(0, &mut bytes)) {
+    if let Err(error) = file.and_then(|file| Ok(file.read(0, &mut bytes)?)) {
         return match error.kind() {
             ErrorKind::NotFound | ErrorKind::UnexpectedEof => Ok(None),
             // Report any other error. If it were ignored, the node would overwrite a mark that may

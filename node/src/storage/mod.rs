@@ -126,7 +126,7 @@ pub use {
     batch::Batch,
     blobs::{Blob, BlobId, Blobs},
     forgetful::{ForgetfulDisk, Survives},
-    redb::StorageBackend as Disk,
+    redb::{BackendError, StorageBackend as Disk},
     space::free_bytes,
     writer::{Refused, Writer},
 };

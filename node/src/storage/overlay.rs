@@ -44,7 +44,10 @@ impl Overlay {
         }
     }
 
-    fn change(&self, change: impl FnOnce(&mut Changes) -> io::Result<()>) -> io::Result<()> {
+    fn change(
+        &self,
+        change: impl FnOnce(&mut Changes) -> Result<(), BackendError>,
+    ) -> Result<(), BackendError> {
         match &mut *lock(&self.changes) {
             Some(changes) => change(changes),
             none => {
@@ -60,7 +63,7 @@ impl Overlay {
 
     /// Reads the underlying disk, ignoring in-memory writes. Bytes at or after offset `visible`
     /// read as zero.
-    fn read_beneath(&self, visible: u64, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read_beneath(&self, visible: u64, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let stored = visible.saturating_sub(offset).min(out.len() as u64);
         let (stored, zeros) = out.split_at_mut(stored as usize);
         zeros.fill(0);
@@ -93,17 +96,17 @@ macro_rules! forward_locks {
 }
 
 impl Disk for Overlay {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         let changed = lock(&self.changes).as_ref().map(|changes| changes.len);
         changed.map_or_else(|| self.disk.len(), Ok)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let Some(changes) = &*lock(&self.changes) else {
             return self.disk.read(offset, out);
         };
         if offset.saturating_add(out.len() as u64) > changes.len {
-            return Err(io::ErrorKind::UnexpectedEof.into());
+            return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
         self.read_beneath(changes.visible, offset, out)?;
         for (page, in_page, in_buffer) in split(offset, out.len()) {
@@ -114,7 +117,7 @@ impl Disk for Overlay {
         Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         self.change(|changes| {
             for (page, in_page, in_buffer) in split(offset, data.len()) {
                 let bytes = match changes.pages.entry(page) {
@@ -132,7 +135,7 @@ impl Disk for Overlay {
         })
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         self.change(|changes| {
             changes.len = len;
             changes.visible = changes.visible.min(len);
@@ -144,11 +147,11 @@ impl Disk for Overlay {
         })
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         Ok(())
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), BackendError> {
         self.disk.close()
     }
 
@@ -169,23 +172,23 @@ impl Disk for Overlay {
 pub(super) struct Unlocked(pub(super) Box<dyn Disk>);
 
 impl Disk for Unlocked {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.0.len()
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         self.0.read(offset, out)
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         self.0.write(offset, data)
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         self.0.set_len(len)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.0.sync_data()
     }
 }

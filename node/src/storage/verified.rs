@@ -72,7 +72,7 @@ impl VerifiedDisk {
         Ok(is_first_read)
     }
 
-    fn write_back(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+    fn write_back(&self, offset: u64, bytes: &[u8]) -> Result<(), BackendError> {
         self.disk.write(offset, bytes)?;
         match self.written_back.fetch_add(bytes.len(), Ordering::Relaxed) {
             unsynced if unsynced >= UNSYNCED_MAX.get() => self.sync_data(),
@@ -105,7 +105,7 @@ fn pages(offset: u64, bytes: &[u8]) -> impl Iterator<Item = (usize, u64)> {
 }
 
 impl Disk for VerifiedDisk {
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         self.disk.read(offset, out)?;
         match self.verify(offset, out)? && self.access != Access::Read {
             true => self.write_back(offset, out),
@@ -113,7 +113,7 @@ impl Disk for VerifiedDisk {
         }
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         // Sync the rewritten pages first, so that no new commit reaches the disk before the pages
         // on which it depends.
         if self.written_back.load(Ordering::Relaxed) > 0 {
@@ -127,24 +127,24 @@ impl Disk for VerifiedDisk {
         Ok(())
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         self.disk.set_len(len)?;
         self.checksums(0).truncate((len / PAGE as u64) as usize);
         Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.written_back.store(0, Ordering::Relaxed);
         self.disk.sync_data()
     }
 
     forward_locks!();
 
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.disk.len()
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), BackendError> {
         self.disk.close()
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use quorate::protocol::ProcessId;
 use quorate_node::layout::Layouts;
 use quorate_test_support::{Text, eventually, free_addresses};
-use redb::{Database, ReadableDatabase, TableDefinition};
+use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, copy};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Runtime;

@@ -23,7 +23,7 @@ pub(super) fn of_invariant(subject: &dyn Subject, name: &str, state: &[Id]) -> V
         let mut groups = all.iter().copied().combinations(size);
         groups.find(|group| subject.is_witness_among(index, state, group))
     };
-    let mut shown = State::from_slice(state);
+    let mut shown = State::from(state);
     let (processes, others): (_, &[&str]) = match outline.goal.reads {
         Reads::View => (Some(Vec::new()), &["application "]),
         Reads::Recorded => (Some(Vec::new()), &["network ", "application "]),

@@ -195,7 +195,7 @@ impl IdRun {
 #[derive(Clone, Debug)]
 pub struct IdState {
     pub ids: State,
-    hashes: SmallVec<[u128; 8]>,
+    hashes: SmallVec<u128, 8>,
 }
 
 impl PartialEq for IdState {

@@ -23,7 +23,7 @@ use super::{Id, IdSystem, Part};
 
 /// The permutations that turn a state into its canonical form, as indexes into
 /// `Symmetry::permutations`.
-pub type Smallest = SmallVec<[usize; 6]>;
+pub type Smallest = SmallVec<usize, 6>;
 
 /// The results of permuting the process ids in one part of a state, such as a message. `all[i]` is
 /// the result of permutation `i`.
@@ -52,7 +52,7 @@ impl<'a> IdSystem<'a> {
     pub fn smallest_permutations(&self, state: &[Id]) -> Smallest {
         let (tables, symmetry) = (self.tables, self.symmetry());
         let (processes, outboxes) = parts(state);
-        let forms: SmallVec<[[Forms<'_>; 2]; 8]> = (processes.iter().zip(outboxes))
+        let forms: SmallVec<[Forms<'_>; 2], 8> = (processes.iter().zip(outboxes))
             .map(|(process, outbox)| [self.process_forms(*process), self.outbox_forms(*outbox)])
             .collect();
         let view = self.view_forms(state[VIEW]);
@@ -97,7 +97,7 @@ impl<'a> IdSystem<'a> {
     pub fn another(&self, state: &[Id]) -> State {
         let hash = content_hash(&Contents(self, state));
         let other = self.symmetry().others(hash).next();
-        let mut permuted = State::from_slice(state);
+        let mut permuted = State::from(state);
         self.permute(state, other.unwrap_or(0), &mut permuted);
         permuted
     }

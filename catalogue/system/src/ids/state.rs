@@ -16,7 +16,7 @@ pub const VIEW: usize = 0;
 const PARTS: usize = 3;
 
 /// An owned state.
-pub type State = SmallVec<[Id; 16]>;
+pub type State = SmallVec<Id, 16>;
 
 /// The number of `u32`s that encode one state of a system with this many processes.
 pub fn width(processes: usize) -> usize {
@@ -38,7 +38,7 @@ pub fn parts_mut(state: &mut [Id]) -> (&mut [Id], &mut [Id]) {
 
 /// Builds the fixed prefix of a state. The caller appends the processes and the outboxes.
 pub fn without_parts(view: Id, counters: Counters) -> State {
-    let mut state = State::from_slice(&[view, 0, 0]);
+    let mut state = State::from(&[view, 0, 0]);
     counters.write(&mut state);
     state
 }

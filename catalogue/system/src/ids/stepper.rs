@@ -242,7 +242,7 @@ impl<'a> Steps<'a> {
         if forms.reduction != Reduction::Numbers {
             return false;
         }
-        let mut raised = State::from_slice(class.canonical);
+        let mut raised = State::from(class.canonical);
         forms.renumberer(system).to_form(Form::Raised, &mut raised);
         let mut lowered = raised.clone();
         forms
@@ -265,7 +265,7 @@ impl<'a> Steps<'a> {
         state: &[Id],
     ) -> Vec<(ClassNames, Fingerprint)> {
         let actions = self.take_actions(system, state);
-        let (mut next, mut canonical) = (State::from_slice(state), State::from_slice(state));
+        let (mut next, mut canonical) = (State::from(state), State::from(state));
         let mut steps = Vec::with_capacity(actions.len());
         for &action in &actions {
             if system.step(state, action, &mut next, &mut self.scratch) {

@@ -142,14 +142,14 @@ impl IdSystem<'_> {
     }
 
     pub fn after(&self, state: &[Id], action: Action, scratch: &mut Scratch) -> Option<State> {
-        let mut next = State::from_slice(state);
+        let mut next = State::from(state);
         self.step(state, action, &mut next, scratch).then_some(next)
     }
 
     /// Whether an enabled action leaves the state unchanged. The search adds no state for such a
     /// step, but still evaluates all step properties on it.
     pub fn stutters(&self, state: &[Id], action: Action) -> bool {
-        let mut next = State::from_slice(state);
+        let mut next = State::from(state);
         !self.apply(state, action, &mut next, &mut Scratch::default())
     }
 
@@ -161,7 +161,7 @@ impl IdSystem<'_> {
 
     /// Whether a full link blocks some enabled action.
     pub fn is_held_up(&self, state: &[Id]) -> bool {
-        let (mut scratch, mut next) = (Scratch::default(), State::from_slice(state));
+        let (mut scratch, mut next) = (Scratch::default(), State::from(state));
         self.enabled(state).into_iter().any(|action| {
             self.apply(state, action, &mut next, &mut scratch) && self.overflows(&next)
         })

@@ -138,7 +138,7 @@ pub struct OutboxRecord {
     pub hash: u128,
     /// A mask of the receivers. Bit `id % 64` is set if some message is addressed to process `id`.
     pub receivers: u64,
-    pub in_flight: SmallVec<[Message; 4]>,
+    pub in_flight: SmallVec<Message, 4>,
     /// Whether a link has more messages than the environment allows.
     pub is_overfull: bool,
     /// Whether this outbox has a message that the network always loses.
@@ -337,7 +337,7 @@ impl Tables {
         let record = || OutboxRecord {
             hash: content_hash(&OutboxContents(self, in_flight)),
             receivers: (in_flight.iter()).fold(0, |bits, sent| bits | 1 << (sent.to.0 % 64)),
-            in_flight: SmallVec::from_slice(in_flight),
+            in_flight: SmallVec::from(in_flight),
             is_overfull: link_max > 0 && link::links(in_flight).any(|link| link.len() > link_max),
             has_lost: (in_flight.iter()).any(|message| self.message(message.id).is_lost),
             derived: AtomicMap::default(),

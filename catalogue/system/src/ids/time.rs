@@ -61,7 +61,7 @@ struct SetTimer {
     timer: Timer,
 }
 
-type SetTimers = SmallVec<[SetTimer; 8]>;
+type SetTimers = SmallVec<SetTimer, 8>;
 
 impl IdSystem<'_> {
     pub fn has_accurate_timers(&self, stable: bool) -> bool {
@@ -154,8 +154,8 @@ impl IdSystem<'_> {
     /// Removes the timers that `Application::withholds` disables in this state.
     fn withhold(&self, state: &[Id], timers: &mut SetTimers, scratch: &Scratch) {
         let asked = timers.iter().filter(|set| set.timer.may_be_withheld);
-        let asked: SmallVec<[_; 8]> = asked.map(|set| (set.owner, set.timer.id)).collect();
-        let mut withheld: SmallVec<[bool; 8]> = SmallVec::from_elem(false, asked.len());
+        let asked: SmallVec<_, 8> = asked.map(|set| (set.owner, set.timer.id)).collect();
+        let mut withheld: SmallVec<bool, 8> = std::iter::repeat_n(false, asked.len()).collect();
         let network = match scratch.hides_network {
             true => Network::Hidden,
             false => Network::Shown,

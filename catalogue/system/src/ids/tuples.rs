@@ -74,7 +74,7 @@ impl<'a> IdSystem<'a> {
 
     /// Returns a copy of the state `tuple` in which `messages` are also in flight.
     pub(super) fn joined(&self, tuple: &[Id], messages: &[Id]) -> State {
-        let mut state = State::from_slice(tuple);
+        let mut state = State::from(tuple);
         for (sender, outbox) in self.tables.process_ids().zip(parts_mut(&mut state).1) {
             let mut in_flight = self.outbox(*outbox).in_flight.to_vec();
             let is_own = |id: &&Id| self.tables.message(**id).message.from == sender;
@@ -89,7 +89,7 @@ impl<'a> IdSystem<'a> {
     /// Returns one copy of `state` per message in flight. Each copy has only that message in its
     /// network.
     pub fn with_single_messages(&self, state: &[Id]) -> Vec<(Message, State)> {
-        let mut empty = State::from_slice(state);
+        let mut empty = State::from(state);
         parts_mut(&mut empty).1.fill(self.tables.intern_outbox(&[]));
         let outboxes = parts(state).1.iter();
         let messages = outboxes.flat_map(|outbox| self.outbox(*outbox).in_flight.to_vec());

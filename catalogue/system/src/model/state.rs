@@ -34,7 +34,7 @@ pub struct ViewMemo<P, A> {
 #[derive_where(Eq, Hash, PartialEq)]
 pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     /// The processes, indexed by id.
-    pub processes: SmallVec<[InternedProcess<P>; 8]>,
+    pub processes: SmallVec<InternedProcess<P>, 8>,
     /// The messages in flight.
     pub network: Network<P::Message>,
     /// A history variable that records the clients' requests and the protocol's outputs.
@@ -59,9 +59,9 @@ pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
 /// Faster than a derived `Clone`, because `SmallVec::clone` copies its elements one by one.
 impl<P: Protocol + 'static, A: Application<P> + 'static> Clone for SystemState<P, A> {
     fn clone(&self) -> Self {
-        let outboxes = SmallVec::from_slice(&self.network.outboxes);
+        let outboxes = SmallVec::from(self.network.outboxes.as_slice());
         Self {
-            processes: SmallVec::from_slice(&self.processes),
+            processes: SmallVec::from(self.processes.as_slice()),
             network: Network { outboxes },
             ..*self
         }
@@ -114,7 +114,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> SystemState<P, A> {
     /// property that reads the network although it has declared that it does not.
     pub(crate) fn without_network(&self) -> Self {
         Self {
-            processes: SmallVec::from_slice(&self.processes),
+            processes: SmallVec::from(self.processes.as_slice()),
             network: Network::hidden(),
             ..*self
         }

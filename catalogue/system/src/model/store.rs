@@ -218,7 +218,7 @@ impl<P: Protocol + 'static> Stores<P> {
         })
     }
 
-    pub fn typed_processes(&self, ids: &[Id]) -> SmallVec<[InternedProcess<P>; 8]> {
+    pub fn typed_processes(&self, ids: &[Id]) -> SmallVec<InternedProcess<P>, 8> {
         let mut processes = SmallVec::new();
         for &id in ids {
             processes.push(self.processes.get(id));
@@ -393,14 +393,14 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         in_flight: &[Interned<Envelope<P::Message>>],
     ) -> Network<P::Message> {
         let (tables, mut rest) = (&self.tables, in_flight);
-        let mut outboxes: SmallVec<[Id; 8]> = SmallVec::new();
+        let mut outboxes: SmallVec<Id, 8> = SmallVec::new();
         for sender in tables.process_ids() {
             let own;
             (own, rest) = rest.split_at(rest.partition_point(|envelope| envelope.from == sender));
             let own = own
                 .iter()
                 .map(|envelope| tables.message(self.id_of_message(*envelope)).message);
-            outboxes.push(tables.intern_outbox(&own.collect::<SmallVec<[Message; 8]>>()));
+            outboxes.push(tables.intern_outbox(&own.collect::<SmallVec<Message, 8>>()));
         }
         self.stores.typed_network(tables, &outboxes)
     }

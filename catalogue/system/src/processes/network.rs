@@ -42,7 +42,7 @@ impl<M> Envelope<M> {
 #[derive(Clone, Eq)]
 pub struct Network<M: 'static> {
     /// Indexed by sender.
-    pub(crate) outboxes: SmallVec<[InternedOutbox<M>; 8]>,
+    pub(crate) outboxes: SmallVec<InternedOutbox<M>, 8>,
 }
 
 // The checker needs to know whether a property reads the network, and `outboxes()` detects such

@@ -94,13 +94,11 @@ impl Variant {
     ///
     /// The exit status is 0 if every verdict is the expected one, 1 if one is not, 2 after a usage
     /// error, and 3 if a property is undecided.
-    #[must_use]
     pub fn main(self) -> ExitCode {
         self.main_with_args(std::env::args_os())
     }
 
     /// Like [`Self::main`], with these arguments. The first is the program's name.
-    #[must_use]
     pub fn main_with_args(self, arguments: impl IntoIterator<Item: Into<OsString>>) -> ExitCode {
         let parser = help::of_variant(arguments::parser(), &self.model);
         let words = Vec::from_iter(arguments.into_iter().map(Into::into));

@@ -444,7 +444,7 @@ impl<M: Model> Fairness<M> {
 }
 
 /// Each item is the index of a fairness assumption, and the number of one of its classes.
-pub type ClassNames = SmallVec<[(usize, u64); 1]>;
+pub type ClassNames = SmallVec<(usize, u64), 1>;
 
 /// The fairness classes of `action`: one for each assumption that covers it.
 pub fn classes_of<M: Model>(fairness: &[Fairness<M>], model: &M, action: &M::Action) -> ClassNames {

@@ -5,7 +5,7 @@
 
 use std::sync::RwLock;
 
-use redb::{ReadableDatabase, ReadableTableMetadata, TableStats};
+use redb::{CompactionMode, ReadableDatabase, ReadableTableMetadata, TableStats};
 
 use super::layout::{BLOBS, unsynced_bytes_max};
 use crate::environment::{Milestone, Tunable, elapsed, now, reach};
@@ -97,7 +97,10 @@ pub(super) fn shrink(engine: &RwLock<Engine>, space: &DiskSpace) -> Result<(), E
         if fits && let Some(log) = &mut engine.log {
             log.empty(&engine.database)?;
         }
-        engine.database.compact().map_err(Error::from)
+        engine
+            .database
+            .compact(CompactionMode::Balanced)
+            .map_err(Error::from)
     })?;
     reach(Milestone::FileShrunk);
     tracing::info!(took = ?elapsed(begin), "returned free space to the file system");

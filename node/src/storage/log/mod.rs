@@ -387,7 +387,7 @@ fn preallocate(file: &dyn Disk, segments: &mut Segments, bytes: u64) -> io::Resu
         file.write(start + done, &zeros[..step.min(bytes - done) as usize])?;
     }
     segments.grow(bytes);
-    file.sync_data()
+    Ok(file.sync_data()?)
 }
 
 fn describe_damage(layout: &Layout, position: u64) -> String {

@@ -165,7 +165,7 @@ impl<'a> Evidence<'a> {
         self.evaluate_opaque(true, |index, network| {
             let state = shown(system, tuple, messages, network);
             let next = match network {
-                Network::Hidden => Some(State::from_slice(next)),
+                Network::Hidden => Some(State::from(next)),
                 Network::Shown => system.after(&state, action, &mut Scratch::default()),
             };
             next.map_or(0, |next| {
@@ -189,7 +189,7 @@ impl<'a> Evidence<'a> {
 
 fn shown(system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], network: Network) -> State {
     match network {
-        Network::Hidden => State::from_slice(tuple),
+        Network::Hidden => State::from(tuple),
         Network::Shown => system.joined(tuple, messages),
     }
 }

@@ -148,7 +148,7 @@ impl<'a> Expander<'a> {
 
 impl<'a> Steps<'a> {
     pub fn split(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Split {
-        let (mut tuple, mut messages) = (State::from_slice(state), Vec::new());
+        let (mut tuple, mut messages) = (State::from(state), Vec::new());
         for outbox in parts_mut(&mut tuple).1 {
             let in_flight = system.outbox(*outbox).in_flight.iter();
             let (recorded, others): (Vec<_>, Vec<_>) = in_flight
@@ -191,7 +191,7 @@ impl<'a> Steps<'a> {
         };
         let count = if number < SAMPLE_FIRST { usize::MAX } else { 1 };
         for at in permutes.then(others).into_iter().flatten().take(count) {
-            let mut other = State::from_slice(tuple);
+            let mut other = State::from(tuple);
             system.permute(tuple, at, &mut other);
             self.message_cache.permute(messages, at, &mut self.image);
             (self.evidence).scoped_state(
@@ -221,7 +221,7 @@ impl<'a> Steps<'a> {
         let timeouts = actions
             .iter()
             .filter(|it| matches!(it, Action::Timeout(..)));
-        let timeouts: SmallVec<[Action; 8]> = timeouts.copied().collect();
+        let timeouts: SmallVec<Action, 8> = timeouts.copied().collect();
         for &id in messages {
             let matters = match self.message_cache.delivery(system, tuple, id) {
                 Delivery::Ignored => {
@@ -433,9 +433,9 @@ impl<'a> Steps<'a> {
     /// reduction, and every permutation of process ids that produces that form.
     #[inline]
     fn canonical(&self, system: &IdSystem<'_>, tuple: &[Id]) -> (State, Smallest) {
-        let mut canonical = State::from_slice(tuple);
+        let mut canonical = State::from(tuple);
         if !self.is_symmetric {
-            return (canonical, Smallest::from_slice(&[0]));
+            return (canonical, Smallest::from(&[0]));
         }
         let smallest = system.smallest_permutations(tuple);
         if smallest[0] != 0 {
@@ -448,8 +448,8 @@ impl<'a> Steps<'a> {
     fn is_subsumed(&mut self, system: &IdSystem<'_>, state: &Split, kept: &Antichains) -> bool {
         let own = whole_key(system, &state.tuple);
         let (smallest, key) = match self.is_symmetric.then(|| self.orbits.get(own)) {
-            None => (Smallest::from_slice(&[0]), own),
-            Some(Some((at, key))) => (Smallest::from_slice(&[at]), key),
+            None => (Smallest::from(&[0]), own),
+            Some(Some((at, key))) => (Smallest::from(&[at]), key),
             Some(None) => {
                 let (tuple, smallest) = self.canonical(system, &state.tuple);
                 let key = whole_key(system, &tuple);
@@ -467,7 +467,7 @@ impl<'a> Steps<'a> {
 
     pub fn candidate(&mut self, system: &IdSystem<'_>, state: &Split, parent: Number) -> Candidate {
         let (tuple, smallest) = self.canonical(system, &state.tuple);
-        let mut images: SmallVec<[(_, Vec<Id>); 1]> = SmallVec::new();
+        let mut images: SmallVec<(_, Vec<Id>), 1> = SmallVec::new();
         for at in smallest {
             let summary = (self.message_cache).permute(&state.messages, at, &mut self.image);
             if images.iter().all(|(known, _)| *known != summary) {

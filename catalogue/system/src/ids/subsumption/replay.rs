@@ -143,7 +143,7 @@ fn to_witness(
 ) -> Option<IdRun> {
     let (system, forms) = (&subject.system(), Canonicaliser::of(subject));
     let canonical = |state: &[Id]| {
-        let mut canonical = State::from_slice(state);
+        let mut canonical = State::from(state);
         forms.write(system, state, &mut canonical, None);
         canonical
     };

@@ -58,7 +58,7 @@ impl OwnViews {
         }
         if let Some(facts) = &self.actor {
             for (id, actor) in read.actors.iter_mut().enumerate() {
-                let running = Some(&*actors.actor_states[id]).filter(|_| !actor.is_crashed);
+                let running = (!actor.is_crashed).then_some(&*actors.actor_states[id]);
                 actor.facts = facts(id.into(), running, actors.actor_storages[id].as_ref());
             }
         }

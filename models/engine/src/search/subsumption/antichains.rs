@@ -63,7 +63,7 @@ pub struct Candidate {
     /// The state whose expansion generated this one.
     pub parent: Number,
     /// The state without its messages, in canonical form under symmetry.
-    pub tuple: SmallVec<[Id; 16]>,
+    pub tuple: SmallVec<Id, 16>,
     /// The hash of `tuple`.
     pub key: Key,
     /// An estimate of how far the protocol has advanced. Lower values are expanded first.
@@ -74,7 +74,7 @@ pub struct Candidate {
     /// messages must be permuted in the same way. If some processes are in equal states, several
     /// permutations give the same `tuple` but may give different sets of messages. This list holds
     /// each of those sets.
-    pub images: SmallVec<[(Summary, Vec<Id>); 1]>,
+    pub images: SmallVec<(Summary, Vec<Id>), 1>,
 }
 
 /// A state's entry in the search tree. The entry remains even after the state is subsumed.
@@ -100,7 +100,7 @@ struct Maximal {
 #[derive(Debug)]
 struct Antichain {
     key: Key,
-    states: SmallVec<[Maximal; 1]>,
+    states: SmallVec<Maximal, 1>,
 }
 
 /// The visited set of a search with subsumption. Among states that differ only in their messages,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use smallvec::smallvec;
+use smallvec::SmallVec;
 
 use super::{Antichains, Candidate, MessageSets, NO_PARENT, Number, Queue, Summary};
 
@@ -45,10 +45,10 @@ fn image(messages: &[u32]) -> (Summary, Vec<u32>) {
 fn candidate(parent: Number, tuple: u32, messages: &[u32]) -> Candidate {
     Candidate {
         parent,
-        tuple: smallvec![tuple],
+        tuple: SmallVec::from([tuple]),
         key: [0, tuple.into()],
         progress: 0,
-        images: smallvec![image(messages)],
+        images: SmallVec::from([image(messages)]),
     }
 }
 

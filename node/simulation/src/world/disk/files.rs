@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use quorate_node::environment::{Access, FileSystem};
-use quorate_node::storage::{Disk, FILE_NAME, MARK_FILE_NAME};
+use quorate_node::storage::{BackendError, Disk, FILE_NAME, MARK_FILE_NAME};
 
 use super::{Condition, Contents, Drive, copies, drive, space};
 use crate::events::Event;
@@ -164,29 +164,31 @@ impl FileSystem for System {
 struct File(usize);
 
 impl Disk for File {
-    fn len(&self) -> io::Result<u64> {
-        inspect(|contents| contents.files[self.0].len())
+    fn len(&self) -> Result<u64, BackendError> {
+        Ok(inspect(|contents| Ok(contents.files[self.0].len()?))?)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         running(|drive| match drive.draw_failure(Call::Read) {
             Some(kind) => {
                 count(Event::FailedRead);
                 Err(kind.into())
             }
-            None => drive.contents.files[self.0].read(offset, out),
-        })
+            None => Ok(drive.contents.files[self.0].read(offset, out)?),
+        })?;
+        Ok(())
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         change(|contents| {
             contents.allocated[self.0].truncate(length);
-            contents.files[self.0].set_len(length)
-        })
-        .inspect(|()| copies::check_sometimes())
+            Ok(contents.files[self.0].set_len(length)?)
+        })?;
+        copies::check_sometimes();
+        Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         // The first second lets the nodes create their stores.
         if defects().ignores_syncs && clock::time() > Duration::from_secs(1) {
             return Ok(());
@@ -195,7 +197,7 @@ impl Disk for File {
         inspect(|contents| {
             let file = &contents.files[self.0];
             let Some(kind) = failure else {
-                return file.sync_data();
+                return Ok(file.sync_data()?);
             };
             count(Event::FailedSync);
             let percent_lost = [0, 30, 100, 100][fastrand::usize(..4)];
@@ -210,7 +212,7 @@ impl Disk for File {
         Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         let is_mark = inspect(|contents| {
             let is_mark = contents.inode(MARK_FILE_NAME.as_ref()).ok() == Some(self.0);
             contents.is_mark_current &= !is_mark;
@@ -232,7 +234,8 @@ impl Disk for File {
                 file.write(offset, written)?;
             }
             failure.map_or(Ok(()), |kind| Err(kind.into()))
-        })
+        })?;
+        Ok(())
     }
 }
 

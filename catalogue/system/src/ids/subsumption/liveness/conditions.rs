@@ -113,7 +113,7 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
         if before.1 || after.1 {
             for at in 1..system.symmetry().permutations.len() {
                 let [before, after] = [from, to].map(|state| {
-                    let mut permuted = State::from_slice(state);
+                    let mut permuted = State::from(state);
                     system.permute(state, at, &mut permuted);
                     evaluator(&permuted).0
                 });
@@ -131,12 +131,12 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let sets = (sets.map(ProcessSet::from_iter).chain(tolerated).unique()).collect_vec();
     let (mut scratch, mut actions) = (Scratch::hiding_network(), Vec::new());
     let step = |state: &[Id], action, scratch: &mut Scratch| {
-        let mut next = State::from_slice(state);
+        let mut next = State::from(state);
         system.step_recording(state, action, &mut next, scratch, |_| false);
         next
     };
     for ((tuple, messages), down) in maximal(kept).cartesian_product(&sets) {
-        let mut state = State::from_slice(tuple);
+        let mut state = State::from(tuple);
         for id in down.without(system.down(tuple)).iter() {
             state = step(&state, system.crash(id), &mut scratch);
         }

@@ -240,7 +240,7 @@ impl<'a> Deliveries<'a> {
             let (before, mut ends) = (inside, Vec::new());
             for (end, _) in unpacked(tables.list(list)) {
                 let (processes, outboxes) = parts(tables.list(end));
-                let mut whole = State::from_slice(state);
+                let mut whole = State::from(state);
                 whole[VIEW] = tables.list(end)[VIEW];
                 let (own, own_outboxes) = parts_mut(&mut whole);
                 own_outboxes.fill(self.goals.empty_outbox);
@@ -293,8 +293,7 @@ impl<'a> Deliveries<'a> {
         state: &[Id],
         (inside, unchanging): (ProcessSet, ProcessSet),
     ) -> Option<(Id, Option<ProcessId>)> {
-        let (mut part, (_, placeholders)) =
-            (State::from_slice(state), self.goals.placeholders.as_ref()?);
+        let (mut part, (_, placeholders)) = (State::from(state), self.goals.placeholders.as_ref()?);
         for id in system
             .tables
             .process_ids()
@@ -351,7 +350,7 @@ impl<'a> Deliveries<'a> {
                 cycle: repeats.map(|at| at + 1),
             })));
         }
-        let (tables, mut next) = (system.tables, State::from_slice(state));
+        let (tables, mut next) = (system.tables, State::from(state));
         let mut actions = self.buffers.pop().unwrap_or_default();
         actions.clear();
         system.arrivals(state, &mut actions);
@@ -377,7 +376,7 @@ impl<'a> Deliveries<'a> {
                 (mode, 0)
             }
         };
-        let mut lists = SmallVec::<[Id; 8]>::new();
+        let mut lists = SmallVec::<Id, 8>::new();
         for &action in &actions {
             // Recurse even if the step changes nothing, so that the self-loop is reported as a
             // cycle.
@@ -414,5 +413,5 @@ fn packed((state, due): (Id, Mask)) -> [Id; 3] {
 }
 
 fn unpacked(words: &[Id]) -> impl Iterator<Item = (Id, Mask)> {
-    (words.chunks_exact(3)).map(|it| (it[0], Mask::from(it[1]) | Mask::from(it[2]) << 32))
+    (words.as_chunks::<3>().0.iter()).map(|it| (it[0], Mask::from(it[1]) | Mask::from(it[2]) << 32))
 }

@@ -168,7 +168,7 @@ impl<'a> Goals<'a> {
         let counts = |marks: Marks, bits: Mask| {
             [marks.reached, marks.triggered, marks.due()].map(|it| (it & bits).count_ones())
         };
-        let mut state = State::from_slice(state);
+        let mut state = State::from(state);
         parts_mut(&mut state).1.fill(self.empty_outbox);
         let (state, mut permuted, all) = (&state[..], state.clone(), &symmetry.permutations);
         (1..all.len()).filter(|at| is_tried(&all[*at].0)).any(|at| {

@@ -84,7 +84,7 @@ pub fn start(
     if running.any(|it| it.has_pending && !down.contains(it.id)) {
         return None;
     }
-    let mut state = State::from_slice(state);
+    let mut state = State::from(state);
     parts_mut(&mut state).1.fill(goals.empty_outbox);
     match &goals.placeholders {
         // A shortcut. `goals.forget` below replaces the state of each crashed process with a fixed
@@ -160,7 +160,7 @@ impl<'a> Runner<'a> {
 
 impl Steps<'_> {
     fn starts(&mut self, system: &IdSystem<'_>, tuple: &[Id]) -> Vec<QuiescentState> {
-        let mut tuple = State::from_slice(tuple);
+        let mut tuple = State::from(tuple);
         self.deliveries.goals.forget(system, &mut tuple);
         let mut quiescent_states = Vec::new();
         if !self.is_new(system, &tuple) {
@@ -195,7 +195,7 @@ impl Steps<'_> {
         state: &[Id],
         mut round: Round,
     ) -> (QuiescentState, bool) {
-        let (mut state, mut at) = (State::from_slice(state), 0);
+        let (mut state, mut at) = (State::from(state), 0);
         if self.deliveries.is_symmetric {
             let permutations = &system.symmetry().permutations;
             let smallest = system.smallest_permutations(&state).into_iter();

@@ -38,7 +38,7 @@ pub trait Space {
     /// The values that the history variable can have after step `id`, if its value was `history`
     /// before. There can be several, because `history` may be an abstract value that stands for
     /// many concrete ones.
-    fn histories(&mut self, history: Id, id: StepId) -> SmallVec<[Id; 2]>;
+    fn histories(&mut self, history: Id, id: StepId) -> SmallVec<Id, 2>;
     /// Whether an actor in state `local` ignores `envelope` forever, so the search may discard it.
     fn forgets(&mut self, local: Id, envelope: Id) -> bool;
 }

@@ -26,7 +26,7 @@ pub struct Obligations {
 }
 
 fn goals(model: &IdModel, tuple: &[Id], down: &Down) -> Goals {
-    let mut running = Tuple::from_slice(locals(tuple));
+    let mut running = Tuple::from(locals(tuple));
     down.actors.iter().for_each(|actor| running[*actor] = NONE);
     model.goals(&running).of(down.properties)
 }

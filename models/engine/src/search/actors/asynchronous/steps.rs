@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use foldhash::HashMap;
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use super::moves::{Space, Step, StepId};
 use crate::search::actors::ids::obsolete::ObsoleteMessages;
@@ -99,7 +99,7 @@ impl Space for Steps {
         &self.all[id as usize]
     }
 
-    fn histories(&mut self, history: Id, id: StepId) -> SmallVec<[Id; 2]> {
+    fn histories(&mut self, history: Id, id: StepId) -> SmallVec<Id, 2> {
         let Step {
             from,
             event,
@@ -109,7 +109,7 @@ impl Space for Steps {
             self.cache
                 .history_after(history, (*from, event.1), &outcome.sent)
         };
-        smallvec![*self.histories.entry((history, id)).or_insert_with(next)]
+        SmallVec::from([*self.histories.entry((history, id)).or_insert_with(next)])
     }
 
     fn forgets(&mut self, local: Id, envelope: Id) -> bool {

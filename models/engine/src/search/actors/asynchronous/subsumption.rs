@@ -57,7 +57,7 @@ struct Antichain {
     /// An estimate of how late in a run these states occur. The search expands early states first,
     /// because their successors may subsume later states, which then need no expansion.
     cost: u32,
-    states: SmallVec<[(Summary, Number); 1]>,
+    states: SmallVec<(Summary, Number), 1>,
 }
 
 /// A state that is being expanded.
@@ -73,7 +73,7 @@ pub struct Parent {
 impl Parent {
     #[inline]
     pub fn after(&self, step: Move) -> Tuple {
-        let mut next = Tuple::from_slice(&self.tuple);
+        let mut next = Tuple::from(self.tuple.as_slice());
         (next[HISTORY], next[LOCALS + step.actor as usize]) = (step.history, step.local);
         next
     }
@@ -149,7 +149,7 @@ impl Subsumption {
     fn set_tuple(&mut self, cache: &mut Cache, before: &[Id], tuple: &[Id]) -> bool {
         self.progress.generated += 1;
         self.least.clear();
-        self.least.extend_from_slice(&self.permutations);
+        self.least.extend_from_slice_copy(&self.permutations);
         cache.keep_least(tuple, &[], &mut self.least);
         self.tuple = cache.tuple_image(tuple, self.least[0]);
         if self.least[0] != IDENTITY {
@@ -312,8 +312,7 @@ impl Subsumption {
             if std::mem::take(&mut node.is_open) {
                 self.progress.frontier -= 1;
                 self.expanded += 1;
-                (parent.id, parent.tuple) =
-                    (node.tuple, Tuple::from_slice(self.tuples.get(node.tuple)));
+                (parent.id, parent.tuple) = (node.tuple, Tuple::from(self.tuples.get(node.tuple)));
                 Self::messages(&self.message_sets, node).clone_into(&mut parent.network);
                 self.moves
                     .list(space, &parent.tuple, &parent.network, &mut parent.moves);

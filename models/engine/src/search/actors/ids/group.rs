@@ -20,7 +20,7 @@ pub type Permutation = u16;
 pub const IDENTITY: Permutation = 0;
 
 /// A permutation as a table: actor `i` maps to actor `map[i]`.
-type Map = SmallVec<[usize; 16]>;
+type Map = SmallVec<usize, 16>;
 
 /// A swap or a rotation within one set of interchangeable actors.
 pub struct Generator {

@@ -138,7 +138,7 @@ impl Cache {
             tuple[HISTORY],
             Tuple::from_iter(locals(tuple).iter().map(|it| self.class_list(*it))),
         );
-        let classes = |cache: &Self, list| Tuple::from_slice(cache.sets.classes.get(list));
+        let classes = |cache: &Self, list| Tuple::from(cache.sets.classes.get(list));
         let mut witnessed = self
             .sets
             .histories

@@ -32,7 +32,7 @@ const COMPARISONS_MAX: usize = 1 << 22;
 const ALWAYS_COMPARED_MAX: usize = 6;
 const SAMPLE_EVERY: usize = 256;
 
-pub type Permutations = SmallVec<[Permutation; 24]>;
+pub type Permutations = SmallVec<Permutation, 24>;
 
 /// Maps an interned value and a permutation of actor ids to the permuted value. Only the
 /// permutations that generate the symmetry group have entries.
@@ -143,7 +143,7 @@ impl Cache {
 
     #[inline]
     pub fn tuple_image(&mut self, tuple: &[Id], by: Permutation) -> Tuple {
-        let mut image = Tuple::from_slice(tuple);
+        let mut image = Tuple::from(tuple);
         if by != IDENTITY {
             image[HISTORY] = self.image(Part::History, tuple[HISTORY], by);
             for (actor, local) in locals(tuple).iter().enumerate() {
@@ -226,8 +226,8 @@ impl Cache {
 
     /// Computes a step under every permutation of the actors. Checks that permuting `local` and
     /// `input` permutes the step's outcome in the same way.
-    pub(super) fn compared_steps(&mut self, local: Id, input: Input) -> SmallVec<[KnownStep; 6]> {
-        let mut all = SmallVec::<[KnownStep; 6]>::new();
+    pub(super) fn compared_steps(&mut self, local: Id, input: Input) -> SmallVec<KnownStep, 6> {
+        let mut all = SmallVec::<KnownStep, 6>::new();
         for by in self.group.all() {
             let key = (
                 self.image(Part::Local, local, by),

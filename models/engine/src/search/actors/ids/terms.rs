@@ -8,7 +8,7 @@ use crate::search::synchronous::Mask;
 
 /// A global state without its messages in flight. It holds the id of each actor's local state, and
 /// the id of Stateright's history variable. [`super::network`] defines the layout.
-pub type Tuple = SmallVec<[Id; 16]>;
+pub type Tuple = SmallVec<Id, 16>;
 
 pub fn locals(tuple: &[Id]) -> &[Id] {
     &tuple[LOCALS..]
@@ -45,10 +45,10 @@ pub type Event = (usize, Input);
 pub struct Outcome {
     pub local: Id,
     /// The envelopes, in the order in which the actor sends them.
-    pub sent: SmallVec<[Id; 4]>,
+    pub sent: SmallVec<Id, 4>,
     /// The timers that this step starts, as sorted `Input::Timeout` ids. Empty if the model ignores
     /// timer durations.
-    pub set: SmallVec<[Id; 4]>,
+    pub set: SmallVec<Id, 4>,
     /// Whether the actor's own state changes, and not only its timers or its storage.
     pub changes_state: bool,
     pub is_within_bound: bool,

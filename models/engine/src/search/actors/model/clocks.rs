@@ -114,7 +114,7 @@ impl Durations {
                 let divisor = greatest_common_divisor(known, self.ticks(duration));
                 (divisor != known).then_some(divisor)
             };
-            _ = (self.seen.divisor).fetch_update(Ordering::Relaxed, Ordering::Relaxed, divide);
+            _ = (self.seen.divisor).try_update(Ordering::Relaxed, Ordering::Relaxed, divide);
             if duration.is_zero() {
                 self.seen.has_zero.store(true, Ordering::Relaxed);
                 self.refuse(|| {

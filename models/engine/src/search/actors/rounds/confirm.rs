@@ -219,7 +219,7 @@ impl Guide {
         property: usize,
     ) -> Result<Result<Script, String>, Declined> {
         let Worker { cache, keys, .. } = worker;
-        let mut nearest = Tuple::from_slice(cache.model.initial().0);
+        let mut nearest = Tuple::from(cache.model.initial().0);
         let mut best: Option<&NextHop> = None;
         let mut distance = |cache: &mut Cache, tuple: &[Id]| {
             for (round, hops) in &self.rounds {

@@ -29,7 +29,7 @@ pub struct Keys {
 }
 
 pub fn map_tuple(tuple: &[Id], mut convert: impl FnMut(Part, Id) -> Id) -> Tuple {
-    let mut result = Tuple::from_slice(&[convert(Part::History, tuple[HISTORY]), NONE]);
+    let mut result = Tuple::from(&[convert(Part::History, tuple[HISTORY]), NONE]);
     result.extend(locals(tuple).iter().map(|it| convert(Part::Local, *it)));
     result
 }

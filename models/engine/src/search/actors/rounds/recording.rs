@@ -43,7 +43,7 @@ const QUICK_PAIRS_MAX: usize = 1 << 24;
 /// The updates that one step makes to Stateright's `history`, in order: one for each message that
 /// the step receives or sends. Updates that appear to be no-ops (see `Recorder::is_no_op`) are
 /// trimmed from both ends of the list.
-pub type Effect = SmallVec<[Record; 2]>;
+pub type Effect = SmallVec<Record, 2>;
 
 /// A space whose steps omit the records that change no history.
 pub trait Recording: Space {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use super::recording::{Effect, Recorder, Recording, history_after};
 use super::worker::Worker;
@@ -29,7 +29,7 @@ pub struct RoundSteps<'a> {
     pub all: Vec<(Step, Effect)>,
     known: HashMap<(Id, Option<Id>), Range<StepId>>,
     /// Caches the results of the method `histories`.
-    pub histories: HashMap<(Id, Effect), SmallVec<[Id; 2]>>,
+    pub histories: HashMap<(Id, Effect), SmallVec<Id, 2>>,
 }
 
 impl<'a> RoundSteps<'a> {
@@ -120,10 +120,10 @@ impl Space for RoundSteps<'_> {
         &self.all[id as usize].0
     }
 
-    fn histories(&mut self, history: Id, id: StepId) -> SmallVec<[Id; 2]> {
+    fn histories(&mut self, history: Id, id: StepId) -> SmallVec<Id, 2> {
         let (Worker { cache, keys, .. }, effect) = (&mut *self.worker, &self.all[id as usize].1);
         if effect.is_empty() {
-            return smallvec![history];
+            return SmallVec::from([history]);
         }
         let split = || {
             let members = cache.members(history);

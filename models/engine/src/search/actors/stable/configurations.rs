@@ -36,7 +36,7 @@ pub const CHECK_EVERY: u32 = 1 << 12;
 /// needed afterwards, so the position is reused.
 const DOWN: usize = LAST_DELIVERED;
 
-pub type IdList = SmallVec<[Id; 24]>;
+pub type IdList = SmallVec<Id, 24>;
 
 /// Identifies a state without its network: the actors' local states, the model's history variable
 /// and the set of crashed actors.
@@ -162,7 +162,8 @@ impl Configurations {
         );
         all.iter().enumerate().filter_map(move |(at, next)| {
             let added = next.actors.iter().filter(|it| !own.contains(it));
-            Some((*added.exactly_one().ok()?, at)).filter(|_| next.actors.len() > own.len())
+            let added = *added.exactly_one().ok()?;
+            (next.actors.len() > own.len()).then_some((added, at))
         })
     }
 
@@ -180,7 +181,7 @@ impl Configurations {
     }
 
     pub fn running(&self, encoded: &[Id]) -> Tuple {
-        let mut running = Tuple::from_slice(&encoded[..self.width]);
+        let mut running = Tuple::from(&encoded[..self.width]);
         (self.down(encoded).iter()).for_each(|actor| running[LOCALS + actor] = NONE);
         running
     }
@@ -312,7 +313,7 @@ impl Configurations {
     /// the result. Erases data that neither a step nor a property will read, so that equivalent
     /// states get the same id.
     pub fn of(&mut self, down: usize, tuple: &[Id]) -> Configuration {
-        let mut encoded = Tuple::from_slice(tuple);
+        let mut encoded = Tuple::from(tuple);
         encoded[DOWN] = down as Id;
         if self.safety.is_none() {
             encoded[HISTORY] = self.cache.model.initial().0[HISTORY];
@@ -334,7 +335,7 @@ impl Configurations {
 
     /// Returns the state's canonical form under symmetry, and the permutations of the actors that
     /// produce that form.
-    pub fn canonical(&mut self, of: Configuration) -> (Configuration, SmallVec<[Permutation; 8]>) {
+    pub fn canonical(&mut self, of: Configuration) -> (Configuration, SmallVec<Permutation, 8>) {
         let (encoded, mut least) = (self.all.get(of), self.cache.group.all().collect());
         let own = &self.downs[encoded[DOWN] as usize].actors;
         self.cache.keep_least(encoded, own, &mut least);

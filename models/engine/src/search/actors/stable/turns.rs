@@ -148,8 +148,8 @@ impl Stepping<'_, '_> {
     }
 
     fn successors(&mut self, state: Node, mut visit: impl FnMut(Event, Node)) {
-        let state = IdList::from_slice(self.0.get(state));
-        let encoded = IdList::from_slice(self.1.configurations.encoded(state[0]));
+        let state = IdList::from(self.0.get(state));
+        let encoded = IdList::from(self.1.configurations.encoded(state[0]));
         for event in self.enabled(&state, &encoded) {
             let (all, mut next) = (&mut *self.1.configurations, state.clone());
             match event.1 {
@@ -157,9 +157,9 @@ impl Stepping<'_, '_> {
                     _ = next.remove(2 + state[2..].iter().take_while(|it| **it != envelope).count())
                 }
                 Input::Timeout(id) => {
-                    let mut fired = IdList::from_slice(all.lists.get(state[1]));
+                    let mut fired = IdList::from(all.lists.get(state[1]));
                     match fired.binary_search(&id) {
-                        Ok(_) => fired = IdList::from_slice(&[id]),
+                        Ok(_) => fired = IdList::from(&[id]),
                         Err(at) => fired.insert(at, id),
                     }
                     next[1] = all.lists.intern(&fired);
@@ -170,7 +170,7 @@ impl Stepping<'_, '_> {
                 let mut after = encoded.to_vec();
                 all.apply(&mut after, event.0, step);
                 next[0] = all.intern(&after);
-                next.extend_from_slice(&after[encoded.len()..]);
+                next.extend_from_slice_copy(&after[encoded.len()..]);
                 sort_short(&mut next[2..], |it| all.route(*it).sort_key);
                 all.dropped |= all.goals(state[0]).pending & all.goals(next[0]).idle;
             }

@@ -89,7 +89,7 @@ pub fn take_timed(
 /// Finds a message that the model declares obsolete and that has no effect on its receiver. The
 /// search discards such messages after the network stabilises, if timers have durations.
 fn obsolete_message(model: &Synchrony, state: &State) -> Option<Envelope<Key>> {
-    let actors = Some(&state.actors).filter(|_| state.is_stable() && model.durations.is_some())?;
+    let actors = (state.is_stable() && model.durations.is_some()).then_some(&state.actors)?;
     let is_obsolete = |&Envelope { src, dst, ref msg }: &Envelope<Key>| {
         let delivery = ActorModelAction::Deliver {
             src,

@@ -28,7 +28,7 @@ struct Open<'a> {
 
 /// What differs from the last state.
 struct Changes<'a> {
-    actors: SmallVec<[usize; 2]>,
+    actors: SmallVec<usize, 2>,
     has_history: bool,
     /// Empty in the first state.
     old_states: &'a [ErasedState],
@@ -200,7 +200,7 @@ impl Watched<'_> {
     }
 
     /// Returns the actors whose views have changed.
-    fn update_views(&mut self, state: &ActorsState, changes: &Changes<'_>) -> SmallVec<[usize; 2]> {
+    fn update_views(&mut self, state: &ActorsState, changes: &Changes<'_>) -> SmallVec<usize, 2> {
         let mut changed = SmallVec::new();
         for &actor in &changes.actors {
             if let Some(view) = self

@@ -238,7 +238,7 @@ impl Clients<'_> {
         let mut client = self.client(node);
         let begin = self.now().begin;
         let pause = self.phase / MEETINGS;
-        for meeting in 0.. {
+        for meeting in 0..=u32::MAX {
             sleep_until(begin + pause * meeting + pause / 2).await;
             for number in 0..WITNESSED {
                 // Those of a client that is not served take long.

@@ -203,7 +203,7 @@ impl<'a> Closure<'a> {
                 let (initial, _) = self.ranks.cache().model.initial();
                 jobs.push(Job {
                     entry,
-                    tuple: Tuple::from_slice(initial),
+                    tuple: Tuple::from(initial),
                     now: Now {
                         round: 0,
                         residue: 0,

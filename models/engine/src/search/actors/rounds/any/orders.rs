@@ -6,7 +6,7 @@ use crate::search::actors::model::scopes::Round;
 use crate::search::monitor::Monitor;
 
 /// Ascending rounds, without round 0.
-pub type Rounds = SmallVec<[Round; 8]>;
+pub type Rounds = SmallVec<Round, 8>;
 
 /// A *ranked* value has the rounds `GAP`, `2 * GAP` and so on.
 pub const GAP: Round = 100;

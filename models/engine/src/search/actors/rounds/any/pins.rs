@@ -3,13 +3,13 @@
 //! A round is *pinned* if it has a number in the search. The start does not know where the other
 //! rounds of a member or a pooled message are, so a step tries them in every order.
 
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use super::orders::{GAP, NOW, Order, Rounds, grid, highest, rank};
 use crate::search::actors::model::scopes::Round;
 
 /// For each round of a value, its number in the search, or `None` if it is not pinned.
-pub type Pins = SmallVec<[Option<Round>; 8]>;
+pub type Pins = SmallVec<Option<Round>, 8>;
 
 /// The numbers of the pinned rounds.
 pub fn pinned(pins: &Pins) -> Rounds {
@@ -18,7 +18,7 @@ pub fn pinned(pins: &Pins) -> Rounds {
 
 /// The pins of two values' rounds in `order`, or `None` if they contradict that order.
 pub fn joined(order: &Order, one: &Pins, other: &Pins) -> Option<Pins> {
-    let mut all: Pins = smallvec![None; order.count];
+    let mut all: Pins = std::iter::repeat_n(None, order.count).collect();
     let of_one = order.one.iter().zip(one);
     let of_other = order.other.iter().zip(other);
     for (round, pin) in of_one.chain(of_other) {
@@ -81,22 +81,25 @@ mod tests {
             let orders = every_order(one.len(), other.len());
             Vec::from_iter(orders.iter().filter_map(|it| joined(it, &one, &other)))
         };
-        let state: Pins = smallvec![Some(100), Some(300)];
-        let between: Pins = smallvec![Some(100), Some(200), Some(300)];
-        assert_eq!(allowed(state.clone(), smallvec![Some(200)]), [between]);
-        assert_eq!(allowed(state.clone(), smallvec![Some(300)]).len(), 1);
-        assert_eq!(allowed(state, smallvec![None]).len(), 5);
+        let state: Pins = SmallVec::from([Some(100), Some(300)]);
+        let between: Pins = SmallVec::from([Some(100), Some(200), Some(300)]);
+        assert_eq!(
+            allowed(state.clone(), SmallVec::from([Some(200)])),
+            [between]
+        );
+        assert_eq!(allowed(state.clone(), SmallVec::from([Some(300)])).len(), 1);
+        assert_eq!(allowed(state, SmallVec::from([None])).len(), 5);
     }
 
     #[test]
     fn a_step_is_placed_only_if_its_round_can_be_the_one_under_search() {
-        let pins = smallvec![None, Some(700), None, None];
+        let pins = SmallVec::from([None, Some(700), None, None]);
         let expected = Placement {
-            ranked: smallvec![200, 300, 400],
-            numbers: smallvec![700, NOW, NOW + GAP],
+            ranked: SmallVec::from([200, 300, 400]),
+            numbers: SmallVec::from([700, NOW, NOW + GAP]),
         };
         assert_eq!(ending_now(&pins, 300, NOW), Some(expected));
         assert_eq!(ending_now(&pins, 200, NOW), None);
-        assert_eq!(ending_now(&smallvec![Some(NOW)], 101, NOW), None);
+        assert_eq!(ending_now(&SmallVec::from([Some(NOW)]), 101, NOW), None);
     }
 }

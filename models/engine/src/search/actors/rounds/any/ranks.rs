@@ -161,7 +161,7 @@ impl Ranks {
 
     /// Gives a value's rounds the numbers `to`.
     pub fn placed(&mut self, value: Value, to: &[Round]) -> Id {
-        let key = (value, Rounds::from_slice(to));
+        let key = (value, Rounds::from(to));
         if let Some(known) = self.placed.get(&key) {
             return *known;
         }
@@ -222,7 +222,7 @@ impl Ranks {
     }
 
     pub fn moved_effect(&mut self, effect: &[Record], by: Move<'_>) -> Effect {
-        let mut new = Effect::from_slice(effect);
+        let mut new = Effect::from(effect);
         for record in &mut new {
             record.envelope = self.moved(Value::envelope(record.envelope), by);
         }

@@ -184,7 +184,7 @@ impl Members {
 
     /// The tuple in which each actor of `start` stands for all members of its class.
     pub fn tuple(&mut self, ranks: &mut Ranks, start: &Start) -> Tuple {
-        let mut tuple = Tuple::from_slice(&[start.history, NONE]);
+        let mut tuple = Tuple::from(&[start.history, NONE]);
         for actor in &start.actors {
             tuple.push(self.set(ranks, actor));
         }

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use foldhash::{HashMap, HashSet};
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use super::conditions::history::check_result;
 use super::conditions::steps::{RankedStep, check_step, step_keeps_only_pinned_rounds};
@@ -295,7 +295,7 @@ impl RankedSteps<'_> {
             let rounds = self.tables.ranks.rounds(Value::envelope(pooled.envelope));
             let message = Message {
                 envelope: pooled.envelope,
-                pins: smallvec![None; rounds.len()],
+                pins: std::iter::repeat_n(None, rounds.len()).collect(),
                 sent_in: pooled.sent_in,
             };
             for candidate in self.in_every_order(local, pins, Some(&message)) {
@@ -373,21 +373,21 @@ impl Space for RankedSteps<'_> {
         &self.tables.listed[id as usize].step
     }
 
-    fn histories(&mut self, history: Id, id: StepId) -> SmallVec<[Id; 2]> {
+    fn histories(&mut self, history: Id, id: StepId) -> SmallVec<Id, 2> {
         let tables = &mut *self.tables;
         let Listed { effect, round, .. } = &tables.listed[id as usize];
         if effect.is_empty() || tables.ranks.has_failed() {
-            return smallvec![history];
+            return SmallVec::from([history]);
         }
         let key = (history, effect.clone(), *round);
         if let Some(known) = tables.histories.get(&key) {
-            return smallvec![*known];
+            return SmallVec::from([*known]);
         }
         let next = history_after(tables.ranks.cache(), history, effect);
         let checked = check_result(&mut tables.ranks, next, *round);
         tables.ranks.require(checked);
         tables.histories.insert(key, next);
-        smallvec![next]
+        SmallVec::from([next])
     }
 
     fn forgets(&mut self, _: Id, _: Id) -> bool {

@@ -234,7 +234,7 @@ impl Exchanges {
     }
 
     pub fn keep(&mut self, all: &mut Configurations, encoded: &[Id]) -> State {
-        let mut short = IdList::from_slice(&encoded[all.width - 1..]);
+        let mut short = IdList::from(&encoded[all.width - 1..]);
         short[0] = all.intern(encoded);
         self.kept.intern(&short)
     }
@@ -406,7 +406,7 @@ impl Exchanges {
     fn leave(&mut self, all: &mut Configurations) -> u32 {
         let mut frame = self.frames.pop().expect("a state is active");
         if is_quiescent(&self.events[frame.events..]) {
-            let end = self.keep(all, &IdList::from_slice(&self.encoded[frame.encoded..]));
+            let end = self.keep(all, &IdList::from(&self.encoded[frame.encoded..]));
             let crashed = match frame.result.ends {
                 NONE => &[],
                 known => self.ends.get(known),
@@ -553,7 +553,7 @@ impl Exchanges {
         for at in each(effective) {
             let (cause, others) = (&causes[at..=at], !(1 << at));
             let ends = self.ends_after(context, from.clone(), cause)?;
-            for end in IdList::from_slice(self.ends.get(ends)) {
+            for end in IdList::from(self.ends.get(ends)) {
                 let later = self.orders(
                     context,
                     causes,
@@ -596,15 +596,13 @@ impl Exchanges {
             let own = self
                 .ends_after(context, from.to_vec(), cause.as_slice())
                 .ok()?;
-            let between = IdList::from_slice(self.ends.get(own))
-                .into_iter()
-                .find(|it| {
-                    let encoded = self.encoded(context.configurations, *it);
-                    match rest.is_empty() {
-                        true => *it == end,
-                        false => self.leads_to(context, &encoded, &rest, end),
-                    }
-                });
+            let between = IdList::from(self.ends.get(own)).into_iter().find(|it| {
+                let encoded = self.encoded(context.configurations, *it);
+                match rest.is_empty() {
+                    true => *it == end,
+                    false => self.leads_to(context, &encoded, &rest, end),
+                }
+            });
             Some((cause, between?, rest))
         });
         let (mut next, between, rest) = first.expect(KNOWN);

@@ -24,7 +24,7 @@
 use std::sync::Arc;
 
 use foldhash::HashMap;
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use super::super::Context;
 use super::super::configurations::{Configuration, IdList};
@@ -73,7 +73,7 @@ pub struct Shared {
     /// property being checked (`Watch::pack`). The value is the id of a list in `exchanges.ends`.
     ends: HashMap<(Configuration, Id, Id), u32>,
     expansions: u32,
-    canonical: HashMap<Configuration, (Configuration, SmallVec<[Permutation; 8]>)>,
+    canonical: HashMap<Configuration, (Configuration, SmallVec<Permutation, 8>)>,
     /// Caches the result of permuting the actors in a zone. The key is (zone id, permutation, id of
     /// the new zone's timer list). The value is the new zone's id.
     images: HashMap<(u32, Permutation, u32), u32>,
@@ -219,7 +219,7 @@ impl<'b> Walker<'_, 'b> {
 
     /// A liveness property can declare a client that sends requests at intervals. Returns a
     /// delivery event for each of those requests whose receiver is up.
-    fn requests(&self, configuration: Configuration) -> SmallVec<[Event; 4]> {
+    fn requests(&self, configuration: Configuration) -> SmallVec<Event, 4> {
         let all = &*self.context.configurations;
         let envelopes = self.graph.goal.client.iter().flat_map(|it| &it.1);
         (envelopes.map(|it| (all.cache.model.link(*it).1, Input::Deliver(*it))))
@@ -247,13 +247,13 @@ impl<'b> Walker<'_, 'b> {
         &mut self,
         (configuration, is_open): (Configuration, bool),
         id: Id,
-    ) -> (Vec<Id>, SmallVec<[Event; 4]>) {
+    ) -> (Vec<Id>, SmallVec<Event, 4>) {
         let (set, causes) = match id {
             CLIENT => (Some(id), self.requests(configuration)),
             _ if !self.context.configurations.is_due(configuration, id) => {
                 (Some(id), SmallVec::new())
             }
-            _ => (None, smallvec![self.timeout(id)]),
+            _ => (None, SmallVec::from([self.timeout(id)])),
         };
         let first = (
             configuration,
@@ -300,7 +300,7 @@ impl<'b> Walker<'_, 'b> {
                 *self.shared.ends.entry(key).or_insert(ends)
             }
         };
-        Ok(IdList::from_slice(self.shared.exchanges.ends.get(ends)))
+        Ok(IdList::from(self.shared.exchanges.ends.get(ends)))
     }
 
     /// The timers that were set along an edge whose last state is `end`.
@@ -460,7 +460,7 @@ impl<'b> Walker<'_, 'b> {
                     .exchanges
                     .encoded(self.context.configurations, first);
                 let ends = self.shared.exchanges.ends_after(self.context, encoded, &[]);
-                let ends = IdList::from_slice(
+                let ends = IdList::from(
                     self.shared
                         .exchanges
                         .ends

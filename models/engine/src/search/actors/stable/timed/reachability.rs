@@ -36,7 +36,7 @@ type Expanded = (u32, u32, Option<usize>);
 /// Caches the results of `is_settled`. Both fields map a discrete state's id to clock zone ids.
 #[derive(Default)]
 pub struct Reachability {
-    settled: Vec<SmallVec<[u32; 4]>>,
+    settled: Vec<SmallVec<u32, 4>>,
     unsettled: HashMap<u32, Vec<u32>>,
 }
 

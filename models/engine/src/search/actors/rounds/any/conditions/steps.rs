@@ -200,7 +200,7 @@ fn is_renumbered(
     numbers: &[Round],
 ) -> bool {
     let mut old = grid(numbers.len());
-    let mut new = Rounds::from_slice(numbers);
+    let mut new = Rounds::from(numbers);
     let entered = highest_round(ranks, ranked.local);
     if entered > highest(&old) {
         let theirs = highest_round(ranks, repeated.local);
