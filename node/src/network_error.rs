@@ -78,7 +78,7 @@ pub enum Error {
     },
     /// A frame cannot be decoded.
     #[error("a frame cannot be decoded: {0}")]
-    Malformed(postcard::Error),
+    Malformed(&'static str),
     /// A frame has trailing bytes after its message.
     #[error("a frame has {bytes} trailing bytes")]
     Trailing {
@@ -87,7 +87,7 @@ pub enum Error {
     },
     /// A message cannot be encoded.
     #[error("a message cannot be encoded: {0}")]
-    NotEncoded(postcard::Error),
+    NotEncoded(&'static str),
     /// The other side is not a Quorate node or client.
     #[error("the remote side is not a Quorate node or client")]
     Foreign,

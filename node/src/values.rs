@@ -5,6 +5,7 @@
 //! and peers' messages do not use this module, because a value that has been committed must always
 //! decode.
 
+use quorate::codec::DecodingError;
 use quorate::codec::checks::{Allowance, Error};
 use quorate::protocol::Data;
 use serde::de::DeserializeOwned;
@@ -53,7 +54,7 @@ pub(crate) fn decode_unaltered<T: Data>(bytes: &[u8]) -> Result<T, Error> {
 
 pub(crate) fn take<T: DeserializeOwned + Send>(
     bytes: &[u8],
-) -> Result<postcard::Result<(T, &[u8])>, Error> {
+) -> Result<Result<(T, &[u8]), DecodingError>, Error> {
     with_enough_stack(|allowance| allowance.take(bytes))
 }
 

@@ -13,7 +13,7 @@ use thiserror::Error;
 use super::decoding;
 use super::shape::{self, Shape, Stop};
 use super::stack::Stack;
-use crate::codec;
+use crate::codec::{self, DecodingError};
 use crate::protocol::Data;
 
 /// Why a value fails a check.
@@ -99,7 +99,7 @@ impl Allowance {
     pub fn take<T: DeserializeOwned>(
         self,
         bytes: &[u8],
-    ) -> Result<postcard::Result<(T, &[u8])>, Error> {
+    ) -> Result<Result<(T, &[u8]), DecodingError>, Error> {
         decoding::take(bytes, Stack::of(self.stack_bytes)).ok_or_else(|| self.stack_exhausted())
     }
 

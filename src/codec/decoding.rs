@@ -1,10 +1,13 @@
 //! Decodes a value without overflowing the stack.
 
 use core::cell::Cell;
+use core::convert::Infallible;
 
+use postcard::UnexpectedEnd;
 use postcard::de_flavors::{Flavor, Slice};
 use serde::de::DeserializeOwned;
 
+use super::DecodingError;
 use super::stack::Stack;
 
 /// Bytes that cannot be read once the stack is exhausted. A recursive type reads a tag or a length
@@ -17,13 +20,14 @@ struct Guarded<'a> {
 
 impl<'a> Flavor<'a> for Guarded<'a> {
     type Remainder = &'a [u8];
-    type Source = &'a [u8];
+    type PopError = UnexpectedEnd;
+    type FinalizeError = Infallible;
 
     #[inline]
-    fn pop(&mut self) -> postcard::Result<u8> {
+    fn pop(&mut self) -> Result<u8, UnexpectedEnd> {
         if self.stack.is_exhausted() {
             self.has_overflowed.set(true);
-            return Err(postcard::Error::DeserializeUnexpectedEnd);
+            return Err(UnexpectedEnd);
         }
         self.bytes.pop()
     }
@@ -34,11 +38,11 @@ impl<'a> Flavor<'a> for Guarded<'a> {
     }
 
     #[inline]
-    fn try_take_n(&mut self, count: usize) -> postcard::Result<&'a [u8]> {
+    fn try_take_n(&mut self, count: usize) -> Result<&'a [u8], UnexpectedEnd> {
         self.bytes.try_take_n(count)
     }
 
-    fn finalize(self) -> postcard::Result<&'a [u8]> {
+    fn finalize(self) -> Result<&'a [u8], Infallible> {
         self.bytes.finalize()
     }
 }
@@ -47,7 +51,7 @@ impl<'a> Flavor<'a> for Guarded<'a> {
 pub(super) fn take<T: DeserializeOwned>(
     bytes: &[u8],
     stack: Stack,
-) -> Option<postcard::Result<(T, &[u8])>> {
+) -> Option<Result<(T, &[u8]), DecodingError>> {
     let has_overflowed = Cell::new(false);
     let mut deserializer = postcard::Deserializer::from_flavor(Guarded {
         bytes: Slice::new(bytes),

@@ -4,13 +4,12 @@
 //! a type that uses serde's `skip_serializing_if`, `flatten`, `untagged` or `tag`. A reordered field
 //! or an inserted variant would change the meaning of stored values, so nodes refuse such an edit.
 //!
-//! [postcard]: https://postcard.jamesmunns.com/wire-format
+//! [postcard]: https://postcard.rs/wire/1.1/
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::any::type_name;
 
-use postcard::ser_flavors::Size;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
@@ -18,8 +17,12 @@ use thiserror::Error;
 #[doc(hidden)]
 pub mod checks;
 mod decoding;
+mod failures;
 mod shape;
 mod stack;
+
+#[doc(hidden)]
+pub use failures::{DecodingError, decoding_cause, encoding_cause};
 
 /// The maximum encoded size of a command, a query or a reply, in bytes. Any message with one such
 /// value fits into a frame of 8 MiB.
@@ -33,9 +36,9 @@ pub const CHUNK_BYTES_MAX: usize = 3 << 30;
 #[non_exhaustive]
 #[expect(missing_docs, reason = "the text of each error explains it")]
 pub enum Error {
-    #[error("postcard cannot encode a value of `{name}` ({why}){}", encoding_cause(.why))]
+    #[error("postcard cannot encode a value of `{name}`: {why}")]
     NotEncoded { name: &'static str, why: String },
-    #[error("postcard cannot decode a value of `{name}` ({why}): {}", decoding_cause(.why))]
+    #[error("postcard cannot decode a value of `{name}`: {why}")]
     NotDecoded { name: &'static str, why: String },
     #[error(
         "a value of `{name}` is different after postcard has encoded and decoded it: its \
@@ -81,29 +84,10 @@ impl Error {
     }
 }
 
-/// The end of a sentence that explains postcard's error `why`, if the cause is known.
-fn encoding_cause(why: &str) -> &'static str {
-    if why == postcard::Error::SerializeSeqLengthUnknown.to_string() {
-        return ": it needs the length of each map and sequence, so it does not support `flatten`";
-    }
-    ""
-}
-
-fn decoding_cause(why: &str) -> &'static str {
-    if why == postcard::Error::WontImplement.to_string() {
-        "it does not support `untagged`, `tag` or `flatten`"
-    } else if why == postcard::Error::SerdeDeCustom.to_string() {
-        "its `Deserialize` rejects the bytes, as it does for an unknown variant"
-    } else {
-        "the bytes do not fit the type, as happens with `skip_serializing_if`, or if the two sides \
-         have different types"
-    }
-}
-
 /// The encoded size of a value in bytes, or 0 if it cannot be encoded. This does not allocate.
 #[inline]
 pub fn size(value: &impl Serialize) -> usize {
-    postcard::serialize_with_flavor(value, Size::default()).unwrap_or(0)
+    postcard::serialized_size(value).unwrap_or(0)
 }
 
 /// Encodes a value.
@@ -113,16 +97,20 @@ pub fn size(value: &impl Serialize) -> usize {
 /// If the value has no encoding, or needs more than `max` bytes.
 pub fn encode<T: Serialize>(value: &T, max: usize) -> Result<Vec<u8>, Error> {
     let name = type_name::<T>();
-    let not_encoded = |error: postcard::Error| Error::NotEncoded {
+    let not_encoded = |why: &str| Error::NotEncoded {
         name,
-        why: error.to_string(),
+        why: why.to_string(),
     };
-    let bytes = postcard::serialize_with_flavor(value, Size::default()).map_err(not_encoded)?;
+    let bytes = postcard::serialized_size(value)
+        .map_err(encoding_cause)
+        .map_err(not_encoded)?;
     if bytes > max {
         return Err(Error::TooLong { name, bytes, max });
     }
     let mut encoded = alloc::vec![0; bytes];
-    postcard::to_slice(value, &mut encoded).map_err(not_encoded)?;
+    postcard::to_slice(value, &mut encoded)
+        .map_err(encoding_cause)
+        .map_err(not_encoded)?;
     Ok(encoded)
 }
 
@@ -132,13 +120,10 @@ pub fn encode<T: Serialize>(value: &T, max: usize) -> Result<Vec<u8>, Error> {
 ///
 /// If the bytes are not exactly one value.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Error> {
-    let why = match postcard::take_from_bytes(bytes) {
-        Ok((value, [])) => return Ok(value),
-        Ok(_) => "bytes are left over".to_string(),
-        Err(error) => error.to_string(),
-    };
-    let name = type_name::<T>();
-    Err(Error::NotDecoded { name, why })
+    postcard::from_bytes_exact(bytes).map_err(|error| Error::NotDecoded {
+        name: type_name::<T>(),
+        why: decoding_cause(error).to_string(),
+    })
 }
 
 /// Encodes a value, and checks that the result decodes to an equal one.

@@ -1,10 +1,11 @@
 //! Fingerprints let a leader name an entry without sending it. A large entry would otherwise delay
 //! each failover on a slow link.
 
+use core::convert::Infallible;
 use core::hash::Hasher;
 
 use fnv::FnvHasher;
-use postcard::ser_flavors::Flavor;
+use postcard::ser_flavors::{BufferFull, Flavor};
 use serde::Serialize;
 
 /// A fingerprint covers this many bytes of an entry's encoding. The limit keeps heartbeats cheap.
@@ -31,17 +32,19 @@ struct HashedPrefix<'a> {
 
 impl Flavor for HashedPrefix<'_> {
     type Output = ();
+    type PushError = BufferFull;
+    type FinalizeError = Infallible;
 
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+    fn try_push(&mut self, byte: u8) -> Result<(), BufferFull> {
         if self.room == 0 {
-            return Err(postcard::Error::SerializeBufferFull);
+            return Err(BufferFull);
         }
         self.room -= 1;
         self.hasher.write_u8(byte);
         Ok(())
     }
 
-    fn finalize(self) -> postcard::Result<()> {
+    fn finalize(self) -> Result<(), Infallible> {
         Ok(())
     }
 }

@@ -119,7 +119,7 @@ fn large_backup(mebibytes: u32) -> (Map, Backup) {
 #[test]
 fn a_backup_is_written_and_verified_with_one_part_in_memory() {
     let (_, backup) = large_backup(12);
-    let encode = |chunk| postcard::to_stdvec(chunk).unwrap();
+    let encode = |chunk| postcard::to_vec(chunk).unwrap();
     let (parts, file) = (
         Vec::from_iter(backup.chunks.iter().map(encode)),
         written(&backup),

@@ -174,7 +174,7 @@ fn many_keys_are_found_again_in_order_and_after_a_restart() {
     }
     let snapshot = map.snapshot();
     assert!(snapshot.len() > 1, "parts that fit into a message each");
-    let encoded = postcard::to_stdvec(&snapshot).unwrap();
+    let encoded = postcard::to_vec(&snapshot).unwrap();
     let decoded: Vec<Chunk> = postcard::from_bytes(&encoded).unwrap();
     assert_eq!(decoded, snapshot);
     assert_eq!(Map::restore(&decoded), Some(map));
@@ -195,7 +195,7 @@ fn a_map_from_which_most_keys_were_taken_is_small() {
 #[test]
 fn pairs_of_a_snapshot_have_these_bytes_and_those_out_of_order_are_refused() {
     let map = applied([put("b", "2"), put("a", "1")]);
-    let encoded = postcard::to_stdvec(&map.snapshot()).unwrap();
+    let encoded = postcard::to_vec(&map.snapshot()).unwrap();
     // One part: the bytes of all commands, and two pairs.
     let golden = [1, 36, 2, 1, b'a', 1, b'1', 1, b'b', 1, b'2'];
     assert_eq!(encoded, golden);

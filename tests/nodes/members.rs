@@ -32,7 +32,7 @@ fn a_membership_survives_snapshots_and_is_no_pair_of_the_map() {
         }
         let mut changed = plain.clone();
         changed.apply(&command);
-        let encoded = postcard::to_stdvec(&changed.snapshot()).unwrap();
+        let encoded = postcard::to_vec(&changed.snapshot()).unwrap();
         let restored = Map::restore(&postcard::from_bytes::<Vec<_>>(&encoded).unwrap()).unwrap();
         assert_eq!(restored.membership(), Some(membership));
         assert_eq!(restored, changed);

@@ -132,7 +132,7 @@ fn converted(records: &[OldRecord]) -> (Durable<Map>, Vec<(u64, String)>) {
         .unwrap();
     let transaction = database.begin_write().unwrap();
     for (number, record) in (0..).zip(records) {
-        let bytes = postcard::to_extend(record, vec![1]).unwrap();
+        let bytes = postcard::serialize_with_flavor(record, vec![1]).unwrap();
         let mut table = transaction.open_table(RECORDS).unwrap();
         table.insert((NODE.0, number, 0), &bytes[..]).unwrap();
     }

@@ -17,7 +17,7 @@ fn put(length: usize) -> Command {
 #[test]
 fn what_is_decoded_is_what_was_encoded() {
     for length in [0, 1, 256, PIECE_MAX, PIECE_MAX + 1, 3 * BLOCK_BYTES] {
-        let encoded = postcard::to_stdvec(&put(length)).unwrap();
+        let encoded = postcard::to_vec(&put(length)).unwrap();
         assert_eq!(put(length), postcard::from_bytes(&encoded).unwrap());
         let encoded = serde_json::to_string(&put(length)).unwrap();
         assert_eq!(put(length), serde_json::from_str(&encoded).unwrap());
@@ -28,7 +28,7 @@ fn what_is_decoded_is_what_was_encoded() {
 fn pieces_of_a_block_keep_their_bytes_when_the_next_is_begun() {
     let lengths = (0..3 * BLOCK_BYTES / 100).map(|number| number % 200);
     let pieces = lengths.map(|length| {
-        let encoded = postcard::to_stdvec(&put(length)).unwrap();
+        let encoded = postcard::to_vec(&put(length)).unwrap();
         (length, postcard::from_bytes::<Command>(&encoded).unwrap())
     });
     for (length, piece) in pieces.collect::<Vec<_>>() {
@@ -38,7 +38,7 @@ fn pieces_of_a_block_keep_their_bytes_when_the_next_is_begun() {
 
 #[test]
 fn what_is_cut_short_is_refused() {
-    let encoded = postcard::to_stdvec(&put(100)).unwrap();
+    let encoded = postcard::to_vec(&put(100)).unwrap();
     for length in 0..encoded.len() {
         assert!(postcard::from_bytes::<Command>(&encoded[..length]).is_err());
     }

@@ -107,7 +107,7 @@ fn a_transfer_of_too_many_changes_takes_little_memory_and_stays_too_long() {
     };
     let transfer = |changes| Operation::Transfer(vec![change.clone(); changes]);
     for (sent, kept) in [(CHANGES_MAX, CHANGES_MAX), (100_000, CHANGES_MAX + 1)] {
-        let bytes = postcard::to_stdvec(&transfer(sent)).unwrap();
+        let bytes = postcard::to_vec(&transfer(sent)).unwrap();
         assert!(postcard::from_bytes(&bytes) == Ok(transfer(kept)));
     }
 }

@@ -153,7 +153,7 @@ fn first_frame(version: u16, hello: &impl serde::Serialize) -> Vec<u8> {
     let body = [
         b"quorate",
         &version.to_le_bytes()[..],
-        &postcard::to_stdvec(hello).unwrap(),
+        &postcard::to_vec(hello).unwrap(),
     ]
     .concat();
     frame(&body)
@@ -390,7 +390,7 @@ fn offer(level: u8) -> Vec<u8> {
 #[tokio::test]
 async fn a_peer_without_a_level_or_with_a_low_one_delivers_no_message() {
     let (mut zero, address) = alone(&settings()).await;
-    let message = frame(&postcard::to_stdvec(&(1_u64, vec![1_u8])).unwrap());
+    let message = frame(&postcard::to_vec(&(1_u64, vec![1_u8])).unwrap());
     for opening in [Vec::new(), offer(2)] {
         let mut stream = TcpStream::connect(address).await.unwrap();
         let bytes = [
@@ -426,8 +426,8 @@ async fn a_low_level_shows_that_a_peer_is_too_old_but_a_closed_connection_does_n
 #[tokio::test]
 async fn a_bad_frame_closes_the_connection_that_it_came_by_and_nothing_else() {
     let (mut zero, address) = alone(&settings()).await;
-    let good = frame(&postcard::to_stdvec(&(1_u64, vec![1_u8])).unwrap());
-    let message = postcard::to_stdvec(&(1_u64, vec![1_u8; 3])).unwrap();
+    let good = frame(&postcard::to_vec(&(1_u64, vec![1_u8])).unwrap());
+    let message = postcard::to_vec(&(1_u64, vec![1_u8; 3])).unwrap();
     let trailing = [&message[..], &[0]].concat();
     let huge_inside = [1, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1];
     for bad in [
@@ -583,7 +583,7 @@ fn with_little_room() -> TransportSettings {
 async fn clients_that_send_half_of_a_long_request_are_closed_and_take_no_room_of_short_ones() {
     let settings = with_little_room();
     let (mut zero, address) = alone(&settings).await;
-    let long = frame(&postcard::to_stdvec(&(1_u64, vec![1_u8; 60_000])).unwrap());
+    let long = frame(&postcard::to_vec(&(1_u64, vec![1_u8; 60_000])).unwrap());
     let mut strangers = Vec::new();
     for _ in 0..10 {
         let mut stream = TcpStream::connect(address).await.unwrap();
@@ -659,7 +659,7 @@ async fn long_requests_wait_outside_an_inbox_that_has_its_bytes() {
     let (mut zero, address) = alone(&with_little_room_for_good()).await;
     let (_client, in_inbox) = asking(&mut zero, address, 20_000).await;
     let mut other = TcpStream::connect(address).await.unwrap();
-    let long = frame(&postcard::to_stdvec(&(1_u64, vec![1_u8; 20_000])).unwrap());
+    let long = frame(&postcard::to_vec(&(1_u64, vec![1_u8; 20_000])).unwrap());
     let first = first_frame(VERSION, &hello(Speaker::Client));
     other.write_all(&[first, long].concat()).await.unwrap();
     // Short ones overtake it.

@@ -24,7 +24,7 @@ fn hex(bytes: &[u8]) -> String {
 
 /// The documentation has an example with these bytes behind the length of the frame.
 fn is_documented(prefix: &[u8], value: &impl Serialize) {
-    let body = [prefix, &postcard::to_stdvec(value).unwrap()].concat();
+    let body = [prefix, &postcard::to_vec(value).unwrap()].concat();
     let length = u32::try_from(body.len()).unwrap().to_le_bytes();
     let (length, body) = (hex(&length), hex(&body));
     let mut lines = DOCUMENTATION.lines();
@@ -155,7 +155,7 @@ fn the_generic_service_decodes_each_released_operation_as_the_same_one() {
         Operation::Hashes,
         Operation::ReleaseView(ViewId::Backup(3)),
     ] {
-        let bytes = postcard::to_stdvec(&operation).unwrap();
+        let bytes = postcard::to_vec(&operation).unwrap();
         let expected =
             |version| format!("Received {{ call: Operation({operation:?}), version: {version} }}");
         assert_eq!(decode(&bytes), expected("None"));

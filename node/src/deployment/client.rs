@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use derive_where::derive_where;
 use futures_util::future::try_join_all;
+use quorate::codec;
 use quorate::protocol::{ProcessId, Protocol};
 use tokio::runtime::Runtime;
 use tokio::task::yield_now;
@@ -161,7 +162,10 @@ pub(super) fn check_clients(clients: NonZeroUsize) -> Result<(), Error> {
 
 /// Decodes a response, apart from its output.
 fn split_answer(bytes: &[u8]) -> Result<Answer<Vec<u8>>, transport::Error> {
-    match postcard::take_from_bytes(bytes).map_err(transport::Error::Malformed)? {
+    match postcard::take_from_bytes(bytes)
+        .map_err(codec::decoding_cause)
+        .map_err(transport::Error::Malformed)?
+    {
         (Answer::Output(()), output) => Ok(Answer::Output(output.to_vec())),
         (Answer::Full, _) => Ok(Answer::Full),
     }

@@ -207,7 +207,7 @@ impl<R: Read> BackupReader<R> {
 }
 
 fn write_part(file: &mut impl Write, part: &impl Serialize) -> Result<(), BackupError> {
-    let bytes = postcard::to_stdvec(part).map_err(io::Error::other)?;
+    let bytes = postcard::to_vec(part).map_err(io::Error::other)?;
     let length = u32::try_from(bytes.len()).map_err(io::Error::other)?;
     file.write_all(&length.to_le_bytes())?;
     file.write_all(&XxHash3_64::oneshot(&bytes).to_le_bytes())?;

@@ -174,7 +174,7 @@ impl Encoding<Pairs> for Changes {
 }
 
 fn encode(value: &impl Serialize) -> Vec<u8> {
-    postcard::to_stdvec(value).expect("numbers, strings and maps have an encoding")
+    postcard::to_vec(value).expect("numbers, strings and maps have an encoding")
 }
 
 /// Decodes `value` if `key` is `RESERVED_KEY`, which holds the membership. Returns `None` for any

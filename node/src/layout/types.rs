@@ -4,6 +4,7 @@ use std::any::{TypeId, type_name};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
+use quorate::codec;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -47,15 +48,15 @@ impl Types {
 
     /// Adds a value that its type's `Deserialize` accepts.
     pub fn add_sample<T: Serialize + 'static>(&mut self, value: &T) {
-        match postcard::to_stdvec(value) {
+        match postcard::to_vec(value) {
             Ok(bytes) => {
                 let of_type = TypeId::of::<T>();
                 self.samples.push(Sample { of_type, bytes });
             }
             Err(error) => {
                 let name = type_name::<T>();
-                self.bad_sample =
-                    Some(format!("the sample of `{name}` cannot be encoded: {error}"));
+                let why = codec::encoding_cause(error);
+                self.bad_sample = Some(format!("the sample of `{name}` cannot be encoded: {why}"));
             }
         }
         self.reading.take();

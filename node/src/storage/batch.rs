@@ -1,5 +1,6 @@
 //! Batches: the writes of one transaction.
 
+use quorate::codec;
 use quorate::protocol::{DiskState, ProcessId, Protocol, RecordOf};
 use serde::Serialize;
 
@@ -119,7 +120,9 @@ impl Batch {
         process: ProcessId,
         roster: &impl Serialize,
     ) -> Result<(), Error> {
-        let roster = postcard::to_stdvec(roster).map_err(Error::NotEncoded)?;
+        let roster = postcard::to_vec(roster)
+            .map_err(codec::encoding_cause)
+            .map_err(Error::NotEncoded)?;
         self.0.push((process, Write::Roster(roster)));
         Ok(())
     }

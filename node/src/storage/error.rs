@@ -169,7 +169,7 @@ pub enum Error {
     Panicked,
     /// A record cannot be encoded.
     #[error("a record cannot be encoded: {0}")]
-    NotEncoded(postcard::Error),
+    NotEncoded(&'static str),
     /// The storage engine has failed.
     #[error("the storage engine has failed: {0}")]
     Engine(redb::Error),

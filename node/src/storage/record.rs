@@ -1,8 +1,7 @@
 //! The encoding of a record: a version byte, followed by postcard data.
 
-use std::io;
-
-use postcard::ser_flavors::Size;
+use postcard::ser_flavors::Flavor;
+use quorate::codec;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -56,14 +55,14 @@ impl Reference {
     }
 }
 
-pub(super) fn write<R: Serialize>(record: &R, mut writer: impl io::Write) -> Result<(), Error> {
-    writer.write_all(&[VERSION])?;
-    let written = postcard::to_io(record, writer);
-    written.map(|_| ()).map_err(Error::NotEncoded)
+pub(super) fn write<R: Serialize>(record: &R, output: &mut impl Flavor) -> Result<(), Error> {
+    let written = postcard::serialize_with_flavor(&(VERSION, record), output);
+    written
+        .map_err(codec::encoding_cause)
+        .map_err(Error::NotEncoded)
 }
 
 pub(super) fn encode<R: Serialize>(record: &R) -> Result<Vec<u8>, Error> {
-    // `postcard::to_extend` would copy a large value byte by byte in an unoptimised build.
     let mut bytes = Vec::with_capacity(size(record)?);
     write(record, &mut bytes)?;
     Ok(bytes)
@@ -71,8 +70,10 @@ pub(super) fn encode<R: Serialize>(record: &R) -> Result<Vec<u8>, Error> {
 
 /// The size of an encoded record in bytes, including its version byte.
 pub(super) fn size<R: Serialize>(record: &R) -> Result<usize, Error> {
-    let size = postcard::serialize_with_flavor(record, Size::default());
-    Ok(1 + size.map_err(Error::NotEncoded)?)
+    let size = postcard::serialized_size(record);
+    Ok(1 + size
+        .map_err(codec::encoding_cause)
+        .map_err(Error::NotEncoded)?)
 }
 
 /// Decodes a record of the current version. Trailing bytes are an error.

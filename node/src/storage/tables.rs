@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
+use quorate::codec;
 use quorate::protocol::ProcessId;
 use redb::{
     Database, ReadTransaction, ReadableDatabase, ReadableTable, Table, TableDefinition, TableError,
@@ -76,7 +77,9 @@ pub(super) fn put(
     key: &str,
     value: &impl Serialize,
 ) -> Result<(), Error> {
-    let bytes = postcard::to_stdvec(value).map_err(Error::NotEncoded)?;
+    let bytes = postcard::to_vec(value)
+        .map_err(codec::encoding_cause)
+        .map_err(Error::NotEncoded)?;
     put_bytes(transaction, key, &bytes)
 }
 

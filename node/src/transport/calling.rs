@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use quorate::codec;
 use quorate::roster::Disks;
 use quorate::timing::transmission;
 use serde::Serialize;
@@ -298,7 +299,9 @@ fn decode_response<A>(
     bytes: &[u8],
     decode: Decode<A>,
 ) -> Result<Response<Result<A, Error>>, Error> {
-    let (number, rest) = postcard::take_from_bytes(bytes).map_err(Error::Malformed)?;
+    let (number, rest) = postcard::take_from_bytes(bytes)
+        .map_err(codec::decoding_cause)
+        .map_err(Error::Malformed)?;
     if number != DENIAL {
         let answer = Ok(decode(rest)?);
         return Ok(Response { number, answer });

@@ -1,5 +1,6 @@
 //! Frames: a little-endian `u32` length, followed by that many bytes of postcard data.
 
+use quorate::codec::{self, DecodingError};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -42,7 +43,9 @@ fn encode_behind(
     tail: &[u8],
     frame_max: usize,
 ) -> Result<[u8; HEAD], Error> {
-    postcard::to_io(value, &mut *bytes).map_err(Error::NotEncoded)?;
+    postcard::serialize_with_flavor(value, &mut *bytes)
+        .map_err(codec::encoding_cause)
+        .map_err(Error::NotEncoded)?;
     bytes.extend_from_slice(tail);
     let length = bytes.len() - begin;
     match u32::try_from(length) {
@@ -61,10 +64,10 @@ pub(super) fn decode_guarded<T: DeserializeOwned + Send>(bytes: &[u8]) -> Result
     whole(values::take(bytes).map_err(|_| Error::TooDeep)?)
 }
 
-fn whole<T>(taken: postcard::Result<(T, &[u8])>) -> Result<T, Error> {
+fn whole<T>(taken: Result<(T, &[u8]), DecodingError>) -> Result<T, Error> {
     match taken {
         Ok((value, [])) => Ok(value),
         Ok((_, rest)) => Err(Error::Trailing { bytes: rest.len() }),
-        Err(error) => Err(Error::Malformed(error)),
+        Err(error) => Err(Error::Malformed(codec::decoding_cause(error))),
     }
 }

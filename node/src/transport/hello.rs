@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use quorate::codec;
 use serde::{Deserialize, Serialize};
 
 use super::{Error, frame};
@@ -171,7 +172,9 @@ impl Hello {
 /// Encodes the first frame of a connection: the magic bytes, the wire version and the value.
 pub(super) fn first(value: &impl Serialize) -> Result<Vec<u8>, Error> {
     let mut encoded = [NAME, &VERSION.to_le_bytes()].concat();
-    postcard::to_io(value, &mut encoded).map_err(Error::NotEncoded)?;
+    postcard::serialize_with_flavor(value, &mut encoded)
+        .map_err(codec::encoding_cause)
+        .map_err(Error::NotEncoded)?;
     match u32::try_from(encoded.len()) {
         Ok(length) if encoded.len() <= HELLO_MAX => {
             Ok([&length.to_le_bytes(), &encoded[..]].concat())

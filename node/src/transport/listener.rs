@@ -10,6 +10,7 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
+use quorate::codec;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::task::coop::{consume_budget, unconstrained};
@@ -612,7 +613,9 @@ impl Reception {
             }
             let reply_to = self.admit(outbox, frame.len()).await;
             if let Some(mismatch) = &mismatch {
-                let (number, _) = postcard::take_from_bytes(&frame).map_err(Error::Malformed)?;
+                let (number, _) = postcard::take_from_bytes(&frame)
+                    .map_err(codec::decoding_cause)
+                    .map_err(Error::Malformed)?;
                 Caller::new(&reply_to, number).reject(mismatch);
                 consume_budget().await;
                 continue;

@@ -23,7 +23,7 @@ pub fn read<T: DeserializeOwned>(state: impl FnOnce(&mut Types)) -> Result<Layou
     state(&mut types);
     types.check_readable()?;
     // This is how layouts reach the other side.
-    Ok(postcard::from_bytes(&postcard::to_stdvec(types.layouts()).unwrap()).unwrap())
+    Ok(postcard::from_bytes(&postcard::to_vec(types.layouts()).unwrap()).unwrap())
 }
 
 #[track_caller]

@@ -1,11 +1,12 @@
 //! The blob table. Writes and deletions use small transactions, so that log writes can interleave.
 
-use std::io;
+use std::convert::Infallible;
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
+use postcard::ser_flavors::{BufferFull, Flavor};
 use redb::{
     Database, Durability, Key, ReadTransaction, ReadableDatabase, ReadableTable, TableDefinition,
     WriteTransaction,
@@ -153,22 +154,33 @@ impl Parts<'_> {
     }
 }
 
-impl io::Write for Parts<'_> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+impl Flavor for Parts<'_> {
+    type Output = ();
+    /// The real error is in `failure`, where no `Serialize` can replace it.
+    type PushError = BufferFull;
+    type FinalizeError = Infallible;
+
+    fn try_extend(&mut self, mut bytes: &[u8]) -> Result<(), BufferFull> {
         let part = PART.get() * PIECE.get();
-        let bytes = &bytes[..bytes.len().min(part - self.bytes.len())];
-        self.bytes.extend_from_slice(bytes);
-        if self.bytes.len() >= part
-            && let Err(error) = self.commit_part()
-        {
-            let text = error.to_string();
-            self.failure = Some(error);
-            return Err(io::Error::other(text));
+        while !bytes.is_empty() {
+            let (fitting, rest) = bytes.split_at(bytes.len().min(part - self.bytes.len()));
+            self.bytes.extend_from_slice(fitting);
+            if self.bytes.len() >= part
+                && let Err(error) = self.commit_part()
+            {
+                self.failure = Some(error);
+                return Err(BufferFull);
+            }
+            bytes = rest;
         }
-        Ok(bytes.len())
+        Ok(())
     }
 
-    fn flush(&mut self) -> io::Result<()> {
+    fn try_push(&mut self, byte: u8) -> Result<(), BufferFull> {
+        self.try_extend(&[byte])
+    }
+
+    fn finalize(self) -> Result<(), Infallible> {
         Ok(())
     }
 }

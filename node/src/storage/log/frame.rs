@@ -15,7 +15,7 @@
 use std::io::{self, BufReader, Read};
 use std::ops::Range;
 
-use postcard::ser_flavors::Size;
+use quorate::codec;
 use twox_hash::XxHash3_64;
 
 use super::Layout;
@@ -32,11 +32,15 @@ pub(in crate::storage) const FRAME_MIN: u64 = (HEADER + WORD) as u64;
 const BUFFER: Tunable = Tunable::new("words in a read of the log", 64, 1 << 15);
 
 pub(super) fn encode(salt: u64, position: u64, entries: &[Entry]) -> Result<Vec<u8>, Error> {
-    let length = postcard::serialize_with_flavor(entries, Size::default());
-    let length = length.map_err(Error::NotEncoded)?;
+    let length = postcard::serialized_size(entries);
+    let length = length
+        .map_err(codec::encoding_cause)
+        .map_err(Error::NotEncoded)?;
     let mut frame = vec![0; HEADER + length.next_multiple_of(WORD)];
     let (header, rest) = frame.split_at_mut(HEADER);
-    let payload = postcard::to_slice(entries, rest).map_err(Error::NotEncoded)?;
+    let payload = postcard::to_slice(entries, rest)
+        .map_err(codec::encoding_cause)
+        .map_err(Error::NotEncoded)?;
     let tag = position ^ salt;
     let hash = XxHash3_64::oneshot_with_seed(tag, payload);
     let words = [tag, length as u64, hash].map(u64::to_le_bytes);
@@ -88,7 +92,9 @@ impl<'a> Frames<'a> {
             return Ok(None);
         }
         let entries = postcard::from_bytes(payload);
-        let entries = entries.map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
+        let entries = entries.map_err(|error| {
+            io::Error::new(io::ErrorKind::InvalidData, codec::decoding_cause(error))
+        })?;
         self.positions.start += (HEADER + padded.len()) as u64;
         Ok(Some(entries))
     }
