@@ -16,9 +16,9 @@ pub fn criterion() -> Criterion {
     }
 }
 
-/// The directory for the results of a program in `target/PROFILE/deps`. Plain `cargo bench` has
-/// none of its own, because it keeps Criterion's default, `target/criterion`.
+/// The directory for the results of a program in `target/PROFILE/build/PACKAGE/HASH/out`. Plain
+/// `cargo bench` has none of its own, because it keeps Criterion's default, `target/criterion`.
 pub fn own_directory(program: &Path) -> Option<PathBuf> {
-    let profile = program.parent()?.parent()?;
+    let profile = program.ancestors().nth(5)?;
     (!profile.ends_with("release")).then(|| profile.join("criterion"))
 }

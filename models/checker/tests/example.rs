@@ -3,15 +3,12 @@
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
-use quorate_test_support::Text;
+use quorate_test_support::{Text, profile_directory};
 
 /// The path of the example's executable, which Cargo builds together with the tests.
 fn program() -> PathBuf {
-    let mut program = std::env::current_exe().expect("a test is a program");
-    program.pop();
-    program.set_file_name("examples");
-    program.push(format!("lock-server{}", std::env::consts::EXE_SUFFIX));
-    program
+    let name = format!("lock-server{}", std::env::consts::EXE_SUFFIX);
+    profile_directory().join("examples").join(name)
 }
 
 fn lock_server(arguments: &[&str]) -> Output {

@@ -10,10 +10,15 @@ mod profile;
 #[test]
 fn each_build_profile_has_its_own_results() {
     let directory = |program| profile::own_directory(Path::new(program));
-    assert_eq!(directory("target/release/deps/protocol-1"), None);
+    assert_eq!(directory("target/release/build/a/1/out/protocol-1"), None);
     assert_eq!(
-        directory("target/models/deps/protocol-2"),
+        directory("target/models/build/a/2/out/protocol-2"),
         Some("target/models/criterion".into())
+    );
+    // Cargo puts tests where it puts benchmarks, so this notices a change of its layout.
+    assert_eq!(
+        profile::own_directory(&std::env::current_exe().unwrap()),
+        Some(Path::new(env!("CARGO_BIN_EXE_quorate")).with_file_name("criterion"))
     );
     for benchmark in ["protocol/main.rs", "cluster.rs", "state_machine.rs"] {
         let benches = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../benches");

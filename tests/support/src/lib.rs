@@ -18,7 +18,7 @@ pub use commands::{
 };
 pub use ports::{free_address, free_addresses, free_ports, free_udp_ports};
 pub use process::{Process, Running};
-pub use program::{current_program, quorate, serve, serve_with};
+pub use program::{current_program, profile_directory, quorate, serve, serve_with};
 pub use text::Text;
 pub use waiting::{PATIENCE, eventually};
 

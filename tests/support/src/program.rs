@@ -7,13 +7,18 @@ use std::sync::LazyLock;
 
 use crate::commands::command_of;
 
+/// The directory `target/PROFILE`, which holds the programs. Cargo puts the running test into its
+/// subdirectory `build/PACKAGE/HASH/out`.
+pub fn profile_directory() -> PathBuf {
+    let test = std::env::current_exe().unwrap();
+    test.ancestors().nth(5).unwrap().to_owned()
+}
+
 /// The `quorate` of the working tree.
 pub fn current_program() -> &'static Path {
     static PATH: LazyLock<PathBuf> = LazyLock::new(|| {
         // The variable is not set for a suite that is started without Cargo.
-        let nearby = std::env::current_exe()
-            .unwrap()
-            .with_file_name("../quorate");
+        let nearby = profile_directory().join("quorate");
         std::env::var_os("CARGO_BIN_EXE_quorate").map_or(nearby, PathBuf::from)
     });
     &PATH
