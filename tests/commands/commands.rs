@@ -52,6 +52,7 @@ mod tight_disk;
 mod tls;
 mod transfer;
 mod uneven_disks;
+mod unfinished_restores;
 mod upgrade;
 #[cfg(target_os = "linux")]
 mod user_files;

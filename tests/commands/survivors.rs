@@ -1,26 +1,26 @@
 //! What `recover` and `backup --from` conclude from the stores and nodes around their directory.
 
 use std::fs::{self, Permissions};
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::process::Command;
 use std::thread;
 
 use quorate::protocol::ProcessId;
 use quorate_node::storage::Store;
-use quorate_test_support::{Cluster, Running, Text, eventually, fails, quorate, succeeds};
+use quorate_test_support::{Cluster, Running, Text, eventually, quorate, succeeds};
 
 use crate::identities::identity_of;
 use crate::recover::recover;
 
-fn backup(cluster: &Cluster, node: usize) -> Command {
+pub fn backup(cluster: &Cluster, node: usize) -> Command {
     let mut command = quorate(["backup", "--from"]);
     command.arg(cluster.node(node));
     command.arg("--to").arg(cluster.path("backup"));
     command
 }
 
-fn refusal(mut command: Command) -> String {
+pub fn refusal(mut command: Command) -> String {
     let output = command.output().unwrap();
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     String::from_utf8(output.stderr).unwrap()
@@ -57,6 +57,18 @@ fn a_damaged_store_beside_the_survivor_may_have_later_writes() {
 }
 
 #[test]
+fn a_later_store_counts_behind_a_broken_link_and_with_a_damaged_copy_of_its_settings() {
+    let old = with_stale_node();
+    let copy = old.node(0).join("last-cluster.toml");
+    let settings = fs::read_to_string(&copy).unwrap();
+    fs::write(copy, settings.replacen("name = \"", "name = \"x", 1)).unwrap();
+    refusal(backup(&old, 2)).assert_contains("node 0 may have writes that node 2 lacks");
+    fs::remove_dir_all(old.node(0)).unwrap();
+    symlink(old.path("unmounted"), old.node(0)).unwrap();
+    assert_is_unreadable(&old);
+}
+
+#[test]
 #[cfg(target_os = "linux")]
 fn a_store_that_may_not_be_read_may_have_later_writes_but_another_private_directory_has_none() {
     use rustix::thread::{CapabilitySet, remove_capability_from_bounding_set};
@@ -77,6 +89,10 @@ fn a_store_that_may_not_be_read_may_have_later_writes_but_another_private_direct
             set_mode(&old.node(0), 0o700).unwrap();
             succeeds(&mut backup(&old, 0)).assert_contains("keys: 2;");
             set_mode(&private, 0o700).unwrap();
+            set_mode(&old.data(), 0o100).unwrap();
+            let unlisted = refusal(recover(&old.node(2), &old.path("new")));
+            unlisted.assert_contains("cannot look for later stores");
+            set_mode(&old.data(), 0o700).unwrap();
         });
     });
 }
@@ -101,6 +117,7 @@ fn the_advice_for_a_stale_voter_and_a_removed_node_ends_at_the_removed_node() {
     old.rows("member remove 1");
     removed.ends();
     drop((first, voter));
+    refusal(backup(&old, 1)).assert_contains("Use --from");
     fs::remove_dir_all(old.node(0)).unwrap();
     fs::remove_dir_all(old.node(2)).unwrap();
     fs::rename(copy, old.node(2)).unwrap();
@@ -177,41 +194,4 @@ fn a_second_recovery_does_not_take_the_new_cluster_with_tls_for_the_old_one() {
     new.arg(&first);
     let _new = Running::start_until(new, "nodes serve");
     succeeds(&mut recover(&old.node(0), &second));
-}
-
-#[test]
-fn a_restore_that_fails_leaves_no_directory_and_no_empty_cluster_takes_its_place() {
-    let old = Cluster::made(&["--tls", "--nodes", "1"]);
-    succeeds(&mut backup(&old, 0));
-    let restore = |to: &Path, room: u64| {
-        let mut command = quorate(["restore", "--port", "0", "--config"]);
-        command
-            .arg(old.file())
-            .arg("--from")
-            .arg(old.path("backup"));
-        command.args(["--room-bytes", &room.to_string(), "--directory"]);
-        command.arg(to);
-        command
-    };
-    let start = |directory: &Path| {
-        let mut command = quorate(["cluster", "--port", "0", "--directory"]);
-        command.arg(directory);
-        command
-    };
-    let [absent, empty] = ["absent", "empty"].map(|name| old.path(name));
-    fs::create_dir(&empty).unwrap();
-    for directory in [&absent, &empty] {
-        let existed = directory.exists();
-        refusal(restore(directory, 1 << 60)).assert_contains("repeat this command");
-        assert_eq!(directory.exists(), existed);
-        let (status, error) = Running::start(start(directory)).ends();
-        assert!(!status.success());
-        error.assert_contains("has not finished: repeat that command");
-        succeeds(&mut restore(directory, 0));
-        assert!(!directory.with_added_extension("unfinished").exists());
-        Running::start_until(start(directory), "nodes serve").stop();
-        let settings = fs::read_to_string(directory.join("cluster.toml")).unwrap();
-        settings.assert_contains("[tls]");
-    }
-    fails(restore(&absent, 0), "already has a cluster");
 }

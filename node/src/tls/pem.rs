@@ -76,7 +76,8 @@ fn blocks(text: &str) -> Vec<String> {
     let mut blocks: Vec<String> = Vec::new();
     let mut is_inside = false;
     for line in text.split(['\r', '\n']).map(str::trim) {
-        let (begins, ends) = (line.contains(BEGIN), line.contains(END));
+        let begins = line.contains(BEGIN) || is_mistyped_begin(line);
+        let ends = line.contains(END);
         if begins || (ends && !is_inside) {
             blocks.push(String::new());
             is_inside = true;
@@ -90,6 +91,12 @@ fn blocks(text: &str) -> Vec<String> {
         }
     }
     blocks
+}
+
+/// Whether a line was meant to begin a certificate, but has the wrong case or too few dashes.
+fn is_mistyped_begin(line: &str) -> bool {
+    let words = line.trim_matches(['-', ' ']);
+    line.starts_with('-') && words.eq_ignore_ascii_case("BEGIN CERTIFICATE")
 }
 
 /// Reads the certificates in a file. Fails if there are none.

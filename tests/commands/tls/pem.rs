@@ -73,6 +73,8 @@ fn a_block_that_cannot_be_used_is_an_error() {
         root.replace("CERTIFICATE", "TRUSTED CERTIFICATE"),
         root.replace("CERTIFICATE", "X509 CRL"),
         root.replace("-----BEGIN", "----BEGIN"),
+        root.replace("-----", "----"),
+        root.to_lowercase(),
         root.replace("-----END", "END") + &root,
         format!("# {root}"),
     ] {

@@ -19,7 +19,7 @@ use quorate_node::storage::{self, create_directory, is_lost_and_found};
 use super::config::{Cluster, ObjectArguments, Protocol, TLS_DIRECTORY, TlsSettings};
 use super::output::{Format, note};
 use super::running::data;
-use super::store;
+use super::{last_cluster, store};
 
 const FILE_NAME: &str = "cluster.toml";
 /// The mark of an empty cluster that is being created. A mark finally becomes the cluster's file.
@@ -64,8 +64,12 @@ pub(crate) struct Arguments {
 /// Creates an empty cluster.
 pub(crate) fn create(arguments: &Arguments) -> Result<Cluster> {
     let directory = &arguments.directory;
-    for partial in [directory.clone(), beside(directory)] {
-        if partial.join(RESTORING).exists() {
+    // Another user may not be allowed to look for the mark inside the directory beside it.
+    for (partial, sign) in [
+        (directory.clone(), directory.join(RESTORING)),
+        (beside(directory), beside(directory)),
+    ] {
+        if sign.exists() {
             bail!(
                 "a `restore` or `recover` into {} has not finished: repeat that command. To create \
                  an empty cluster instead, delete {}",
@@ -77,23 +81,77 @@ pub(crate) fn create(arguments: &Arguments) -> Result<Cluster> {
     let cluster = describe(arguments, arguments.protocol, None)?;
     let prepared = prepare(directory, CREATING);
     let _locked = prepared.with_context(|| cannot_create(directory))?;
+    clear(directory).with_context(|| cannot_create(directory))?;
     make(&cluster, directory, &directory.join(FILE_NAME))
+}
+
+/// The locked mark of a restore. It is written before the data is read, so that an interruption at
+/// any moment leaves it. A restore that is refused removes the mark again, unless it has found one.
+pub(crate) struct Claim {
+    /// The directory in which the cluster is built.
+    partial: PathBuf,
+    is_in_place: bool,
+    is_removable: bool,
+    _locked: File,
+}
+
+impl Claim {
+    /// Claims `directory` for the data in `source`.
+    pub(crate) fn new(directory: &Path, source: &Path) -> Result<Self> {
+        if directory.join(FILE_NAME).exists() {
+            bail!(
+                "{} already has a cluster: use another --directory",
+                directory.display()
+            );
+        }
+        // An existing directory is filled in place, because it may be a mount point.
+        let is_in_place = directory.symlink_metadata().is_ok();
+        let partial = match is_in_place {
+            true => directory.to_owned(),
+            false => beside(directory),
+        };
+        if let (Ok(source), Ok(resolved)) = (source.canonicalize(), partial.canonicalize())
+            && source.starts_with(resolved)
+        {
+            bail!(
+                "--from is inside {}: use another --directory",
+                partial.display()
+            );
+        }
+        let has_mark = |name| partial.join(name).exists();
+        let is_removable = !has_mark(RESTORING) && !has_mark(CREATING);
+        let locked = prepare(&partial, RESTORING).with_context(|| cannot_create(&partial))?;
+        Ok(Self {
+            partial,
+            is_in_place,
+            is_removable,
+            _locked: locked,
+        })
+    }
+}
+
+impl Drop for Claim {
+    fn drop(&mut self) {
+        // A mark that stays is harmless: `cluster` then says how to remove it.
+        if self.is_removable {
+            let _ = fs::remove_file(self.partial.join(RESTORING));
+            if !self.is_in_place {
+                let _ = fs::remove_dir(&self.partial);
+            }
+        }
+    }
 }
 
 /// Creates a cluster whose nodes hold a backup, with the settings of an `earlier` cluster.
 pub(crate) fn restore(
     arguments: &Arguments,
+    mut claim: Claim,
     backup: &Backup,
     protocol: Option<Protocol>,
     earlier: Option<&Cluster>,
 ) -> Result<Cluster> {
-    let directory = &arguments.directory;
-    if directory.join(FILE_NAME).exists() {
-        bail!(
-            "{} already has a cluster: use another --directory",
-            directory.display()
-        );
-    }
+    // This drops a trailing `/.`, to which nothing can be renamed.
+    let directory = &PathBuf::from_iter(arguments.directory.components());
     if let Some(protocol) = arguments.protocol.filter(|protocol| !protocol.has_keys()) {
         bail!(
             "a backup can be restored only to raft or multi-paxos, not to {protocol}: omit --protocol"
@@ -102,17 +160,14 @@ pub(crate) fn restore(
     let inherited = earlier.map(|it| it.protocol).filter(|it| it.has_keys());
     let protocol = arguments.protocol.or(inherited).or(protocol);
     let cluster = describe(arguments, protocol, earlier)?;
-    // An existing directory is filled in place, because it may be a mount point.
-    let partial = match directory.symlink_metadata() {
-        Ok(_) => directory.clone(),
-        Err(_) => beside(directory),
-    };
-    let _locked = prepare(&partial, RESTORING).with_context(|| cannot_create(&partial))?;
-    let filled = fill(&cluster, &partial, RESTORING, Some(backup));
-    let cluster = filled.map_err(|error| abandon(&partial, directory, error))?;
-    if partial != *directory {
-        let renamed = fs::rename(&partial, directory);
-        renamed.map_err(|error| abandon(&partial, directory, error.into()))?;
+    claim.is_removable = false;
+    let partial = &claim.partial;
+    clear(partial).with_context(|| cannot_create(partial))?;
+    let filled = fill(&cluster, partial, RESTORING, Some(backup));
+    let cluster = filled.map_err(|error| abandon(partial, directory, error))?;
+    if !claim.is_in_place {
+        let renamed = fs::rename(partial, directory);
+        renamed.map_err(|error| abandon(partial, directory, error.into()))?;
         small_file::sync_name(directory).with_context(|| cannot_create(directory))?;
     }
     finish(directory, RESTORING, &directory.join(FILE_NAME))?;
@@ -192,7 +247,7 @@ fn describe(
     Ok(cluster)
 }
 
-/// Empties a directory except for a mark with this name, and returns the mark, which is locked.
+/// Returns the locked mark with this name. A directory that has no mark yet must be empty.
 fn prepare(directory: &Path, name: &str) -> Result<File> {
     create_directory(directory)?;
     let mark = directory.join(name);
@@ -221,34 +276,35 @@ fn prepare(directory: &Path, name: &str) -> Result<File> {
         let _ = fs::remove_file(mark);
         bail!("another command has created a cluster there: use another --directory");
     }
-    clear(directory)?;
     locked.sync_all()?;
     small_file::sync_name(&mark)?;
     Ok(locked)
 }
 
-/// Removes the files of an attempt that did not finish. Without the cluster's file, none of its
-/// nodes has run.
+/// Removes the files of an attempt that did not finish, or none if there are others too. None of the
+/// attempt's nodes has run, so a directory in which a node has run is somebody's data.
 fn clear(directory: &Path) -> Result<()> {
     let is_node = |name: &str| {
         let number = name.strip_prefix("node-");
         number.is_some_and(|number| number.parse::<u16>().is_ok())
     };
+    let mut leftovers = Vec::new();
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
         let name = entry.file_name();
         match name.to_str() {
             Some(CREATING | RESTORING) => {}
             _ if is_lost_and_found(&entry) => {}
-            Some(name) if is_node(name) || name == TLS_DIRECTORY => {
-                fs::remove_dir_all(entry.path())?
+            Some(TLS_DIRECTORY) => leftovers.push(entry.path()),
+            Some(name) if is_node(name) && !last_cluster::is_in(&entry.path()) => {
+                leftovers.push(entry.path());
             }
             _ => bail!(
                 "the directory is not empty, and has no cluster.toml: use another --directory"
             ),
         }
     }
-    Ok(())
+    Ok(leftovers.iter().try_for_each(fs::remove_dir_all)?)
 }
 
 /// Creates the stores and the certificates, and writes the cluster's settings into the mark.

@@ -6,7 +6,7 @@ use std::io::ErrorKind;
 use std::path::{self, Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use quorate_node::key_value::{MULTI_PAXOS, Survivor};
 use quorate_node::storage::{self, FILE_NAME, LOG_FILE_NAME, Store};
 use quorate_node::transport::Roster;
@@ -63,11 +63,13 @@ impl Stores {
         let (node, cluster) = (survivor.node.0, &survivor.backup.cluster);
         let mut found = Self::default();
         let mut has_alternative = false;
-        for path in stores_beside(directory) {
+        let mut equal_voter = None;
+        let stores = stores_beside(directory).unwrap_or_else(|error| {
+            found.later.push(format!("{error:#}"));
+            BTreeSet::new()
+        });
+        for path in stores {
             let kept = last_cluster::read(&path).ok().flatten();
-            if kept.as_ref().is_some_and(|kept| kept.name != *cluster) {
-                continue;
-            }
             match Survivor::peek(&path) {
                 Ok(other) if may_have_more(&other, survivor) => {
                     // Only this direction is advised, so that the advice cannot lead in a circle.
@@ -85,6 +87,11 @@ impl Stores {
                         other.node.0, other.last.index, other.last.term,
                     ));
                 }
+                Ok(other) if is_equal_voter(&other, survivor) => {
+                    equal_voter = Some(path);
+                }
+                // The copy of the settings has no checksum, so it counts only if the store is silent.
+                Err(_) if kept.as_ref().is_some_and(|kept| kept.name != *cluster) => {}
                 Err(storage::Error::InUse) if kept.is_some() => found.running.push(format!(
                     "a node still runs in {}: stop it first",
                     path.display()
@@ -95,6 +102,11 @@ impl Stores {
                     | storage::Error::Unfinished
                     | storage::Error::Foreign { .. },
                 ) => {}
+                Err(storage::Error::Empty) => found.later.push(format!(
+                    "{} may have writes that node {node} lacks, but cannot be read: its {FILE_NAME} \
+                     is empty or missing",
+                    path.display()
+                )),
                 Err(error) => found.later.push(format!(
                     "{} may have writes that node {node} lacks, but cannot be read: {}",
                     path.display(),
@@ -103,10 +115,15 @@ impl Stores {
             }
         }
         if !survivor.is_voter && !has_alternative {
+            let advice = match equal_voter {
+                Some(path) => format!("Use --from {}", quoted(&path)),
+                None => "No readable store beside it is better, so it is the best choice unless a \
+                         voter's directory survives elsewhere"
+                    .to_owned(),
+            };
             found.later.push(format!(
                 "node {node} was removed or is a learner, so the voters may have had later writes. \
-                 No readable store beside it is better, so it is the best choice unless a voter's \
-                 directory survives elsewhere"
+                 {advice}"
             ));
         }
         found
@@ -114,44 +131,50 @@ impl Stores {
 }
 
 /// The other data directories beside this one. If it is a symbolic link, also those beside its target.
-fn stores_beside(directory: &Path) -> BTreeSet<PathBuf> {
-    let own = directory.canonicalize().ok();
+fn stores_beside(directory: &Path) -> Result<BTreeSet<PathBuf>> {
+    let own = directory.canonicalize()?;
     let mut stores = BTreeSet::new();
-    for name in [path::absolute(directory).ok(), own.clone()]
-        .iter()
-        .flatten()
-    {
-        for entry in name
-            .parent()
-            .into_iter()
-            .flat_map(fs::read_dir)
-            .flatten()
-            .flatten()
-        {
-            if let Ok(path) = entry.path().canonicalize()
-                && Some(&path) != own.as_ref()
-                && may_be_store(&entry.path(), name)
-            {
-                stores.insert(path);
+    for name in [&path::absolute(directory)?, &own] {
+        let Some(parent) = name.parent() else {
+            continue;
+        };
+        let entries = fs::read_dir(parent)
+            .with_context(|| format!("cannot look for later stores in {}", parent.display()))?;
+        for entry in entries {
+            let path = entry?.path();
+            if may_be_store(&path, name) {
+                stores.insert(path.canonicalize().unwrap_or(path));
             }
         }
     }
-    stores
+    stores.remove(&own);
+    Ok(stores)
 }
 
-/// Whether `path` has a file of a store. If this user may not look into it, its name decides: it
-/// must differ from the survivor's only in its number, or be one that `quorate cluster` gives.
+/// Whether `path` has a file of a store. If this user may not look into it, or it is a broken link,
+/// its name decides: it must differ from the survivor's only in its number, or be one that
+/// `quorate cluster` gives.
 fn may_be_store(path: &Path, survivor: &Path) -> bool {
     let stem = |path: &Path| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         name.trim_end_matches(char::is_numeric).to_owned()
     };
+    let has_similar_name = stem(path) == stem(survivor) || stem(path) == "node-";
+    if !path.exists() {
+        return has_similar_name;
+    }
     let has = |name: &&str| match path.join(name).try_exists() {
         Err(error) if error.kind() == ErrorKind::NotADirectory => false,
-        Err(_) => stem(path) == stem(survivor) || stem(path) == "node-",
+        Err(_) => has_similar_name,
         Ok(exists) => exists,
     };
     [FILE_NAME, LOG_FILE_NAME].iter().any(has)
+}
+
+/// Whether `other` is a voter of the same cluster that has all the writes of `survivor`.
+fn is_equal_voter(other: &Survivor, survivor: &Survivor) -> bool {
+    let is_same_cluster = other.backup.cluster == survivor.backup.cluster;
+    other.is_voter && is_same_cluster && !may_have_more(survivor, other)
 }
 
 /// The order of preference among stores that each may have writes that the other lacks.

@@ -7,6 +7,7 @@ use quorate_node::key_value::{Backup, MULTI_PAXOS};
 use serde_json::json;
 
 use super::config::{Cluster, DEFAULT_FILE, Protocol};
+use super::creation::Claim;
 use super::output::{Exit, note, quoted};
 use super::{backup, creation, last_cluster, lost_writes, survivor};
 
@@ -48,6 +49,7 @@ impl Replacement {
     /// the data, if it is known. `own` has the known settings of the data's cluster.
     fn create(
         &self,
+        claim: Claim,
         backup: &Backup,
         protocol: Option<Protocol>,
         given: Option<Cluster>,
@@ -71,7 +73,7 @@ impl Replacement {
         {
             earlier.tls = None;
         }
-        let cluster = creation::restore(&self.cluster, backup, protocol, earlier.as_ref())?;
+        let cluster = creation::restore(&self.cluster, claim, backup, protocol, earlier.as_ref())?;
         if cluster.tls.is_none() {
             note("the new cluster has no TLS");
             return Ok(cluster.name);
@@ -89,10 +91,12 @@ impl Replacement {
 
 /// Makes a new cluster whose nodes hold a backup.
 pub(crate) fn restore(arguments: &Replacement, from: &Path) -> Result<Exit> {
+    let claim = Claim::new(&arguments.cluster.directory, from)?;
     let given = arguments.given_settings()?;
     let backup = backup::read(from)?;
     let found = [Ok(given.clone()), read_if_present(Path::new(DEFAULT_FILE))];
-    arguments.create(&backup, None, given, &of_cluster(&backup.cluster, found))?;
+    let own = of_cluster(&backup.cluster, found);
+    arguments.create(claim, &backup, None, given, &own)?;
     let (text, json) = backup::summary(&backup.header());
     arguments.cluster.format.print(text, json)?;
     note(format_args!(
@@ -108,6 +112,7 @@ pub(crate) fn recover(
     from: &Path,
     accepts_lost_writes: bool,
 ) -> Result<Exit> {
+    let claim = Claim::new(&arguments.cluster.directory, from)?;
     let given = arguments.given_settings()?;
     let mut survivor = survivor::read(from)?;
     let found = [
@@ -120,7 +125,7 @@ pub(crate) fn recover(
         lost_writes::check_recovery(&survivor, from, own.first())?;
     }
     let protocol = (survivor.protocol == MULTI_PAXOS).then_some(Protocol::MultiPaxos);
-    survivor.backup.cluster = arguments.create(&survivor.backup, protocol, given, &own)?;
+    survivor.backup.cluster = arguments.create(claim, &survivor.backup, protocol, given, &own)?;
     let (text, mut json) = backup::summary(&survivor.backup.header());
     json["node"] = json!(survivor.node.0);
     json["term"] = json!(survivor.last.term);

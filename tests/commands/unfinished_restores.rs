@@ -1,0 +1,97 @@
+//! What a failed or interrupted `restore` or `recover` leaves behind.
+
+use std::fs::{self, File};
+use std::path::Path;
+use std::process::Command;
+
+use quorate_test_support::{Cluster, Running, Text, fails, quorate, succeeds};
+
+use crate::recover::recover;
+use crate::survivors::{backup, refusal};
+
+/// More room than any disk has.
+const TOO_MUCH: u64 = 1 << 60;
+
+fn with_backup() -> Cluster {
+    let old = Cluster::made(&["--tls", "--nodes", "1"]);
+    succeeds(&mut backup(&old, 0));
+    old
+}
+
+fn restore(old: &Cluster, to: &Path, room: u64) -> Command {
+    let mut command = quorate(["restore", "--port", "0", "--config"]);
+    command.arg(old.file());
+    command.arg("--from").arg(old.path("backup"));
+    command.args(["--room-bytes", &room.to_string(), "--directory"]);
+    command.arg(to);
+    command
+}
+
+fn start(directory: &Path) -> Command {
+    let mut command = quorate(["cluster", "--port", "0", "--directory"]);
+    command.arg(directory);
+    command
+}
+
+fn assert_does_not_start(directory: &Path) {
+    let (status, error) = Running::start(start(directory)).ends();
+    assert!(!status.success());
+    error.assert_contains("has not finished: repeat that command");
+}
+
+#[test]
+fn a_restore_that_fails_leaves_no_directory_and_no_empty_cluster_takes_its_place() {
+    let old = with_backup();
+    let [absent, empty] = ["absent", "empty"].map(|name| old.path(name));
+    fs::create_dir(&empty).unwrap();
+    for directory in [&absent, &empty] {
+        let existed = directory.exists();
+        refusal(restore(&old, directory, TOO_MUCH)).assert_contains("repeat this command");
+        assert_eq!(directory.exists(), existed);
+        assert_does_not_start(directory);
+        succeeds(&mut restore(&old, &directory.join("."), 0));
+        assert!(!directory.with_added_extension("unfinished").exists());
+        Running::start_until(start(directory), "nodes serve").stop();
+        let settings = fs::read_to_string(directory.join("cluster.toml")).unwrap();
+        settings.assert_contains("[tls]");
+    }
+    fails(restore(&old, &absent, 0), "already has a cluster");
+}
+
+#[test]
+fn a_restore_that_is_killed_while_it_reads_leaves_its_mark_but_a_refused_one_leaves_nothing() {
+    let old = Cluster::made(&["--nodes", "1"]);
+    let new = old.path("new");
+    fails(restore(&old, &new, 0), "backup");
+    assert!(!new.with_added_extension("unfinished").exists());
+
+    succeeds(Command::new("mkfifo").arg(old.path("backup")));
+    let reading = Running::start(restore(&old, &new, 0));
+    // This waits until the restore has opened the pipe.
+    let pipe = File::create(old.path("backup")).unwrap();
+    drop((reading, pipe));
+    assert_does_not_start(&new);
+    fs::remove_file(old.path("backup")).unwrap();
+    fails(restore(&old, &new, 0), "backup");
+    assert_does_not_start(&new);
+}
+
+#[test]
+fn a_mark_counts_even_if_only_its_directory_is_visible() {
+    let site = Cluster::new();
+    fs::create_dir(site.path("new.unfinished")).unwrap();
+    assert_does_not_start(&site.path("new"));
+}
+
+#[test]
+fn a_store_that_was_moved_beside_a_mark_is_not_deleted() {
+    let old = with_backup();
+    let target = old.path("target");
+    fs::create_dir(&target).unwrap();
+    refusal(restore(&old, &target, TOO_MUCH));
+    let survivor = target.join("node-0");
+    fs::rename(old.node(0), &survivor).unwrap();
+    fails(recover(&survivor, &target), "--from is inside");
+    fails(restore(&old, &target, 0), "the directory is not empty");
+    succeeds(&mut recover(&survivor, &old.path("new")));
+}
