@@ -7,6 +7,11 @@
 use super::roles::{LeaderStep, ServerStep};
 use super::{Alarm, Entries, Index, Message, Output, Position, Rules, State, StateMachine, Term};
 use crate::protocol::ProcessId;
+use crate::replicated_log::size;
+
+/// The largest entry that is resent for comparison. A larger one would delay a failover on a slow
+/// link.
+const OVERLAP_BYTES_MAX: usize = 64 << 10;
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// Reminds a follower of its acknowledgement if it has rejected an index that this covers. The
@@ -27,9 +32,14 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     }
 
     /// Where to resume if the logs seem to match before `next`: one entry earlier, so that the
-    /// follower can compare that entry, unless it is compacted.
+    /// follower can compare that entry, unless it is compacted or large.
     pub(super) fn with_overlap(&self, next: Index) -> Index {
-        if self.protocol.extensions.rollback_checks && next > self.state.log.begin().index + 1 {
+        let log = &self.state.log;
+        if !self.protocol.extensions.rollback_checks || next <= log.begin().index + 1 {
+            return next;
+        }
+        let mut previous = log.range(next - 1, next - 1).flat_map(|(_, _, run)| run);
+        if previous.all(|entry| size::<M>(entry) <= OVERLAP_BYTES_MAX) {
             next - 1
         } else {
             next

@@ -5,7 +5,7 @@ use itertools::iproduct;
 use quorate::cluster::Cluster;
 use quorate::multi_paxos::MultiPaxos;
 use quorate::protocol::{ProcessId, Protocol};
-use quorate::raft::Raft;
+use quorate::raft::{Message, Raft, StateMachine};
 use quorate::replicated_log::{
     Alarm, ENTRY_BYTES, Limits, Output, Proposal, Register, Request, Timer,
 };
@@ -53,7 +53,7 @@ impl Log for MultiPaxos<Register> {
 }
 
 /// Delivers the messages among these servers, and loses all others.
-fn settle<P: Log>(cluster: &mut Cluster<P>, among: &[ProcessId]) {
+fn settle<P: Protocol>(cluster: &mut Cluster<P>, among: &[ProcessId]) {
     while let Some(envelope) = cluster.in_flight.pop_front() {
         if among.contains(&envelope.to) {
             cluster.deliver(envelope);
@@ -70,7 +70,7 @@ fn write<P: Log>(cluster: &mut Cluster<P>, among: &[ProcessId], command: u8) {
     assert_eq!(applied.last(), Some(&command));
 }
 
-fn restart_and_elect<P: Log>(cluster: &mut Cluster<P>, among: &[ProcessId]) {
+fn restart_and_elect<P: Protocol<Timer = Timer>>(cluster: &mut Cluster<P>, among: &[ProcessId]) {
     for server in among {
         cluster.crash(*server);
         cluster.restart(*server);
@@ -295,4 +295,63 @@ fn a_late_rejection_is_harmless<P: Log>() {
 fn a_reminder_after_a_delayed_rejection_stops_no_follower_that_has_kept_its_disk() {
     a_late_rejection_is_harmless::<Raft<Register>>();
     a_late_rejection_is_harmless::<MultiPaxos<Register>>();
+}
+
+/// A machine whose command is its own size.
+#[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
+struct Sizes;
+
+impl StateMachine for Sizes {
+    type Command = usize;
+    type Query = ();
+    type Reply = ();
+    type Chunk = ();
+
+    fn apply(&mut self, _: &usize) {}
+
+    fn query(&self, (): &()) {}
+
+    fn snapshot(&self) -> Vec<()> {
+        Vec::new()
+    }
+
+    fn restore(_: &[()]) -> Option<Self> {
+        Some(Self)
+    }
+
+    fn size(command: &usize) -> usize {
+        *command
+    }
+}
+
+#[test]
+fn a_new_leader_of_raft_resends_a_small_entry_for_comparison_but_no_large_one() {
+    for (bytes, is_resent) in [(64 << 10, true), (1 << 20, false)] {
+        let raft = Raft::<Sizes>::new(3, Limits::default()).unwrap();
+        let mut cluster = Cluster::new(raft.deployed(&Default::default()), 0);
+        restart_and_elect(&mut cluster, &[A, B, C]);
+        for (command, among) in [(bytes, &[A, B, C][..]), (1, &[A, B])] {
+            let origin = None;
+            let proposal = Proposal::Command { origin, command };
+            cluster.submit(A, Request::Propose(vec![proposal]));
+            settle(&mut cluster, among);
+        }
+        for server in [B, C] {
+            cluster.crash(server);
+            cluster.restart(server);
+        }
+        cluster.expire(B, Timer::Election);
+        let mut lowest = u64::MAX;
+        while let Some(envelope) = cluster.in_flight.pop_front() {
+            if let Message::AppendEntries { previous, .. } = &envelope.message {
+                lowest = lowest.min(previous.index);
+            }
+            if envelope.to != A {
+                cluster.deliver(envelope);
+            }
+        }
+        // The entry in question has the index 2.
+        assert_eq!(lowest, if is_resent { 1 } else { 2 });
+        assert_eq!(cluster.disk(C).log.last(), cluster.disk(B).log.last());
+    }
 }

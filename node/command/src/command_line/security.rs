@@ -66,7 +66,8 @@ impl Cluster {
             let tls = Tls::for_node(files, &self.name, node, settings.mode);
             let what = || {
                 format!(
-                    "node {0} cannot use TLS (`quorate certificate node {0}` issues a certificate)",
+                    "node {0} cannot use TLS (if it needs a certificate, run \
+                     `quorate certificate node {0}`)",
                     node.0
                 )
             };
