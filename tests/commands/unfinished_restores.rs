@@ -93,5 +93,19 @@ fn a_store_that_was_moved_beside_a_mark_is_not_deleted() {
     fs::rename(old.node(0), &survivor).unwrap();
     fails(recover(&survivor, &target), "--from is inside");
     fails(restore(&old, &target, 0), "the directory is not empty");
-    succeeds(&mut recover(&survivor, &old.path("new")));
+    fs::create_dir(target.join("node-1")).unwrap();
+    let nested = target.join("node-1/node-0");
+    fs::rename(survivor, &nested).unwrap();
+    fails(restore(&old, &target, 0), "the directory is not empty");
+    succeeds(&mut recover(&nested, &old.path("new")));
+}
+
+#[test]
+fn the_working_directory_is_not_taken_for_an_unfinished_restore() {
+    let empty = tempfile::tempdir().unwrap();
+    let mut command = start(Path::new("."));
+    command.args(["--nodes", "1", "--room-bytes", "0"]);
+    command.current_dir(&empty);
+    Running::start_until(command, "nodes serve").stop();
+    assert!(empty.path().join("cluster.toml").exists());
 }

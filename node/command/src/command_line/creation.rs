@@ -64,19 +64,13 @@ pub(crate) struct Arguments {
 /// Creates an empty cluster.
 pub(crate) fn create(arguments: &Arguments) -> Result<Cluster> {
     let directory = &arguments.directory;
-    // Another user may not be allowed to look for the mark inside the directory beside it.
-    for (partial, sign) in [
-        (directory.clone(), directory.join(RESTORING)),
-        (beside(directory), beside(directory)),
-    ] {
-        if sign.exists() {
-            bail!(
-                "a `restore` or `recover` into {} has not finished: repeat that command. To create \
-                 an empty cluster instead, delete {}",
-                directory.display(),
-                partial.display()
-            );
-        }
+    if let Some(partial) = unfinished_restore(directory) {
+        bail!(
+            "a `restore` or `recover` into {} has not finished: repeat that command. To create an \
+             empty cluster instead, delete {}",
+            directory.display(),
+            partial.display()
+        );
     }
     let cluster = describe(arguments, arguments.protocol, None)?;
     let prepared = prepare(directory, CREATING);
@@ -187,6 +181,16 @@ fn beside(directory: &Path) -> PathBuf {
     directory.with_added_extension("unfinished")
 }
 
+/// The directory in which a restore into `directory` has begun, if there is one.
+fn unfinished_restore(directory: &Path) -> Option<PathBuf> {
+    if directory.join(RESTORING).exists() {
+        return Some(directory.to_owned());
+    }
+    // A path such as `.` has no name to extend. Another user may not see the mark in the sibling.
+    let sibling = beside(directory);
+    (sibling != directory && sibling.exists()).then_some(sibling)
+}
+
 fn cannot_create(directory: &Path) -> String {
     format!("cannot create a cluster in {}", directory.display())
 }
@@ -281,8 +285,7 @@ fn prepare(directory: &Path, name: &str) -> Result<File> {
     Ok(locked)
 }
 
-/// Removes the files of an attempt that did not finish, or none if there are others too. None of the
-/// attempt's nodes has run, so a directory in which a node has run is somebody's data.
+/// Removes the files of an attempt that did not finish, or none if there are others too.
 fn clear(directory: &Path) -> Result<()> {
     let is_node = |name: &str| {
         let number = name.strip_prefix("node-");
@@ -296,7 +299,7 @@ fn clear(directory: &Path) -> Result<()> {
             Some(CREATING | RESTORING) => {}
             _ if is_lost_and_found(&entry) => {}
             Some(TLS_DIRECTORY) => leftovers.push(entry.path()),
-            Some(name) if is_node(name) && !last_cluster::is_in(&entry.path()) => {
+            Some(name) if is_node(name) && is_unused_store(&entry.path())? => {
                 leftovers.push(entry.path());
             }
             _ => bail!(
@@ -305,6 +308,17 @@ fn clear(directory: &Path) -> Result<()> {
         }
     }
     Ok(leftovers.iter().try_for_each(fs::remove_dir_all)?)
+}
+
+/// Whether a node's directory can be that of an unfinished attempt. None of its nodes has run, and
+/// a store has no subdirectories, so anything else is data that somebody has moved there.
+fn is_unused_store(directory: &Path) -> Result<bool> {
+    for entry in fs::read_dir(directory)? {
+        if entry?.file_type()?.is_dir() {
+            return Ok(false);
+        }
+    }
+    Ok(!last_cluster::is_in(directory))
 }
 
 /// Creates the stores and the certificates, and writes the cluster's settings into the mark.
