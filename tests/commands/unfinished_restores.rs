@@ -62,7 +62,7 @@ fn a_restore_that_fails_leaves_no_directory_and_no_empty_cluster_takes_its_place
 fn a_restore_that_is_killed_while_it_reads_leaves_its_mark_but_a_refused_one_leaves_nothing() {
     let old = Cluster::made(&["--nodes", "1"]);
     let new = old.path("new");
-    fails(restore(&old, &new, 0), "backup");
+    fails(restore(&old, &new, 0), "backup: No such file");
     assert!(!new.with_added_extension("unfinished").exists());
 
     succeeds(Command::new("mkfifo").arg(old.path("backup")));
@@ -72,7 +72,7 @@ fn a_restore_that_is_killed_while_it_reads_leaves_its_mark_but_a_refused_one_lea
     drop((reading, pipe));
     assert_does_not_start(&new);
     fs::remove_file(old.path("backup")).unwrap();
-    fails(restore(&old, &new, 0), "backup");
+    fails(restore(&old, &new, 0), "backup: No such file");
     assert_does_not_start(&new);
 }
 
@@ -81,6 +81,11 @@ fn a_mark_counts_even_if_only_its_directory_is_visible() {
     let site = Cluster::new();
     fs::create_dir(site.path("new.unfinished")).unwrap();
     assert_does_not_start(&site.path("new"));
+    fs::create_dir(site.path("new")).unwrap();
+    let mut inside = start(Path::new("."));
+    inside.current_dir(site.path("new"));
+    let (_, error) = Running::start(inside).ends();
+    error.assert_contains("has not finished");
 }
 
 #[test]
@@ -98,6 +103,35 @@ fn a_store_that_was_moved_beside_a_mark_is_not_deleted() {
     fs::rename(survivor, &nested).unwrap();
     fails(restore(&old, &target, 0), "the directory is not empty");
     succeeds(&mut recover(&nested, &old.path("new")));
+}
+
+#[test]
+fn an_authority_that_was_moved_beside_a_mark_is_not_deleted() {
+    let old = with_backup();
+    let target = old.path("target");
+    fs::create_dir_all(&target).unwrap();
+    refusal(restore(&old, &target, TOO_MUCH));
+    fs::create_dir(target.join("tls")).unwrap();
+    let key = target.join("tls/ca.key");
+    fs::copy(old.data().join("tls/ca.key"), &key).unwrap();
+    fails(restore(&old, &target, 0), "the directory is not empty");
+    assert!(key.exists());
+}
+
+#[test]
+fn a_restore_that_has_lacked_only_its_last_rename_can_be_repeated() {
+    let old = with_backup();
+    let target = old.path("target");
+    succeeds(&mut restore(&old, &target, 0));
+    let file = target.join("cluster.toml");
+    fs::rename(&file, target.join("restore.unfinished")).unwrap();
+    refusal(restore(&old, &target, TOO_MUCH)).assert_contains("repeat this command");
+    // The failed attempt has removed its certificates, so these are somebody else's.
+    fs::create_dir(target.join("tls")).unwrap();
+    fails(restore(&old, &target, 0), "the directory is not empty");
+    fs::remove_dir(target.join("tls")).unwrap();
+    succeeds(&mut restore(&old, &target, 0));
+    assert!(file.exists());
 }
 
 #[test]

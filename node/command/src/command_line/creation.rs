@@ -7,7 +7,7 @@
 
 use std::fs::{self, File};
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::{Path, PathBuf};
+use std::path::{self, Path, PathBuf};
 
 use anyhow::{Context, Error, Result, anyhow, bail};
 use quorate::protocol::ProcessId;
@@ -75,12 +75,12 @@ pub(crate) fn create(arguments: &Arguments) -> Result<Cluster> {
     let cluster = describe(arguments, arguments.protocol, None)?;
     let prepared = prepare(directory, CREATING);
     let _locked = prepared.with_context(|| cannot_create(directory))?;
-    clear(directory).with_context(|| cannot_create(directory))?;
+    clear(directory, CREATING).with_context(|| cannot_create(directory))?;
     make(&cluster, directory, &directory.join(FILE_NAME))
 }
 
-/// The locked mark of a restore. It is written before the data is read, so that an interruption at
-/// any moment leaves it. A restore that is refused removes the mark again, unless it has found one.
+/// The locked mark of a restore. It is written before the data is read, so that an interruption
+/// leaves it. A restore that is refused removes the mark again, unless an earlier attempt wrote it.
 pub(crate) struct Claim {
     /// The directory in which the cluster is built.
     partial: PathBuf,
@@ -156,7 +156,7 @@ pub(crate) fn restore(
     let cluster = describe(arguments, protocol, earlier)?;
     claim.is_removable = false;
     let partial = &claim.partial;
-    clear(partial).with_context(|| cannot_create(partial))?;
+    clear(partial, RESTORING).with_context(|| cannot_create(partial))?;
     let filled = fill(&cluster, partial, RESTORING, Some(backup));
     let cluster = filled.map_err(|error| abandon(partial, directory, error))?;
     if !claim.is_in_place {
@@ -186,8 +186,9 @@ fn unfinished_restore(directory: &Path) -> Option<PathBuf> {
     if directory.join(RESTORING).exists() {
         return Some(directory.to_owned());
     }
-    // A path such as `.` has no name to extend. Another user may not see the mark in the sibling.
-    let sibling = beside(directory);
+    // Another user may not see the mark in the sibling. `/` and `..` have no name to extend.
+    let directory = path::absolute(directory).ok()?;
+    let sibling = beside(&directory);
     (sibling != directory && sibling.exists()).then_some(sibling)
 }
 
@@ -198,7 +199,7 @@ fn cannot_create(directory: &Path) -> String {
 /// Frees the space of a failed restore, but keeps its mark. Returns the error to report.
 fn abandon(partial: &Path, directory: &Path, error: Error) -> Error {
     // The next attempt repeats this, and reports its failure.
-    let _ = clear(partial);
+    let _ = clear(partial, RESTORING);
     // A store's own text advises starting its node.
     let cause = match error.downcast_ref() {
         Some(storage::Error::Disk(cause)) => cause.to_string(),
@@ -285,8 +286,12 @@ fn prepare(directory: &Path, name: &str) -> Result<File> {
     Ok(locked)
 }
 
-/// Removes the files of an attempt that did not finish, or none if there are others too.
-fn clear(directory: &Path) -> Result<()> {
+/// Removes the files of an attempt that did not finish, or none if there are others too. Empties
+/// the mark.
+fn clear(directory: &Path, mark: &str) -> Result<()> {
+    let mark = File::options().write(true).open(directory.join(mark))?;
+    // An attempt issues certificates only after it has written its settings into the mark.
+    let has_issued = mark.metadata()?.len() > 0;
     let is_node = |name: &str| {
         let number = name.strip_prefix("node-");
         number.is_some_and(|number| number.parse::<u16>().is_ok())
@@ -294,31 +299,29 @@ fn clear(directory: &Path) -> Result<()> {
     let mut leftovers = Vec::new();
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
-        let name = entry.file_name();
+        let (name, path) = (entry.file_name(), entry.path());
         match name.to_str() {
             Some(CREATING | RESTORING) => {}
             _ if is_lost_and_found(&entry) => {}
-            Some(TLS_DIRECTORY) => leftovers.push(entry.path()),
-            Some(name) if is_node(name) && is_unused_store(&entry.path())? => {
-                leftovers.push(entry.path());
-            }
+            Some(TLS_DIRECTORY) if has_issued && is_unused(&path) => leftovers.push(path),
+            Some(name) if is_node(name) && is_unused(&path) => leftovers.push(path),
             _ => bail!(
                 "the directory is not empty, and has no cluster.toml: use another --directory"
             ),
         }
     }
-    Ok(leftovers.iter().try_for_each(fs::remove_dir_all)?)
+    leftovers.iter().try_for_each(fs::remove_dir_all)?;
+    Ok(mark.set_len(0)?)
 }
 
-/// Whether a node's directory can be that of an unfinished attempt. None of its nodes has run, and
-/// a store has no subdirectories, so anything else is data that somebody has moved there.
-fn is_unused_store(directory: &Path) -> Result<bool> {
-    for entry in fs::read_dir(directory)? {
-        if entry?.file_type()?.is_dir() {
-            return Ok(false);
-        }
-    }
-    Ok(!last_cluster::is_in(directory))
+/// Whether a directory can be one of an unfinished attempt, which creates no subdirectories in it
+/// and runs no node. Anything else is data that somebody has moved there.
+fn is_unused(directory: &Path) -> bool {
+    let Ok(mut entries) = fs::read_dir(directory) else {
+        return false;
+    };
+    let has_only_files = entries.all(|entry| entry.is_ok_and(|entry| entry.path().is_file()));
+    has_only_files && !last_cluster::is_in(directory)
 }
 
 /// Creates the stores and the certificates, and writes the cluster's settings into the mark.
@@ -348,8 +351,9 @@ fn fill(
         store.close()?;
     }
     let mark = directory.join(mark);
-    cluster.create_certificates(&mark)?;
+    // `clear` relies on this order.
     cluster.write(&mark)?;
+    cluster.create_certificates(&mark)?;
     Ok(cluster)
 }
 
