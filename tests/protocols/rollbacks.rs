@@ -326,7 +326,7 @@ impl StateMachine for Sizes {
 
 #[test]
 fn a_new_leader_of_raft_resends_a_small_entry_for_comparison_but_no_large_one() {
-    for (bytes, is_resent) in [(64 << 10, true), (1 << 20, false)] {
+    for (bytes, is_resent) in [(64 << 10, true), ((64 << 10) + 1, false)] {
         let raft = Raft::<Sizes>::new(3, Limits::default()).unwrap();
         let mut cluster = Cluster::new(raft.deployed(&Default::default()), 0);
         restart_and_elect(&mut cluster, &[A, B, C]);
