@@ -42,6 +42,7 @@ use fnv::FnvHasher;
 
 use crate::atomic_commit::{self, COORDINATOR};
 use crate::protocol::{Effects, Input, ProcessId, Protocol, Step, TimerKind};
+use crate::timing::{CommitTimeouts, Durations, FALLBACK_TIMEOUT};
 
 mod coordinator;
 mod messages;
@@ -148,6 +149,14 @@ impl<P: AtomicCommit> Protocol for Ledger<P> {
             [Timer::Work(transaction)].into_iter().chain(resend)
         });
         commitment.map(Timer::Commitment).chain(own).collect()
+    }
+
+    fn default_timeout(&self, state: &Self::State, timer: &Self::Timer) -> Option<Durations> {
+        let of_commitment = |timer: &P::Timer| {
+            let own = self.commitment.default_timeout(&state.commitment, timer);
+            own.unwrap_or(FALLBACK_TIMEOUT..=FALLBACK_TIMEOUT)
+        };
+        Some(CommitTimeouts::default().of_ledger(Some(&state.role), timer, of_commitment))
     }
 
     fn timer_kind(&self, state: &Self::State, timer: &Self::Timer) -> TimerKind {

@@ -51,6 +51,7 @@ use crate::protocol::{
     Data, Effects, Input, NUMBER_MAX, Permute, ProcessId, ProcessSet, Protocol, RAISE_MAX, Step,
     TimerKind, with_timers,
 };
+use crate::timing::{Durations, PaxosTimeouts, Timeouts};
 
 pub mod acceptor;
 mod display;
@@ -378,6 +379,10 @@ impl<V: Data, R: Rules> Protocol for Paxos<V, R> {
 
     fn timers(&self, state: &State<V>) -> Vec<Timer> {
         running_timers(state).to_vec()
+    }
+
+    fn default_timeout(&self, state: &State<V>, timer: &Timer) -> Option<Durations> {
+        Some(PaxosTimeouts::default().range(state, timer))
     }
 
     fn timer_kind(&self, _: &State<V>, timer: &Timer) -> TimerKind {

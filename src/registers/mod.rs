@@ -56,6 +56,7 @@ use derive_where::derive_where;
 use crate::paxos::{ConfigurationError, Paxos, Published, Quorums, Rules};
 use crate::protocol::{Data, DiskState, Effects, Input, ProcessId, Protocol, Step, TimerKind};
 use crate::replication::{Output, Request};
+use crate::timing::{Durations, PaxosTimeouts, Timeouts};
 
 mod decree;
 mod messages;
@@ -167,6 +168,10 @@ impl<K: Data, V: Data, R: Rules> Protocol for Registers<K, V, R> {
             decree.timers(&self.paxos, key).chain(read)
         })
         .collect()
+    }
+
+    fn default_timeout(&self, state: &State<K, V>, timer: &Timer<K>) -> Option<Durations> {
+        Some(PaxosTimeouts::default().range(state, timer))
     }
 
     fn timer_kind(&self, state: &State<K, V>, timer: &Timer<K>) -> TimerKind {

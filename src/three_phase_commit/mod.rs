@@ -53,6 +53,7 @@ use alloc::vec::Vec;
 
 use crate::atomic_commit;
 use crate::protocol::{Effects, Input, ProcessId, Protocol, Step, TimerKind, with_timers};
+use crate::timing::{CommitTimeouts, Durations, Timeouts};
 use phases::TransactionStep;
 use state::InTransaction;
 
@@ -244,6 +245,10 @@ impl<R: Rules> Protocol for ThreePhaseCommit<R> {
 
     fn timers(&self, state: &State) -> Vec<Timer> {
         state.timers()
+    }
+
+    fn default_timeout(&self, state: &State, timer: &Timer) -> Option<Durations> {
+        Some(CommitTimeouts::default().range(state, timer))
     }
 
     fn timer_kind(&self, _: &State, timer: &Timer) -> TimerKind {

@@ -53,6 +53,7 @@ use smallvec::SmallVec;
 
 use crate::atomic_commit;
 use crate::protocol::{Effects, Input, Permute, ProcessId, Protocol, Step, TimerKind, with_timers};
+use crate::timing::{CommitTimeouts, Durations, Timeouts};
 
 pub mod coordinator;
 mod display;
@@ -315,6 +316,10 @@ impl<R: Rules> Protocol for TwoPhaseCommit<R> {
             State::Coordinator(coordinator) => coordinator.timers(),
             State::Participant(participant) => participant.timers(),
         }
+    }
+
+    fn default_timeout(&self, state: &State, timer: &Timer) -> Option<Durations> {
+        Some(CommitTimeouts::default().range(state, timer))
     }
 
     fn timer_kind(&self, _: &State, _: &Timer) -> TimerKind {

@@ -31,6 +31,7 @@ use serde::{Deserialize, Serialize};
 use super::{Output, Repeatable, Request, Ticket};
 use crate::protocol::{Data, Effects, Input, ProcessId, Protocol, Step, TimerKind};
 use crate::raft::{self, Limits, Raft};
+use crate::timing::{Durations, ReplicationTimeouts, Timeouts};
 
 pub use crate::raft::ConfigurationError;
 
@@ -215,6 +216,13 @@ impl<K: Data, V: Data, R: Rules> Protocol for LogBased<K, V, R> {
         let waiting = pending.filter(|(_, pending)| pending.waits_for_leader());
         let forward = waiting.map(|(ticket, _)| Timer::Forward(*ticket));
         server.map(Timer::Raft).chain(forward).collect()
+    }
+
+    fn default_timeout(&self, state: &State<K, V>, timer: &Timer) -> Option<Durations> {
+        match timer {
+            Timer::Raft(timer) => self.raft.default_timeout(&state.server, timer),
+            Timer::Forward(_) => Some(ReplicationTimeouts::default().range(state, timer)),
+        }
     }
 
     fn timer_kind(&self, state: &State<K, V>, timer: &Timer) -> TimerKind {
