@@ -16,13 +16,11 @@
 //! # Ok::<(), quorate::raft::ConfigurationError>(())
 //! ```
 
-use core::any::Any;
 use core::num::NonZeroU16;
 use core::ops::RangeInclusive;
 use core::time::Duration;
 
-use crate::protocol::Data;
-use crate::{ledger, paxos, registers, replicated_log, three_phase_commit, two_phase_commit};
+use crate::replicated_log;
 
 /// The throughput of the slowest supported network link, in bytes per second. This is 2 Mbit/s,
 /// minus 20% for headers and other traffic.
@@ -56,7 +54,7 @@ pub fn transmission(bytes: usize) -> Duration {
     Duration::from_secs(bytes as u64) / RATE_MIN
 }
 
-fn exactly(duration: Duration) -> Durations {
+pub(crate) fn exactly(duration: Duration) -> Durations {
     duration..=duration
 }
 
@@ -164,43 +162,6 @@ impl PaxosTimeouts {
     /// longest back-off lets a rival finish a ballot for a 1 MiB value, even if links are as slow
     /// as [`RATE_MIN`].
     pub const DOUBLINGS_MAX: u32 = 7;
-
-    fn of_round(&self, round: u64, timer: paxos::Timer) -> Durations {
-        match timer {
-            paxos::Timer::Campaign => {
-                let doublings = round.saturating_sub(1).min(Self::DOUBLINGS_MAX.into());
-                let least = self.campaign.saturating_mul(1 << doublings);
-                least..=least.saturating_mul(2)
-            }
-            paxos::Timer::Resend | paxos::Timer::Inquire => exactly(self.resend),
-        }
-    }
-}
-
-/// The round of a proposer's latest ballot, or 0 if there is no such ballot.
-fn round<V>(state: &paxos::State<V>) -> u64 {
-    match state {
-        paxos::State::Proposer(proposer) => proposer.ballot().map_or(0, |it| it.round),
-        paxos::State::Acceptor(_) | paxos::State::Learner(_) => 0,
-    }
-}
-
-impl<V> Timeouts<paxos::State<V>, paxos::Timer> for PaxosTimeouts {
-    fn range(&self, state: &paxos::State<V>, timer: &paxos::Timer) -> Durations {
-        self.of_round(round(state), *timer)
-    }
-}
-
-impl<K: Data, V: Data> Timeouts<registers::State<K, V>, registers::Timer<K>> for PaxosTimeouts {
-    fn range(&self, state: &registers::State<K, V>, timer: &registers::Timer<K>) -> Durations {
-        let registers::Timer::Decree { key, role, timer } = timer else {
-            return exactly(self.resend);
-        };
-        match (*timer == paxos::Timer::Campaign).then(|| state.get(key)) {
-            Some(Some(registers::Register::Open(decree))) => self.range(decree.role(*role), timer),
-            _ => self.of_round(0, *timer),
-        }
-    }
 }
 
 /// The timeouts of two-phase commit, three-phase commit and the ledger.
@@ -223,60 +184,6 @@ impl Default for CommitTimeouts {
             resend: Duration::from_millis(200),
             suspect: Duration::from_secs(5),
         }
-    }
-}
-
-impl CommitTimeouts {
-    /// The possible durations of a ledger timer. Calls `commitment` if the timer belongs to the
-    /// underlying commit protocol.
-    ///
-    /// A large transaction gets more time to execute. The coordinator sends each shard one part of
-    /// the transaction, and extends its deadline by the transmission time of the largest part.
-    pub fn of_ledger<T: Any>(
-        &self,
-        role: Option<&ledger::Role>,
-        timer: &ledger::Timer<T>,
-        commitment: impl FnOnce(&T) -> Durations,
-    ) -> Durations {
-        let (range, at_work) = match timer {
-            ledger::Timer::Resend(_) => (exactly(self.resend), None),
-            ledger::Timer::Work(transaction) => (exactly(self.deadline), Some(transaction)),
-            ledger::Timer::Commitment(timer) => match (timer as &dyn Any).downcast_ref() {
-                Some(two_phase_commit::Timer::Deadline(it)) => (commitment(timer), Some(it)),
-                _ => (commitment(timer), None),
-            },
-        };
-        let (Some(ledger::Role::Coordinator(coordinator)), Some(transaction)) = (role, at_work)
-        else {
-            return range;
-        };
-        let parts =
-            (coordinator.transfers.get(transaction).into_iter()).flat_map(|it| it.parts.values());
-        let bytes = parts.map(|part| part.iter().map(|it| it.account.len()).sum());
-        let more = transmission(bytes.max().unwrap_or(0));
-        range.start().saturating_add(more)..=range.end().saturating_add(more)
-    }
-}
-
-impl<S> Timeouts<S, two_phase_commit::Timer> for CommitTimeouts {
-    fn range(&self, _: &S, timer: &two_phase_commit::Timer) -> Durations {
-        use two_phase_commit::Timer::{Deadline, Inquire, Resend};
-        exactly(match timer {
-            // The coordinator uses this timer twice: for execution, and then for voting.
-            Deadline(_) => self.deadline.saturating_mul(2),
-            Resend(_) | Inquire(_) => self.resend,
-        })
-    }
-}
-
-impl<S> Timeouts<S, three_phase_commit::Timer> for CommitTimeouts {
-    fn range(&self, _: &S, timer: &three_phase_commit::Timer) -> Durations {
-        use three_phase_commit::Timer::{Deadline, Inquire, Resend, Suspect};
-        exactly(match timer {
-            Deadline { .. } => self.deadline,
-            Suspect { .. } => self.suspect,
-            Resend { .. } | Inquire { .. } => self.resend,
-        })
     }
 }
 

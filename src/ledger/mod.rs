@@ -51,6 +51,7 @@ mod records;
 mod requests;
 mod roles;
 mod shard;
+mod timeouts;
 
 pub use coordinator::{Coordinator, Transfer};
 pub use messages::{Message, Timer};

@@ -60,6 +60,7 @@ pub mod proposer;
 mod quorums;
 mod records;
 mod rules;
+mod timeouts;
 
 pub use acceptor::Acceptor;
 pub use learner::Learner;

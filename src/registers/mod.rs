@@ -62,6 +62,7 @@ mod decree;
 mod messages;
 mod node;
 mod records;
+mod timeouts;
 
 pub use decree::{Decree, Register, Role, State};
 pub use messages::{Message, Timer};

@@ -64,6 +64,7 @@ mod records;
 mod rules;
 mod state;
 mod termination;
+mod timeouts;
 
 pub use crate::atomic_commit::{
     COORDINATOR, ConfigurationError, Decision, Output, Refusal, Request, TransactionId, Vote,

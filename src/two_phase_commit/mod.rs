@@ -60,6 +60,7 @@ mod display;
 pub mod participant;
 mod records;
 mod rules;
+mod timeouts;
 
 pub use crate::atomic_commit::{
     COORDINATOR, ConfigurationError, Decision, Output, Refusal, Request, TransactionId, Vote,
