@@ -1,18 +1,29 @@
 //! Makes the models of `cargo actors` available as named instances in `cargo catalogue`.
 
+use quorate_actors::faults::Disks;
 use quorate_actors::selection::{INSTANCE, Model};
 use quorate_checker::entry::{FixedInstance, InstanceSummary};
 use quorate_checker::presentation::Headline;
+use serde::{Serialize, Serializer};
 use serde_json::Value;
 
+use crate::guide;
 use crate::presentation::Bounds;
 
 /// The value of the `framework` parameter that identifies an actor model in a report.
 const FRAMEWORK: &str = "actors";
 
+/// The actor models of one of the four main protocols: that of `cargo actors`, and the guide's run.
+pub(crate) fn instances(family: &'static str) -> Vec<FixedInstance> {
+    instance(family)
+        .into_iter()
+        .chain(guide::instances(family))
+        .collect()
+}
+
 /// Returns a protocol's actor model in the form that `cargo catalogue` lists and checks. `family` is
 /// the protocol's name. Returns `None` if `cargo actors` has no model of that protocol.
-pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
+fn instance(family: &'static str) -> Option<FixedInstance> {
     let (model, flags) = Model::instances()
         .into_iter()
         .find(|it| it.0.names().report == family)?;
@@ -34,9 +45,13 @@ pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
     })
 }
 
-/// Describes the bounds of the `cargo actors` model that has these `parameters`. Returns `None` if
+/// Describes the bounds of the actor model that has these `parameters`. Returns `None` if
 /// there is no such model.
 pub(crate) fn bounds(parameters: &Value) -> Option<Bounds> {
+    if let Some(bounds) = parameters["bounds"].as_str() {
+        let (brief, full) = (bounds.to_owned(), bounds.to_owned());
+        return Some(Bounds { brief, full });
+    }
     if parameters["framework"] != FRAMEWORK {
         return None;
     }
@@ -62,4 +77,12 @@ pub(crate) fn bounds(parameters: &Value) -> Option<Bounds> {
 
 pub(crate) fn headline(property: &'static str) -> Headline {
     Headline::holds_in(property, INSTANCE, "ActorModel")
+}
+
+/// Writes the value of `--lost-writes`, so that a report can repeat the flag.
+pub(crate) fn serialize_disks<S: Serializer>(disks: &Disks, to: S) -> Result<S::Ok, S::Error> {
+    match disks {
+        Some(lost) => lost.serialize(to),
+        None => to.serialize_str("none"),
+    }
 }

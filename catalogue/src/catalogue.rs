@@ -7,7 +7,7 @@ use crate::membership::entry::MembershipEntry;
 use crate::multi_paxos::entry::MultiPaxosEntry;
 use crate::paxos::entry::PaxosEntry;
 use crate::raft::entry::RaftEntry;
-use crate::registers::entry::RegistersEntry;
+use crate::registers::RegistersEntry;
 use crate::replication::protocols::{
     LogBased, OperationBased, PrimaryBackup, QuorumRegisters, StateBased, TConnected, WriteOnce,
 };

@@ -1,9 +1,9 @@
 //! Helpers for the catalogue entries of all models.
 
+use quorate::mutant::Mutated;
 use quorate::protocol::Protocol;
 use quorate_checker::entry::MutantSummary;
 use quorate_system::Environment;
-use quorate_system::mutant::Mutated;
 
 use crate::mutant::Mutant;
 

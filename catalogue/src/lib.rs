@@ -25,12 +25,18 @@ pub mod atomic_commit;
 pub mod catalogue;
 pub mod command_line;
 #[doc(hidden)]
+pub mod cost;
+#[doc(hidden)]
 pub mod entry;
 pub mod features;
+#[doc(hidden)]
+pub mod for_tlc;
+mod guide;
 mod instances;
 mod keep_alives;
 #[doc(hidden)]
 pub mod ledger;
+mod lockstep;
 mod logs;
 #[doc(hidden)]
 pub mod membership;

@@ -1,9 +1,56 @@
-//! Defines the named mutants of the models. [`quorate_system::mutant`] injects their bugs.
+//! Defines the named mutants of the models, and injects their bugs.
+
+use std::fmt::{self, Debug};
 
 use derive_where::derive_where;
+use quorate::mutant::{ForgottenTimer, Mutated, RewriteEffects, RewriteRecovered};
 use quorate::protocol::{Effect, Protocol};
 use quorate_checker::entry::MutantSummary;
-use quorate_system::mutant::Bug;
+
+/// A bug to inject.
+#[derive_where(Clone, Copy)]
+pub enum Bug<R: Copy, P: Protocol> {
+    /// The protocol makes a wrong decision in one method of its `Rules` trait. Holds the name of
+    /// that method, and the faulty implementation of the trait.
+    Rule(&'static str, R),
+    /// A step's effects, such as sends and disk writes, are altered or reordered.
+    Effects(RewriteEffects<P>),
+    /// Recovery loses or alters durable state.
+    Recovered(RewriteRecovered<P>),
+    /// A timer is never set.
+    Forgotten(ForgottenTimer<P>),
+}
+
+impl<R: Copy, P: Protocol> Bug<R, P> {
+    /// Builds a protocol that has this bug. The closure `protocol` constructs the underlying
+    /// protocol. Its argument is the faulty `Rules` implementation for a `Bug::Rule`, and `None`
+    /// for any other bug.
+    pub fn put_into(&self, protocol: impl FnOnce(Option<R>) -> P) -> Mutated<P> {
+        let rules = match self {
+            Bug::Rule(_, wrong) => Some(*wrong),
+            Bug::Effects(_) | Bug::Recovered(_) | Bug::Forgotten(_) => None,
+        };
+        let mut mutated = Mutated::of(protocol(rules));
+        match *self {
+            Bug::Rule(..) => {}
+            Bug::Effects(rewrite) => mutated.effects = Some(rewrite),
+            Bug::Recovered(rewrite) => mutated.recovered = Some(rewrite),
+            Bug::Forgotten(is_forgotten) => mutated.forgotten = Some(is_forgotten),
+        }
+        mutated
+    }
+}
+
+impl<R: Copy, P: Protocol> Debug for Bug<R, P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Bug::Rule(rule, _) => write!(f, "the rule {rule}"),
+            Bug::Effects(_) => write!(f, "effects"),
+            Bug::Recovered(_) => write!(f, "recovery"),
+            Bug::Forgotten(_) => write!(f, "timers"),
+        }
+    }
+}
 
 /// A protocol with an injected bug, and the check that must detect the bug.
 #[derive_where(Clone, Copy, Debug)]
@@ -124,7 +171,7 @@ pub(crate) use constant_rule;
 macro_rules! not_forced {
     ($record:pat) => {
         Bug::Effects(|_, _, effects| {
-            quorate_system::mutant::unforced(effects, |record| matches!(record, $record))
+            quorate::mutant::unforced(effects, |record| matches!(record, $record))
         })
     };
 }

@@ -17,7 +17,7 @@ const PROVED: &[&str] = &[
     atomic_commit::AGREEMENT,
     atomic_commit::STABILITY,
     atomic_commit::VALIDITY,
-    ledger::AGREEMENT,
+    ledger::names::AGREEMENT,
     paxos::properties::AGREEMENT,
     paxos::properties::VALIDITY,
     paxos::properties::CHOSEN_ONCE,

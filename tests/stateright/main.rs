@@ -23,6 +23,7 @@ mod explore_counts;
 mod explore_panics;
 mod fairness;
 mod fuse;
+mod guard;
 mod ignored_messages;
 mod integer_clocks;
 mod interrupts;

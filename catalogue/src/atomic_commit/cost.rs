@@ -1,13 +1,13 @@
-//! Measures the cost of one transaction by running the atomic commit model.
+//! Measures the cost of one transaction.
 
-use quorate::atomic_commit::Request;
-use quorate::protocol::ProcessId;
-use quorate_system::SystemState;
-use quorate_system::cost::{CostReport, Counted, cost};
-use quorate_system::framework::RequestOrder;
+use std::collections::BTreeSet;
 
-use super::AnyAtomicCommit;
-use super::application::Clients;
+use quorate::atomic_commit::{COORDINATOR, Output, Request};
+use quorate::protocol::{ProcessId, Protocol};
+
+use super::actors::FIRST;
+use crate::cost::{CostReport, Counted, cost};
+use crate::lockstep::Lockstep;
 
 /// The number of participants in the measured transaction.
 pub const PARTICIPANTS: u16 = 2;
@@ -16,38 +16,47 @@ pub const PARTICIPANTS: u16 = 2;
 /// Costs are counted from the `Begin` request. Latency ends when the last participant decides.
 pub fn costs<P>(model: &'static str, protocol: impl Fn() -> P) -> Vec<CostReport>
 where
-    P: AnyAtomicCommit + 'static,
+    P: Protocol<Request = Request, Output = Output>,
 {
-    let counted = Counted {
-        asks: |at, request| !matches!(request, Request::Abort(_)) || at == ProcessId(1),
-        begins: |_| true,
-        ends: have_decided,
-        // The coordinator (process 0) and the first participant (process 1) share node 0.
-        node: |_, process| process.index().saturating_sub(1),
+    let report = |run, aborts| {
+        let counted = Counted {
+            requests: requests(aborts),
+            begins: |_| true,
+            ends: have_decided,
+            // The coordinator (process 0) and the first participant (process 1) share node 0.
+            node: |_, process| process.index().saturating_sub(1),
+        };
+        CostReport {
+            model,
+            processes: format!("{PARTICIPANTS} participants"),
+            run,
+            cost: cost(&protocol(), counted),
+        }
     };
-    let runs = [("commits", false), ("aborts", true)].into_iter();
-    let reports = runs.map(|(run, aborts)| CostReport {
-        model,
-        processes: format!("{PARTICIPANTS} participants"),
-        run,
-        cost: cost(protocol(), clients(aborts), &counted),
-    });
-    reports.collect()
+    vec![report("commits", false), report("aborts", true)]
 }
 
-pub(super) fn clients(aborts: bool) -> Clients {
-    Clients {
-        participants: PARTICIPANTS,
-        transactions: 1,
-        aborts,
-        requests: RequestOrder::Orderly,
+fn requests(aborts: bool) -> Vec<(ProcessId, Request)> {
+    let participants: BTreeSet<ProcessId> = (1..=PARTICIPANTS).map(ProcessId).collect();
+    let mut requests = vec![(COORDINATOR, Request::Begin)];
+    for participant in &participants {
+        requests.push((*participant, Request::Work(FIRST)));
     }
+    if aborts {
+        requests.push((ProcessId(1), Request::Abort(FIRST)));
+    }
+    let commit = Request::Commit {
+        transaction: FIRST,
+        participants,
+    };
+    requests.push((COORDINATOR, commit));
+    requests
 }
 
-fn have_decided<P>(state: &SystemState<P, Clients>) -> bool
-where
-    P: AnyAtomicCommit,
-{
-    let told = state.view.transactions.values().next();
-    told.is_some_and(|told| (1..=PARTICIPANTS).all(|id| told.has_decided(ProcessId(id))))
+fn have_decided<P: Protocol<Output = Output>>(run: &Lockstep<'_, P>) -> bool {
+    let has_decided = |participant: ProcessId| {
+        let mut outputs = run.outputs.iter();
+        outputs.any(|(by, output)| *by == participant && matches!(output, Output::Decided(..)))
+    };
+    (1..=PARTICIPANTS).map(ProcessId).all(has_decided)
 }

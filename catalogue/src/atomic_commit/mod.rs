@@ -9,6 +9,7 @@ use quorate_checker::shown::Fact;
 use quorate_system::PROCESSES_MAX;
 use serde_json::Value;
 
+pub(crate) mod actors;
 pub mod application;
 pub(crate) mod cases;
 pub mod comparison;

@@ -1,380 +1,256 @@
-//! The model of a sharded ledger. Despite faults, transfers are atomic and reads are never stale.
+//! A sharded ledger as a Stateright actor model. Transfers are atomic, and reads are never stale.
+//!
+//! A coordinator sends each shard its part of a transfer. The shards lock their accounts, and an
+//! atomic commit protocol decides. A shard refuses to report the balance of a locked account.
+//!
+//! Until the system stabilises, the network loses, duplicates and reorders messages, and timers fire
+//! at any moment. Shards restart any number of times, and the coordinator once. With three-phase
+//! commit, the check then expects a violation of atomicity. `--timers accurate` adds the guard of
+//! [three-phase commit](crate::three_phase_commit#assumptions) instead, with one crash.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use itertools::Itertools;
-use quorate::atomic_commit::{COORDINATOR, Decision, TransactionId};
-use quorate::ledger::{
-    Amount, AtomicCommit, Change, Ledger, Message, Obstacle, Output, Request, Role, Shard, Ticket,
-};
-use quorate::protocol::{DiskState, ProcessId};
-use quorate::three_phase_commit::Message::PreCommit;
-use quorate_checker::shown::Fact;
-use quorate_checker::{Claimed, Condition, Property};
-use quorate_system::mutant::Like;
-use quorate_system::scoped::{self, All, without_network};
-use quorate_system::{Action, Application, Event, Process, Settling, System, SystemState};
+use quorate::atomic_commit::{COORDINATOR, Decision};
+use quorate::ledger::{self, Amount, AtomicCommit, Change, Request, Role, Shard, Ticket};
+use quorate::mutant::Mutated;
+use quorate::protocol::Protocol;
+use quorate_actors::adapter::{DefaultTimeouts, Message, Node, envelopes, names};
+use quorate_actors::faults::{LostWrites, buffered, start_buffered};
+use quorate_actors::guard::failure_detector;
+use quorate_checker::check::AnyModel;
+use quorate_checker::{Condition, Disks, Liveness, ModelCheck, Property};
+use stateright::actor::{ActorModel, ActorModelAction, ActorModelState, Id, LossyNetwork, Network};
 
-use crate::atomic_commit::Shown;
-use crate::presentation::properties;
-use crate::{property, steps};
+use crate::atomic_commit::actors::{Commitment, Numbering, Transactions};
+use crate::replication::scenario::Timers;
 
-mod abstraction;
 pub(crate) mod entry;
+mod history;
 pub(crate) mod mutants;
+pub(crate) mod names;
 pub mod parameters;
+mod refinement;
 mod shown;
 
+use history::{History, READ_ACCOUNT, transfers};
+use names::{ABORTS, ALL_DONE, IN_DOUBT, NO_DEBT, UNLOCKS, UP_TO_DATE};
 use parameters::{Parameters, SHARDS};
 
-/// A ledger or a mutant ledger, built on any atomic commit protocol.
-pub(crate) trait AnyLedger: Like<Ledger<Self::Commitment>> + 'static {
-    /// The underlying atomic commit protocol.
-    type Commitment: Checked;
-}
+/// The ledger on the atomic commit protocol `P`. The wrapper lets a mutant plant a bug.
+type Ledger<P> = Mutated<ledger::Ledger<P>>;
+type State<P> = ledger::State<<P as Protocol>::State>;
+type Model<P> = ActorModel<Node<Ledger<P>>, (), History>;
 
-/// An atomic commit protocol whose types can be shared between threads.
-pub(crate) trait Checked:
-    AtomicCommit<
-        State: Shown + Send + Sync,
-        Message: Send + Sync,
-        Timer: Send + Sync,
-        Durable: DiskState<Record: Send + Sync> + Send + Sync,
-    > + 'static
-{
-}
-
-impl<P> Checked for P where
-    P: AtomicCommit<
-            State: Shown + Send + Sync,
-            Message: Send + Sync,
-            Timer: Send + Sync,
-            Durable: DiskState<Record: Send + Sync> + Send + Sync,
-        > + 'static
-{
-}
-
-impl<P: Checked> AnyLedger for Ledger<P> {
-    type Commitment = P;
-}
-
-impl<P: Checked> AnyLedger for quorate_system::mutant::Mutated<Ledger<P>> {
-    type Commitment = P;
-}
-
-/// The clients. They request each transfer once, and read at most one balance.
-#[derive(Clone, Debug)]
-pub(crate) struct Clients {
-    /// The balance changes of each transfer, indexed by the transfer's request id (`Ticket`).
-    pub transfers: Vec<Vec<Change>>,
-    /// The shard and account whose balance is read, if any.
-    pub reads: Option<(ProcessId, String)>,
-}
-
-/// The clients' requests and responses, and the shards' outputs.
-#[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
-pub(crate) struct View {
-    /// The ids of the transfers that clients have requested.
-    pub asked: BTreeSet<Ticket>,
-    /// The outcomes that clients have received.
-    pub finished: BTreeMap<Ticket, Decision>,
-    /// The decisions that shards have reported, as `(transaction, shard, decision)`.
-    pub decided: BTreeSet<(TransactionId, ProcessId, Decision)>,
-    /// The transactions that were in doubt at some shard at some time.
-    pub prepared: BTreeSet<TransactionId>,
-    /// The transfers that a read of the balance must include, because their commits were
-    /// acknowledged before the read began. `None` until the read begins.
-    pub reads: Option<BTreeSet<Ticket>>,
-    /// The balances that reads have returned.
-    pub balances: BTreeSet<Amount>,
-    /// Whether a shard has refused a read because a transaction had locked the account.
-    pub was_withheld: bool,
-}
-
-impl View {
-    fn done(&self) -> BTreeSet<Ticket> {
-        let done = self.finished.iter();
-        let done = done.filter(|(_, decision)| **decision == Decision::Commit);
-        done.map(|(&ticket, _)| ticket).collect()
+/// Builds the actors, their network and their faults, without properties.
+fn model<P: AtomicCommit + Commitment>(size: &Parameters, ledger: &Ledger<P>) -> Model<P> {
+    let mut requests = Vec::new();
+    for (ticket, changes) in (0..).zip(transfers(size.transfers, size.subsets)) {
+        requests.push((COORDINATOR, Request::Transfer { ticket, changes }));
     }
-}
-
-impl<P: AnyLedger> Application<P> for Clients {
-    type View = View;
-
-    fn facts(&self, protocol: &P, _: &Process<P>, knows: &P::State) -> Vec<Fact> {
-        shown::facts(protocol, knows)
+    if size.reads {
+        let (ticket, account) = (size.transfers.into(), READ_ACCOUNT.to_owned());
+        requests.push((
+            ledger.protocol.shard(READ_ACCOUNT),
+            Request::Balance { ticket, account },
+        ));
     }
-
-    fn recognises(&self, predicate: &str, action: &Action<P>, events: &[Event<P>]) -> bool {
-        match (predicate, steps::submitted(action)) {
-            ("first-transfer", Some(Request::Transfer { ticket: 0, .. }))
-            | ("second-transfer", Some(Request::Transfer { ticket: 1, .. })) => true,
-            ("balance", _) => {
-                steps::outputs(events).any(|output| matches!(output, Output::Balance { .. }))
-            }
-            ("pre-commit", _) => steps::sent(events).any(|message| {
-                matches!(
-                    <dyn std::any::Any>::downcast_ref(message),
-                    Some(Message::Commitment(PreCommit { .. }))
-                )
-            }),
-            _ => false,
-        }
-    }
-
-    fn initial(&self) -> View {
-        View::default()
-    }
-
-    fn is_exhausted(&self, view: &View) -> bool {
-        view.asked.len() == self.transfers.len()
-    }
-
-    fn requests(&self, view: &View, requests: &mut Vec<(ProcessId, Request)>) {
-        for (ticket, changes) in (0..).zip(&self.transfers) {
-            if !view.asked.contains(&ticket) {
-                let changes = changes.clone();
-                requests.push((COORDINATOR, Request::Transfer { ticket, changes }));
-            }
-        }
-        if let Some((shard, account)) = &self.reads
-            && view.reads.is_none()
-        {
-            let (ticket, account) = (Ticket::MAX, account.clone());
-            requests.push((*shard, Request::Balance { ticket, account }));
-        }
-    }
-
-    fn may_withhold(&self, _: ProcessId, _: &P::State, _: &P::Timer) -> bool {
-        false
-    }
-
-    fn submitted(&self, view: &View, _: ProcessId, request: &Request) -> Option<View> {
-        let mut view = view.clone();
-        match request {
-            Request::Transfer { ticket, .. } => {
-                view.asked.insert(*ticket);
-            }
-            Request::Balance { .. } => view.reads = Some(view.done()),
-        }
-        Some(view)
-    }
-
-    fn told(&self, view: &View, process: ProcessId, output: &Output) -> Option<View> {
-        let mut next = view.clone();
-        match output {
-            Output::Finished {
-                ticket, decision, ..
-            } => {
-                next.finished.insert(*ticket, *decision);
-            }
-            Output::Balance { balance, .. } => match balance {
-                Ok(balance) => drop(next.balances.insert(*balance)),
-                Err(Obstacle::Locked { .. }) => next.was_withheld = true,
-                Err(_) => {}
-            },
-            Output::Prepared(transaction) => drop(next.prepared.insert(*transaction)),
-            Output::Decided(transaction, decision) => {
-                next.decided.insert((*transaction, process, *decision));
-            }
-        }
-        (next != *view).then_some(next)
-    }
-}
-
-/// The model: a [`System`] of a ledger and its clients.
-pub(crate) type Model<P> = System<P, Clients>;
-
-/// The clients for these parameters. The first transfer credits two accounts on different shards.
-/// The optional second transfer moves money from one account to the other.
-pub(crate) fn clients<P: AtomicCommit>(parameters: &Parameters, ledger: &Ledger<P>) -> Clients {
-    let change = |account: &str, by| Change {
-        account: account.to_owned(),
-        by,
+    let admits: fn(&State<P>, &Request) -> bool = match size.successive {
+        true => |state, it| admits(Transactions::Successive, &state.commitment, it),
+        false => |state, it| admits(Transactions::Two, &state.commitment, it),
     };
-    let transfers = [
-        vec![change("a", 2), change("b", 1)],
-        vec![change("a", -1), change("b", 1)],
-    ];
-    let read = || (ledger.shard("b"), "b".to_owned());
-    Clients {
-        transfers: transfers[..parameters.transfers.into()].to_vec(),
-        reads: parameters.reads.then(read),
-    }
-}
-
-/// Builds the model and its properties.
-pub(crate) fn model<P: AnyLedger>(
-    parameters: &Parameters,
-    clients: Clients,
-    protocol: P,
-) -> Claimed<Model<P>> {
-    let properties = properties(parameters);
-    let model = System::new(protocol, clients, parameters.environment.clone());
-    property::claimed(model, properties, Vec::new())
-}
-
-properties! {
-    /// Atomicity, judged when no transaction is in progress.
-    pub ATOMIC = "when all is at rest each transfer is done on all accounts or on none",
-        title "Each transfer is applied to all accounts or to none";
-    /// Atomicity. A ledger on three-phase commit violates it after a false suspicion.
-    pub ATOMIC_ERRING = "each transfer is done on all accounts or on none, though suspicions err",
-        title "Transfers are atomic despite false suspicion",
-        reason "Three-phase commit is atomic only if timeouts are accurate.";
-    /// All shards report the same outcome for a transaction. This is condition AC1 in Bernstein,
-    /// Hadzilacos, Goodman 1987, §7.3.
-    pub AGREEMENT = "no transaction is committed at one shard and aborted at another (AC1)",
-        title "Shards agree on the outcome of each transaction (AC1)";
-    /// Agreement. A ledger on three-phase commit violates it after a false suspicion.
-    pub AGREEMENT_ERRING = "shards agree on each transaction, though suspicions err",
-        title "Shards agree on each outcome despite false suspicion",
-        reason "Three-phase commit is atomic only if timeouts are accurate.";
-    /// Overdrafts are declined.
-    pub NO_DEBT = "no account has less than nothing",
-        title "No balance is negative";
-    /// Reads are not stale.
-    pub UP_TO_DATE = "a balance has what was done before it was asked for",
-        title "A read includes every transfer acknowledged before it";
-    /// After a crash, a process recovers exactly the state that it believed to be durable.
-    pub HAS_WORK = "whoever comes up again finds what it believes durable",
-        title "Recovery restores exactly the durable state";
-    UNLOCKS = "every running shard releases all locks",
-        title "Every running shard eventually releases all locks";
-    ALL_DONE = "all is done, and at rest",
-        title "All transfers are committed and applied";
-    IN_DOUBT = "something is in doubt",
-        title "A transaction is in doubt";
-    ABORTS = "something is not done",
-        title "A transfer aborts";
-}
-
-fn properties<P: AnyLedger>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
-    let mut properties = match parameters.is_atomic() {
-        true => vec![
-            property::always(ATOMIC, is_atomic),
-            property::every_view(AGREEMENT, agrees),
-            Property::holds(NO_DEBT, scoped::processes(All, has_no_debt)),
-            property::every_view(UP_TO_DATE, is_up_to_date),
-        ],
-        false => vec![
-            Property::fails(ATOMIC_ERRING, Condition::always(is_atomic)),
-            Property::fails(AGREEMENT_ERRING, scoped::views(All, agrees)),
-        ],
+    let nodes = Node::all(ledger, admits, DefaultTimeouts::of(ledger));
+    let requests = envelopes(&nodes, requests.into_iter());
+    let network = match size.timers {
+        Timers::Asynchronous => Network::new_unordered_duplicating(requests),
+        Timers::Accurate => Network::new_unordered_nonduplicating(requests),
     };
-    properties.extend([
-        Property::holds(HAS_WORK, scoped::recovery_reads_back()),
-        property::sometimes(
-            ALL_DONE,
-            |model: &Model<P>, state: &SystemState<P, Clients>| {
-                let all = model.application().transfers.len();
-                state.view.done().len() == all && balances(state).is_some()
-            },
-        ),
-        property::some_view(IN_DOUBT, |_: &Model<P>, view| !view.prepared.is_empty()),
-    ]);
-    if parameters.may_abort() {
-        properties.push(property::some_view(ABORTS, |_: &Model<P>, view| {
-            let mut decisions = view.finished.values();
-            decisions.any(|decision| *decision == Decision::Abort)
-        }));
-    }
-    properties.into_iter().map(without_network).collect()
+    ActorModel::new((), History::default())
+        .actors(nodes)
+        .init_network(network)
+        .lossy_network(LossyNetwork::Yes)
+        .max_crashes(usize::from(size.restarts))
+        .record_msg_in(|_, history: &History, envelope| match envelope.msg {
+            Message::Request(Request::Balance { .. }) => Some(history.with_read()),
+            _ => None,
+        })
+        .record_msg_out(|_, history, envelope| match envelope.msg {
+            Message::Output(output) => Some(history.with_output(envelope.src, output)),
+            _ => None,
+        })
 }
 
-/// Returns the liveness property and its assumption: once faults end, every process recovers,
-/// except that one shard may stay down.
-fn goals<P: AnyLedger>() -> (Vec<Property<Model<P>>>, Settling<P>) {
-    let is_idle = |process: &&Process<P>| match process.state().map(|state| &state.role) {
-        Some(Role::Shard(shard)) => {
-            let mut idle = Shard::default();
-            idle.balances.clone_from(&shard.balances);
-            *shard == idle
+/// The network repeats requests, so the coordinator begins each transfer only as one transaction.
+fn admits(transactions: Transactions, state: &impl Numbering, request: &Request) -> bool {
+    match request {
+        Request::Transfer { ticket, .. } => transactions.ids()[*ticket as usize] == state.next(),
+        Request::Balance { .. } => true,
+    }
+}
+
+/// The model with its properties and bounds.
+fn check<P: AtomicCommit + Commitment>(size: &Parameters, ledger: &Ledger<P>) -> Box<dyn AnyModel> {
+    let model = model(size, ledger);
+    let (names, own) = (names(&model.actors), ledger.clone());
+    let (shown_names, described_names) = (names.clone(), names.clone());
+    let check = ModelCheck::erased(model)
+        .actor_names(names)
+        .show_actors(move |_, state, _| state.map_or_else(Vec::new, |it| shown::facts(&own, it)))
+        .show_history(move |history| history.phrases(&shown_names))
+        .describe_history(move |history| {
+            vec![format!(
+                "In this run, {}.",
+                history.phrases(&described_names).join(", and ")
+            )]
+        });
+    let mut check = safety(check, size);
+    if let Some(lost) = size.lost_writes.filter(|_| size.restarts) {
+        check = check.with_disks(disks(lost));
+    }
+    if size.timers == Timers::Accurate {
+        return Box::new(check.guarded(failure_detector(ledger).losses(0)));
+    }
+    let mut check = check
+        .partial_synchrony()
+        .bound(|it| it.commitment.next().epoch <= 2);
+    if size.is_atomic() {
+        let mut unlocks = Liveness::eventually_always(UNLOCKS, |running: &[(_, &State<P>)]| {
+            running
+                .iter()
+                .all(|(_, it)| shard(&it.role).is_none_or(has_no_lock))
+        });
+        if size.restarts {
+            unlocks = unlocks.tolerating(1, 1..=SHARDS);
         }
-        Some(Role::Coordinator(_)) | None => true,
-    };
-    let unlocks = scoped::running_eventually_always(move |running| running.iter().all(is_idle));
-    let shards = (1..).map(ProcessId).take(SHARDS);
-    (
-        vec![Property::holds(UNLOCKS, unlocks)],
-        Settling::default().tolerating(1, shards),
+        check = check.liveness(unlocks).safety_only_before_stabilisation();
+    }
+    Box::new(check)
+}
+
+/// Disks that keep few records unsynced. A shard writes a record for each duplicate of `Work` and
+/// `Abandon`, so its queue would otherwise grow forever.
+fn disks<P: AtomicCommit + Commitment>(lost: LostWrites) -> Disks<Node<Ledger<P>>> {
+    const UNSYNCED_MAX: usize = 3;
+    Disks::new(
+        "a crash loses the writes that are not synced yet, which are at most 3 for each process",
+        move |node, _, disk, saved, out| start_buffered((node, lost), disk, saved, out),
+        move |node, disk, state, action, out| {
+            buffered((node, lost), disk, state, action, out);
+            while disk.unsynced() > UNSYNCED_MAX {
+                let (actor, key, random) = (Id::from(0), String::new(), ());
+                let sync = ActorModelAction::SelectRandom { actor, key, random };
+                buffered((node, lost), disk, state, sync, out);
+            }
+        },
     )
 }
 
-/// Returns all balances if the system is quiescent, and `None` otherwise. Quiescent means that
-/// every process is up and no transfer is in progress.
-fn balances<P: AnyLedger>(state: &SystemState<P, Clients>) -> Option<BTreeMap<String, Amount>> {
+/// What no run may violate, and the witnesses that the size allows the interesting runs.
+fn safety<P: AtomicCommit + Commitment>(
+    mut check: ModelCheck<Model<P>>,
+    size: &Parameters,
+) -> ModelCheck<Model<P>> {
+    let ([atomic, agreement], all) = (size.atomicity(), transfers(size.transfers, size.subsets));
+    let (count, own) = (all.len(), all.clone());
+    check = match size.timers {
+        Timers::Asynchronous => {
+            check.always(atomic, move |it, history| is_atomic(&own, it, history))
+        }
+        // The guard erases the accounts of a crashed shard until it recovers.
+        Timers::Accurate => {
+            let condition =
+                Condition::always(move |_, it: &ActorModelState<Node<Ledger<P>>, _>| {
+                    it.crashed.contains(&true) || is_atomic(&own, &it.actor_states, &it.history)
+                });
+            check.property(Property::holds(atomic, condition))
+        }
+    };
+    check = check
+        .invariant(agreement, |it| it.history(History::agreement))
+        .sometimes(ALL_DONE, move |states, history| {
+            history.committed().len() == count && balances_at_rest(states).is_some()
+        })
+        .witness(IN_DOUBT, |it| it.history(|history| history.has_doubt))
+        .witness(ABORTS, |it| {
+            it.history(|history| history.finished.values().contains(&Decision::Abort))
+        });
+    if !size.is_atomic() {
+        return check.expected_to_fail(atomic).expected_to_fail(agreement);
+    }
+    if size.reads {
+        check = check.invariant(UP_TO_DATE, |it| {
+            it.history(move |history| is_up_to_date(&all, history))
+        });
+    }
+    check.invariant(NO_DEBT, |it| {
+        it.each_actor(|state| has_no_debt(&state.role), |has_none, _| *has_none)
+    })
+}
+
+fn shard(role: &Role) -> Option<&Shard> {
+    match role {
+        Role::Shard(shard) => Some(shard),
+        Role::Coordinator(_) => None,
+    }
+}
+
+fn has_no_lock(shard: &Shard) -> bool {
+    let mut idle = Shard::default();
+    idle.balances.clone_from(&shard.balances);
+    *shard == idle
+}
+
+fn has_no_debt(role: &Role) -> bool {
+    shard(role).is_none_or(|it| it.balances.values().all(|balance| *balance >= 0))
+}
+
+/// All balances, or `None` while a transfer is in progress.
+fn balances_at_rest<S>(states: &[Arc<ledger::State<S>>]) -> Option<BTreeMap<String, Amount>> {
     let mut balances = BTreeMap::new();
-    for process in &state.processes {
-        match &process.state()?.role {
-            Role::Shard(shard) => {
-                if !shard.work.is_empty() {
-                    return None;
-                }
-                balances.extend(shard.balances.clone());
-            }
-            Role::Coordinator(coordinator) if !coordinator.transfers.is_empty() => return None,
-            Role::Coordinator(_) => {}
+    for state in states {
+        match &state.role {
+            Role::Shard(shard) if shard.work.is_empty() => balances.extend(shard.balances.clone()),
+            Role::Coordinator(coordinator) if coordinator.transfers.is_empty() => {}
+            Role::Shard(_) | Role::Coordinator(_) => return None,
         }
     }
     Some(balances)
 }
 
-/// Whether applying some subset of the transfers yields the current balances. The subset must
-/// include every transfer that was reported as committed, and none that was reported as aborted.
-fn is_atomic<P: AnyLedger>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
-    let Some(balances) = balances(state) else {
+/// Whether applying some subset of the transfers yields the balances. The subset must include every
+/// transfer that was reported as committed, and none that was reported as aborted.
+fn is_atomic<S>(
+    transfers: &[Vec<Change>],
+    states: &[Arc<ledger::State<S>>],
+    history: &History,
+) -> bool {
+    let Some(balances) = balances_at_rest(states) else {
         return true;
     };
-    let finished = &state.view.finished;
-    let all = (0..).zip(&model.application().transfers);
-    let mut done = all.powerset();
-    done.any(|done: Vec<(Ticket, &Vec<Change>)>| {
-        let tickets: BTreeSet<Ticket> = done.iter().map(|(ticket, _)| *ticket).collect();
+    let mut subsets = (0..).zip(transfers).powerset();
+    subsets.any(|applied: Vec<(Ticket, &Vec<Change>)>| {
+        let tickets: BTreeSet<Ticket> = applied.iter().map(|(ticket, _)| *ticket).collect();
         let mut sums: BTreeMap<String, Amount> = BTreeMap::new();
-        for change in done.iter().flat_map(|(_, changes)| *changes) {
+        for change in applied.iter().flat_map(|(_, changes)| *changes) {
             *sums.entry(change.account.clone()).or_default() += change.by;
         }
         let fits = |(ticket, decision): (&Ticket, &Decision)| {
             tickets.contains(ticket) == (*decision == Decision::Commit)
         };
-        sums == balances && finished.iter().all(fits)
+        sums == balances && history.finished.iter().all(fits)
     })
 }
 
-fn agrees<P: AnyLedger>(_: &Model<P>, view: &View) -> bool {
-    let decided = view.decided.iter();
-    let decisions = decided.map(|(transaction, _, decision)| (transaction, decision));
-    let decisions: BTreeSet<_> = decisions.collect();
-    decisions
-        .iter()
-        .map(|(transaction, _)| transaction)
-        .all_unique()
-}
-
-fn has_no_debt<P: AnyLedger>(process: &Process<P>) -> bool {
-    match process.state().map(|state| &state.role) {
-        Some(Role::Shard(shard)) => shard.balances.values().all(|balance| *balance >= 0),
-        Some(Role::Coordinator(_)) | None => true,
-    }
-}
-
-/// Whether each read reflects the transfers that were acknowledged before the read began.
-///
-/// The read may also see other transfers. No transfer debits the account being read, so those other
-/// transfers can only raise the balance. It therefore suffices to check a lower bound.
-fn is_up_to_date<P: AnyLedger>(model: &Model<P>, view: &View) -> bool {
-    let Clients { transfers, reads } = model.application();
-    let (Some((_, account)), Some(done)) = (reads, &view.reads) else {
+/// Whether each read reflects the transfers that were acknowledged before the read began. Other
+/// transfers can only raise that account's balance, so a lower bound suffices.
+fn is_up_to_date(transfers: &[Vec<Change>], history: &History) -> bool {
+    let (Some(before), Some(balance)) = (&history.before_read, history.least_balance) else {
         return true;
     };
-    let changes = (0..)
-        .zip(transfers)
-        .filter(|(ticket, _)| done.contains(ticket));
-    let changes = changes.flat_map(|(_, changes)| changes);
-    let changes = changes.filter(|change| change.account == *account);
-    let least: Amount = changes.map(|change| change.by).sum();
-    let mut balances = view.balances.iter();
-    balances.all(|balance| *balance >= least)
+    let changes = before
+        .iter()
+        .flat_map(|ticket| &transfers[*ticket as usize]);
+    let credits = changes.filter(|change| change.account == READ_ACCOUNT);
+    balance >= credits.map(|change| change.by).sum()
 }

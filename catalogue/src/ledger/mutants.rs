@@ -1,12 +1,12 @@
 //! Mutants of the ledger. Each must violate a given property in a given instance. See also
 //! [`crate::two_phase_commit::mutants`] and [`crate::three_phase_commit::mutants`].
 
+use crate::mutant::Bug;
 use quorate::ledger::{Ledger, Message, Output, Record};
 use quorate::protocol::{Effect, Protocol};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
-use quorate_system::mutant::Bug;
 
-use super::{AGREEMENT, ATOMIC, HAS_WORK, UNLOCKS, UP_TO_DATE};
+use super::names::{AGREEMENT, ATOMIC, HAS_WORK, UNLOCKS, UP_TO_DATE};
 use crate::mutant;
 
 /// A mutant of the ledger that uses two-phase commit.
@@ -77,7 +77,7 @@ fn omits_a_shard(_: &State, _: &State, mut effects: Effects) -> Effects {
 pub const MUTANTS: &[Mutant] = &[
     mutant::named("work-not-written")
         .summary("a shard does not log its pending changes")
-        .violates(ATOMIC, "default")
+        .violates(HAS_WORK, "default")
         .bug(Bug::Effects(without_work)),
     mutant::named("applied-not-written")
         .summary("a shard does not log that it applied a transfer")
@@ -89,7 +89,7 @@ pub const MUTANTS: &[Mutant] = &[
         .bug(Bug::Effects(tells_what_is_in_doubt)),
     mutant::named("told-before-decided")
         .summary("a client is answered before the decision is durable")
-        .violates(ATOMIC, "buffered")
+        .violates(ATOMIC, "default")
         .bug(Bug::Effects(tells_early)),
     mutant::named("abandons-while-voting")
         .summary("the coordinator sends Abandon after it requests a commit")
@@ -97,10 +97,10 @@ pub const MUTANTS: &[Mutant] = &[
         .bug(Bug::Effects(abandons_while_voting)),
     mutant::named("commit-record-omits-shard")
         .summary("the commit record omits one shard of the transaction")
-        .violates(AGREEMENT, "default")
+        .violates(HAS_WORK, "default")
         .bug(Bug::Effects(omits_a_shard)),
     mutant::named("never-times-out")
         .summary("no timer is set, so a lost message leaves an account locked")
-        .violates(UNLOCKS, "unlocks")
+        .violates(UNLOCKS, "default")
         .bug(Bug::Forgotten(|_| true)),
 ];

@@ -1,13 +1,14 @@
 //! The parameters of a ledger's model, and its named instances.
 
 use clap::{ArgAction, Args, ValueEnum};
-use quorate_system::framework::Framework;
-use quorate_system::{Environment, Timers};
+use quorate_actors::faults::{Disks, LostWrites, parse_disks};
 use serde::Serialize;
 
+use super::names::{AGREEMENT, AGREEMENT_ERRING, ATOMIC, ATOMIC_ERRING};
 use crate::instances::Instances;
-use crate::refinable::{Refinement, Settles};
+use crate::refinable::Refinement;
 use crate::refusal::refuse;
+use crate::replication::scenario::Timers;
 
 /// The number of shards. Each holds one of the two accounts.
 pub(crate) const SHARDS: usize = 2;
@@ -35,31 +36,39 @@ pub struct Parameters {
     /// Add a client that reads a balance
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub reads: bool,
-    #[serde(flatten)]
-    /// The environment's assumptions.
-    #[command(flatten)]
-    pub environment: Environment,
+    /// Begin the second transfer after a restart of the coordinator
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub successive: bool,
+    /// Let processes crash and restart
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub restarts: bool,
+    /// Let a crash lose the writes that are not synced yet
+    #[arg(long, value_name = "WHICH", value_parser = parse_disks())]
+    #[serde(serialize_with = "crate::actors::serialize_disks")]
+    pub lost_writes: Disks,
+    /// When timers fire
+    #[arg(long, value_enum)]
+    pub timers: Timers,
     #[serde(flatten)]
     #[command(flatten)]
     pub refinement: Refinement,
-    #[serde(flatten)]
-    #[command(flatten)]
-    pub settles: Settles,
     /// Let only one shard take part in the second transfer
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub subsets: bool,
 }
 
 impl Default for Parameters {
-    /// Runs one transfer with two-phase commit, on an asynchronous network without crashes.
+    /// Runs one transfer with two-phase commit, on an asynchronous network with restarts.
     fn default() -> Self {
         Self {
             commitment: Commitment::TwoPhaseCommit,
             transfers: 1,
             reads: false,
-            environment: Environment::default(),
+            successive: false,
+            restarts: true,
+            lost_writes: Some(LostWrites::Lazy),
+            timers: Timers::Asynchronous,
             refinement: Refinement::default(),
-            settles: Settles::default(),
             subsets: false,
         }
     }
@@ -78,7 +87,9 @@ impl Parameters {
                 self.transfers
             ));
         }
-        self.environment.validate(1 + SHARDS)?;
+        if self.successive && (self.transfers < 2 || !self.restarts) {
+            refuse!("--successive needs --transfers 2 and --restarts true");
+        }
         if self.subsets && self.transfers < 2 {
             refuse!("--subsets needs --transfers 2");
         }
@@ -86,30 +97,25 @@ impl Parameters {
             let reason = "three-phase commit has no abstract protocol";
             refuse!("--refinement needs --commitment two-phase-commit: {reason}");
         }
-        self.settles
-            .validate(Framework::System, &self.environment, &self.refinement, &[])
+        let has_extras = self.reads || self.successive || self.lost_writes.is_some();
+        if self.refinement.refinement && has_extras {
+            refuse!("--refinement needs --reads false, --successive false and --lost-writes none");
+        }
+        Ok(())
     }
 
     /// Whether transfers are expected to be atomic. Three-phase commit is atomic only if a running
     /// process is never suspected of having crashed.
     pub(crate) fn is_atomic(&self) -> bool {
-        let Environment {
-            timers, partitions, ..
-        } = self.environment;
-        let errs = match timers {
-            Timers::Asynchronous => true,
-            Timers::Accurate => partitions > 0,
-            Timers::CampaignsAsynchronous | Timers::Never => false,
-        };
-        self.commitment == Commitment::TwoPhaseCommit || !errs
+        self.commitment == Commitment::TwoPhaseCommit || self.timers == Timers::Accurate
     }
 
-    /// Whether a failure, a timeout or a conflict can abort a transfer.
-    pub(crate) fn may_abort(&self) -> bool {
-        let Environment {
-            timers, crashes, ..
-        } = self.environment;
-        self.transfers > 1 || crashes > 0 || timers == Timers::Asynchronous
+    /// The names of the two properties of atomicity. If a violation is expected, they state its cause.
+    pub(crate) fn atomicity(&self) -> [&'static str; 2] {
+        match self.is_atomic() {
+            true => [ATOMIC, AGREEMENT],
+            false => [ATOMIC_ERRING, AGREEMENT_ERRING],
+        }
     }
 }
 

@@ -25,7 +25,7 @@ type Effects = Vec<Effect<Protocol>>;
 /// A mutant of Raft.
 pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, Protocol>;
 /// The bug that a mutant injects.
-pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Protocol>;
+pub type Bug = crate::mutant::Bug<&'static dyn Rules, Protocol>;
 
 fn is_majority(voters: ProcessSet, purpose: Purpose, servers: ProcessSet) -> bool {
     Published.has_quorum(Membership::new(voters), purpose, servers)

@@ -50,8 +50,8 @@ impl Family for MultiPaxosEntry {
 
     instances_and_mutants!();
 
-    fn fixed_instance() -> Option<FixedInstance> {
-        actors::instance(Self::NAME)
+    fn fixed_instances() -> Vec<FixedInstance> {
+        actors::instances(Self::NAME)
     }
 
     fn liveness_assumptions(_: &Parameters) -> Vec<String> {

@@ -26,7 +26,7 @@ use crate::mutant::{self, constant_rule, not_forced, rule, sent_message};
 
 type Protocol = MultiPaxos<Register, &'static dyn Rules>;
 type Mutant = mutant::Mutant<&'static dyn Rules, Protocol>;
-type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Protocol>;
+type Bug = crate::mutant::Bug<&'static dyn Rules, Protocol>;
 type Effects = Vec<Effect<Protocol>>;
 
 /// Bug: an acceptor that has compacted the requested slots reports that it has no votes.

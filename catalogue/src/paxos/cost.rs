@@ -1,18 +1,15 @@
 //! Measures the cost of choosing one value in the Paxos model.
 
-use quorate::paxos::{Progress, State};
-use quorate_system::SystemState;
-use quorate_system::cost::{CostReport, Counted, cost};
+use quorate::paxos::{Learner, Paxos, Progress, Quorums, Request, State};
+use quorate::protocol::ProcessId;
 
-use super::application::Clients;
-use super::clients;
-use super::mutants::{MutatedPaxos, unmutated};
-use super::parameters::Parameters;
+use crate::cost::{CostReport, Counted, cost};
+use crate::lockstep::Lockstep;
 
 /// The number of acceptors in the cost reports.
 pub const ACCEPTORS: u16 = 3;
 
-type Decree = SystemState<MutatedPaxos, Clients>;
+type Decree<'a> = Lockstep<'a, Paxos<char>>;
 
 /// Measures the cost of choosing a value with one proposer, one learner and majority quorums.
 ///
@@ -22,51 +19,37 @@ type Decree = SystemState<MutatedPaxos, Clients>;
 /// The second report is also the cost per value in Multi-Paxos, where a leader runs phase 1 only
 /// once for all future values (Lamport 2001, §3).
 pub fn costs(model: &'static str, acceptors: u16) -> Vec<CostReport> {
-    let parameters = Parameters {
-        proposers: 1,
-        acceptors,
-        forgets_spent: false,
-        ..Parameters::default()
+    let quorums = Quorums::majorities(acceptors.into()).expect("there is an acceptor");
+    let paxos = Paxos::new(1, 1, quorums).expect("there is a proposer");
+    let report = |run, begins| {
+        let counted = Counted {
+            requests: vec![(ProcessId(0), Request::Propose('A'))],
+            begins,
+            ends: learner_knows,
+            // The proposer and the learner are co-located with the first acceptor.
+            node: |paxos, process| paxos.acceptors().position(|it| it == process).unwrap_or(0),
+        };
+        CostReport {
+            model,
+            processes: format!("{acceptors} acceptors"),
+            run,
+            cost: cost(&paxos, counted),
+        }
     };
-    let in_two_phases = Counted {
-        asks: |_, _| true,
-        begins: |_: &Decree| true,
-        ends: learner_knows,
-        // The proposer and the learner are co-located with the first acceptor.
-        node: |protocol, process| {
-            let mut acceptors = protocol.protocol.acceptors();
-            acceptors
-                .position(|acceptor| acceptor == process)
-                .unwrap_or(0)
-        },
-    };
-    let holding_promises = Counted {
-        begins: has_promises,
-        ..in_two_phases
-    };
-    let runs = [
-        ("decides in two phases", in_two_phases),
-        ("decides, its leader holds promises", holding_promises),
-    ];
-    let reports = runs.into_iter().map(|(run, counted)| CostReport {
-        model,
-        processes: format!("{acceptors} acceptors"),
-        run,
-        cost: cost(unmutated(&parameters), clients(&parameters), &counted),
-    });
-    reports.collect()
+    vec![
+        report("decides in two phases", |_| true),
+        report("decides, its leader holds promises", has_promises),
+    ]
 }
 
 /// Whether a quorum has promised, so that the proposer is in phase 2.
-fn has_promises(state: &Decree) -> bool {
-    state.live().any(|(_, knows)| match knows {
+fn has_promises(run: &Decree<'_>) -> bool {
+    run.states.iter().any(|state| match state {
         State::Proposer(proposer) => matches!(proposer.progress, Progress::Accepting { .. }),
         State::Acceptor(_) | State::Learner(_) => false,
     })
 }
 
-/// Whether the learner, which is the last process, has output the chosen value.
-fn learner_knows(state: &Decree) -> bool {
-    let mut told = state.view.chosen.iter();
-    told.any(|(process, _)| process.index() + 1 == state.processes.len())
+fn learner_knows(run: &Decree<'_>) -> bool {
+    matches!(run.states.last(), Some(State::Learner(Learner::Learned(_))))
 }

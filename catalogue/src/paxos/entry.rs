@@ -7,7 +7,6 @@ use quorate_checker::explorer::About;
 use quorate_checker::features::Features;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_checker::report::{AddedTable, Report};
-use quorate_system::cost;
 use quorate_system::entry::{in_actor_system, in_quotient, in_system_or_orbits};
 use quorate_system::framework::Framework;
 use quorate_system::refinement::refine;
@@ -25,6 +24,7 @@ use super::properties::{AGREEMENT, CHOSEN_ONCE, PROMISES_GROW, VALIDITY};
 use super::{bounded_liveness, liveness, model, promises, properties, settling, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants, moved};
 use crate::actors;
+use crate::cost;
 use crate::entry::{features, find, instances_and_mutants, liveness_choices};
 use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, TERMS, Titles, count};
 use crate::refinable::settles::symmetric_choices;
@@ -54,8 +54,8 @@ impl Family for PaxosEntry {
 
     instances_and_mutants!();
 
-    fn fixed_instance() -> Option<FixedInstance> {
-        actors::instance(Self::NAME)
+    fn fixed_instances() -> Vec<FixedInstance> {
+        actors::instances(Self::NAME)
     }
 
     fn actor_mutants() -> Vec<ActorMutant> {

@@ -16,7 +16,7 @@ pub mod entry;
 pub(crate) mod letters;
 pub mod liveness;
 pub mod mutants;
-mod other_ballots;
+pub(crate) mod other_ballots;
 pub mod parameters;
 mod promises;
 pub mod properties;

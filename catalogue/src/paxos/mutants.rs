@@ -22,7 +22,7 @@ pub fn unmutated(parameters: &Parameters) -> MutatedPaxos {
 /// A mutant of Paxos.
 pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, Paxos<Value, &'static dyn Rules>>;
 /// The bug that a mutant injects.
-pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Paxos<Value, &'static dyn Rules>>;
+pub type Bug = crate::mutant::Bug<&'static dyn Rules, Paxos<Value, &'static dyn Rules>>;
 
 impl Mutant {
     /// Builds the protocol with this mutant's bug.

@@ -51,9 +51,9 @@ pub fn with_other_ballots(
     renamed.unique().collect()
 }
 
-pub(super) type Rename<'a> = &'a mut dyn FnMut(Ballot) -> Ballot;
+pub(crate) type Rename<'a> = &'a mut dyn FnMut(Ballot) -> Ballot;
 
-fn renamed_vote(vote: &Vote<Value>, rename: Rename<'_>) -> Vote<Value> {
+fn renamed_vote<V: Copy>(vote: &Vote<V>, rename: Rename<'_>) -> Vote<V> {
     let (ballot, value) = *vote;
     (rename(ballot), value)
 }
@@ -80,7 +80,7 @@ pub(super) fn renamed_process<P: Like<Paxos<Value>>>(
     }
 }
 
-fn renamed_state(knows: &State<Value>, rename: Rename<'_>) -> State<Value> {
+pub(crate) fn renamed_state<V: Copy>(knows: &State<V>, rename: Rename<'_>) -> State<V> {
     match knows {
         State::Proposer(Proposer { campaign, progress }) => State::Proposer(Proposer {
             campaign: campaign.as_ref().map(|vote| renamed_vote(vote, rename)),
@@ -110,7 +110,7 @@ fn renamed_state(knows: &State<Value>, rename: Rename<'_>) -> State<Value> {
     }
 }
 
-fn renamed_durable(durable: &Durable<Value>, rename: Rename<'_>) -> Durable<Value> {
+pub(crate) fn renamed_durable<V: Copy>(durable: &Durable<V>, rename: Rename<'_>) -> Durable<V> {
     Durable {
         campaign: (durable.campaign.as_ref()).map(|vote| renamed_vote(vote, rename)),
         promised: durable.promised.map(&mut *rename),
@@ -128,7 +128,7 @@ fn renamed_record(record: &Record<Value>, rename: Rename<'_>) -> Record<Value> {
     record
 }
 
-pub(super) fn renamed_message(message: &Message<Value>, rename: Rename<'_>) -> Message<Value> {
+pub(crate) fn renamed_message<V: Copy>(message: &Message<V>, rename: Rename<'_>) -> Message<V> {
     let mut message = message.clone();
     match &mut message {
         Message::Prepare { ballot }

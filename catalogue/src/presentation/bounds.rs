@@ -65,6 +65,21 @@ impl<'a> Sizes<'a> {
         self
     }
 
+    /// Completes the text of a Stateright model, whose reports list the other assumptions.
+    pub fn only(self) -> Bounds {
+        Bounds {
+            brief: self.brief.join(", "),
+            full: self.full.join(", "),
+        }
+    }
+
+    /// Adds `text` to both descriptions if `parameter` has this value.
+    pub fn main_when(self, parameter: &str, value: impl Into<Value>, text: &str) -> Self {
+        let applies = self.parameters[parameter] == value.into();
+        let text = applies.then(|| text.to_owned());
+        self.briefly(text.clone()).note(text)
+    }
+
     /// Completes the text by describing the faults, the network, the disks and the timers.
     pub fn bounds(mut self) -> Bounds {
         let parameters = self.parameters;

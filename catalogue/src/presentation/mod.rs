@@ -71,13 +71,35 @@ pub(crate) fn new<M: Described>(
     let mut groups = [&SHARED[..], flags].concat();
     groups.sort_by_key(|(group, _)| *group);
     let mut presentation = Presentation::default();
-    (presentation.titles, presentation.reasons) = titles.texts();
+    (presentation.titles, presentation.reasons) = titles.texts(quorate_system::TITLES);
     presentation.parameter_groups = groups.iter().map(|it| (it.0.heading(), it.1)).collect();
     presentation.headline_instances = instances.split_whitespace().collect();
     presentation.bounds = |parameters| M::bounds(parameters).full;
     presentation.largest_bounds = Some(|all| all.iter().map(|it| M::bounds(it).brief).join("; "));
     presentation.free_play = Some(M::free_play);
     presentation
+}
+
+/// Like [`new`], for a Stateright model. `flags` lists all its flags.
+pub(crate) fn of_actors<M: HasBounds>(
+    titles: &'static Titles,
+    flags: &[(Group, &'static str)],
+    instances: &'static str,
+) -> Presentation {
+    let groups = flags.iter().sorted_by_key(|(group, _)| *group);
+    let mut presentation = Presentation::default();
+    (presentation.titles, presentation.reasons) = titles.texts("");
+    presentation.parameter_groups = groups.map(|it| (it.0.heading(), it.1)).collect();
+    presentation.headline_instances = instances.split_whitespace().collect();
+    presentation.bounds = |parameters| M::bounds(parameters).full;
+    presentation.largest_bounds = Some(|all| all.iter().map(|it| M::bounds(it).brief).join("; "));
+    presentation
+}
+
+/// Describes the instances of a Stateright model, given their parameters as JSON.
+pub(crate) trait HasBounds {
+    /// The bounds of an instance, in words.
+    fn bounds(parameters: &Value) -> Bounds;
 }
 
 /// The summary line for the refinement check.

@@ -80,11 +80,11 @@ impl Titles {
     }
 
     /// Formats the titles and the reasons as `Presentation` expects them: each name on one line,
-    /// and its text indented on the next.
-    pub(super) fn texts(&self) -> (&str, &str) {
+    /// and its text indented on the next. `shared` has further titles in that format.
+    pub(super) fn texts(&self, shared: &str) -> (&str, &str) {
         let (titles, reasons) = self.texts.get_or_init(|| {
             let all = || self.lists.iter().copied().flatten().unique_by(|it| it.name);
-            let (mut titles, mut reasons) = (quorate_system::TITLES.to_owned(), String::new());
+            let (mut titles, mut reasons) = (shared.to_owned(), String::new());
             for Title { name, title, .. } in all() {
                 let capitalised = || name[..1].to_uppercase() + &name[1..];
                 let title = title.map_or_else(capitalised, str::to_owned);

@@ -89,8 +89,8 @@ impl Family for RaftEntry {
 
     instances_and_mutants!();
 
-    fn fixed_instance() -> Option<FixedInstance> {
-        actors::instance(Self::NAME)
+    fn fixed_instances() -> Vec<FixedInstance> {
+        actors::instances(Self::NAME)
     }
 
     fn actor_mutants() -> Vec<ActorMutant> {

@@ -14,7 +14,6 @@ mod abstraction;
 pub mod application;
 pub(crate) mod batches;
 pub mod bounded_liveness;
-pub(crate) mod cut;
 mod election_timer;
 pub mod entry;
 pub mod events;

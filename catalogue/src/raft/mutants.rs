@@ -35,7 +35,7 @@ pub fn unmutated(parameters: &Parameters) -> MutatedRaft {
 /// A mutant of Raft.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Raft<Register, &'static dyn Rules>>;
 /// The bug that a mutant injects.
-pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Raft<Register, &'static dyn Rules>>;
+pub type Bug = crate::mutant::Bug<&'static dyn Rules, Raft<Register, &'static dyn Rules>>;
 
 impl Mutant {
     /// Builds the protocol with this mutant's bug.
@@ -529,7 +529,7 @@ pub const MUTANTS: &[Mutant] = &[
         )),
     mutant::named("votes-in-odd-terms")
         .summary("a server votes only in odd terms")
-        .violates(SAME_STEPS, "split-votes")
+        .violates(SAME_STEPS, "endless-elections")
         .bug(rule!(
             fn may_vote(
                 &self,

@@ -46,9 +46,6 @@ pub trait HaveTerms<P: Protocol> {
 
     /// Returns a copy of `process`, with `rename` applied to its term numbers.
     fn renamed_process(process: &Process<P>, rename: Rename<'_>) -> Process<P>;
-
-    /// Returns a copy of `message`, with `rename` applied to its term numbers.
-    fn renamed_message(message: &P::Message, rename: Rename<'_>) -> P::Message;
 }
 
 /// Implements `HaveTerms` for Raft servers.
@@ -78,10 +75,6 @@ impl<P: Like<Raft<Register>>> HaveTerms<P> for Servers {
             driver,
             durable: renamed(&process.durable, rename),
         }
-    }
-
-    fn renamed_message(message: &Message<Register>, rename: Rename<'_>) -> Message<Register> {
-        renamed(message, rename)
     }
 }
 

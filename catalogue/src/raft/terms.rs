@@ -12,12 +12,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::protocol::Protocol;
 use quorate::raft::Term;
 use quorate_system::renumbering::{Faults, Numbering, Renaming};
-use quorate_system::{
-    Application, Envelope, Interned, InternedProcess, Number, Process, System, SystemState,
-};
+use quorate_system::{Number, Process, SystemState};
 
 use super::Model;
 use super::application::Clients;
@@ -112,28 +109,6 @@ pub(super) struct Terms {
 }
 
 impl Terms {
-    /// Records a server's current term and all other terms in its state.
-    pub fn note_process<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
-        &mut self,
-        system: &System<P, A>,
-        process: InternedProcess<P>,
-    ) {
-        self.current.extend(T::current(&process));
-        self.note(&system.numbers_in_process(process, |process| {
-            listed(|note| T::renamed_process(process, note))
-        }));
-    }
-
-    pub fn note_message<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
-        &mut self,
-        system: &System<P, A>,
-        envelope: Interned<Envelope<P::Message>>,
-    ) {
-        self.note(&system.numbers_in_message(envelope, |message| {
-            listed(|note| T::renamed_message(message, note))
-        }));
-    }
-
     fn note(&mut self, terms: &[Number]) {
         for &(term, kind) in terms {
             self.all.insert(term);

@@ -1,13 +1,18 @@
 //! The parameters of a model of registers, and its named instances.
 
 use clap::{ArgAction, Args};
+use quorate::consistency::Consistency;
+use quorate::protocol::ProcessId;
 use quorate::registers::Registers;
-use quorate_system::{Environment, PROCESSES_MAX};
+use quorate_actors::faults::{Disks, LostWrites, parse_disks};
 use serde::Serialize;
 
 use crate::instances::Instances;
 use crate::register::Value;
 use crate::replication::Key;
+use crate::replication::promise::Promise;
+use crate::replication::scenario::Scenario;
+use crate::replication::workload::{Action, Client, Workload};
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
@@ -21,7 +26,7 @@ pub struct Parameters {
     /// Number of clients that read, each at its own node
     #[arg(long, value_name = "COUNT")]
     pub readers: u8,
-    /// Let a writer retry at a second node while it has no response
+    /// Let the first write also be requested at a second node, as by a retry
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub asks_again: bool,
     /// Maximum number of ballots per proposer
@@ -30,20 +35,17 @@ pub struct Parameters {
     /// Let nodes send each other decisions, instead of learning only from acceptances
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub decisions: bool,
-    /// Let a read that times out propose the value that it has found
+    /// Let nodes crash and restart any number of times
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
-    pub reads_again: bool,
-    /// Remove obsolete messages, which cannot change any state
-    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
-    pub forgets_spent: bool,
-    #[serde(flatten)]
-    /// The assumptions about the network, crashes, disks and timers.
-    #[command(flatten)]
-    pub environment: Environment,
+    pub restarts: bool,
+    /// Let a crash lose the writes that are not synced yet
+    #[arg(long, value_name = "WHICH", value_parser = parse_disks())]
+    #[serde(serialize_with = "crate::actors::serialize_disks")]
+    pub lost_writes: Disks,
 }
 
 impl Default for Parameters {
-    /// 3 nodes, 2 writers and one ballot per proposer, in an asynchronous network without crashes.
+    /// 3 nodes, 2 writers and one ballot per proposer, with restarts.
     fn default() -> Self {
         Self {
             nodes: 3,
@@ -52,9 +54,8 @@ impl Default for Parameters {
             asks_again: false,
             rounds: 1,
             decisions: false,
-            reads_again: true,
-            forgets_spent: true,
-            environment: Environment::default(),
+            restarts: true,
+            lost_writes: Some(LostWrites::Lazy),
         }
     }
 }
@@ -68,12 +69,6 @@ impl Parameters {
     pub(crate) fn validate(&self) -> Result<(), String> {
         if self.nodes == 0 {
             return Err("--nodes must be at least 1".into());
-        }
-        if self.nodes > PROCESSES_MAX {
-            return Err(format!(
-                "--nodes {} is too large: give at most {}",
-                self.nodes, PROCESSES_MAX
-            ));
         }
         Registers::<Key, Value>::new(self.nodes.into()).map_err(|error| error.to_string())?;
         let clients = u32::from(self.writers) + u32::from(self.readers);
@@ -91,7 +86,28 @@ impl Parameters {
         if self.rounds == 0 {
             return Err("--rounds must be at least 1".into());
         }
-        self.environment.validate(self.nodes.into())
+        Ok(())
+    }
+
+    /// Client `i` contacts node `i`, and the writers have the lowest numbers.
+    pub(super) fn scenario(&self) -> Scenario {
+        let mut actions = Vec::from_iter((1..=self.writers).map(Action::Write));
+        actions.extend(vec![Action::Read; self.readers.into()]);
+        if self.asks_again {
+            actions.push(Action::Write(1));
+        }
+        let clients = (0..).zip(actions).map(|(node, action)| Client {
+            process: ProcessId(node),
+            operations: vec![('x', action)],
+        });
+        Scenario {
+            clients: vec![Workload(clients.collect())],
+            keeps: vec![Promise::Consistency(Consistency::Linearizable)],
+            terms: self.rounds,
+            restarts: self.restarts,
+            lost_writes: self.lost_writes,
+            ..Scenario::default()
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Computes the *atlas*, a table of the guarantees that each replicated object gives in each
 //! environment.
 
+use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
@@ -18,8 +19,8 @@ use quorate_checker::svg::{Attribute, Svg};
 use quorate_checker::tell;
 
 use super::atlas_table::{
-    self, ASYNCHRONOUS, CUT, Checked, ENVIRONMENTS, LOCAL_READS, OBJECTS, Surroundings, is_kept,
-    property, steps, title,
+    self, CUT, Checked, ENVIRONMENTS, OBJECTS, Surroundings, UNRELIABLE, is_kept, property, steps,
+    title,
 };
 use super::delays::Delays;
 use super::entry::AnyReplication;
@@ -30,6 +31,8 @@ use super::protocols::{
 
 /// One replicated object in the atlas, which is the table of consistency guarantees.
 pub struct Row {
+    /// The object's name for `cap --object`.
+    pub short_name: &'static str,
     /// The object's name in JSON.
     pub name: &'static str,
     /// The model that checks this replicated object.
@@ -59,12 +62,13 @@ pub(crate) static WAYS: [&dyn AnyReplication; 7] = [
 
 /// The rows of the atlas.
 pub static ROWS: LazyLock<[Row; OBJECTS.len()]> = LazyLock::new(|| {
-    OBJECTS.map(|(name, _, model, instance)| {
-        let found = WAYS.into_iter().find(|it| it.name() == model);
+    OBJECTS.map(|object| {
+        let found = WAYS.into_iter().find(|it| it.name() == object.model);
         Row {
-            name,
+            short_name: object.short_name,
+            name: object.name,
             model: found.expect("each row names a model"),
-            instance,
+            instance: object.instance,
         }
     })
 });
@@ -134,7 +138,10 @@ impl AddedCommand for AtlasCommand {
             }
             let table = AddedTable {
                 heading: environment.heading.to_owned(),
-                ..table(environment.name.to_owned(), named(&reports))
+                ..table(
+                    environment.name.to_owned(),
+                    rows(environment).into_iter().zip(&reports),
+                )
             };
             match format {
                 Format::Table => tables(std::slice::from_ref(&table)),
@@ -152,7 +159,7 @@ impl AddedCommand for AtlasCommand {
         write("markdown", &|| {
             markdown(atlas.iter().map(|(table, _)| table))
         })?;
-        write("svg", &|| svg(&atlas[ASYNCHRONOUS].1, &atlas[CUT].1))?;
+        write("svg", &|| svg(&atlas[UNRELIABLE].1, &atlas[CUT].1))?;
         Ok(match atlas.iter().all(|(table, _)| table.is_complete) {
             true => Outcome::AsExpected,
             false => Outcome::NotExhausted,
@@ -160,16 +167,23 @@ impl AddedCommand for AtlasCommand {
     }
 }
 
-fn named(reports: &[Report]) -> impl Iterator<Item = (&'static Row, &Report)> {
-    ROWS.iter().zip(reports)
+fn rows(environment: &Surroundings) -> Vec<&'static Row> {
+    let is_checked = |row: &&Row| environment.only.is_none_or(|it| it == row.model.name());
+    ROWS.iter().filter(is_checked).collect()
 }
 
-/// Checks each replicated object in `ROWS` under `environment`. Runs one check per core at a time.
+/// Checks each replicated object of `environment`. Runs one check per core at a time.
 fn check_all(environment: &Surroundings) -> Result<Vec<Report>, UsageError> {
-    let cores = available_parallelism().map_or(1, usize::from);
+    let (rows, cores) = (
+        rows(environment),
+        available_parallelism().map_or(1, usize::from),
+    );
     let mut reports = Vec::new();
-    let check = |index: usize| ROWS[index].check(environment);
-    lanes::in_order(ROWS.len(), cores, check, |report| {
+    let check = |index: usize| match environment.partitions {
+        true => rows[index].check_partitions(environment.flags),
+        false => rows[index].check(environment.flags),
+    };
+    lanes::in_order(rows.len(), cores, check, |report| {
         reports.push(report);
         ControlFlow::Continue(())
     });
@@ -179,22 +193,43 @@ fn check_all(environment: &Surroundings) -> Result<Vec<Report>, UsageError> {
 impl Row {
     /// The latency of the object's operations, in message delays.
     pub fn delays(&self) -> Delays {
-        let delays = self.model.delays(self.instance);
-        delays.expect("each row has an instance")
+        let object = self.model.object(self.instance, None);
+        object.expect("each row has an instance").delays()
     }
 
-    fn check(&self, environment: &Surroundings) -> Result<Report, UsageError> {
-        let bounds = match self.model.name() {
-            LogBased::NAME => environment.of_logs,
-            WriteOnce::NAME => environment.of_decrees,
-            _ => "",
+    /// Checks one partition after the other, and returns the report with the most violations.
+    fn check_partitions(&self, flags: &str) -> Result<Report, UsageError> {
+        let processes = self.model.object(self.instance, None)?.processes();
+        // A network that loses messages can imitate any partition until it stabilises, so only
+        // liveness then depends on the partition. Raft has too many states on such a network.
+        let (timers, dependent) = match self.model.name() {
+            LogBased::NAME => ("accurate", Promise::all().collect()),
+            _ => (
+                "asynchronous",
+                vec![Promise::Available, Promise::Convergent],
+            ),
         };
-        let clients = match self.instance {
-            LOCAL_READS => environment.of_local_reads,
-            _ => "",
+        let kept = |report: &Report| {
+            let kept = dependent.iter().filter(|it| is_kept(report, **it));
+            kept.map(|it| it.name()).collect::<BTreeSet<_>>()
         };
-        let flags = format!("{} {bounds} {clients}", environment.flags);
-        let flags = parsed_flags(self.model, &flags)?;
+        let mut reports = Vec::new();
+        // The other side has the last process, so that no partition occurs twice.
+        for side in (0..processes - 1).powerset().skip(1) {
+            let side = side.iter().format(",");
+            let report = self.check(&format!("{flags} --timers {timers} --partition {side}"))?;
+            if !report.exhausted || kept(&report).is_empty() {
+                return Ok(report);
+            }
+            reports.push(report);
+        }
+        let is_worst = |one: &Report| reports.iter().all(|it| kept(one).is_subset(&kept(it)));
+        let worst = reports.iter().position(is_worst);
+        Ok(reports.swap_remove(worst.expect("one partition shows all that an object gives up")))
+    }
+
+    fn check(&self, flags: &str) -> Result<Report, UsageError> {
+        let flags = parsed_flags(self.model, flags)?;
         let options = Settings {
             threads: 1,
             ..Settings::default()
@@ -206,7 +241,7 @@ impl Row {
 const PREFACE: &str = "\
 # The atlas of consistency
 
-The atlas shows which guarantees each replicated object gives its clients in four environments. Every verdict comes from
+The atlas shows which guarantees each replicated object gives its clients in three environments. Every verdict comes from
 an exhaustive search. [Consistency](consistency.md) discusses the results.
 
 ```sh
@@ -216,7 +251,7 @@ cargo catalogue --format json list primary-backup  # prints a model's instances 
 cargo catalogue lattice                            # shows which consistency model implies which
 ```
 
-![Verdicts in an asynchronous network](atlas.svg)
+![Verdicts in an unreliable network](atlas.svg)
 
 Blue means that the property holds, red that it is violated, and grey that it was not checked. A number in a red cell,
 or in brackets in a table, is the length of a shortest counterexample.
@@ -232,14 +267,14 @@ or in brackets in a table, is the length of a shortest counterexample.
 | converges | The replicas eventually become equal and stay equal. |
 | always equal | The replicas are equal in every state. |
 | delays | The message delays of a write and of a read, without faults or contention, at the slowest process. |
-| states | The number of reachable states. |
+| states | The number of states that the search has kept. |
 
 * An asterisk marks a session guarantee with one order of writes for all sessions (`-in-one-order`).
 * *Immediate* means available without waiting for another process or for a disk.
 * Counters, sets and write-once registers are checked against six consistency models. The others are defined only for
   read/write registers.
-* For Raft and Paxos, availability and convergence are checked only with accurate timeouts. Otherwise elections may fail
-  forever (`cargo catalogue check raft --instance split-votes`, `cargo catalogue check paxos --instance duel`).
+* Without hinted handoff, the quorum registers never resend a version to the replicas outside its quorum. A node of the
+  write-once registers may likewise miss the decision. Both therefore converge only if no message is lost.
 * Convergence implies eventual agreement. It also implies eventual delivery: the process that accepts a write stores it,
   so the replicas become equal only if the others receive that write or a later one.
 * Writes-follow-reads and monotonic-writes are each very weak for registers, because a read reveals only one of the
@@ -250,16 +285,17 @@ or in brackets in a table, is the length of a shortest counterexample.
 
 * A workload has 2 to 8 operations on at most 3 objects. Each client stays at one process.
 * There are 2 or 3 replicas, or a primary and a backup. Five quorum rows also have a client without a local replica.
-* No process crashes. Other instances of the models cover crashes and permanent message loss.
-* No process or oracle sees across a partition, but both sides share one notion of time. An accurate timer waits for the
-  messages within each side, and the processes of both sides take turns to campaign.
-* Raft and Paxos have large state spaces, so they have smaller workloads and FIFO links without duplicates. In the
-  asynchronous environment, elections start at any time, but heartbeats and resends wait until all messages arrive.
-* Raft has one term, or two with a partition and two more after it heals. (`cargo catalogue cap` does not bound terms.)
-  With a healed partition, one client writes a register and another reads it. A link then holds one message, which a
-  newer message replaces. Local reads add a workload in which two clients each write one register and read the other.
-* Paxos has two rounds of ballots. With a healed partition it has four, and a link holds two messages. Either two
-  clients then write, or one writes and one reads.
+* In the unreliable network, timers fire at any moment until the system stabilises, and a partition that heals is one case
+  of its losses and delays. Availability and convergence are checked after stabilisation, with the timeouts of real nodes.
+* Processes restart any number of times in that network, unless the instance of the row has `--restarts false`. Other
+  instances then cover restarts with fewer clients. In the other two environments, no process crashes.
+* A permanent partition follows a period of an unreliable network. Only for Raft does it begin right after the first
+  election, with accurate timeouts. Its terms are then unbounded. A row shows the partition that violates the most.
+* The timely network lists only the object whose consistency depends on timing. The instances `reliable` of
+  `quorum-registers` and `timely` of `write-once` show that those objects converge in it.
+* Raft and Paxos have large state spaces, so either two clients write, or one writes and one reads. Local reads have two
+  other workloads. Before stabilisation, Raft has one term and Paxos one round, without heartbeats or retransmissions.
+  Afterwards their links are FIFO.
 ";
 
 /// The atlas as a page of Markdown.

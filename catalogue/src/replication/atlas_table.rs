@@ -13,144 +13,83 @@ use serde::Serialize;
 use super::delays::Delays;
 use super::promise::Promise;
 
-pub const LOCAL_READS: &str = "local-reads";
+/// A replicated object of the atlas.
+#[derive(Clone, Copy)]
+pub struct Listed {
+    /// The name for `cap --object`.
+    pub short_name: &'static str,
+    /// The name in JSON.
+    pub name: &'static str,
+    title: &'static str,
+    pub model: &'static str,
+    pub instance: &'static str,
+}
 
-/// The replicated objects to compare, as (JSON name, display title, model, instance).
-pub const OBJECTS: [(&str, &str, &str, &str); 22] = [
-    ("one copy", "single copy", "primary-backup", "one-copy"),
-    (
-        "primary and backup, synchronous",
-        "primary-backup, sync",
-        "primary-backup",
-        "default",
-    ),
-    (
-        "… synchronous, reads anywhere",
-        "primary-backup, sync, backup reads",
-        "primary-backup",
-        "reads-anywhere",
-    ),
-    (
-        "… asynchronous",
-        "primary-backup, async",
-        "primary-backup",
-        "asynchronous",
-    ),
-    (
-        "… asynchronous, reads anywhere",
-        "primary-backup, async, backup reads",
-        "primary-backup",
-        "asynchronous-reads-anywhere",
-    ),
-    (
-        "a centre, or a time-out (t-connected)",
-        "t-connected register",
-        "t-connected",
-        "default",
-    ),
-    (
-        "a log by consensus (Raft)",
-        "Raft log",
-        "log-based",
-        "default",
-    ),
-    (
-        "… reads of the process's own replica",
-        "Raft log, local reads",
-        "log-based",
-        LOCAL_READS,
-    ),
-    (
-        "written once, a decree each (Paxos)",
-        "write-once register (Paxos)",
-        "write-once",
-        "default",
-    ),
-    (
-        "quorums, two phases (ABD)",
-        "ABD",
-        "quorum-registers",
-        "default",
-    ),
-    (
-        "… one writer, without query phase",
-        "ABD, single writer",
-        "quorum-registers",
-        "one-writer",
-    ),
-    (
-        "… reads without write-back",
-        "ABD, no write-back",
-        "quorum-registers",
-        "no-write-back",
-    ),
-    (
-        "quorums, last writer wins",
-        "LWW quorums",
-        "quorum-registers",
-        "last-writer-wins",
-    ),
-    (
-        "… one writer",
-        "LWW quorums, single writer",
-        "quorum-registers",
-        "last-writer-wins-one-writer",
-    ),
-    (
-        "one replica of several, last writer wins",
-        "LWW, any one replica",
-        "quorum-registers",
-        "any-replica",
-    ),
-    (
-        "… each client at a replica of its own",
-        "LWW, local replica",
-        "quorum-registers",
-        "own-replica",
-    ),
-    (
-        "causal memory",
-        "causal memory",
-        "operation-based",
-        "memory",
-    ),
-    (
-        "… last writer wins",
-        "op-based LWW register",
-        "operation-based",
-        "register",
-    ),
-    (
-        "set by operation (OR-set)",
-        "op-based OR-set",
-        "operation-based",
-        "default",
-    ),
-    (
-        "register by state, last writer wins",
-        "state-based LWW register",
-        "state-based",
-        "register",
-    ),
-    (
-        "counter by state (PN-counter)",
-        "state-based PN-counter",
-        "state-based",
-        "counter",
-    ),
-    (
-        "set by state (OR-set)",
-        "state-based OR-set",
-        "state-based",
-        "default",
-    ),
+const fn listed([short_name, title, model, instance, name]: [&'static str; 5]) -> Listed {
+    Listed {
+        short_name,
+        name,
+        title,
+        model,
+        instance,
+    }
+}
+
+/// The objects to compare. Each has its short name, its title, its model, its instance and its name
+/// in JSON.
+#[rustfmt::skip]
+pub const OBJECTS: [Listed; 22] = [
+    listed(["single-copy", "single copy", "primary-backup", "one-copy",
+        "one copy"]),
+    listed(["primary-backup", "primary-backup, sync", "primary-backup", "default",
+        "primary and backup, synchronous"]),
+    listed(["backup-reads", "primary-backup, sync, backup reads", "primary-backup", "reads-anywhere",
+        "… synchronous, reads anywhere"]),
+    listed(["async-backup", "primary-backup, async", "primary-backup", "asynchronous",
+        "… asynchronous"]),
+    listed(["async-backup-reads", "primary-backup, async, backup reads", "primary-backup", "asynchronous-reads-anywhere",
+        "… asynchronous, reads anywhere"]),
+    listed(["t-connected", "t-connected register", "t-connected", "default",
+        "a centre, or a time-out (t-connected)"]),
+    listed(["raft", "Raft log", "log-based", "default",
+        "a log by consensus (Raft)"]),
+    listed(["raft-local-reads", "Raft log, local reads", "log-based", "local-reads",
+        "… reads of the process's own replica"]),
+    listed(["paxos", "write-once register (Paxos)", "write-once", "default",
+        "written once, a decree each (Paxos)"]),
+    listed(["abd", "ABD", "quorum-registers", "default",
+        "quorums, two phases (ABD)"]),
+    listed(["abd-single-writer", "ABD, single writer", "quorum-registers", "one-writer",
+        "… one writer, without query phase"]),
+    listed(["abd-no-write-back", "ABD, no write-back", "quorum-registers", "no-write-back",
+        "… reads without write-back"]),
+    listed(["lww-quorums", "LWW quorums", "quorum-registers", "last-writer-wins",
+        "quorums, last writer wins"]),
+    listed(["lww-single-writer", "LWW quorums, single writer", "quorum-registers", "last-writer-wins-one-writer",
+        "… one writer"]),
+    listed(["lww-any-replica", "LWW, any one replica", "quorum-registers", "any-replica",
+        "one replica of several, last writer wins"]),
+    listed(["lww-local-replica", "LWW, local replica", "quorum-registers", "own-replica",
+        "… each client at a replica of its own"]),
+    listed(["causal-memory", "causal memory", "operation-based", "memory",
+        "causal memory"]),
+    listed(["op-register", "op-based LWW register", "operation-based", "register",
+        "… last writer wins"]),
+    listed(["op-set", "op-based OR-set", "operation-based", "default",
+        "set by operation (OR-set)"]),
+    listed(["state-register", "state-based LWW register", "state-based", "register",
+        "register by state, last writer wins"]),
+    listed(["state-counter", "state-based PN-counter", "state-based", "counter",
+        "counter by state (PN-counter)"]),
+    listed(["state-set", "state-based OR-set", "state-based", "default",
+        "set by state (OR-set)"]),
 ];
 
 /// Looks up the display title for `name` in `OBJECTS`. Returns `name` itself if it is not listed
 /// there, as with the name of a mutant.
 pub fn title(name: &str) -> &str {
-    let object = OBJECTS.into_iter().find(|object| object.0 == name);
-    object.map_or(name, |object| object.1)
+    let object = OBJECTS.into_iter().find(|object| object.name == name);
+    object.map_or(name, |object| object.title)
 }
 
 /// An environment in which the replicated objects are checked: a set of network and timing
@@ -162,54 +101,40 @@ pub struct Surroundings {
     pub heading: &'static str,
     /// The flags that select the environment.
     pub flags: &'static str,
-    /// Extra flags for the objects built on a replicated log, to limit their large state spaces.
-    pub of_logs: &'static str,
-    /// An extra workload for the Raft log with local reads. It uses two registers, because
-    /// sequential consistency can hold for each register and still fail for the pair.
-    pub of_local_reads: &'static str,
-    /// Extra bounds for the write-once registers, which use single-decree Paxos.
-    pub of_decrees: &'static str,
+    /// Whether to try every permanent partition.
+    pub partitions: bool,
+    /// The only model that is checked in this environment, if the others are not.
+    pub only: Option<&'static str>,
 }
 
-pub const ENVIRONMENTS: [Surroundings; 4] = [
+pub const ENVIRONMENTS: [Surroundings; 3] = [
     Surroundings {
-        name: "timely: no timer fires before all messages have arrived",
-        heading: "Timely: no timer fires while a message is in flight",
-        flags: "--timers accurate",
-        of_logs: "",
-        of_local_reads: "",
-        of_decrees: "",
-    },
-    Surroundings {
-        name: "asynchronous: messages are late, repeated and overtaken, and each arrives in the end",
-        heading: "Asynchronous: messages are delayed, duplicated and reordered, but not lost",
+        name: "unreliable: messages are lost, repeated and overtaken until the system stabilises",
+        heading: "Unreliable: messages are lost, duplicated and reordered until the system stabilises",
         flags: "",
-        of_logs: "",
-        of_local_reads: "",
-        of_decrees: "",
+        partitions: false,
+        only: None,
     },
     Surroundings {
         name: "cut for good: at some moment the network parts into two groups, any two, for ever",
-        heading: "Permanent partition: the network splits into any two groups at any time",
-        flags: "--timers accurate --partitions 1 --heals false",
-        of_logs: "--terms 2",
-        of_local_reads: "",
-        of_decrees: "",
+        heading: "Permanent partition: the network splits into any two groups",
+        flags: "--restarts false",
+        partitions: true,
+        only: None,
     },
     Surroundings {
-        name: "cut and healed: the network parts and heals, and what was sent across the cut arrives then",
-        heading: "Healed partition: messages sent across the partition arrive after it heals",
-        flags: "--timers accurate --partitions 1",
-        of_logs: "--terms 2 --terms-left 2 --link-max 1 --clients 0:wx/1:rx,rx",
-        of_local_reads: "--clients 0:wx,ry/1:wy,rx",
-        of_decrees: "--terms 4 --link-max 2 --clients 0:wx/1:wx --clients 0:wx/1:rx,rx",
+        name: "timely: no timer fires before all messages have arrived",
+        heading: "Timely: no message is lost, and no timer fires while one is in flight",
+        flags: "--timers accurate --restarts false",
+        partitions: false,
+        only: Some("t-connected"),
     },
 ];
 
-/// The index in `ENVIRONMENTS` of the asynchronous network.
-pub const ASYNCHRONOUS: usize = 1;
+/// The index in `ENVIRONMENTS` of the unreliable network.
+pub const UNRELIABLE: usize = 0;
 /// The index in `ENVIRONMENTS` of the permanent partition.
-pub const CUT: usize = 2;
+pub const CUT: usize = 1;
 
 /// The results of checking one replicated object, such as a primary-backup register.
 pub struct Checked<'a> {
@@ -218,7 +143,7 @@ pub struct Checked<'a> {
     pub report: &'a Report,
 }
 
-/// Builds a table of the guarantees that `model`'s replicated objects provide in an asynchronous
+/// Builds a table of the guarantees that `model`'s replicated objects provide in an unreliable
 /// network. Each object is an instance of the model, and gets a row if it has a report in
 /// `reports`.
 ///
@@ -230,8 +155,8 @@ pub fn of_model(
     delays: &dyn Fn(&str) -> Result<Delays, UsageError>,
 ) -> Vec<AddedTable> {
     let objects = OBJECTS.into_iter();
-    let objects = objects.filter(|(_, _, of_model, _)| *of_model == model);
-    let checked = objects.filter_map(|(name, _, _, instance)| {
+    let objects = objects.filter(|object| object.model == model);
+    let checked = objects.filter_map(|Listed { name, instance, .. }| {
         let report = reports.iter().find(|report| report.instance == instance)?;
         let delays = delays(instance).expect("each row has an instance");
         Some(Checked {
@@ -240,7 +165,7 @@ pub fn of_model(
             report,
         })
     });
-    let environment = &ENVIRONMENTS[ASYNCHRONOUS];
+    let environment = &ENVIRONMENTS[UNRELIABLE];
     vec![AddedTable {
         heading: environment.heading.to_owned(),
         ..table(environment.name.to_owned(), &checked.collect_vec())
@@ -282,7 +207,7 @@ fn kept(report: &Report) -> String {
     }
 }
 
-/// The weakest violated consistency models, each with the length of a shortest counterexample.
+/// The weakest violated consistency models, each with the length of a counterexample.
 fn broken(report: &Report) -> String {
     let broken = extremes(report, false, |of, from| of.implies(from));
     let broken = broken
@@ -309,13 +234,15 @@ pub fn property(report: &Report, promise: Promise) -> Option<&PropertyReport> {
 
 /// True if the search showed that the guarantee `promise` holds.
 ///
-/// `AtOnce` (every request is answered immediately) implies `Available`.
+/// `AtOnce` (every request is answered immediately) implies `Available`, and `SameAtEveryMoment` implies
+/// `Convergent`.
 ///
 /// This function does not infer a weaker consistency model from a stronger one, because the weaker
 /// model may be undefined for the object's data type.
 pub fn is_kept(report: &Report, promise: Promise) -> bool {
     let holds = |promise| property(report, promise).is_some_and(|claim| claim.holds == Some(true));
-    holds(promise) || promise == Promise::Available && holds(Promise::AtOnce)
+    let mut stronger = [Promise::AtOnce, Promise::SameAtEveryMoment].into_iter();
+    holds(promise) || stronger.any(|it| it.implies(promise) && holds(it))
 }
 
 /// The verdict on a guarantee, in a word or two.
@@ -324,6 +251,7 @@ fn verdict(report: &Report, promise: Promise) -> String {
         _ if promise == Promise::Available && is_kept(report, Promise::AtOnce) => {
             "immediate".to_owned()
         }
+        None if is_kept(report, promise) => "yes".to_owned(),
         None => "–".to_owned(),
         Some(property) => match property.holds {
             Some(true) => "yes".to_owned(),
@@ -335,7 +263,7 @@ fn verdict(report: &Report, promise: Promise) -> String {
 
 const LEGEND: &str = "\
 satisfies: the strongest models that hold; violates: the weakest that do not
-(n): steps in a shortest counterexample; –: none, or not checked
+(n): steps in a counterexample; –: none, or not checked
 *: with one order of writes for all sessions; LWW: last writer wins
 delays: message delays of a write and of a read";
 
@@ -386,7 +314,7 @@ pub fn table(heading: String, checked: &[Checked<'_>]) -> AddedTable {
                 .collect(),
             reasons: not_defined
                 .iter()
-                .map(|promise| (promise.name(), why_not_defined(*promise)))
+                .map(|promise| (promise.name(), "defined only for read/write registers"))
                 .collect(),
             not_defined: names(not_defined),
             explore: report.arguments(),
@@ -417,16 +345,6 @@ pub fn table(heading: String, checked: &[Checked<'_>]) -> AddedTable {
     }
 }
 
-fn why_not_defined(promise: Promise) -> &'static str {
-    match promise {
-        Promise::Consistency(_) => "defined only for read/write registers",
-        _ => {
-            "with inaccurate timeouts, elections may fail forever, and the bound on terms would \
-             hide that"
-        }
-    }
-}
-
 /// The JSON output for one object in one environment.
 #[derive(Serialize)]
 struct Line<'a> {
@@ -439,7 +357,7 @@ struct Line<'a> {
     states: usize,
     /// The guarantees that hold.
     keeps: Vec<&'static str>,
-    /// The length of a shortest counterexample for each violated guarantee. An undecided guarantee
+    /// The length of a counterexample for each violated guarantee. An undecided guarantee
     /// is listed with length 0.
     breaks: BTreeMap<&'static str, usize>,
     /// The guarantees that were not checked, because they do not apply.
@@ -448,6 +366,6 @@ struct Line<'a> {
     reasons: BTreeMap<&'static str, &'static str>,
     /// The arguments to pass to `cargo catalogue explore` to view the counterexamples.
     explore: Vec<String>,
-    /// For each violated guarantee, a link that opens a shortest counterexample in the Explorer.
+    /// For each violated guarantee, a link that opens a counterexample in the Explorer.
     runs: BTreeMap<&'static str, &'a str>,
 }

@@ -4,15 +4,16 @@
 //! Sandberg: *PRAM: A Scalable Shared Memory*, Princeton CS-TR-180-88, 1988). Otherwise, two
 //! processes that each write one register and read the other would both read the initial value.
 
-use quorate::protocol::ProcessId;
-use quorate_system::SystemState;
-use quorate_system::cost::{Counted, cost_when};
+use quorate::mutant::Mutated;
+use quorate::protocol::{Input, ProcessId, Protocol};
 
 use super::Replicated;
-use super::clients::Clients;
-use super::interface::Visitor;
-use super::object::Object;
-use super::workload::{Action, Client, Workload};
+use super::objects::{ClientOutput, ClientRequest};
+use super::workload::Action;
+use crate::lockstep::Lockstep;
+
+/// An election takes four rounds. The messages of a mutant may never end.
+const ROUNDS_MAX: usize = 16;
 
 /// The latency of operations, in message delays, at the slowest process that serves clients.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -23,46 +24,45 @@ pub struct Delays {
     pub read: usize,
 }
 
-/// A visitor that counts a protocol's message delays.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct ToCount;
-
-impl Visitor for ToCount {
-    type Output = Delays;
-
-    fn visit<O, P>(self, objects: O, protocol: impl Fn() -> P + Send + Sync + 'static) -> Delays
-    where
-        O: Object,
-        P: Replicated<O>,
-    {
-        let delays = |action| {
-            let processes = (0..).map(ProcessId).take(protocol().processes());
-            let delays = processes.map(|process| {
-                let client = Client {
-                    process,
-                    operations: vec![('x', action)],
-                };
-                let clients = Clients {
-                    objects,
-                    workloads: vec![Workload(vec![client])],
-                    forgets_spent: false,
-                    crashes: false,
-                    terms: 1,
-                    terms_left: 0,
-                };
-                let counted = Counted {
-                    asks: |_, _| true,
-                    begins: |_| true,
-                    ends: |state: &SystemState<P, Clients<O>>| state.view.waiting.is_empty(),
-                    node: |_, process| process.index(),
-                };
-                cost_when(P::are_ready, protocol(), clients, &counted).delays
-            });
-            delays.max().unwrap_or(0)
-        };
-        Delays {
-            write: delays(O::change()),
-            read: delays(Action::Read),
+/// The processes once they can serve requests. If they need a leader, process 0 leads.
+pub(super) fn ready<P: Replicated>(protocol: &Mutated<P>) -> Lockstep<'_, Mutated<P>> {
+    let mut run = Lockstep::new(protocol);
+    for timer in P::election() {
+        if protocol.timers(&run.states[0]).contains(&timer) {
+            run.step(ProcessId(0), Input::Timeout(timer));
         }
+        for _ in 0..ROUNDS_MAX {
+            run.round(|_, _| ());
+        }
+    }
+    run.outputs.clear();
+    run
+}
+
+pub(super) fn delays<P: Replicated>(protocol: &Mutated<P>) -> Delays {
+    let at = |process, action| {
+        let (mut run, mut delays) = (ready(protocol), 0);
+        run.step(process, Input::Submit(P::Request::new(1, 'x', action)));
+        while !run
+            .outputs
+            .iter()
+            .any(|(_, output)| output.reply().is_some())
+        {
+            assert!(!run.is_idle(), "a request gets no response");
+            run.round(|_, _| ());
+            delays += 1;
+        }
+        delays
+    };
+    let slowest = |action| {
+        let processes = (0..).map(ProcessId).take(protocol.processes());
+        processes
+            .map(|process| at(process, action))
+            .max()
+            .unwrap_or(0)
+    };
+    Delays {
+        write: slowest(P::OBJECTS.update()),
+        read: slowest(Action::Read),
     }
 }

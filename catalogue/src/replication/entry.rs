@@ -1,103 +1,96 @@
-//! Connects the models of replicated objects to the command line.
+//! Connects the models of replicated objects to the command line, the atlas and `cap`.
 
-use itertools::Itertools;
+use clap::Args;
+use quorate::mutant::Mutated;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Entry, UsageError, parsed_flags};
-use quorate_checker::instances::{DEFAULT, instance, with_flags};
-use quorate_system::adversary::Attack;
-use quorate_system::entry::in_system;
+use quorate_checker::entry::{Entry, Family, UsageError};
+use quorate_checker::instances::instance;
+use serde::Serialize;
 
-use super::cut::ToAttack;
-use super::delays::{Delays, ToCount};
-pub use super::interface::{ModelParameters, Replication, Visitor};
-use super::object::Object;
-use super::promise::Promise;
+use super::cap::attack::{Attack, attack};
+use super::delays::{Delays, delays};
 use super::scenario::Scenario;
-use super::{Replicated, claims};
-use crate::entry::ACCURATE;
+use super::{Replicated, model};
 
-struct ToCheck(Scenario);
+/// The parameters of a model of replicated objects.
+pub trait ModelParameters: Args + Clone + Default + Serialize + Send + Sync + 'static {
+    /// True if the protocol holds elections. The model then bounds the number of terms.
+    const HAS_ELECTIONS: bool = false;
 
-impl Visitor for ToCheck {
-    type Output = Box<dyn AnyModel>;
+    /// Validates the parameters.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message that names the invalid parameter and says how to fix it.
+    fn validate(&self) -> Result<(), String>;
 
-    fn visit<O, P>(
-        self,
-        objects: O,
-        protocol: impl Fn() -> P + Send + Sync + 'static,
-    ) -> Box<dyn AnyModel>
-    where
-        O: Object,
-        P: Replicated<O>,
-    {
-        in_system(move || claims::model(&self.0, objects, protocol()))
+    /// The clients, the faults and the expected guarantees.
+    fn scenario(&self) -> &Scenario;
+}
+
+/// A configured protocol, without its types.
+pub trait Object: Sync {
+    /// The model of a valid scenario.
+    fn check(&self, scenario: &Scenario) -> Box<dyn AnyModel>;
+
+    /// Tries each choice of partition, writer and reader.
+    fn attack(&self, states_max: usize) -> Vec<Attack>;
+
+    /// The latency of a write and of a read.
+    fn delays(&self) -> Delays;
+
+    /// The number of processes.
+    fn processes(&self) -> usize;
+}
+
+impl<P: Replicated> Object for Mutated<P> {
+    fn check(&self, scenario: &Scenario) -> Box<dyn AnyModel> {
+        model::check(self, scenario)
     }
+
+    fn attack(&self, states_max: usize) -> Vec<Attack> {
+        attack(self, states_max)
+    }
+
+    fn delays(&self) -> Delays {
+        delays(self)
+    }
+
+    fn processes(&self) -> usize {
+        self.protocol.processes()
+    }
+}
+
+/// A way to replicate objects.
+pub trait Replication: Family<Parameters: ModelParameters> + 'static {
+    /// Builds the protocol from valid parameters, with the bug `mutant` if one is given.
+    ///
+    /// # Errors
+    ///
+    /// If the mutant is incompatible with these parameters.
+    fn object(
+        parameters: &Self::Parameters,
+        mutant: Option<&str>,
+    ) -> Result<Box<dyn Object>, UsageError>;
 }
 
 /// A type-erased [`Replication`].
 pub trait AnyReplication: Entry {
-    /// Tries each combination of writer, reader and network partition, looking for a loss of
-    /// availability or linearizability. Uses the parameters of `instance`, and injects the bug
-    /// `mutant` if one is given.
+    /// The protocol of `instance`, with the bug `mutant` if one is given.
     ///
     /// # Errors
     ///
     /// If there is no such instance.
-    fn attack(&self, instance: &str, mutant: Option<&str>) -> Result<Vec<Attack>, UsageError>;
-
-    /// The read and write latency of the protocol of `instance`, in message delays.
-    ///
-    /// # Errors
-    ///
-    /// If there is no such instance.
-    fn delays(&self, instance: &str) -> Result<Delays, UsageError>;
+    fn object(&self, instance: &str, mutant: Option<&str>) -> Result<Box<dyn Object>, UsageError>;
 }
 
 impl<R: Replication> AnyReplication for R {
-    fn attack(&self, name: &str, mutant: Option<&str>) -> Result<Vec<Attack>, UsageError> {
-        let written = |name| instance(R::NAME, name, R::instances());
-        let parameters = match written(name) {
-            Ok(instance) => instance.parameters,
-            // `name` is not a hand-written instance, but it may be a generated one. A generated
-            // instance is a list of flags, which are applied to the default instance's parameters.
-            Err(unknown) => {
-                let mut listed = Entry::instances(self).into_iter();
-                let generated = listed.find(|it| it.instance == name).ok_or(unknown)?;
-                let flags = parsed_flags(self, &generated.flags)?;
-                with_flags(written(DEFAULT)?.parameters, &flags)?
-            }
-        };
-        R::show(&parameters, mutant, ToAttack)
-    }
-
-    fn delays(&self, name: &str) -> Result<Delays, UsageError> {
-        delays_of::<R>(name)
+    fn object(&self, name: &str, mutant: Option<&str>) -> Result<Box<dyn Object>, UsageError> {
+        <R as Replication>::object(&instance(R::NAME, name, R::instances())?.parameters, mutant)
     }
 }
 
 pub(super) fn delays_of<R: Replication>(name: &str) -> Result<Delays, UsageError> {
-    let instance = instance(R::NAME, name, R::instances())?;
-    R::show(&instance.parameters, None, ToCount)
-}
-
-/// Builds the model from valid parameters, with the bug `mutant` if one is given.
-pub(super) fn build<R: Replication>(
-    parameters: &R::Parameters,
-    mutant: Option<&str>,
-) -> Result<Box<dyn AnyModel>, UsageError> {
-    R::show(parameters, mutant, ToCheck(parameters.scenario().clone()))
-}
-
-/// The flags that `--liveness` adds.
-pub(super) fn liveness_flags(scenario: &Scenario) -> String {
-    let Scenario {
-        keeps, environment, ..
-    } = scenario;
-    let is_cut = environment.partitions > 0 && !environment.heals;
-    let added = [Promise::Available, Promise::Convergent];
-    let keeps = keeps.iter().chain(added.iter().filter(|_| !is_cut));
-    format!(
-        "{ACCURATE} --keeps {}",
-        keeps.unique_by(|it| it.name()).join(",")
-    )
+    let parameters = instance(R::NAME, name, R::instances())?.parameters;
+    Ok(<R as Replication>::object(&parameters, None)?.delays())
 }

@@ -1,130 +1,127 @@
-//! Models of replicated objects. The models check consistency, availability and convergence.
+//! Actor models of replicated objects, which check consistency, availability and convergence.
 //!
-//! * [`object`] defines the kinds of objects, and [`workload`] the operations of clients.
-//! * [`clients`] runs a workload and records its history.
-//! * [`promise`] defines the guarantees, and [`claims`] turns each into a property.
-//! * [`atlas`] tabulates which guarantees each object provides in each environment.
-//! * [`cap`] covers partitions, and [`delays`] covers latency.
-//! * [`quorum`], [`primary_backup`], [`log_based`], [`operation_based`], [`state_based`],
-//!   [`t_connected`] and `write_once` are the models.
+//! Begin with [`model`], which states what all of them assume and claim. Each of the modules
+//! [`primary_backup`], [`t_connected`], [`quorum`], [`log_based`], [`write_once`],
+//! [`operation_based`] and [`state_based`] adds one protocol. Its `instances.txt` says which
+//! guarantees that protocol keeps.
+//!
+//! * [`workload`] defines the clients' operations, and [`promise`] the guarantees.
+//! * `site` has the actors, and `history` what their clients observe.
+//! * [`atlas`] tabulates the guarantees, and [`cap`] shows what a partition costs.
 
 use std::collections::BTreeMap;
 
 use quorate::protocol::{DiskState, ProcessId, Protocol};
-use quorate::replication::{Output, Request, Ticket};
+use quorate::replicated_log::Term;
+use quorate::replication::Ticket;
 use quorate_checker::shown::Fact;
-use quorate_system::{Application, Envelope, Knowledge, System, SystemState};
 
-use self::object::Object;
+use self::objects::{ClientOutput, ClientRequest, Objects, Reply};
 
+mod accurate;
 pub mod atlas;
 mod atlas_table;
 pub mod cap;
-pub mod claims;
-pub mod clients;
-pub(crate) mod cut;
 pub mod delays;
 pub mod entry;
-mod interface;
+mod explanations;
+pub(crate) mod history;
 pub mod log_based;
-pub mod object;
+pub mod model;
+pub mod objects;
 pub mod operation_based;
-mod presented;
+pub(crate) mod presented;
 pub mod primary_backup;
 pub mod promise;
 pub mod protocols;
 pub mod quorum;
 pub mod scenario;
+pub(crate) mod site;
 pub mod state_based;
 pub mod t_connected;
+mod types;
 pub mod workload;
-pub(crate) mod write_once;
+pub mod write_once;
 
 /// The name of an object.
 pub type Key = char;
 /// A written value. Each write has a distinct value.
 pub type Value = u8;
 
-/// Identifies a rule for discarding obsolete messages. Under this rule, a message is obsolete once
-/// the client request that caused it has finished.
-pub(crate) const BY_REQUEST: usize = 0;
-/// Identifies the rule that discards a message once its data has been replicated. Only models
-/// without crashes use this rule, because a crash can make the message useful again.
-pub(crate) const BY_COPIES: usize = 1;
+/// The values that a replica holds. Objects with their initial value are omitted.
+pub type Copies = BTreeMap<Key, Reply>;
 
-/// A replication protocol, with the hooks that its model needs.
-pub trait Replicated<O: Object>:
+/// A protocol that replicates objects, with what its model needs to know about it.
+pub trait Replicated:
     Protocol<
-        Request = Request<Key, O::Write>,
-        Output = Output<O::Value>,
         State: Send + Sync,
-        Message: Send + Sync,
-        Timer: Send + Sync,
         Durable: DiskState<Record: Send + Sync> + Send + Sync,
-    > + Sized
+        Request: ClientRequest,
+        Output: ClientOutput,
+    > + Clone
     + Send
     + Sync
     + 'static
 {
-    /// The object values that a running replica stores. Objects with their initial value are
-    /// omitted. Returns `None` if `process` is not a replica.
-    fn copy(&self, process: ProcessId, state: &Self::State) -> Option<BTreeMap<Key, O::Value>>;
+    /// The data type of the objects.
+    const OBJECTS: Objects;
 
-    /// Whether a running process has received this request and has not yet responded.
-    fn is_pending(state: &Self::State, ticket: Ticket) -> bool;
+    /// What `process` holds, or `None` if it is not a replica.
+    fn copies(&self, process: ProcessId, state: &Self::State) -> Option<Copies>;
 
-    /// Identifies the client request that a message belongs to, if any. Returns the process that
-    /// received the request from the client, and the request's id.
-    fn request_of(envelope: &Envelope<Self::Message>) -> Option<(ProcessId, Ticket)>;
+    /// Describes a running process for the Explorer.
+    fn facts(&self, process: ProcessId, state: &Self::State) -> Vec<Fact>;
 
-    /// Whether the sender's state allows the message to be discarded as obsolete. `rule` selects
-    /// the reason for discarding: the client request has finished (`BY_REQUEST`), or the data has
-    /// been replicated (`BY_COPIES`). See [`Application::is_past_for_sender`].
-    fn is_past_for_sender(
-        rule: usize,
-        envelope: &Envelope<Self::Message>,
-        sender: Knowledge<'_, Self>,
-    ) -> bool;
-
-    /// Whether the receiver's state allows the message to be discarded as obsolete. `rule` selects
-    /// the reason for discarding: `BY_REQUEST` or `BY_COPIES`. See
-    /// [`Application::is_past_for_receiver`].
-    fn is_past_for_receiver(
-        rule: usize,
-        envelope: &Envelope<Self::Message>,
-        receiver: Knowledge<'_, Self>,
-    ) -> bool;
-
-    /// Describes a running process as labelled values, which the Explorer displays. See
-    /// [`Application::facts`].
-    fn facts(&self, me: ProcessId, state: &Self::State, durable: &Self::Durable) -> Vec<Fact>;
-
-    /// The term of the election that this timer would start, if any.
-    fn campaign(_me: ProcessId, _state: &Self::State, _timer: &Self::Timer) -> Option<u64> {
+    /// Says why these replicas hold different values, if their states show the cause.
+    fn why_different(_replicas: &[&Self::State]) -> Option<&'static str> {
         None
     }
 
-    /// Whether the message carries a write to a replica.
-    fn is_update(_message: &Self::Message) -> bool {
+    /// The highest term or ballot that a process has begun, or 0 if the protocol has no elections.
+    fn round(_state: &Self::State) -> u64 {
+        0
+    }
+
+    /// The length of a process's log, or 0 if the protocol has no log.
+    fn entries(_state: &Self::State) -> u64 {
+        0
+    }
+
+    /// The ticket of the receiver's request, if this message only responds to that request. The
+    /// search discards such a message once the request has ended. It also verifies this hint.
+    fn request_answered_by(_message: &Self::Message) -> Option<Ticket> {
+        None
+    }
+
+    /// Whether a process will ignore this message from now on, even after a restart. The search
+    /// then discards the message. It also verifies this hint.
+    fn is_spent(_state: &Self::State, _message: &Self::Message) -> bool {
         false
     }
 
-    /// Whether the timer starts a hinted handoff.
-    fn is_handoff(_timer: &Self::Timer) -> bool {
+    /// Whether a protocol with elections starts this timer only at stabilisation. Heartbeats and
+    /// retransmissions would multiply its states.
+    fn is_postponed(_timer: &Self::Timer) -> bool {
         false
     }
 
-    /// Whether the processes are ready to serve requests.
-    fn are_ready(_states: &[&Self::State]) -> bool {
-        true
+    /// The timeouts with which process 0 becomes the leader, if the protocol needs one.
+    fn election() -> Vec<Self::Timer> {
+        Vec::new()
     }
 
-    /// Maps a state to its canonical form in the [`Quotient`](quorate_checker::quotient::Quotient).
-    /// Override this if the protocol's counters grow without bound during a permanent partition.
-    fn canonical<A: Application<Self>>(
-        _system: &System<Self, A>,
-        state: &SystemState<Self, A>,
-    ) -> SystemState<Self, A> {
-        state.clone()
-    }
+    /// How to replace each term, if the terms of a minority grow forever during a partition.
+    const TERMS: Option<Renumbering<Self>> = None;
+}
+
+/// Gives a term its new number.
+pub type NewTerm<'a> = &'a mut dyn FnMut(Term) -> Term;
+
+/// Functions that replace each term in a protocol's values.
+#[derive(Debug)]
+pub struct Renumbering<P: Protocol> {
+    /// Visits the current term first.
+    pub state: fn(&mut P::State, NewTerm<'_>),
+    /// Visits the terms of the sender and of the entries.
+    pub message: fn(&mut P::Message, NewTerm<'_>),
 }

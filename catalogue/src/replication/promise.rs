@@ -3,11 +3,11 @@
 use std::fmt::{self, Display};
 use std::str::FromStr;
 
-use quorate::consistency::{Consistency, Specification};
+use quorate::consistency::Consistency;
 use quorate_checker::entry::UsageError;
 use serde::{Serialize, Serializer};
 
-use super::object::Object;
+use super::objects::Objects;
 use crate::presentation::Title;
 
 /// A guarantee that a replicated object may provide.
@@ -48,11 +48,11 @@ pub(super) const TITLES: &[Title] = &[
         "A request needs a process that is down or unreachable, and the protocol waits for it \
          instead of answering (CAP).",
     ),
-    Title::of("at-once").title("Requests are answered without waiting for network or disk").reason(
-        "A response waits for another process or for the disk.",
+    Title::of("at-once").title("Requests are answered without waiting for another process").reason(
+        "The process needs a message before it can respond.",
     ),
     Title::of("convergent").title("Replicas eventually converge").reason(
-        "A fault keeps an update from a replica, and nothing delivers the update later.",
+        "The updates stop, but the replicas keep different values forever.",
     ),
     Title::of("same-at-every-moment").title("Replicas are always equal").reason(
         "An update reaches the replicas by messages, so one replica has it before another.",
@@ -74,13 +74,11 @@ impl Promise {
         models.map(Self::Consistency).chain(others)
     }
 
-    /// Whether this guarantee is defined for objects of type `O`. Some consistency models are
-    /// defined only for registers.
-    pub(crate) fn is_about<O: Object>(self) -> bool {
+    /// Whether this guarantee is defined for `objects`. Some consistency models are defined only for
+    /// read/write registers.
+    pub(crate) fn is_about(self, objects: Objects) -> bool {
         match self {
-            Self::Consistency(model) => {
-                !model.is_of_registers() || O::specification().as_register().is_some()
-            }
+            Self::Consistency(model) => !model.is_of_registers() || objects == Objects::Registers,
             Self::Available | Self::AtOnce | Self::Convergent | Self::SameAtEveryMoment => true,
         }
     }
@@ -100,7 +98,7 @@ impl Promise {
     pub fn implies(self, other: Self) -> bool {
         match (self, other) {
             (Self::Consistency(model), Self::Consistency(other)) => model.implies(other),
-            (Self::AtOnce, Self::Available) => true,
+            (Self::AtOnce, Self::Available) | (Self::SameAtEveryMoment, Self::Convergent) => true,
             _ => self == other,
         }
     }

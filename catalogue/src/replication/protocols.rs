@@ -1,54 +1,48 @@
 //! A type that implements `Replication` for each of the seven replication protocols.
 
+use quorate::mutant::Mutated;
 use quorate::protocol::Protocol;
 use quorate::{paxos, replication as cores};
 use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
-use quorate_checker::features::Features;
 use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{Headline, Presentation};
 use quorate_checker::report::{AddedTable, Report};
-use quorate_system::mutant::{Bug, Mutated};
 
-use super::entry::{build, delays_of, liveness_flags};
-use super::interface::{ModelParameters, Replication, Visitor};
-use super::object::{Counters, Registers, Sets, WriteOnceRegisters};
+use super::entry::{ModelParameters, Object, Replication, delays_of};
 use super::{
     atlas_table, log_based, operation_based, presented, primary_backup, quorum, state_based,
     t_connected, write_once,
 };
 use crate::entry::{find, right_or_wrong, summaries};
-use crate::features::FeatureFiles;
 use crate::instances::Instances;
-use crate::mutant::Mutant;
+use crate::mutant::{Bug, Mutant};
 use crate::presentation::{Group, Titles};
 
 /// Declares a protocol's type and implements `Family` and [`Replication`]. `$module` must have the
 /// submodules `parameters` and `mutants`. The macro has two forms:
 ///
-/// * For a protocol that always replicates the same data type, `objects` is that type, such as
-///   `Registers`. `published` is the correct implementation of the protocol's `Rules` trait, which
-///   is used unless a mutant replaces it.
-/// * For a protocol whose data type depends on the parameters, `show` is a function that implements
-///   [`Replication::show`].
+/// * `published` is the correct implementation of the protocol's `Rules` trait, which is used unless
+///   a mutant replaces it.
+/// * For a protocol whose data type depends on the parameters, `object` is a function that implements
+///   [`Replication::object`].
 ///
 /// `reason` explains why the protocol violates some consistency models.
 macro_rules! replication {
-    ($type:ident in $module:ident, objects: $objects:expr, published: $published:expr;
-     $($rest:tt)*) => {
+    ($type:ident in $module:ident, published: $published:expr; $($rest:tt)*) => {
         replication! {
-            $type in $module, show: |parameters: &Self::Parameters, name, visitor: V| {
+            $type in $module, object: |parameters: &Self::Parameters, name| {
                 let parameters = parameters.clone();
                 let protocol = right_or_wrong(name, $module::mutants::MUTANTS, move |wrong| {
                     parameters.protocol(wrong.unwrap_or(&$published))
                 });
-                Ok(visitor.visit($objects, protocol))
+                Ok(Box::new(protocol()) as Box<dyn Object>)
             };
             $($rest)*
         }
     };
-    ($type:ident in $module:ident, show: $show:expr;
+    ($type:ident in $module:ident, object: $object:expr;
      flags: $flags:expr, first: $first:literal, headline: $headline:expr $(, reason: $reason:expr)?;
      $($constant:item)*) => {
         #[derive(Clone, Copy, Debug)]
@@ -58,15 +52,6 @@ macro_rules! replication {
             type Parameters = $module::parameters::Parameters;
             $($constant)*
             const TABULATES_REFUTED: bool = true;
-            const FEATURES: Option<&'static dyn Features> = Some(&FeatureFiles {
-                declaration: concat!(
-                    include_str!("../environment.txt"),
-                    include_str!("environment.txt"),
-                    include_str!(concat!(stringify!($module), "/features.txt"))
-                ),
-                combinations: include_str!(concat!(stringify!($module), "/combinations.txt")),
-                swarm: "",
-            });
 
             fn instances() -> Vec<Instance<Self::Parameters>> {
                 static INSTANCES: Instances<$module::parameters::Parameters> =
@@ -75,16 +60,13 @@ macro_rules! replication {
             }
 
             fn validate(parameters: &Self::Parameters) -> Result<(), String> {
-                parameters.scenario().validate_terms(Self::Parameters::CAMPAIGNS)?;
+                parameters.scenario().validate_terms(Self::Parameters::HAS_ELECTIONS)?;
                 parameters.validate()
             }
 
             fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel> {
-                build::<Self>(parameters, None).expect("only a mutant can be refused")
-            }
-
-            fn liveness_assumptions(parameters: &Self::Parameters) -> Vec<String> {
-                vec![liveness_flags(parameters.scenario())]
+                let object = <Self as Replication>::object(parameters, None).expect("only a mutant can be refused");
+                object.check(parameters.scenario())
             }
 
             fn tables(checked: &[Report], _: &Settings<'_>) -> Vec<AddedTable> {
@@ -109,24 +91,23 @@ macro_rules! replication {
                 parameters: &Self::Parameters,
                 name: &str,
             ) -> Result<Box<dyn AnyModel>, UsageError> {
-                build::<Self>(parameters, Some(name))
+                Ok(<Self as Replication>::object(parameters, Some(name))?.check(parameters.scenario()))
             }
         }
 
         impl Replication for $type {
-            fn show<V: Visitor>(
+            fn object(
                 parameters: &Self::Parameters,
                 mutant: Option<&str>,
-                visitor: V,
-            ) -> Result<V::Output, UsageError> {
-                $show(parameters, mutant, visitor)
+            ) -> Result<Box<dyn Object>, UsageError> {
+                $object(parameters, mutant)
             }
         }
     };
 }
 
 replication! {
-    PrimaryBackup in primary_backup, objects: Registers, published: cores::primary_backup::Published;
+    PrimaryBackup in primary_backup, published: cores::primary_backup::Published;
     flags: [(Group::Main, "processes backups replication reads clients")],
     first: "default reads-anywhere asynchronous cut",
     headline: Headline::holds_in("linearizable", "default", "linearizable reads at the primary"),
@@ -136,8 +117,8 @@ replication! {
 }
 
 replication! {
-    TConnected in t_connected, objects: Registers, published: cores::t_connected::Published;
-    flags: [(Group::Main, "processes clients timers partitions crashes")],
+    TConnected in t_connected, published: cores::t_connected::Published;
+    flags: [(Group::Main, "processes clients timers partition restarts")],
     first: "default timely cut",
     headline: Headline::holds_in("linearizable", "timely", "linearizable"),
     reason: "A process answers from its own copy after a timeout, so a slow or lost message \
@@ -147,9 +128,9 @@ replication! {
 }
 
 replication! {
-    QuorumRegisters in quorum, objects: Registers, published: cores::quorum::Published;
+    QuorumRegisters in quorum, published: cores::quorum::Published;
     flags: [
-        (Group::Main, "replicas read-quorum write-quorum clients partitions"),
+        (Group::Main, "replicas read-quorum write-quorum clients partition"),
         (Group::Processes, "coordinators"),
         (Group::Protocol, "tags read-repair hinted-handoff"),
     ],
@@ -163,27 +144,27 @@ replication! {
 }
 
 replication! {
-    LogBased in log_based, objects: Registers, published: cores::log_based::Published;
-    flags: [(Group::Main, "processes reads terms clients crashes")],
+    LogBased in log_based, published: cores::log_based::Published;
+    flags: [(Group::Main, "processes reads terms clients restarts")],
     first: "default local-reads cut",
-    headline: Headline::holds_in("linearizable", "crash", "linearizable"),
+    headline: Headline::holds_in("linearizable", "default", "linearizable"),
     reason: "A replica answers a read from its own copy, which can lag behind the committed log.";
     const NAME: &'static str = "log-based";
     const SUMMARY: &'static str = "registers on a replicated log (Raft)";
 }
 
 replication! {
-    WriteOnce in write_once, objects: WriteOnceRegisters, published: paxos::Published;
-    flags: [(Group::Main, "nodes terms clients crashes partitions")],
-    first: "default timely cut",
+    WriteOnce in write_once, published: paxos::Published;
+    flags: [(Group::Main, "nodes terms clients restarts partition")],
+    first: "default cut",
     headline: Headline::holds_in("linearizable", "default", "linearizable on Paxos");
     const NAME: &'static str = "write-once";
     const SUMMARY: &'static str = "consistency of write-once registers (Paxos)";
 }
 
 replication! {
-    OperationBased in operation_based, show: show_operation_based;
-    flags: [(Group::Main, "processes objects clients crashes partitions")],
+    OperationBased in operation_based, object: operation_based;
+    flags: [(Group::Main, "processes objects clients restarts partition")],
     first: "default memory register",
     headline: Headline::holds_in("convergent", "default", "CRDT sets converge"),
     reason: "Each replica answers from its own copy, and applies concurrent updates in its own \
@@ -193,8 +174,8 @@ replication! {
 }
 
 replication! {
-    StateBased in state_based, show: show_state_based;
-    flags: [(Group::Main, "processes objects clients crashes partitions")],
+    StateBased in state_based, object: state_based;
+    flags: [(Group::Main, "processes objects clients restarts partition")],
     first: "default counter register",
     headline: Headline::holds_in("convergent", "default", "CRDT sets converge"),
     reason: "Each replica answers from its own copy, and merges the other replicas' states only \
@@ -203,11 +184,10 @@ replication! {
     const SUMMARY: &'static str = "state-based CRDTs: counters, registers and sets";
 }
 
-fn show_operation_based<V: Visitor>(
+fn operation_based(
     parameters: &operation_based::parameters::Parameters,
     mutant: Option<&str>,
-    visitor: V,
-) -> Result<V::Output, UsageError> {
+) -> Result<Box<dyn Object>, UsageError> {
     use cores::operation_based::{LastWriterWins, Published, Register};
     use operation_based::mutants::MUTANTS;
     use operation_based::parameters::Kind;
@@ -216,28 +196,29 @@ fn show_operation_based<V: Visitor>(
     match parameters.objects {
         Kind::Memory => {
             let rules = wrong_rules(mutant, MUTANTS)?.unwrap_or(&Published);
-            let protocol = move || Mutated::of(parameters.protocol::<Register<_>>(rules));
-            Ok(visitor.visit(Registers, protocol))
+            Ok(Box::new(Mutated::of(
+                parameters.protocol::<Register<_>>(rules),
+            )))
         }
         Kind::Register => {
             let rules = wrong_rules(mutant, MUTANTS)?.unwrap_or(&Published);
-            let protocol = move || Mutated::of(parameters.protocol::<LastWriterWins<_>>(rules));
-            Ok(visitor.visit(Registers, protocol))
+            Ok(Box::new(Mutated::of(
+                parameters.protocol::<LastWriterWins<_>>(rules),
+            )))
         }
         Kind::Set => {
             let protocol = right_or_wrong(mutant, MUTANTS, move |wrong| {
                 parameters.protocol(wrong.unwrap_or(&Published))
             });
-            Ok(visitor.visit(Sets, protocol))
+            Ok(Box::new(protocol()))
         }
     }
 }
 
-fn show_state_based<V: Visitor>(
+fn state_based(
     parameters: &state_based::parameters::Parameters,
     mutant: Option<&str>,
-    visitor: V,
-) -> Result<V::Output, UsageError> {
+) -> Result<Box<dyn Object>, UsageError> {
     use cores::state_based::{Counter, LastWriterWins, Published};
     use state_based::mutants::MUTANTS;
     use state_based::parameters::Kind;
@@ -246,19 +227,19 @@ fn show_state_based<V: Visitor>(
     match parameters.objects {
         Kind::Counter => {
             let rules = wrong_rules(mutant, MUTANTS)?.unwrap_or(&Published);
-            let protocol = move || Mutated::of(parameters.protocol::<Counter>(rules));
-            Ok(visitor.visit(Counters, protocol))
+            Ok(Box::new(Mutated::of(parameters.protocol::<Counter>(rules))))
         }
         Kind::Register => {
             let rules = wrong_rules(mutant, MUTANTS)?.unwrap_or(&Published);
-            let protocol = move || Mutated::of(parameters.protocol::<LastWriterWins<_>>(rules));
-            Ok(visitor.visit(Registers, protocol))
+            Ok(Box::new(Mutated::of(
+                parameters.protocol::<LastWriterWins<_>>(rules),
+            )))
         }
         Kind::Set => {
             let protocol = right_or_wrong(mutant, MUTANTS, move |wrong| {
                 parameters.protocol(wrong.unwrap_or(&Published))
             });
-            Ok(visitor.visit(Sets, protocol))
+            Ok(Box::new(protocol()))
         }
     }
 }

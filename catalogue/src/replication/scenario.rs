@@ -1,13 +1,13 @@
-//! The parameters that all replication models share: clients, environment and expected guarantees.
+//! The parameters that all replication models share: clients, faults and expected guarantees.
 
-use clap::{ArgAction, Args};
-use quorate::protocol::Protocol;
-use quorate_system::{Environment, NetworkKind, Timers};
+use clap::{ArgAction, Args, ValueEnum};
+use quorate_actors::faults::{Disks, LostWrites, parse_disks};
 use serde::Serialize;
 
-use super::object::Object;
+use super::objects::Objects;
 use super::promise::Promise;
-use super::workload::Workload;
+use super::workload::{Action, Workload};
+use crate::refusal::refuse;
 
 /// The default workloads:
 /// 1. Two clients write while a third reads twice.
@@ -23,19 +23,21 @@ const WORKLOADS: [&str; 5] = [
     "0:wx,rx,rx/1:wx,rx,rx",
 ];
 
-/// Smaller workloads for Raft and Paxos, whose state spaces are large:
-/// 1. Two clients write while a third reads.
-/// 2. One client writes while another reads twice.
-/// 3. Two clients each write one register and read the other.
-/// 4. One client writes two registers, and another reads them in reverse order.
-const WORKLOADS_OF_CONSENSUS: [&str; 4] = [
-    "0:wx/1:wx/2:rx",
-    "0:wx/1:rx,rx",
-    "0:wx,ry/1:wy,rx",
-    "0:wx,wy/1:ry,rx",
-];
+/// The default workloads of Raft and Paxos, whose state spaces are large. Two clients write, or one
+/// writes while another reads.
+const WORKLOADS_OF_CONSENSUS: [&str; 2] = ["0:wx/1:wx", "0:wx/1:rx"];
 
-/// The clients, the environment, and the guarantees that are expected to hold.
+/// When timers fire.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum Timers {
+    /// At any moment until the system stabilises, and messages are lost or duplicated until then.
+    Asynchronous,
+    /// Only while no message can arrive, and each message arrives once.
+    Accurate,
+}
+
+/// The clients, the faults, and the guarantees that are expected to hold.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Scenario {
     /// Clients and their operations, such as 0:wx,ry/1:wy,rx
@@ -51,32 +53,42 @@ pub struct Scenario {
     /// Every guarantee that the listed ones do not imply is expected to be violated.
     #[arg(long, value_name = "GUARANTEES", value_delimiter = ',')]
     pub keeps: Vec<Promise>,
-    /// Discard obsolete messages, which cannot change any state
-    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
-    pub forgets_spent: bool,
-    /// Number of Raft terms or Paxos rounds (0 for other protocols)
+    /// Number of Raft terms or Paxos rounds before stabilisation (0 for other protocols)
     #[arg(long, value_name = "COUNT")]
     pub terms: u64,
-    /// Additional terms after the last partition heals
-    #[arg(long, value_name = "COUNT")]
-    pub terms_left: u64,
-    #[serde(flatten)]
-    /// The environment's assumptions.
-    #[command(flatten)]
-    pub environment: Environment,
+    /// When timers fire
+    #[arg(long, value_enum)]
+    pub timers: Timers,
+    /// Let processes crash and restart: any number of times, or once with accurate timers
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub restarts: bool,
+    /// Let a crash lose the writes that are not synced yet
+    #[arg(long, value_name = "WHICH", value_parser = parse_disks())]
+    #[serde(serialize_with = "crate::actors::serialize_disks")]
+    pub lost_writes: Disks,
+    /// Let one crashed process stay down
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub gone_for_good: bool,
+    /// Cut these processes off from the others permanently, such as 0 or 1,2
+    ///
+    /// With accurate timers, the partition exists from the start. Otherwise the network may lose any
+    /// message anyway, and the partition remains when the system stabilises.
+    #[arg(long, value_name = "PROCESSES", value_delimiter = ',')]
+    pub partition: Vec<usize>,
 }
 
 impl Default for Scenario {
-    /// Uses an asynchronous network without crashes, and workloads that tell the consistency models
-    /// apart.
+    /// Has all faults that end, and workloads that tell the consistency models apart.
     fn default() -> Self {
         Self {
             clients: workloads(&WORKLOADS),
             keeps: Vec::new(),
-            forgets_spent: true,
             terms: 0,
-            terms_left: 0,
-            environment: Environment::default(),
+            timers: Timers::Asynchronous,
+            restarts: true,
+            lost_writes: Some(LostWrites::Lazy),
+            gone_for_good: false,
+            partition: Vec::new(),
         }
     }
 }
@@ -89,87 +101,95 @@ fn workloads(texts: &[&str]) -> Vec<Workload> {
 }
 
 impl Scenario {
-    /// A smaller scenario for consensus protocols, with few clients and FIFO links. A process may
-    /// campaign at any time, but only up to term `terms`.
+    /// A smaller scenario for a protocol with elections, which may begin this many terms.
     pub(crate) fn of_consensus(terms: u64) -> Self {
         Self {
             clients: workloads(&WORKLOADS_OF_CONSENSUS),
             terms,
-            environment: Environment {
-                network: NetworkKind::Fifo,
-                timers: Timers::CampaignsAsynchronous,
-                ..Environment::default()
-            },
             ..Self::default()
         }
     }
 
-    /// Checks that `protocol` can run this scenario.
+    /// Checks that a protocol with these objects and this many processes can run the scenario.
     ///
     /// # Errors
     ///
     /// Returns a message that names the invalid parameter and says how to fix it.
-    pub(crate) fn validate<O: Object>(&self, _: O, protocol: &impl Protocol) -> Result<(), String> {
-        let processes = protocol.processes();
+    pub(crate) fn validate(&self, objects: Objects, processes: usize) -> Result<(), String> {
+        let numbered = format!("the {processes} processes are numbered from 0");
         for workload in &self.clients {
-            let mut clients = workload.0.iter();
-            if let Some(client) = clients.find(|client| client.process.index() >= processes) {
-                return Err(format!(
-                    "--clients {workload}: process {} does not exist; the {processes} processes \
-                     are numbered from 0",
-                    client.process.0
-                ));
+            for client in &workload.0 {
+                let process = client.process.index();
+                if process >= processes {
+                    refuse!("--clients {workload}: process {process} does not exist; {numbered}");
+                }
+                if !client
+                    .operations
+                    .iter()
+                    .all(|(_, it)| objects.supports(*it))
+                {
+                    let objects = objects.name();
+                    refuse!("--clients {workload} has an operation that {objects} do not support");
+                }
             }
         }
-        let actions = |workload: &Workload| {
-            let clients = workload.0.clone().into_iter();
-            clients.flat_map(|client| client.operations)
-        };
-        let mut workloads = self.clients.iter();
-        if let Some(workload) = workloads
-            .find(|workload| actions(workload).any(|(_, action)| O::operation(action).is_none()))
-        {
-            return Err(format!(
-                "--clients {workload} has an operation that {} do not support",
-                O::NAME
-            ));
+        if let Some(promise) = self.keeps.iter().find(|it| !it.is_about(objects)) {
+            let objects = objects.name();
+            refuse!("--keeps {promise} applies only to read/write registers, not to {objects}");
         }
-        if let Some(promise) = self.keeps.iter().find(|promise| !promise.is_about::<O>()) {
-            return Err(format!(
-                "--keeps {promise} applies only to read/write registers, not to {}",
-                O::NAME
-            ));
+        if let Some(process) = self.partition.iter().find(|it| **it >= processes) {
+            refuse!("--partition: process {process} does not exist; {numbered}");
         }
-        self.environment.validate(processes)
+        if (0..processes).all(|process| self.partition.contains(&process)) {
+            refuse!("--partition names every process: leave at least one on the other side");
+        }
+        if self.gone_for_good && !self.restarts {
+            refuse!("--gone-for-good needs a crash: add --restarts true");
+        }
+        Ok(())
     }
 
-    /// Validates `--terms` and `--terms-left`, which apply only to protocols that hold elections.
-    /// Pass `campaigns = true` for such a protocol.
+    /// Validates the flags whose meaning depends on whether the protocol holds elections.
     ///
     /// # Errors
     ///
     /// See [`Scenario::validate`].
-    pub(crate) fn validate_terms(&self, campaigns: bool) -> Result<(), String> {
-        match (campaigns, self.terms, self.terms_left) {
-            (true, 0, _) => Err("--terms must be at least 1 for Raft and Paxos".into()),
-            (false, 0, 0) => Ok(()),
-            (false, ..) => {
-                Err("--terms and --terms-left apply only to Raft and Paxos: leave both at 0".into())
-            }
-            (true, _, left)
-                if left > 0 && !(self.environment.partitions > 0 && self.environment.heals) =>
-            {
-                Err(
-                    "--terms-left requires a partition that heals: use --partitions 1 --heals"
-                        .into(),
-                )
-            }
-            (true, ..) => Ok(()),
+    pub(crate) fn validate_terms(&self, has_elections: bool) -> Result<(), String> {
+        if !has_elections && self.terms > 0 {
+            refuse!("--terms applies only to Raft and Paxos: leave it at 0");
         }
+        if has_elections && self.terms == 0 {
+            refuse!("--terms must be at least 1 for Raft and Paxos");
+        }
+        if has_elections && self.timers == Timers::Accurate && self.restarts {
+            refuse!("Raft and Paxos with --timers accurate need --restarts false");
+        }
+        Ok(())
+    }
+
+    /// The greatest number of operations in one workload that are not reads.
+    pub(crate) fn updates_max(&self) -> u64 {
+        let updates = self.clients.iter().map(|workload| {
+            let operations = workload.0.iter().flat_map(|client| &client.operations);
+            operations.filter(|(_, it)| *it != Action::Read).count()
+        });
+        updates.max().unwrap_or(0) as u64
     }
 
     /// Whether a guarantee is expected to hold.
     pub(crate) fn expects(&self, promise: Promise) -> bool {
         self.keeps.iter().any(|kept| kept.implies(promise))
+    }
+
+    /// The guarantees that are liveness properties. Each would be vacuous if its goal always held.
+    pub(crate) fn goals(&self) -> Vec<Promise> {
+        let mut goals = Vec::new();
+        if !self.expects(Promise::AtOnce) {
+            goals.push(Promise::Available);
+        }
+        if !self.expects(Promise::SameAtEveryMoment) {
+            goals.push(Promise::Convergent);
+        }
+        goals
     }
 }

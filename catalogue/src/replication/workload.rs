@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
+use quorate::replication::SetWrite;
 use serde::{Serialize, Serializer};
 
 use super::{Key, Value};
@@ -14,11 +15,11 @@ use super::{Key, Value};
 /// In `0:wx,ry/1:wy,rx`, the client of process 0 writes register x and then reads y, and the client
 /// of process 1 writes y and then reads x. Writes get the values 1, 2, … from left to right. `+x`
 /// and `-x` increase and decrease counter x. `+xa` and `-xa` add and remove element a of set x.
-#[derive(Clone, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Workload(pub Vec<Client>);
 
 /// A client.
-#[derive(Clone, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Client {
     /// The process that receives the client's requests.
     pub process: ProcessId,
@@ -27,7 +28,7 @@ pub struct Client {
 }
 
 /// A client's operation on an object.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Action {
     /// Reads the object.
     Read,
@@ -43,6 +44,19 @@ pub enum Action {
     Add(char),
     /// Removes an element from a set.
     Remove(char),
+}
+
+impl Action {
+    /// The operation on the object `key` as a predicate, such as "writes x = 1".
+    pub(crate) fn words(self, key: Key) -> String {
+        match (self, i64::of(self)) {
+            (_, Some(addend)) => format!("adds {addend} to {key}"),
+            (Self::Write(value), _) => format!("writes {key} = {value}"),
+            (Self::Add(element), _) => format!("adds {element} to {key}"),
+            (Self::Remove(element), _) => format!("removes {element} from {key}"),
+            _ => format!("reads {key}"),
+        }
+    }
 }
 
 impl FromStr for Workload {
@@ -107,5 +121,45 @@ impl Display for Workload {
 impl Serialize for Workload {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
+    }
+}
+
+/// The argument of an update.
+pub trait Update {
+    /// `None` unless the objects support `action`, and it is an update.
+    fn of(action: Action) -> Option<Self>
+    where
+        Self: Sized;
+}
+
+impl Update for Value {
+    fn of(action: Action) -> Option<Self> {
+        match action {
+            Action::Write(value) => Some(value),
+            _ => None,
+        }
+    }
+}
+
+impl Update for i64 {
+    fn of(action: Action) -> Option<Self> {
+        /// The number of powers of two whose sum fits in a counter.
+        const POWERS: Value = 62;
+        let power = |number: Value| 1_i64 << ((number - 1) % POWERS);
+        match action {
+            Action::Increase(number) => Some(power(number)),
+            Action::Decrease(number) => Some(-power(number)),
+            _ => None,
+        }
+    }
+}
+
+impl Update for SetWrite<char> {
+    fn of(action: Action) -> Option<Self> {
+        match action {
+            Action::Add(element) => Some(Self::Add(element)),
+            Action::Remove(element) => Some(Self::Remove(element)),
+            _ => None,
+        }
     }
 }

@@ -11,6 +11,7 @@
 
 mod action;
 pub(crate) mod entry;
+mod interned;
 mod machine;
 pub mod mutants;
 mod network;

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{self, ENTRY_BYTES, Extensions, Limits, Message, Raft, Term};
 use quorate::roster::{Address, Disks, Incarnation, Relocation, Roster, Route, Rules};
-use quorate_system::{Interned, Interner};
 
+use super::interned::{Interned, Interner};
 use super::machine::{Machine, Server, Written};
 use super::node::{Host, Process};
 use super::parameters::{IDS, Parameters, Place, Scenario};

@@ -1,7 +1,7 @@
 //! Preset parameters for the textbook protocols. Each preset lists the properties that it violates.
 
+use quorate_checker::Search;
 use quorate_checker::instances::Instance;
-use quorate_system::Environment;
 
 use super::parameters::{Compares, Parameters, Participants, Peers, Which};
 use super::raft::CAN_ELECT;
@@ -58,14 +58,6 @@ pub(super) const REASONS: &[(&str, &str)] = &[
 pub fn instances() -> Vec<Instance<Parameters>> {
     let instance = Instance::new;
     let two = Parameters::of(Which::TwoPhaseCommit(Participants::Voting), 2);
-    let lossy = Environment {
-        drops: 1,
-        ..Environment::default()
-    };
-    let crashing = Environment {
-        crashes: 1,
-        ..Environment::default()
-    };
     let elections = |sketch, members| {
         Parameters::of(sketch, members).violating(vec![
             ELECTION_SAFETY,
@@ -96,7 +88,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         values,
         ..Parameters::of(sketch, 3)
     };
-    vec![
+    let mut all = vec![
         instance(
             "2pc-empty",
             "2PC with empty participant methods never commits",
@@ -119,7 +111,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
             "2pc-lossy",
             "2PC blocks forever after one lost message",
             Parameters {
-                environment: lossy,
+                losses: 1,
                 breaks: vec![IN_DOUBT_DECIDES],
                 ..two.clone()
             },
@@ -129,10 +121,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
             "2PC violates agreement after 2 crashes and a retry",
             Parameters {
                 rounds: 2,
-                environment: Environment {
-                    crashes: 2,
-                    ..Environment::default()
-                },
+                crashes: 2,
                 breaks: vec![
                     AC1,
                     STABILITY,
@@ -171,7 +160,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
             "raft-all-crash",
             "Raft loses votes and terms in a crash; 2 nodes",
             Parameters {
-                environment: crashing.clone(),
+                crashes: 1,
                 breaks: vec![ELECTION_SAFETY, TERMS_GROW, ANSWERS_ARE_DURABLE, CAN_ELECT],
                 ..Parameters::of(Which::Raft(Peers::All), 2)
             },
@@ -203,7 +192,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
             "Paxos proposes 2 values in one ballot after a crash",
             Parameters {
                 members: 2,
-                environment: crashing.clone(),
+                crashes: 1,
                 breaks: vec![
                     AGREEMENT,
                     CHOSEN_ONCE,
@@ -239,10 +228,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
             "paxos-promised-crash",
             "Paxos decides only after 2 crashes erase promises",
             Parameters {
-                environment: Environment {
-                    crashes: 2,
-                    ..Environment::default()
-                },
+                crashes: 2,
                 breaks: vec![PAXOS_ANSWERS_ARE_DURABLE, ALL_LEARN],
                 ..paxos(Which::Paxos(Compares::Promised), 1)
             },
@@ -263,7 +249,21 @@ pub fn instances() -> Vec<Instance<Parameters>> {
                 commands(Which::Raft(Peers::All), 3),
             )
         },
-    ]
+    ];
+    for instance in &mut all {
+        let Parameters {
+            sketch,
+            values,
+            crashes,
+            ..
+        } = instance.parameters;
+        let is_paxos = matches!(sketch, Which::Paxos(_));
+        // The other instances have a liveness property, which needs every state.
+        if matches!(sketch, Which::Raft(_)) || is_paxos && (values > 1 || crashes > 0) {
+            instance.search = Some(Search::Subsumption);
+        }
+    }
+    all
 }
 
 impl Parameters {

@@ -6,6 +6,10 @@
 //! are modelled. A remote method call becomes a request and a response, and the caller waits
 //! without a timeout. Nothing is durable.
 //!
+//! The network delays and reorders messages, and duplicates those of Raft and Paxos. An instance may
+//! allow some crashes.
+//! Liveness assumes that messages arrive, and that crashed processes recover.
+//!
 //! * [`two_phase_commit`]: the coordinator calls the participants one at a time.
 //! * [`raft`]: a vote is not tied to a term, and a received log replaces the node's own.
 //! * `paxos`: an acceptor stores only one ballot, and a proposer may ignore accepted values.
@@ -16,8 +20,10 @@ use std::hash::Hash;
 use quorate::protocol::{
     Data, DiskState, Effects, Input, ProcessId, Protocol, TimerKind, with_timers,
 };
-use quorate_checker::{Claimed, Property};
+use quorate_actors::adapter::{DefaultTimeouts, Node, envelopes, names};
+use quorate_checker::ModelCheck;
 use serde::{Deserialize, Serialize};
+use stateright::actor::{ActorModel, ActorModelState, Network};
 
 pub(crate) mod entry;
 pub mod instances;
@@ -27,14 +33,11 @@ pub mod raft;
 pub mod two_phase_commit;
 
 use parameters::Parameters;
-use quorate_system::{Application, System};
-
-use crate::property;
 
 /// A simplified textbook protocol. Its processes have no disks: a crash erases their state.
-pub(crate) trait Sketch: Sized {
+pub(crate) trait Sketch: Copy + Send + Sync + 'static {
     /// The state of a process.
-    type State: Clone + Debug + Eq + Hash;
+    type State: Clone + Debug + Eq + Hash + Send + Sync;
     /// An RPC request or response.
     type Message: Data;
     /// A timer of a process.
@@ -202,25 +205,56 @@ impl<S: Sketch> Protocol for Volatile<S> {
     }
 }
 
-fn claimed<S, A>(
+type Model<S, H> = ActorModel<Node<Volatile<S>>, Parameters, H>;
+type Actors<S, H> = ActorModelState<Node<Volatile<S>>, H>;
+
+/// The traits that a history needs.
+trait History: Clone + Debug + Default + Hash + PartialEq + Send + Sync + 'static {}
+
+impl<H: Clone + Debug + Default + Hash + PartialEq + Send + Sync + 'static> History for H {}
+
+/// Builds the actors, their network and their faults. See [`Node::all`] for `admits`.
+fn model<S: Sketch, H: History>(
     parameters: &Parameters,
     sketch: S,
-    application: A,
-    properties: Vec<Property<System<Volatile<S>, A>>>,
-) -> Claimed<System<Volatile<S>, A>>
-where
-    S: Sketch + 'static,
-    A: Application<Volatile<S>> + 'static,
-{
-    let properties = properties.into_iter().map(|property| Property {
-        expected: !parameters.breaks.contains(&property.name),
-        ..property
-    });
-    let properties: Vec<_> = properties.collect();
-    let environment = &parameters.environment;
-    let recovers = environment.crashes > 0 && environment.recovery;
-    let mut fairness = vec![System::deliveries()];
-    fairness.extend(recovers.then(System::recoveries));
-    let model = System::new(Volatile(sketch), application, environment.clone());
-    property::claimed(model, properties, fairness)
+    requests: Vec<(ProcessId, S::Request)>,
+    admits: fn(&Up<S::State>, &S::Request) -> bool,
+) -> Model<S, H> {
+    let protocol = Volatile(sketch);
+    let nodes = Node::all(&protocol, admits, DefaultTimeouts::of(&protocol));
+    let network = Network::new_unordered_duplicating(envelopes(&nodes, requests.into_iter()));
+    ActorModel::new(parameters.clone(), H::default())
+        .actors(nodes)
+        .init_network(network)
+        .max_crashes(usize::from(parameters.crashes > 0))
+        .within_boundary(has_few_restarts)
+}
+
+fn has_few_restarts<S: Sketch, H>(parameters: &Parameters, actors: &Actors<S, H>) -> bool {
+    let restarts = actors
+        .actor_states
+        .iter()
+        .map(|it| usize::from(it.starts - 1));
+    restarts.sum::<usize>() <= parameters.crashes.into()
+}
+
+/// Begins the check of `model`.
+fn named<S: Sketch, H: History>(model: Model<S, H>) -> ModelCheck<Model<S, H>> {
+    let names = names(&model.actors);
+    ModelCheck::erased(model)
+        .actor_names(names)
+        .ignore_network()
+}
+
+/// Marks the properties that the instance violates.
+fn expecting<S: Sketch, H: History>(
+    mut check: ModelCheck<Model<S, H>>,
+    parameters: &Parameters,
+) -> ModelCheck<Model<S, H>> {
+    for name in &parameters.breaks {
+        if check.has_property(name) {
+            check = check.expected_to_fail(name);
+        }
+    }
+    check
 }

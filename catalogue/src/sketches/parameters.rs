@@ -2,10 +2,12 @@
 //! protocols. Where the pseudocode is ambiguous, a parameter selects the interpretation.
 
 use clap::{ArgAction, Args};
-use quorate_system::{Environment, PROCESSES_MAX};
 use serde::Serialize;
 
 use crate::refusal::refuse;
+
+/// Each proposer needs a letter as its value.
+const PROCESSES_MAX: u16 = 26;
 
 /// How participants vote in two-phase commit. The textbook pseudocode allows two interpretations.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
@@ -72,10 +74,12 @@ pub struct Parameters {
     /// Allow participants to vote No (2PC)
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub gives_up: bool,
-    /// The environment's assumptions.
-    #[command(flatten)]
-    #[serde(flatten)]
-    pub environment: Environment,
+    /// Maximum number of lost messages (2PC); no safety property needs a loss
+    #[arg(long, value_name = "COUNT")]
+    pub losses: u8,
+    /// Maximum number of crashes, each with a restart
+    #[arg(long, value_name = "COUNT")]
+    pub crashes: u8,
     /// The names of the properties that these parameters are expected to violate.
     #[arg(skip)]
     #[serde(skip)]
@@ -90,7 +94,8 @@ impl Parameters {
             rounds: 1,
             values: 0,
             gives_up: false,
-            environment: Environment::default(),
+            losses: 0,
+            crashes: 0,
             breaks: Vec::new(),
         }
     }
@@ -126,12 +131,15 @@ impl Parameters {
         if self.gives_up && !is_two_phase_commit {
             refuse!("--gives-up applies only to two-phase commit");
         }
+        if self.losses > 0 && !is_two_phase_commit {
+            refuse!("--losses applies only to two-phase commit");
+        }
         let (processes, most) = (self.processes(), PROCESSES_MAX);
         if processes > u32::from(most) {
             refuse!(
                 "{processes} processes exceed the maximum of {most}: reduce --members or --values"
             );
         }
-        self.environment.validate(processes as usize)
+        Ok(())
     }
 }

@@ -4,28 +4,24 @@
 //!
 //! Acceptors send no rejections, because the textbook's proposer does not react to them.
 
-use std::any::Any;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Debug};
 
 use itertools::Itertools;
 use quorate::paxos::Ballot;
 use quorate::protocol::{Effects, ProcessId};
-use quorate_checker::shown::Fact;
-use quorate_checker::words::words;
-use quorate_checker::{Claimed, Condition, Property};
-use quorate_system::{Action, Application, NetworkKind, Process, System, SystemState};
+use quorate_actors::adapter::{self, MessageOf};
+use quorate_checker::check::AnyModel;
 use serde::{Deserialize, Serialize};
+use stateright::actor::{Envelope, Id};
 
 use super::parameters::{Compares, Parameters};
-use super::{Sketch, Up, Volatile, claimed};
+use super::{Sketch, Volatile, expecting, model, named};
 use crate::paxos::bounded_liveness::ALL_LEARN;
-use crate::paxos::letters::Letter;
 use crate::paxos::properties::{
     AGREEMENT, ANSWERS_ARE_DURABLE, CHOSEN, CHOSEN_ONCE, HIGHER_BALLOTS, ONE_VALUE_A_BALLOT,
     PROMISES_GROW, VALIDITY,
 };
-use crate::property;
 
 /// A simplified textbook version of Paxos.
 #[derive(Clone, Copy, Debug)]
@@ -40,7 +36,7 @@ pub struct Paxos {
 }
 
 /// A value. Each proposer's own value is its index plus one.
-pub type Value = u16;
+pub type Value = char;
 
 /// The phase of a proposer.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
@@ -130,55 +126,6 @@ pub enum Request {
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Chosen(pub Value);
 
-/// Formats a message, request, output or state, showing its values as letters. Returns `None` if
-/// `part` needs no special formatting.
-fn in_letters(part: &dyn Any) -> Option<String> {
-    let letter = |value: &Value| Letter((*value).into());
-    let letters =
-        |values: &BTreeSet<Value>| format!("{{{:?}}}", values.iter().map(letter).format(", "));
-    if let Some(message) = part.downcast_ref() {
-        return Some(match message {
-            Message::Prepare(_) => return None,
-            Message::Promise(ballot, it) => {
-                format!("Promise({ballot:?}, {:?})", it.as_ref().map(letter))
-            }
-            Message::Accept(ballot, it) => format!("Accept({ballot:?}, {:?})", letter(it)),
-            Message::Accepted(ballot, it) => format!("Accepted({ballot:?}, {:?})", letter(it)),
-        });
-    }
-    if let Some(Request::Propose(value)) = part.downcast_ref() {
-        return Some(format!("Propose({:?})", letter(value)));
-    }
-    if let Some(Chosen(value)) = part.downcast_ref() {
-        return Some(format!("Chosen({:?})", letter(value)));
-    }
-    part.downcast_ref().map(letters).or_else(|| {
-        Some(match &part.downcast_ref::<Up<State>>()?.knows {
-            State::Proposer(Proposer::Preparing {
-                ballot,
-                promises,
-                returned,
-            }) => format!(
-                "preparing {ballot:?}, promises {promises:?}, returned {}",
-                letters(returned)
-            ),
-            State::Proposer(Proposer::Accepting {
-                ballot,
-                value,
-                accepted,
-            }) => format!(
-                "proposing {:?} in {ballot:?}, accepted by {accepted:?}",
-                letter(value)
-            ),
-            State::Acceptor(Acceptor {
-                number: Some(ballot),
-                accepted: Some(value),
-            }) => format!("ballot {ballot:?}, accepted {:?}", letter(value)),
-            _ => return None,
-        })
-    })
-}
-
 type Outside<'a> = &'a mut dyn Effects<Volatile<Paxos>>;
 
 impl Paxos {
@@ -192,7 +139,7 @@ impl Paxos {
 }
 
 fn own(proposer: ProcessId) -> Value {
-    proposer.0 + 1
+    char::from(b'A' + proposer.0 as u8)
 }
 
 impl Sketch for Paxos {
@@ -323,175 +270,110 @@ impl Sketch for Paxos {
     }
 }
 
-/// The clients of the proposers. They tell each proposer when to start a round and what to propose.
-#[derive(Clone, Copy, Debug)]
-pub struct Clients {
-    proposers: u16,
-    rounds: u64,
+/// What the processes have sent so far.
+#[derive(Clone, Debug, Default, Hash, PartialEq)]
+struct History {
+    proposed: BTreeSet<(Ballot, Value)>,
+    accepted: BTreeSet<(Ballot, Value, Id)>,
+    /// The ballots that each acceptor has promised.
+    promised: BTreeMap<Id, BTreeSet<Ballot>>,
+    /// Whether an acceptor has first promised a ballot after it promised a higher one.
+    promised_lower: bool,
+    /// The values that proposers have learned.
+    learned: BTreeSet<Value>,
 }
 
-/// The values that proposers have learned.
-pub type View = BTreeSet<Value>;
-
-type Processes = Volatile<Paxos>;
-
-impl Application<Processes> for Clients {
-    type View = View;
-
-    fn facts(
-        &self,
-        _: &Volatile<Paxos>,
-        _: &Process<Volatile<Paxos>>,
-        up: &Up<State>,
-    ) -> Vec<Fact> {
-        vec![Fact::new("", in_letters(up).unwrap_or_else(|| words(up)))]
-    }
-
-    fn shown(value: &dyn Any) -> Option<Box<dyn Debug>> {
-        let text = in_letters(value)?;
-        Some(Box::new(fmt::from_fn(move |f| f.write_str(&text))))
-    }
-
-    fn initial(&self) -> View {
-        View::new()
-    }
-
-    fn requests(&self, _: &View, requests: &mut Vec<(ProcessId, Request)>) {
-        for proposer in (0..self.proposers).map(ProcessId) {
-            let prepares = (1..=self.rounds).map(Request::Prepare);
-            let proposes = (1..=self.proposers).map(Request::Propose);
-            let asked = prepares.chain(proposes);
-            requests.extend(asked.map(|request| (proposer, request)));
+fn record(
+    _: &Parameters,
+    history: &History,
+    sent: Envelope<&MessageOf<Volatile<Paxos>>>,
+) -> Option<History> {
+    use adapter::Message::{Output, Peer};
+    let mut next = history.clone();
+    match *sent.msg {
+        Peer(Message::Accept(ballot, value)) => _ = next.proposed.insert((ballot, value)),
+        Peer(Message::Accepted(ballot, value)) => {
+            _ = next.accepted.insert((ballot, value, sent.src))
         }
+        Peer(Message::Promise(ballot, _)) => {
+            let promised = next.promised.entry(sent.src).or_default();
+            next.promised_lower |= promised.insert(ballot) && promised.last() > Some(&ballot);
+        }
+        Output(Chosen(value)) => _ = next.learned.insert(value),
+        _ => return None,
+    }
+    Some(next)
+}
+
+impl History {
+    /// The proposals that a majority of the acceptors has accepted.
+    fn chosen(&self, acceptors: u16) -> impl Iterator<Item = (Ballot, Value)> {
+        self.proposed.iter().copied().filter(move |proposal| {
+            let votes = self.accepted.iter().filter(|it| (it.0, it.1) == *proposal);
+            votes.count() > usize::from(acceptors) / 2
+        })
     }
 
-    fn submitted(&self, _: &View, _: ProcessId, _: &Request) -> Option<View> {
-        None
+    /// Every ballot above a chosen one proposes the chosen value (P2b).
+    fn higher_ballots_propose_it(&self, acceptors: u16) -> bool {
+        self.chosen(acceptors).all(|(ballot, value)| {
+            let mut higher = self.proposed.iter().filter(|(other, _)| *other > ballot);
+            higher.all(|(_, other)| *other == value)
+        })
     }
 
-    fn told(&self, view: &View, _: ProcessId, Chosen(value): &Chosen) -> Option<View> {
-        let mut next = view.clone();
-        next.insert(*value).then_some(next)
+    fn describe(&self, acceptors: u16) -> Vec<String> {
+        let chosen = self.chosen(acceptors);
+        chosen
+            .map(|(ballot, value)| format!("A majority has accepted {value} in ballot {ballot:?}."))
+            .collect()
     }
 }
 
-/// The model of the simplified Paxos and its clients.
-pub type Model = System<Processes, Clients>;
-type ModelState = SystemState<Processes, Clients>;
-
-/// Builds the model of the simplified Paxos, with the properties that real Paxos guarantees.
-pub fn model(parameters: &Parameters, compares: Compares) -> Claimed<Model> {
+/// Checks the sketch against the properties that real Paxos guarantees.
+pub fn check(parameters: &Parameters, compares: Compares) -> Box<dyn AnyModel> {
+    let (proposers, acceptors) = (parameters.values.into(), parameters.members);
     let sketch = Paxos {
-        proposers: parameters.values.into(),
-        acceptors: parameters.members,
+        proposers,
+        acceptors,
         compares,
     };
-    let application = Clients {
-        proposers: sketch.proposers,
-        rounds: parameters.rounds.into(),
-    };
-    let mut properties = vec![
-        property::always(AGREEMENT, |_: &Model, state: &ModelState| {
-            state.view.len() <= 1
-        }),
-        property::always(VALIDITY, |model: &Model, state: &ModelState| {
-            let proposers = model.application().proposers;
-            let mut chosen = state.view.iter();
-            chosen.all(|value| (1..=proposers).contains(value))
-        }),
-    ];
-    let environment = &parameters.environment;
-    // These properties need every message that was ever sent. The network keeps them all only under
-    // `NetworkKind::Set` without drops.
-    if environment.network == NetworkKind::Set && environment.drops == 0 {
-        properties.extend([
-            property::always(CHOSEN_ONCE, |model: &Model, state: &ModelState| {
-                let chosen = chosen(model, state);
-                chosen.iter().map(|(_, value)| value).all_equal()
-            }),
-            property::always(HIGHER_BALLOTS, higher_ballots_propose_it),
-            property::always(ONE_VALUE_A_BALLOT, one_value_a_ballot),
-            Property::holds(PROMISES_GROW, Condition::every_step(promises_grow)),
-            property::always(ANSWERS_ARE_DURABLE, answers_nothing),
-            property::sometimes(CHOSEN, |model: &Model, state: &ModelState| {
-                !chosen(model, state).is_empty()
-            }),
-        ]);
+    let values = BTreeSet::from_iter((0..proposers).map(ProcessId).map(own));
+    let mut requests = Vec::new();
+    for proposer in (0..proposers).map(ProcessId) {
+        let prepares = (1..=parameters.rounds.into()).map(Request::Prepare);
+        let proposals = values.iter().copied().map(Request::Propose);
+        requests.extend(prepares.chain(proposals).map(|request| (proposer, request)));
     }
-    if parameters.values == 1 && parameters.rounds == 1 && environment.drops == 0 {
-        let decides = Condition::leads_to(
-            1,
-            |_, state: &ModelState, _| !proposed(state).is_empty(),
-            |_, state: &ModelState, _| !state.view.is_empty(),
-        );
-        properties.push(Property::holds(ALL_LEARN, decides));
-    }
-    claimed(parameters, sketch, application, properties)
-}
-
-/// The proposals in the network's `Accept` messages. Under `NetworkKind::Set` these are all
-/// proposals ever made, because delivery does not remove a message.
-fn proposed(state: &ModelState) -> BTreeSet<(Ballot, Value)> {
-    let sent = state.network.in_flight();
-    let accepts = sent.filter_map(|envelope| match envelope.message {
-        Message::Accept(ballot, value) => Some((ballot, value)),
-        _ => None,
-    });
-    accepts.collect()
-}
-
-/// The proposals that a majority has accepted. The network must keep every message ever sent,
-/// because this function counts the `Accepted` messages there.
-fn chosen(model: &Model, state: &ModelState) -> Vec<(Ballot, Value)> {
-    let sketch = model.protocol().0;
-    let has_majority = |(ballot, value): &(Ballot, Value)| {
-        let sent = state.network.in_flight();
-        let accepted = sent.filter(|sent| sent.message == Message::Accepted(*ballot, *value));
-        sketch.is_majority(&accepted.map(|sent| sent.from).collect())
-    };
-    proposed(state).into_iter().filter(has_majority).collect()
-}
-
-fn higher_ballots_propose_it(model: &Model, state: &ModelState) -> bool {
-    let proposed = proposed(state);
-    let chosen = chosen(model, state);
-    chosen.iter().all(|(ballot, value)| {
-        let mut higher = proposed.iter().filter(|(other, _)| other > ballot);
-        higher.all(|(_, other)| other == value)
-    })
-}
-
-fn one_value_a_ballot(_: &Model, state: &ModelState) -> bool {
-    proposed(state)
-        .iter()
-        .map(|(ballot, _)| ballot)
-        .all_unique()
-}
-
-/// No acceptor promises a ballot after it has promised a higher ballot.
-fn promises_grow(_: &Model, state: &ModelState, _: &Action<Processes>, next: &ModelState) -> bool {
-    let promises = |state: &ModelState| {
-        let sent = state.network.in_flight();
-        let promises = sent.filter_map(|envelope| match envelope.message {
-            Message::Promise(ballot, _) => Some((envelope.from, ballot)),
-            _ => None,
+    let mut check = named(model(parameters, sketch, requests, |_, _| true).record_msg_out(record))
+        .describe_history(move |history| history.describe(acceptors))
+        .invariant(AGREEMENT, |it| it.history(|it| it.learned.len() <= 1))
+        .invariant(VALIDITY, |it| {
+            it.history(move |it| it.learned.is_subset(&values))
+        })
+        .invariant(CHOSEN_ONCE, |it| {
+            it.history(move |it| it.chosen(acceptors).map(|(_, value)| value).all_equal())
+        })
+        .invariant(HIGHER_BALLOTS, |it| {
+            it.history(move |it| it.higher_ballots_propose_it(acceptors))
+        })
+        .invariant(ONE_VALUE_A_BALLOT, |it| {
+            it.history(|it| it.proposed.iter().map(|(ballot, _)| ballot).all_unique())
+        })
+        .invariant(PROMISES_GROW, |it| it.history(|it| !it.promised_lower))
+        // An acceptor must store its state before it responds, but the sketch stores nothing.
+        .invariant(ANSWERS_ARE_DURABLE, |it| {
+            it.history(|it| it.promised.is_empty())
+        })
+        .witness(CHOSEN, |it| {
+            it.history(move |it| it.chosen(acceptors).count() > 0)
         });
-        promises.collect::<BTreeSet<_>>()
-    };
-    let (earlier, all) = (promises(state), promises(next));
-    all.difference(&earlier).all(|(acceptor, ballot)| {
-        let mut others = earlier.iter().filter(|(other, _)| other == acceptor);
-        others.all(|(_, other)| other <= ballot)
-    })
-}
-
-/// True if no `Promise` or `Accepted` is in flight. An acceptor must persist its state before it
-/// responds, but this version of Paxos persists nothing, so any response is a violation.
-fn answers_nothing(_: &Model, state: &ModelState) -> bool {
-    state.network.in_flight().all(|envelope| {
-        !matches!(
-            envelope.message,
-            Message::Promise(..) | Message::Accepted(..)
-        )
-    })
+    if proposers == 1 && parameters.rounds == 1 {
+        check = check.leads_to(
+            ALL_LEARN,
+            |_, it| !it.history.proposed.is_empty(),
+            |_, it| !it.history.learned.is_empty(),
+        );
+    }
+    Box::new(expecting(check, parameters))
 }

@@ -15,17 +15,16 @@
 
 use std::collections::BTreeSet;
 
-use itertools::Itertools;
+use itertools::{Itertools, iproduct};
 use quorate::protocol::{Effects, ProcessId};
-use quorate_checker::{Claimed, Property};
-use quorate_system::scoped::{self, All, without_network};
-use quorate_system::{Application, Envelope, Process, System, SystemState};
+use quorate_actors::adapter::{self, MessageOf};
+use quorate_checker::check::AnyModel;
 use serde::{Deserialize, Serialize};
+use stateright::actor::{Envelope, Id};
 
 use super::parameters::{Parameters, Peers};
-use super::{CallId, Sketch, Up, Volatile, claimed};
+use super::{Actors, CallId, Sketch, Up, Volatile, expecting, has_few_restarts, model, named};
 use crate::presentation::properties;
-use crate::property;
 use crate::raft::properties::{
     ANSWERS_ARE_DURABLE, COMMITS, ELECTION_SAFETY, LEADER_APPEND_ONLY, LEADS, LOG_MATCHING,
     LOG_TERMS_GROW, TERMS_GROW,
@@ -305,72 +304,44 @@ impl Sketch for Raft {
     }
 }
 
-/// The model's clients. They may propose a command to any node, repeatedly, until some leader has
-/// appended that command to its log.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Clients {
-    nodes: u16,
-    commands: u8,
-    /// The model's bound on terms. No node campaigns in a higher term.
-    terms: Term,
-}
-
-/// Everything that the nodes have reported to the clients so far.
-#[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
-pub(crate) struct View {
+/// What the nodes have reported and sent so far.
+#[derive(Clone, Debug, Default, Hash, PartialEq)]
+struct History {
     /// The leaders of each term.
-    pub leaders: BTreeSet<(Term, ProcessId)>,
+    leaders: BTreeSet<(Term, Id)>,
     /// The commands that a leader has appended.
-    pub appended: BTreeSet<u8>,
+    appended: BTreeSet<u8>,
+    appended_twice: bool,
+    /// Whether a node has granted a vote or acknowledged an append.
+    has_agreed: bool,
 }
 
-type Nodes = Volatile<Raft>;
-
-impl Application<Nodes> for Clients {
-    type View = View;
-
-    fn initial(&self) -> View {
-        View::default()
+fn record(
+    _: &Parameters,
+    history: &History,
+    sent: Envelope<&MessageOf<Volatile<Raft>>>,
+) -> Option<History> {
+    let mut next = history.clone();
+    match *sent.msg {
+        adapter::Message::Output(Output::Leads(term)) => _ = next.leaders.insert((term, sent.src)),
+        adapter::Message::Output(Output::Appended(it)) => {
+            next.appended_twice |= !next.appended.insert(it)
+        }
+        adapter::Message::Peer(Message::Voted(_, true) | Message::Appended(_, true)) => {
+            next.has_agreed = true
+        }
+        _ => return None,
     }
-
-    fn requests(&self, view: &View, requests: &mut Vec<(ProcessId, Propose)>) {
-        let left = (1..=self.commands).filter(|command| !view.appended.contains(command));
-        let asked = left.flat_map(|command| {
-            let nodes = (0..self.nodes).map(ProcessId);
-            nodes.map(move |node| (node, Propose(command)))
-        });
-        requests.extend(asked);
-    }
-
-    fn is_exhausted(&self, view: &View) -> bool {
-        (1..=self.commands).all(|command| view.appended.contains(&command))
-    }
-
-    fn may_withhold(&self, _: ProcessId, _: &Up<State>, _: &Election) -> bool {
-        false
-    }
-
-    fn submitted(&self, _: &View, _: ProcessId, _: &Propose) -> Option<View> {
-        None
-    }
-
-    fn told(&self, view: &View, process: ProcessId, output: &Output) -> Option<View> {
-        let mut next = view.clone();
-        let is_new = match *output {
-            Output::Leads(term) => next.leaders.insert((term, process)),
-            Output::Appended(command) => next.appended.insert(command),
-        };
-        is_new.then_some(next)
-    }
-
-    fn permits(&self, _: ProcessId, state: &Up<State>, _: &Election) -> bool {
-        state.knows.term < self.terms
-    }
+    Some(next)
 }
 
-/// The whole system: the nodes, their clients and the network.
-pub(crate) type Model = System<Nodes, Clients>;
-type ModelState = SystemState<Nodes, Clients>;
+/// Bounds the terms and the restarts, and lets each command be appended once.
+fn is_within(parameters: &Parameters, actors: &Actors<Raft, History>) -> bool {
+    let mut nodes = actors.actor_states.iter();
+    nodes.all(|it| it.knows.term <= parameters.rounds)
+        && !actors.history.appended_twice
+        && has_few_restarts(parameters, actors)
+}
 
 properties! {
     /// If there is no leader, some server can still grant a vote. Full Raft ensures this by letting
@@ -379,94 +350,72 @@ properties! {
         title "If there is no leader, a candidate can still get a vote";
 }
 
-/// Builds a model that checks the textbook's simplified Raft against the properties of full Raft.
-pub(crate) fn model(parameters: &Parameters, peers: Peers) -> Claimed<Model> {
-    let sketch = Raft {
-        nodes: parameters.members,
-        peers,
-    };
-    let application = Clients {
-        nodes: parameters.members,
-        commands: parameters.values,
-        terms: parameters.rounds,
-    };
-    let mut properties = vec![
-        property::always(ELECTION_SAFETY, one_leader_a_term),
-        property::every_process_step(TERMS_GROW, terms_grow),
-        Property::holds(ANSWERS_ARE_DURABLE, scoped::messages(All, answers_nothing)),
-        property::some_view(LEADS, |_: &Model, view| !view.leaders.is_empty()),
-    ];
-    if parameters.members > 1 {
-        properties.push(property::always(CAN_ELECT, can_elect));
+/// Checks the sketch against the properties of full Raft.
+pub(crate) fn check(parameters: &Parameters, peers: Peers) -> Box<dyn AnyModel> {
+    let nodes = parameters.members;
+    let requests =
+        iproduct!(0..nodes, 1..=parameters.values).map(|(node, it)| (ProcessId(node), Propose(it)));
+    let model = model(
+        parameters,
+        Raft { nodes, peers },
+        requests.collect(),
+        |_, _| true,
+    );
+    let mut check = named(model.record_msg_out(record).within_boundary(is_within))
+        .describe_history(leaders)
+        .invariant(ELECTION_SAFETY, |it| {
+            it.history(|it| it.leaders.iter().map(|(term, _)| term).all_unique())
+        })
+        .every_change(TERMS_GROW, |old, new| old.knows.term <= new.knows.term)
+        // Raft must write to disk before it agrees, but the sketch has no disk.
+        .invariant(ANSWERS_ARE_DURABLE, |it| it.history(|it| !it.has_agreed))
+        .witness(LEADS, |it| it.history(|it| !it.leaders.is_empty()))
+        .every_change(LEADER_APPEND_ONLY, leaders_append)
+        .invariant(LOG_MATCHING, |it| {
+            it.each_pair(
+                |up| up.knows.log.clone(),
+                |one, other| logs_match(one, other),
+            )
+        });
+    if nodes > 1 {
+        check = check.always(CAN_ELECT, |all, _| {
+            all.iter().any(|up| may_elect(&up.knows))
+        });
     }
-    properties.extend([
-        property::every_process_step(LEADER_APPEND_ONLY, leaders_append),
-        property::always(LOG_MATCHING, logs_match),
-    ]);
-    // `rounds` is the bound on terms. With only one term, this property would hold trivially.
+    // With only one term, this property would hold trivially.
     if parameters.rounds > 1 {
-        properties.push(property::always(LOG_TERMS_GROW, log_terms_grow));
+        check = check.always(LOG_TERMS_GROW, |all, _| {
+            all.iter()
+                .all(|up| up.knows.log.is_sorted_by_key(|it| it.term))
+        });
     }
     if parameters.values > 0 {
-        // The textbook's Raft never commits an entry, so no state satisfies this property.
-        properties.push(property::sometimes(COMMITS, |_, _| false));
+        // The sketch has no rule that commits an entry.
+        check = check.sometimes(COMMITS, |_, _| false);
     }
-    let properties = properties.into_iter().map(without_network).collect();
-    claimed(parameters, sketch, application, properties)
+    Box::new(expecting(check, parameters))
 }
 
-fn one_leader_a_term(_: &Model, state: &ModelState) -> bool {
-    state.view.leaders.iter().map(|(term, _)| term).all_unique()
+fn leaders(history: &History) -> Vec<String> {
+    let sentence =
+        |(term, node): &(Term, Id)| format!("Node {} leads in term {term}.", usize::from(*node));
+    history.leaders.iter().map(sentence).collect()
 }
 
-/// False if the message grants a vote or acknowledges an append. Raft must write to disk before
-/// sending such a response. The textbook's version has no disk, so every such response is unsafe.
-fn answers_nothing(envelope: &Envelope<Message>, _: &Process<Nodes>, _: &Process<Nodes>) -> bool {
-    !matches!(
-        envelope.message,
-        Message::Voted(_, true) | Message::Appended(_, true)
-    )
+/// Whether a node leads, or might still help to elect a leader. A node of the sketch votes only once,
+/// unless a crash erases its vote.
+fn may_elect(node: &State) -> bool {
+    node.role == Role::Leader || node.call.is_some() || node.voted_for.is_none()
 }
 
-/// True if the node's term does not decrease. The term is not stored on disk, so a crash counts as
-/// resetting it to 0.
-fn terms_grow(before: &Process<Nodes>, now: &Process<Nodes>) -> bool {
-    let term = |process: &Process<Nodes>| process.state().map_or(0, |up| up.knows.term);
-    term(before) <= term(now)
+fn leaders_append(old: &Up<State>, new: &Up<State>) -> bool {
+    let (old, new) = (&old.knows, &new.knows);
+    let leads = old.role == Role::Leader && new.role == Role::Leader;
+    !leads || new.log.starts_with(&old.log)
 }
 
-/// True if a leader exists or might still be elected.
-///
-/// In the textbook's Raft, a node votes only once, unless a crash erases its vote. No candidate can
-/// therefore gain a vote once every node is up, has voted, and awaits no RPC response.
-fn can_elect(_: &Model, state: &ModelState) -> bool {
-    let mut processes = state.processes();
-    processes.any(|(_, process)| {
-        process.state().is_none_or(|Up { knows, .. }| {
-            knows.role == Role::Leader || knows.call.is_some() || knows.voted_for.is_none()
-        })
-    })
-}
-
-fn leaders_append(before: &Process<Nodes>, now: &Process<Nodes>) -> bool {
-    before.state().zip(now.state()).is_none_or(|(before, now)| {
-        let (before, now) = (&before.knows, &now.knows);
-        let leads = before.role == Role::Leader && now.role == Role::Leader;
-        !leads || now.log.starts_with(&before.log)
-    })
-}
-
-fn logs_match(_: &Model, state: &ModelState) -> bool {
-    let logs = state.live().map(|(_, up)| &up.knows.log);
-    let mut pairs = logs.collect_vec().into_iter().array_combinations();
-    pairs.all(|[one, other]| {
-        let both = one.iter().zip(other).collect_vec();
-        let shared = both.iter().rposition(|(one, other)| one.term == other.term);
-        shared.is_none_or(|shared| both[..=shared].iter().all(|(one, other)| one == other))
-    })
-}
-
-fn log_terms_grow(_: &Model, state: &ModelState) -> bool {
-    let mut logs = state.live().map(|(_, up)| &up.knows.log);
-    logs.all(|log| log.iter().map(|entry| entry.term).is_sorted())
+fn logs_match(one: &[Entry], other: &[Entry]) -> bool {
+    let both = one.iter().zip(other).collect_vec();
+    let shared = both.iter().rposition(|(one, other)| one.term == other.term);
+    shared.is_none_or(|shared| both[..=shared].iter().all(|(one, other)| one == other))
 }

@@ -6,18 +6,17 @@ use std::fmt::{self, Debug};
 
 use quorate::atomic_commit::{COORDINATOR, Decision, Output, TransactionId};
 use quorate::protocol::{Effects, ProcessId};
-use quorate_checker::{Claimed, Condition, Property};
-use quorate_system::{Application, System, SystemState};
+use quorate_actors::adapter::names;
+use quorate_checker::check::AnyModel;
+use quorate_checker::{Condition, Guard, Property};
 use serde::{Deserialize, Serialize};
+use stateright::actor::Network;
 
 use super::parameters::{Parameters, Participants};
-use super::{Sketch, Volatile, claimed};
-use crate::atomic_commit::application::{Told, View};
-use crate::atomic_commit::{
-    AGREEMENT, ALL_COMMIT, STABILITY, VALIDITY, agreement, commits, stability, validity,
-};
+use super::{Actors, Sketch, Up, Volatile, expecting, model, named};
+use crate::atomic_commit::actors::{History, record};
+use crate::atomic_commit::{AGREEMENT, ALL_COMMIT, COMMITS, STABILITY, VALIDITY};
 use crate::presentation::properties;
-use crate::property;
 use crate::two_phase_commit::liveness::IN_DOUBT_DECIDES;
 use crate::two_phase_commit::properties::{COMMITTED_NEVER_PREPARED, NO_ABORT_WITHOUT_CAUSE};
 
@@ -55,6 +54,8 @@ pub(crate) enum Coordinator {
         /// The participant that was called.
         of: ProcessId,
     },
+    /// It has called every participant, and has reported the outcome.
+    Finished,
 }
 
 /// The state of the transaction at a participant.
@@ -83,6 +84,7 @@ impl Debug for State {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Coordinator(Coordinator::Idle) => write!(f, "waiting for the application"),
+            Self::Coordinator(Coordinator::Finished) => write!(f, "finished"),
             Self::Coordinator(Coordinator::Calling { number, method, of }) => {
                 write!(
                     f,
@@ -159,11 +161,11 @@ impl TwoPhaseCommit {
                 self.call(coordinator, number, Method::Commit, FIRST, effects);
             }
             Method::Commit => {
-                *coordinator = Coordinator::Idle;
+                *coordinator = Coordinator::Finished;
                 effects.emit(Output::Decided(TRANSACTION, Decision::Commit));
             }
             Method::Rollback => {
-                *coordinator = Coordinator::Idle;
+                *coordinator = Coordinator::Finished;
                 effects.emit(Output::Decided(TRANSACTION, Decision::Abort));
             }
         }
@@ -216,9 +218,11 @@ impl Sketch for TwoPhaseCommit {
         }
     }
 
-    fn initial(&self, me: ProcessId, _: u8) -> State {
+    fn initial(&self, me: ProcessId, start: u8) -> State {
         match me {
             COORDINATOR => State::Coordinator(Coordinator::Idle),
+            // The application has done its work before the run begins.
+            _ if start == 1 => State::Participant(Participant::Working),
             _ => State::Participant(Participant::Idle),
         }
     }
@@ -287,153 +291,104 @@ impl Sketch for TwoPhaseCommit {
     }
 }
 
-/// The client. It gives every participant work, and then asks the coordinator to commit.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Caller {
-    sketch: TwoPhaseCommit,
-    /// The maximum number of commit requests. The client stops retrying once the coordinator
-    /// reports a decision.
-    calls: u8,
-    /// Whether the client may ask a participant to abort its work.
-    gives_up: bool,
-}
-
-type Processes = Volatile<TwoPhaseCommit>;
-
-impl Application<Processes> for Caller {
-    type View = View;
-
-    fn initial(&self) -> View {
-        View::default()
-    }
-
-    fn requests(&self, view: &View, requests: &mut Vec<(ProcessId, Request)>) {
-        let told = told(view);
-        for participant in self.sketch.participants() {
-            requests.push((participant, Request::Work));
-            if self.gives_up {
-                requests.push((participant, Request::GiveUp));
-            }
-        }
-        let has_answer = told.has_decided(COORDINATOR);
-        if told.working.len() == usize::from(self.sketch.participants)
-            && view.begins < self.calls
-            && !has_answer
-        {
-            requests.push((COORDINATOR, Request::Commit(view.begins + 1)));
-        }
-    }
-
-    fn submitted(&self, view: &View, _: ProcessId, request: &Request) -> Option<View> {
-        let Request::Commit(number) = *request else {
-            return None;
-        };
-        Some(View {
-            begins: number,
-            ..view.clone()
-        })
-    }
-
-    fn told(&self, view: &View, process: ProcessId, output: &Output) -> Option<View> {
-        let mut next = view.clone();
-        next.told(process, output);
-        (next != *view).then_some(next)
-    }
-}
-
-/// What the processes have reported to the client about the transaction.
-fn told(view: &View) -> Told {
-    let told = view.transactions.get(&TRANSACTION);
-    told.copied().unwrap_or_default()
-}
-
-/// The model of the simplified two-phase commit and its client.
-pub(crate) type Model = System<Processes, Caller>;
-type ModelState = SystemState<Processes, Caller>;
-
 properties! {
     /// A Yes vote is binding and survives a crash (Bernstein, Hadzilacos, Goodman 1987, §7.4).
     pub CAN_STILL_COMMIT = "whoever has promised can still commit",
         title "A participant that has voted Yes can still commit";
 }
 
-/// Converts a participant's zero-based index to its process id. Process 0 is the coordinator.
-fn participant(case: usize) -> ProcessId {
-    ProcessId(case as u16 + 1)
-}
-
-/// Builds the model of the simplified protocol. The properties to check are the guarantees of the
-/// full two-phase commit protocol.
-pub(crate) fn model(parameters: &Parameters, reading: Participants) -> Claimed<Model> {
+/// Checks the sketch against the guarantees of the full two-phase commit protocol.
+pub(crate) fn check(parameters: &Parameters, reading: Participants) -> Box<dyn AnyModel> {
+    let participants = parameters.members;
     let sketch = TwoPhaseCommit {
-        participants: parameters.members,
+        participants,
         reading,
     };
-    let application = Caller {
-        sketch,
-        calls: parameters.rounds,
-        gives_up: parameters.gives_up,
-    };
-    let mut properties = vec![
-        property::always(AGREEMENT, |_: &Model, state: &ModelState| {
-            agreement(&state.view)
-        }),
-        property::always(STABILITY, |_, state: &ModelState| stability(&state.view)),
-        property::always(VALIDITY, |model: &Model, state: &ModelState| {
-            validity(&state.view, model.application().sketch.participants)
-        }),
-        property::always(CAN_STILL_COMMIT, can_still_commit),
-        property::always(COMMITTED_NEVER_PREPARED, committed_never_prepared),
-        property::sometimes(crate::atomic_commit::COMMITS, |_, state: &ModelState| {
-            commits(&state.view)
-        }),
-    ];
-    // This property would be vacuous under `Participants::Empty`, where no participant votes Yes.
-    if reading == Participants::Voting {
-        let decides = Condition::leads_to(
-            usize::from(parameters.members),
-            |_, state: &ModelState, case| told(&state.view).prepared.contains(participant(case)),
-            |_, state: &ModelState, case| told(&state.view).has_decided(participant(case)),
-        );
-        properties.push(Property::holds(IN_DOUBT_DECIDES, decides));
-    }
-    let environment = &parameters.environment;
-    if environment.crashes == 0 && !parameters.gives_up {
-        properties.push(property::always(
-            NO_ABORT_WITHOUT_CAUSE,
-            |_, state: &ModelState| !crate::atomic_commit::aborts(&state.view),
-        ));
-        if environment.drops == 0 {
-            let everybody = Condition::leads_to(
-                1,
-                |_, state: &ModelState, _| state.view.begins > 0,
-                |model: &Model, state: &ModelState, _| {
-                    let committed = told(&state.view).committed.len();
-                    committed == usize::from(model.application().sketch.participants) + 1
-                },
-            );
-            properties.push(Property::holds(ALL_COMMIT, everybody));
+    let mut requests =
+        Vec::from_iter((1..=parameters.rounds).map(|it| (COORDINATOR, Request::Commit(it))));
+    for participant in sketch.participants() {
+        if parameters.crashes > 0 {
+            requests.push((participant, Request::Work));
+        }
+        if parameters.gives_up {
+            requests.push((participant, Request::GiveUp));
         }
     }
-    claimed(parameters, sketch, application, properties)
+    let model = model(parameters, sketch, requests, admits)
+        .record_msg_out(|_, history, it| record::<Volatile<TwoPhaseCommit>>(&(), history, it));
+    // This sketch fails without duplicates too, and then has far fewer states.
+    let requests = model.init_network.iter_all().map(|it| it.to_cloned_msg());
+    let network = Network::new_unordered_nonduplicating(requests);
+    let model = model.init_network(network);
+    let names = names(&model.actors);
+    let mut check = named(model)
+        .describe_history(move |history| {
+            vec![format!(
+                "In this run, {}.",
+                history.phrases(&names).join(", and ")
+            )]
+        })
+        .invariant(AGREEMENT, |it| it.history(History::agreement))
+        .invariant(STABILITY, |it| it.history(History::stability))
+        .invariant(VALIDITY, |it| {
+            it.history(move |it| it.validity(participants))
+        })
+        .always(CAN_STILL_COMMIT, |all, history| {
+            history
+                .in_doubt()
+                .all(|id| all[usize::from(id)].knows != State::Participant(Participant::Idle))
+        })
+        .property(Property::holds(
+            COMMITTED_NEVER_PREPARED,
+            Condition::always(|_, it| committed_never_prepared(it)),
+        ))
+        .witness(COMMITS, |it| {
+            it.history(|it| it.with(Decision::Commit).count() > 0)
+        });
+    // With empty methods, no participant votes Yes.
+    if reading == Participants::Voting {
+        let is_in_doubt = |history: &History| history.in_doubt().count() > 0;
+        check = check.leads_to(
+            IN_DOUBT_DECIDES,
+            move |_, it| is_in_doubt(&it.history),
+            move |_, it| !is_in_doubt(&it.history),
+        );
+    }
+    if parameters.crashes == 0 && !parameters.gives_up {
+        check = check.invariant(NO_ABORT_WITHOUT_CAUSE, |it| {
+            it.history(|it| it.with(Decision::Abort).count() == 0)
+        });
+    }
+    if parameters.crashes == 0 && !parameters.gives_up && parameters.losses == 0 {
+        check = check.leads_to(
+            ALL_COMMIT,
+            |_, it| it.actor_states[0].knows != State::Coordinator(Coordinator::Idle),
+            move |_, it| it.history.with(Decision::Commit).count() == usize::from(participants) + 1,
+        );
+    }
+    // The sketch has no timer. The guard only counts the faults.
+    let guard = Guard::new(usize::from(participants) + 1)
+        .crashes(parameters.crashes.into())
+        .losses(parameters.losses.into());
+    Box::new(expecting(check, parameters).guarded(guard))
+}
+
+/// The application makes one attempt to commit for each start of the coordinator.
+fn admits(state: &Up<State>, request: &Request) -> bool {
+    !matches!(request, Request::Commit(attempt) if *attempt != state.starts)
 }
 
 /// A participant that has committed never works on the transaction again.
-fn committed_never_prepared(_: &Model, state: &ModelState) -> bool {
-    let told = told(&state.view);
-    state.live().all(|(id, knows)| match knows.knows {
-        State::Participant(Participant::Working | Participant::Prepared) => {
-            !told.committed.contains(id)
-        }
-        State::Participant(_) | State::Coordinator(_) => true,
-    })
-}
-
-/// No running participant forgets the transaction between its Yes vote and its decision.
-fn can_still_commit(_: &Model, state: &ModelState) -> bool {
-    let told = told(&state.view);
-    state.live().all(|(id, knows)| {
-        let has_promised = told.prepared.contains(id) && !told.has_decided(id);
-        !has_promised || knows.knows != State::Participant(Participant::Idle)
+fn committed_never_prepared(actors: &Actors<TwoPhaseCommit, History>) -> bool {
+    let committed = actors.history.with(Decision::Commit);
+    let mut running = committed
+        .map(|(_, id)| usize::from(id))
+        .filter(|id| !actors.crashed[*id]);
+    running.all(|id| {
+        let state = actors.actor_states[id].knows;
+        !matches!(
+            state,
+            State::Participant(Participant::Working | Participant::Prepared)
+        )
     })
 }

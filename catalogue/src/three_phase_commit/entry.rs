@@ -1,42 +1,25 @@
 //! Declares how the three-phase commit model is built, checked and presented.
 
-use quorate::three_phase_commit::{Published, Rules, ThreePhaseCommit};
+use quorate::mutant::Mutated;
+use quorate::three_phase_commit::{self, Published, Rules};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{ActorMutant, Family};
-use quorate_checker::explorer::About;
-use quorate_checker::features::Features;
-use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use quorate_checker::entry::Family;
+use quorate_checker::presentation::{Headline, Presentation};
 use quorate_checker::report::{AddedTable, Report};
-use quorate_system::cost;
-use quorate_system::entry::{in_actor_system, in_system};
-use quorate_system::framework::Framework;
-use quorate_system::mutant::Mutated;
 use serde_json::Value;
 
 use super::mutants::{MUTANTS, TimeoutsAlone};
+use super::names::{self, AGREEMENT_PARTED, NON_BLOCKING};
 use super::parameters::{INSTANCES, OnFailure, Parameters};
-use super::properties::{AGREEMENT_PARTED, NON_BLOCKING};
-use super::{model, properties, protocol};
-use crate::actor_mutants::{Exception, actor_mutants};
-use crate::atomic_commit;
-use crate::atomic_commit::AGREEMENT;
-use crate::atomic_commit::comparison::{self, Comparison, compared};
+use super::{ThreePhaseCommit, check};
+use crate::atomic_commit::comparison::{Comparison, compared};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
-use crate::entry::{ACCURATE, features, find, instances_and_mutants};
-use crate::presentation::{self, Bounds, Described, Group, Titles};
-
-/// The protocol's rules without any injected bug. The type is `&dyn Rules`, as for the mutants, so
-/// that the generic model code is compiled once for all of them.
-const PUBLISHED: &dyn Rules = &Published;
-
-/// The mutants that `--framework actor-model` cannot check in their usual instances.
-const IN_ACTOR_MODEL: &[Exception] = &[
-    Exception::Buffered("promise-not-forced"),
-    Exception::Buffered("own-abort-not-forced"),
-    Exception::Buffered("epoch-not-forced"),
-];
+use crate::atomic_commit::{self, AGREEMENT};
+use crate::cost;
+use crate::entry::{ACCURATE, instances_and_mutants, right_or_wrong};
+use crate::presentation::{self, Bounds, Group, HasBounds, Sizes, Titles};
 
 /// The models of three-phase commit.
 #[derive(Clone, Copy, Debug)]
@@ -46,56 +29,39 @@ impl Family for ThreePhaseCommitEntry {
     type Parameters = Parameters;
     const NAME: &'static str = "three-phase-commit";
     const SUMMARY: &'static str = "non-blocking atomic commit, given accurate timeouts";
-    const FEATURES: Option<&'static dyn Features> = features!();
 
     instances_and_mutants!();
-
-    fn actor_mutants() -> Vec<ActorMutant> {
-        actor_mutants(Self::mutants(), IN_ACTOR_MODEL)
-    }
 
     fn liveness_assumptions(_: &Parameters) -> Vec<String> {
         vec![ACCURATE.to_owned()]
     }
 
-    fn tables(_: &[Report], options: &Settings<'_>) -> Vec<AddedTable> {
-        let participants = usize::from(PARTICIPANTS);
-        let two = || {
+    fn tables(_: &[Report], settings: &Settings<'_>) -> Vec<AddedTable> {
+        let two = |participants| {
             let rules: &dyn two_phase_commit::Rules = &two_phase_commit::Published;
-            let published = TwoPhaseCommit::with_rules(participants, rules);
-            Mutated::of(published.expect("there are participants"))
+            TwoPhaseCommit::with_rules(participants, rules).expect("there is a participant")
         };
-        let three = || {
-            let published = ThreePhaseCommit::with_rules(participants, PUBLISHED);
-            Mutated::of(published.expect("there are participants"))
-        };
-        let environments = comparison::environments().into_iter();
-        let comparison = Comparison {
-            participants: PARTICIPANTS,
-            environments: environments.map(|(what, _)| what).collect(),
-            protocols: vec![
-                compared("two-phase-commit (presumed abort)", two, options),
-                compared("three-phase-commit", three, options),
-            ],
-        };
-        vec![cost::table(&costs(Self::NAME, three)), comparison.table()]
+        let three = |participants| Mutated::of(protocol(participants, &Published));
+        let comparison = Comparison::of(vec![
+            compared("two-phase-commit (presumed abort)", two, settings),
+            compared("three-phase-commit", three, settings),
+        ]);
+        let costs = costs(Self::NAME, || three(PARTICIPANTS.into()));
+        vec![cost::table(&costs), comparison.table()]
     }
 
     fn presentation() -> Presentation {
-        const SUSPECTED: &str = "A process that is wrongly suspected keeps running, so two coordinators can decide \
-             differently.";
-        static TITLES: Titles = Titles::with_reasons(
-            &[atomic_commit::TITLES, properties::TITLES],
-            &[(AGREEMENT, SUSPECTED)],
-        );
+        static TITLES: Titles = Titles::of(&[atomic_commit::TITLES, names::TITLES]);
         let flags = [
             (
                 Group::Main,
-                "participants transactions on-failure crashes partitions",
+                "participants transactions on-failure crashes partition",
             ),
-            (Group::Clients, "aborts requests"),
+            (Group::Clients, "aborts successive"),
+            (Group::Faults, "recovery lost-writes losses duplicates"),
+            (Group::Timing, "timers"),
         ];
-        let mut shown = presentation::new::<Self>(&TITLES, &flags, "default three partition");
+        let mut shown = presentation::of_actors::<Self>(&TITLES, &flags, "default three partition");
         (shown.heading, shown.alias) = (Some("Three-phase commit"), Some("3pc"));
         shown.headlines = vec![
             Headline::holds(AGREEMENT, "agreement").with_bounds_of("three"),
@@ -106,42 +72,42 @@ impl Family for ThreePhaseCommitEntry {
                 "a network partition breaks agreement",
             ),
         ];
-        shown.actor_instance = Some("actor-crash");
         shown
     }
 }
 
-impl Described for ThreePhaseCommitEntry {
+impl HasBounds for ThreePhaseCommitEntry {
     fn bounds(parameters: &Value) -> Bounds {
-        atomic_commit::bounds(parameters)
+        Sizes::of(parameters)
+            .main("participants", "participant")
+            .other("transactions", "transaction")
+            .main("crashes", "crash")
+            .main("losses", "loss")
+            .main_when("partition", true, "a partition")
+            .main_when("timers", "accurate", "synchrony")
+            .when("timers", "asynchronous", "inaccurate timeouts")
+            .when("duplicates", true, "duplicated messages")
+            .only()
     }
+}
 
-    fn free_play(about: &About, parameters: &Value) -> FreePlay {
-        let mut play = atomic_commit::play(parameters);
-        if about.mutant.is_some() && parameters["timers"] == "accurate" {
-            play.fixed += " --timers accurate --partitions 0";
-            play.limits += " This mutant has accurate timeouts and no partitions, because otherwise \
-                            even the correct protocol violates agreement.";
-        }
-        play.in_environment(parameters)
-    }
+fn protocol(
+    participants: usize,
+    rules: &'static dyn Rules,
+) -> three_phase_commit::ThreePhaseCommit<&'static dyn Rules> {
+    let protocol = three_phase_commit::ThreePhaseCommit::with_rules(participants, rules);
+    protocol.expect("there is a participant")
 }
 
 /// Builds the model from valid parameters, with the bug `mutant` if one is given.
 fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
-    let (mutant, framework) = (mutant.map(|name| find(name, MUTANTS)), parameters.framework);
-    let build = move || {
-        let protocol = match (mutant, parameters.on_failure) {
-            (Some(mutant), _) => mutant.protocol(&parameters),
-            (None, OnFailure::Terminate) => Mutated::of(protocol(&parameters, PUBLISHED)),
-            (None, OnFailure::DecideAlone) => {
-                Mutated::of(protocol(&parameters, &TimeoutsAlone as _))
-            }
-        };
-        model(&parameters, protocol)
+    let right: &dyn Rules = match parameters.on_failure {
+        OnFailure::Terminate => &Published,
+        OnFailure::DecideAlone => &TimeoutsAlone,
     };
-    match framework {
-        Framework::System => in_system(build),
-        Framework::ActorModel => in_actor_system(build),
-    }
+    let participants = parameters.participants.into();
+    let protocol: ThreePhaseCommit = right_or_wrong(mutant, MUTANTS, move |wrong| {
+        protocol(participants, wrong.unwrap_or(right))
+    })();
+    check(&parameters, &protocol)
 }

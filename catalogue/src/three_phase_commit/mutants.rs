@@ -5,30 +5,15 @@ use quorate::three_phase_commit::{
     Decision, Message, Published, Record, Rules, Standing, State, Termination, ThreePhaseCommit,
     Timer, Vote,
 };
-use quorate_system::mutant::Mutated;
 
-use super::parameters::Parameters;
-use super::{properties, protocol};
+use super::names;
 use crate::atomic_commit;
 use crate::mutant::{self, constant_rule, not_forced, rule, sent_message, wrong_rule};
-
-/// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
-/// injects its bug through the `Mutated` wrapper.
-pub type MutatedThreePhaseCommit = Mutated<ThreePhaseCommit<&'static dyn Rules>>;
 
 /// A mutant of three-phase commit.
 pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, ThreePhaseCommit<&'static dyn Rules>>;
 /// The bug that a mutant injects.
-pub(crate) type Bug =
-    quorate_system::mutant::Bug<&'static dyn Rules, ThreePhaseCommit<&'static dyn Rules>>;
-
-impl Mutant {
-    /// Builds the protocol with this mutant's bug.
-    pub fn protocol(&self, parameters: &Parameters) -> MutatedThreePhaseCommit {
-        self.bug
-            .put_into(|wrong| protocol(parameters, wrong.unwrap_or(&Published)))
-    }
-}
+pub(crate) type Bug = crate::mutant::Bug<&'static dyn Rules, ThreePhaseCommit<&'static dyn Rules>>;
 
 type Effects = Vec<Effect<ThreePhaseCommit<&'static dyn Rules>>>;
 
@@ -99,7 +84,7 @@ pub const MUTANTS: &[Mutant] = &[
         )),
     mutant::named("promise-not-forced")
         .summary("a Yes vote is sent before the prepare record is durable")
-        .violates(properties::NON_BLOCKING, "recovering-buffered")
+        .violates(names::NON_BLOCKING, "recovering")
         .bug(not_forced!(Record::Prepared { .. })),
     mutant::named("own-abort-not-forced")
         .summary("a unilateral abort is reported before it is durable")
@@ -107,21 +92,21 @@ pub const MUTANTS: &[Mutant] = &[
         .bug(not_forced!(Record::Aborted { .. })),
     mutant::named("epoch-not-forced")
         .summary("the coordinator uses an epoch before it is durable")
-        .violates(atomic_commit::NAMES_ARE_UNIQUE, "successive-buffered")
+        .violates(atomic_commit::NAMES_ARE_UNIQUE, "successive")
         .bug(not_forced!(Record::Started { .. })),
     mutant::named("acknowledges-once")
         .summary("a resent PreCommit is not acknowledged")
-        .violates(properties::NON_BLOCKING, "lossy")
+        .violates(names::NON_BLOCKING, "lossy")
         .bug(Bug::Effects(acknowledges_once)),
     mutant::named("never-resends")
         .summary("lost messages are never resent")
-        .violates(properties::NON_BLOCKING, "lossy")
+        .violates(names::NON_BLOCKING, "lossy")
         .bug(Bug::Forgotten(|timer| {
             matches!(timer, Timer::Resend { .. })
         })),
     mutant::named("never-suspects")
         .summary("no process suspects a failed coordinator")
-        .violates(properties::NON_BLOCKING, "three")
+        .violates(names::NON_BLOCKING, "three")
         .bug(Bug::Forgotten(|timer| {
             matches!(timer, Timer::Suspect { .. })
         })),
@@ -139,7 +124,7 @@ pub const MUTANTS: &[Mutant] = &[
         .bug(constant_rule!(fn deadline(usize, usize) -> Decision = Decision::Commit)),
     mutant::named("failed-coordinators-obeyed")
         .summary("a process obeys a coordinator that it suspects")
-        .violates(properties::NON_BLOCKING, "recovering")
+        .violates(names::NON_BLOCKING, "recovering")
         .bug(constant_rule!(fn follows(bool) -> bool = true)),
     mutant::named("committable-aborts")
         .summary("termination aborts despite a committable process (breaks TR4)")

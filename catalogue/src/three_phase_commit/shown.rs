@@ -48,6 +48,10 @@ impl Shown for State {
             }
             facts.push(Fact::new(transaction.to_string(), lines).meaning(meaning));
         }
+        if facts.is_empty() {
+            let meaning = "The process has no work, vote or decision.";
+            facts.push(Fact::new("transactions", "none").meaning(meaning));
+        }
         facts
     }
 }

@@ -8,7 +8,6 @@ use quorate_checker::explorer::About;
 use quorate_checker::features::Features;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_checker::report::{AddedTable, Report};
-use quorate_system::cost;
 use quorate_system::entry::{in_actor_system, in_system_or_orbits};
 use quorate_system::framework::Framework;
 use quorate_system::mutant::Mutated;
@@ -23,6 +22,7 @@ use super::{liveness, model, promises, properties};
 use crate::actor_mutants::{Exception, actor_mutants};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
 use crate::atomic_commit::{AGREEMENT, STABILITY, VALIDITY};
+use crate::cost;
 use crate::entry::{features, find, instances_and_mutants};
 use crate::presentation::{self, Bounds, Described, Group, Titles};
 use crate::refinable::settles::SETTLES;
@@ -50,8 +50,8 @@ impl Family for TwoPhaseCommitEntry {
 
     instances_and_mutants!();
 
-    fn fixed_instance() -> Option<FixedInstance> {
-        actors::instance(Self::NAME)
+    fn fixed_instances() -> Vec<FixedInstance> {
+        actors::instances(Self::NAME)
     }
 
     fn actor_mutants() -> Vec<ActorMutant> {

@@ -24,8 +24,7 @@ pub fn unmutated(parameters: &Parameters) -> MutatedTwoPhaseCommit {
 /// A mutant of two-phase commit.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, TwoPhaseCommit<&'static dyn Rules>>;
 /// The bug that a mutant injects.
-pub(crate) type Bug =
-    quorate_system::mutant::Bug<&'static dyn Rules, TwoPhaseCommit<&'static dyn Rules>>;
+pub(crate) type Bug = crate::mutant::Bug<&'static dyn Rules, TwoPhaseCommit<&'static dyn Rules>>;
 
 impl Mutant {
     /// Builds the protocol with this mutant's bug.

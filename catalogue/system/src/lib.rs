@@ -55,8 +55,6 @@
 //! * [`renumbering`] and [`other_words`] renumber ballots and terms to keep the state space finite.
 //! * [`framework`] runs a model as a [`System`] or as an [`ActorSystem`], which uses Stateright's
 //!   `ActorModel`.
-//! * [`adversary`] partitions a protocol's network, as in the proof of the CAP theorem.
-//! * [`mod@cost`] counts the messages, message delays and log writes of one decision.
 
 // The layers, in order, are `environment`, `ids`, `processes`, `model`, `reductions`, `actors` and
 // `checks`. Each imports only from earlier layers.
@@ -71,7 +69,7 @@ mod reductions;
 pub use actors::actor_system::ActorSystem;
 pub use checks::protocol_check::{ProtocolCheck, ProtocolState};
 pub use checks::subject::{Searchable, explore};
-pub use checks::{TITLES, adversary, cost, entry};
+pub use checks::{TITLES, entry};
 pub use environment::cuts::PROCESSES_MAX;
 pub use environment::{Campaigns, Disk, Environment, FullLinks, NetworkKind, Timers, framework};
 pub use ids::interned::{Interned, Interner};

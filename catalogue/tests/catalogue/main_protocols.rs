@@ -36,11 +36,11 @@ fn two_phase_commit_is_safe_and_live_and_its_mutant_is_found() {
 
 #[test]
 fn three_phase_commit_is_safe_and_live_and_its_mutant_is_found() {
-    assert_holds("3pc", "default", 4_701, AGREEMENT);
+    assert_holds("3pc", "default", 1_517, AGREEMENT);
     assert_holds(
         "3pc",
         "default",
-        4_701,
+        1_517,
         "whoever does not fail decides: non-blocking",
     );
     assert_violates("3pc", "commits-without-acknowledgements", AGREEMENT);

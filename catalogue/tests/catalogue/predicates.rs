@@ -21,18 +21,6 @@ fn no_model_recognises_a_feature_by_the_description_of_a_step() {
 }
 
 #[test]
-fn a_message_to_a_node_counts_neither_as_a_write_nor_as_a_retry() {
-    let occurs = |flags, predicate| {
-        let flags = format!("--network fifo --link-max 1 --timers accurate --crashes 0 {flags}");
-        occur("registers", &flags, &[predicate])
-    };
-    assert!(occurs("--writers 2", "write-at-1"));
-    assert!(!occurs("--writers 1", "write-at-1"));
-    assert!(occurs("--writers 1 --readers 1 --asks-again true", "retry"));
-    assert!(!occurs("--writers 1", "retry"));
-}
-
-#[test]
 fn each_fault_is_recognised_only_where_the_environment_allows_it() {
     for (predicate, with, without) in [
         ("crash", "--crashes 1", "--crashes 0"),

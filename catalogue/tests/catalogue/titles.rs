@@ -9,12 +9,12 @@ fn every_property_of_every_instance_and_mutant_has_a_title_of_its_own() {
     for model in MODELS {
         let (presentation, flags) = (model.presentation(), no_flags(*model));
         let mut names = model.mutants().iter().map(|m| m.breaks).collect_vec();
-        // The names of the fixed instance's properties are written for people.
-        let fixed = model.fixed_instance().map(|it| it.listed.instance);
+        // The names of the fixed instances' properties are written for people.
+        let fixed = model.fixed_instances();
         for listed in model
             .instances()
             .iter()
-            .filter(|it| Some(it.instance) != fixed)
+            .filter(|it| fixed.iter().all(|own| own.listed.instance != it.instance))
         {
             let opened = model.open(Subject::Instance(listed.instance), &flags);
             names.extend(opened.unwrap().exhibit.claims().iter().map(|it| it.name));

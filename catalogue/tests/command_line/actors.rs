@@ -108,9 +108,9 @@ fn the_actor_model_refuses_what_it_cannot_express() {
             "mutants 2pc --mutant commit-not-forced",
             "needs a buffered disk",
         ),
-        ("mutants ledger", "no mutants in Stateright's ActorModel"),
+        ("mutants ledger", "has only one framework"),
         ("check raft --instance elected", "--terms 0"),
-        ("check paxos --instance duel", "--ballots 0"),
+        ("check paxos --instance two-duellists", "--ballots 0"),
     ] {
         assert_refused(&words(&format!("{line} --framework actor-model")), &[why]);
     }

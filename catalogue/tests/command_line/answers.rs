@@ -230,24 +230,8 @@ fn presumed_abort_is_explained_and_its_run_ends_with_the_undecided_coordinator()
 #[test]
 fn a_counterexample_ends_with_the_parts_that_its_property_reads() {
     let heading = "These facts break the property:";
-    let facts = after(&report("check 3pc --instance partition", 0), heading);
-    assert!(facts.len() == 1 && facts[0].ends_with("committed at {0} aborted at {1}"));
-
-    let of = |property| format!("check sketches --instance raft-all-crash --property {property}");
-    let facts = after(&report(&of("persists"), 0), heading);
-    assert!(
-        facts[2].starts_with("network from node 1 to node 0: Voted("),
-        "{facts:?}"
-    );
-    let facts = after(&report(&of("never"), 0), "Step 2 breaks the property.");
-    assert!(
-        facts[0].starts_with("node 0 State(role Candidate, term 1"),
-        "{facts:?}"
-    );
-    assert!(
-        !facts.iter().any(|line| line.starts_with("node 1")),
-        "{facts:?}"
-    );
+    let told = report("check 3pc --instance partition", 0);
+    told.assert_contains("In this run, coordinator commits t1.1, and participant 2 aborts t1.1.");
 
     let facts = after(&report("mutants raft --mutant checks-no-term", 0), heading);
     assert!(
@@ -269,6 +253,20 @@ fn a_renumbered_cycle_is_printed_once_and_marked() {
         steps
             .filter(|line| line.starts_with(char::is_numeric))
             .count(),
-        12
+        15
     );
+}
+
+#[test]
+fn cap_prints_the_shortest_run_of_one_object_and_refuses_an_unknown_one() {
+    let output = crate::exits_with(0, &["cap", "--object", "lww-local-replica"]);
+    String::from_utf8_lossy(&output.stdout).assert_contains_all(&[
+        "a read is stale in 12 of 12 scenarios",
+        "- client 1 reads x = 0, after client 0 writes x = 1",
+    ]);
+    let output = crate::exits_with(0, &["cap", "--object", "abd"]);
+    let text = String::from_utf8_lossy(&output.stdout);
+    text.assert_contains("a client waits forever in 12 of 12 scenarios");
+    assert!(!text.contains("stale"), "{text}");
+    crate::assert_refused(&["cap", "--object", "abc"], &["abc", "abd"]);
 }

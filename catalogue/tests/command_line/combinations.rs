@@ -93,15 +93,11 @@ fn wrong_combinations_and_misplaced_flags_are_refused_with_the_cause() {
     for (words, cause) in [
         ("check raft --instance pre-vote,leases", "'leases'"),
         ("check raft --instance marks,crash,loss", "two faults"),
-        (
-            "check state-based --instance set,counter",
-            "alternative values",
-        ),
         ("check raft --deep --instance election", "omit --instance"),
         ("check raft --deep --engine stateright-bfs", "omit --engine"),
         ("mutants --deep", "only to check"),
         ("coverage sketches", "no features"),
-        ("coverage ledger --generate .", "directory"),
+        ("coverage paxos --generate .", "directory"),
     ] {
         assert_refused(&words.split(' ').collect::<Vec<_>>(), &[cause]);
     }

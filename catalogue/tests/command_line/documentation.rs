@@ -30,17 +30,27 @@ fn the_documented_commands_of_the_checker_work() {
 }
 
 #[test]
-fn the_diagram_of_three_phase_commit_in_the_guide_is_the_counterexample_of_its_bug() {
+fn the_diagrams_of_three_phase_commit_in_the_guide_are_its_counterexamples() {
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR"));
+    let guide = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guide");
     let run = |arguments: &str| succeeds(&mut in_directory(PROGRAM, arguments, directory));
-    let report = run("mutants 3pc --mutant timeouts-alone");
-    let (_, steps) = report.split_once("#/steps/").unwrap();
-    let steps = steps.split_whitespace().next().unwrap();
-    let draw = format!("draw 3pc --mutant timeouts-alone --run {steps} --svg");
-    run(&format!("{draw} guide.svg"));
-    assert!(
-        std::fs::read_to_string(directory.join("guide.svg")).unwrap()
-            == include_str!("../../../docs/guide/three-phase-commit.svg"),
-        "draw it again: cargo catalogue {draw} docs/guide/three-phase-commit.svg"
-    );
+    for (command, subject, file) in [
+        (
+            "mutants",
+            "--mutant timeouts-alone",
+            "three-phase-commit.svg",
+        ),
+        ("check", "--instance partition", "partition.svg"),
+    ] {
+        let report = run(&format!("{command} 3pc {subject}"));
+        let (_, steps) = report.split_once("#/steps/").unwrap();
+        let steps = steps.split_whitespace().next().unwrap();
+        let draw = format!("draw 3pc {subject} --run {steps} --svg");
+        run(&format!("{draw} {file}"));
+        let read = |directory: &Path| std::fs::read_to_string(directory.join(file)).unwrap();
+        assert!(
+            read(directory) == read(&guide),
+            "draw it again: cargo catalogue {draw} docs/guide/{file}"
+        );
+    }
 }

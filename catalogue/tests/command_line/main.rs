@@ -412,10 +412,6 @@ fn parameters_of_registers_and_the_ledger_that_make_no_sense_are_refused_with_th
             "need 4 different nodes, but --nodes is 3",
         ),
         (&["ledger", "--transfers", "3"], "use 1 to 2"),
-        (
-            &["ledger", "--crashes", "9", "--down-max", "9"],
-            "3 processes",
-        ),
     ];
     for (flags, reason) in cases {
         assert_refused(&[&["check"], *flags].concat(), &[reason]);
@@ -527,7 +523,12 @@ fn a_search_out_of_time_is_not_exhausted_and_says_how_far_it_came() {
 
 #[test]
 fn a_claim_about_fair_runs_comes_with_its_fairness_and_a_run_that_goes_on_for_ever() {
-    let check = ["check", "two-phase-commit", "--instance", "gone-for-good"];
+    let check = [
+        "check",
+        "two-phase-commit",
+        "--instance",
+        "one-gone-for-good",
+    ];
     let output = exits_with(0, &[&check[..], &["--format", "json"]].concat());
     let report = json_lines(&output).remove(0);
     let fairness = report["fairness"].as_array().expect("a list");

@@ -43,7 +43,7 @@ fn a_violation_is_announced_while_the_search_goes_on() {
     let sketch = "check sketches --instance 2pc --crashes 9 --members 3 --rounds 9";
     assert!(announcement(sketch).contains("sketches 2pc: violated: "));
     let expected =
-        announcement("check ledger --instance asynchronous --transfers 2 --crashes 3 --down-max 2");
+        announcement("check ledger --instance asynchronous --transfers 2 --restarts true");
     assert!(expected.contains(": violated (expected): "), "{expected}");
 }
 
@@ -99,10 +99,6 @@ fn staterights_explorer_takes_parameters_that_the_actor_model_refuses() {
 fn an_error_says_which_of_its_flags_come_from_the_instance() {
     for (arguments, source) in [
         (
-            "check 3pc --crashes 1",
-            "'default', which has --down-max 2:",
-        ),
-        (
             "explore 2pc --down-max 0",
             "'default', which has --crashes 1:",
         ),
@@ -121,7 +117,7 @@ fn an_error_says_which_of_its_flags_come_from_the_instance() {
     ] {
         assert_refused(&words(arguments), &[source]);
     }
-    let output = models(&words("check 3pc --crashes 1 --down-max 2"));
+    let output = models(&words("check 2pc --crashes 1 --down-max 2"));
     assert!(
         output
             .stderr
@@ -165,10 +161,7 @@ fn the_values_of_paxos_are_letters_in_reports_diagrams_and_panels() {
             ][..],
         ),
         (diagram, &["Propose(B)"]),
-        (
-            sketch,
-            &["Propose(A)", "Accept(b1.1, B)", "accepted B", "{A, B}"],
-        ),
+        (sketch, &["Propose('A')", "Accept(b1.1, 'B')", "accepted B"]),
         (panels, &["Propose(B)", "proposal B"]),
     ] {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");

@@ -56,21 +56,22 @@ impl End {
 }
 
 #[test]
-fn every_card_opens_free_play_whose_runs_are_safe_with_random_faults() {
+fn each_card_with_free_play_has_runs_that_are_safe_with_random_faults() {
+    let mut cards = 0;
     let explorer = Explorer::start("2pc");
     for card in items(&explorer.json("GET /api/front")["cards"]) {
         let query = card["query"].as_str().unwrap();
+        if !query.contains("play=free") {
+            continue;
+        }
+        cards += 1;
         let parameters = explorer.json(&format!("GET /api/parameters?{query}"));
         assert!(parameters["free_play"]["limits"].is_string(), "{query}");
         let end = play(&explorer, &format!("{query}&steps=150&faults=true&seed=1"));
-        // The model named `sketches` is exempt, because its protocols are flawed on purpose.
-        let is_safe = end.halt.is_null() && end.violated.is_empty();
-        assert!(
-            is_safe || card["model"] == "sketches",
-            "{query}: {:?}",
-            end.violated
-        );
+        assert!(end.halt.is_null(), "{query}: {}", end.halt);
+        assert!(end.violated.is_empty(), "{query}: {:?}", end.violated);
     }
+    assert_eq!(cards, 6);
 }
 
 #[test]
@@ -149,13 +150,12 @@ fn a_single_server_has_free_play() {
 fn a_run_says_when_it_has_reached_the_limit_of_its_clients() {
     let explorer = Explorer::start("2pc");
     let limit = |steps| {
-        let query = format!("model=state-based&play=free&seed=1&steps={steps}");
+        let query = format!("model=roster&play=free&seed=1&steps={steps}");
         let end = play(&explorer, &query);
         (end.halt, end.state["limit"].clone())
     };
-    assert_eq!(limit(10), (Value::Null, Value::Null));
-    let reached = "The clients have no new operation left.";
-    assert_eq!(limit(1000), ("idle".into(), reached.into()));
+    assert_eq!(limit(1), (Value::Null, Value::Null));
+    assert_eq!(limit(10).1, "The client has no write left.");
 }
 
 #[test]

@@ -30,10 +30,10 @@ fn names(report: &Value) -> Vec<&str> {
 
 #[test]
 fn the_report_of_an_instance_begins_with_its_bounds_and_gives_each_verdict() {
-    let text = printed_in(200, "check raft --instance split-votes");
+    let text = printed_in(200, "check raft --instance endless-elections");
     assert_eq!(
         text.lines().next().unwrap(),
-        "raft split-votes: 3 servers, any number of terms, a lead of at most 3 terms, \
+        "raft endless-elections: 3 servers, any number of terms, a lead of at most 3 terms, \
          elections only; no crashes; FIFO network, 1 message per link; atomic disks; \
          asynchronous timeouts."
     );
@@ -54,9 +54,9 @@ fn the_report_of_an_instance_begins_with_its_bounds_and_gives_each_verdict() {
 #[test]
 fn bounds_use_the_words_of_each_protocol() {
     for (model, bounds) in [
-        ("sketches", "2 servers, 2 terms, 2 commands;"),
-        ("ledger", "1 transfer, 2 shards on two-phase-commit;"),
-        ("write-once", "3 nodes, 2 rounds,"),
+        ("sketches", "2 servers, 2 terms, 2 commands\n"),
+        ("ledger", "1 transfer, 2 shards on two-phase-commit,"),
+        ("write-once", "3 nodes, 1 round,"),
     ] {
         let text = printed_in(200, &format!("list {model} --verbose"));
         assert!(text.contains(bounds), "{text}");
@@ -151,15 +151,15 @@ fn a_property_is_selected_by_its_name_its_title_or_a_part_of_its_title() {
 
 #[test]
 fn selecting_a_property_keeps_the_checks_of_reductions_and_skips_instances_without_it() {
-    let all = report("check raft --instance split-votes");
-    let one = report("check raft --instance split-votes --property asynchrony");
+    let all = report("check raft --instance endless-elections");
+    let one = report("check raft --instance endless-elections --property asynchrony");
     let (all, one) = (names(&all), names(&one));
     assert_eq!(one, all[all.len() - 3..]);
     let reports = json_lines(&models(&words(
         "check 3pc --property partition --format json",
     )));
     let instances: Vec<_> = reports.iter().map(|report| &report["instance"]).collect();
-    assert_eq!(instances, ["partition", "partition-heals"]);
+    assert_eq!(instances, ["partition"]);
 }
 
 #[test]

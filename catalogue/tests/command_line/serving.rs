@@ -138,13 +138,13 @@ fn the_explorer_opens_a_violation_after_stabilisation() {
 
 #[test]
 fn a_printed_link_opens_its_run_in_an_explorer_of_another_model() {
-    let check = "check raft --instance split-votes --ahead-max 4";
+    let check = "check raft --instance endless-elections --ahead-max 4";
     let text = models(&check.split(' ').collect::<Vec<_>>()).stdout;
     let text = String::from_utf8(text).unwrap();
     assert!(text.contains("the link is full"), "{text}");
     let (_, link) = text.split_once("http://127.0.0.1:3000/?").unwrap();
     let (query, run) = link.lines().next().unwrap().split_once("#/steps/").unwrap();
-    assert_eq!(query, "model=raft&instance=split-votes&--ahead-max=4");
+    assert_eq!(query, "model=raft&instance=endless-elections&--ahead-max=4");
     let run = Explorer::start("paxos").json(&format!("GET /api/run/{run}&{query}"));
     let last = run["states"].as_array().unwrap().last().unwrap();
     assert!(last["claims"].to_string().contains("violated"), "{last}");

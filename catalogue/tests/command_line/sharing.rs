@@ -97,11 +97,11 @@ fn export(arguments: &str) -> (Value, String) {
 fn a_cycle_that_renumbers_terms_or_ballots_is_described_and_is_no_loop() {
     for (arguments, start) in [
         (
-            "raft --instance split-votes --run 0/0/0/0/2/3/6/2/5/3/1/1/1/1?cycle=1",
+            "raft --instance endless-elections --run 0/0/0/0/2/3/6/2/5/3/1/1/1/1?cycle=1",
             "1",
         ),
         (
-            "paxos --instance duel --run 0/0/0/0/0/0/0/0/1/0/1/2/0/0/1/2/0/2/2?cycle=4",
+            "paxos --instance two-duellists --run 0/0/0/0/0/0/0/0/1/0/1/2/0/0/1/2/0/2/2?cycle=4",
             "4",
         ),
     ] {

@@ -49,6 +49,14 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
         "staterights_page_opens_each_protocol_with_three_and_in_words",
         |page| Box::pin(opens_in_words(page)),
     ),
+    (
+        "staterights_page_draws_the_partition_of_three_phase_commit",
+        |page| Box::pin(partitions(page)),
+    ),
+    (
+        "staterights_page_shows_a_stale_read_as_the_operations_of_clients",
+        |page| Box::pin(reads_stale(page)),
+    ),
     ("both_pages_show_that_a_goal_is_lost", |page| {
         Box::pin(loses_a_goal(page))
     }),
@@ -167,6 +175,20 @@ async fn blocks(page: &Page) -> Result {
         "{run:?}"
     );
     Ok(())
+}
+
+async fn partitions(page: &Page) -> Result {
+    complete(page, "?model=three-phase-commit&instance=partition").await?;
+    let run = open_run(page, "Safety violated (expected)").await?;
+    run.concat().assert_contains("the network partitions");
+    assert_eq!(page.drawn("partition").await?, 1);
+    page.browser.see("suspects").await
+}
+
+async fn reads_stale(page: &Page) -> Result {
+    complete(page, "?model=quorum-registers&instance=own-replica-cut").await?;
+    open_run(page, "Safety violated (expected)").await?;
+    page.browser.see("client 1 reads x = 0").await
 }
 
 async fn duels(page: &Page) -> Result {

@@ -9,20 +9,16 @@ use std::process::ExitCode;
 
 use libtest_mimic::{Arguments, Trial};
 use quorate::protocol::Protocol;
-use quorate::three_phase_commit::{Published, Rules};
 use quorate_checker::explorer::{About, Exhibit, Opened, Site, address_of_run};
 use quorate_checker::{Claimed, Condition, Property, Run, Settings};
-use quorate_models::atomic_commit::agreement;
 use quorate_models::atomic_commit::application::Clients;
-use quorate_models::three_phase_commit::mutants::MutatedThreePhaseCommit as ThreePhaseCommit;
+use quorate_models::catalogue;
 use quorate_models::two_phase_commit::liveness::{self, IN_DOUBT_DECIDES};
 use quorate_models::two_phase_commit::mutants::{
     MUTANTS, Mutant, MutatedTwoPhaseCommit as TwoPhaseCommit, unmutated,
 };
 use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
 use quorate_models::two_phase_commit::{self, Model};
-use quorate_models::{catalogue, three_phase_commit};
-use quorate_system::mutant::Mutated;
 use quorate_system::{
     Action, Application, Disk, NetworkKind, Processes, System, SystemState, explore,
 };
@@ -94,13 +90,6 @@ fn trials(tools: Option<&Tools>) -> Vec<Trial> {
             "a_mutants_counterexample_opens_under_the_address_that_its_report_prints",
             INSTANCES.parameters(mutant().instance),
             |page| Box::pin(opens_a_counterexample(page)),
-        ),
-        self::trial(
-            tools,
-            "a_partition_is_drawn_and_who_suspects_whom_is_told",
-            (),
-            |()| parted(),
-            |page| Box::pin(shows_partition_and_suspicion(page)),
         ),
         trial(
             "a_lasso_opens_as_a_path_of_its_stem_and_one_turn",
@@ -295,31 +284,6 @@ async fn opens_a_lasso(page: &Page) -> Result {
     assert_eq!(at_the_beginning, lasso.last());
     page.open_run(lasso).await?;
     assert_eq!(page.drawn("step").await?, lasso.steps.len() + 1);
-    Ok(())
-}
-
-/// Three-phase commit whose network parts, for good.
-fn parted() -> Claimed<System<ThreePhaseCommit, Clients>> {
-    let parameters = three_phase_commit::parameters::INSTANCES.parameters("partition");
-    let protocol = three_phase_commit::protocol(&parameters, &Published as &dyn Rules);
-    three_phase_commit::model(&parameters, Mutated::of(protocol))
-}
-
-async fn shows_partition_and_suspicion(page: &Page<ThreePhaseCommit>) -> Result {
-    let run = page.run(|_, state| !agreement(&state.view));
-    page.open_run(&run).await?;
-    assert_eq!(page.drawn("partition").await?, 1);
-    let browser = &page.browser;
-    browser
-        .see("the network partitions: coordinator | ")
-        .await?;
-    let text = browser.texts("body").await?.concat();
-    assert!(
-        text.contains("suspects: coordinator"),
-        "whom somebody suspects: {text}"
-    );
-    let sides = "coordinator | participant 1, participant 2";
-    assert!(text.contains(sides), "who cannot reach whom: {text}");
     Ok(())
 }
 

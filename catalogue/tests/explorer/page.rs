@@ -79,10 +79,10 @@ pub const LARGE: &[(&str, Test<TwoPhaseCommit>)] =
 pub const FIGURE_8: &str = "?model=raft&mutant=figure-8\
                         #/steps/0/1/1/1/3/2/3/4/1/0/1/1/1/0/4/0/1/1/0";
 /// Two proposers that reject each other for ever.
-pub const DUEL: &str = "?model=paxos&instance=duel\
+pub const DUEL: &str = "?model=paxos&instance=two-duellists\
                     #/steps/0/0/0/0/0/0/0/0/1/0/1/2/0/0/1/2/0/2/2?cycle=4";
 /// A participant in doubt, whose coordinator is gone for good.
-pub const BLOCKED: &str = "?model=two-phase-commit&instance=gone-for-good\
+pub const BLOCKED: &str = "?model=two-phase-commit&instance=one-gone-for-good\
                        #/steps/0/0/0/1/2/3/5/6/4?cycle=8";
 
 impl Page {
@@ -148,7 +148,7 @@ async fn shows_titles(page: &Page) -> Result {
         assert!(text.contains(&shown), "{part}: {text}");
         assert!(!text.contains(name), "{part}: {text}");
     }
-    let subject = "subject?model=two-phase-commit&instance=gone-for-good";
+    let subject = "subject?model=two-phase-commit&instance=one-gone-for-good";
     let subject = page.json(subject).await?;
     let mut properties = subject["claims"].as_array().ok_or("a list")?.iter();
     let property = properties.find(|property| property["name"] == name);
@@ -476,7 +476,7 @@ async fn opens_a_mutant_without_a_run(page: &Page) -> Result {
 }
 
 async fn shows_a_full_link(page: &Page) -> Result {
-    page.show("?model=raft&instance=split-votes#/steps/0/0/0/0/2/3/6/2/5/3/1/1/1/1?cycle=1")
+    page.show("?model=raft&instance=endless-elections#/steps/0/0/0/0/2/3/6/2/5/3/1/1/1/1?cycle=1")
         .await?;
     let step = page.text("#steps [aria-current]").await?;
     assert!(step.contains("a full link loses"), "{step}");

@@ -3,60 +3,51 @@
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_checker::Settings;
-use quorate_models::atomic_commit::comparison::{Compared, compared, environments};
+use quorate_models::atomic_commit::comparison::{Compared, Comparison, compared};
 use quorate_models::atomic_commit::cost::{self, PARTICIPANTS};
+use quorate_models::cost::{Cost, CostReport};
 use quorate_models::paxos;
-use quorate_system::cost::{Cost, CostReport};
 
-fn fares(compared: &Compared) -> Vec<(&'static str, &'static str)> {
-    let environments = environments().into_iter().map(|(what, _)| what);
-    let survivals = compared.survivals.iter();
-    let words = survivals.map(|survival| survival.expect("all states were visited").words());
-    environments.zip(words).collect()
+/// The rows of the table that has only this protocol.
+fn rows(compared: Compared) -> Vec<String> {
+    let rows = Comparison::of(vec![compared]).table().rows.into_iter();
+    rows.map(|row| format!("{}: {}", row[0], row[1])).collect()
 }
 
 #[test]
 fn two_phase_commit_is_atomic_under_all_failures_and_blocks_where_somebody_is_gone_for_good() {
-    let participants = usize::from(PARTICIPANTS);
-    let protocol = || TwoPhaseCommit::new(participants).expect("there are participants");
-    let compared = compared("two-phase-commit", protocol, &Settings::default());
+    let protocol = |participants| TwoPhaseCommit::new(participants).unwrap();
     assert_eq!(
-        fares(&compared),
+        rows(compared("two-phase-commit", protocol, &Settings::default())),
         [
-            ("nothing", "atomic, decides"),
-            ("one process, for good", "atomic, BLOCKS"),
-            ("all but one, for good", "atomic, BLOCKS"),
-            ("all but one, and come up again", "atomic, decides"),
-            ("all, and come up again", "atomic, decides"),
-            ("the network parts, for good", "atomic, BLOCKS"),
-            ("the network parts, and heals", "atomic, decides"),
-            (
-                "nothing, but timers err and messages arrive twice",
-                "atomic, decides"
-            ),
+            "none: atomic, decides",
+            "one process crashes permanently: atomic, BLOCKS",
+            "all but one crash permanently: atomic, BLOCKS",
+            "one process crashes and recovers: atomic, decides",
+            "all crash and recover: atomic, decides",
+            "permanent partition: atomic, BLOCKS",
+            "inaccurate timeouts, duplicates: atomic, decides",
         ]
     );
 }
 
 #[test]
 fn three_phase_commit_decides_unless_all_fail_and_is_atomic_only_if_failures_can_be_told() {
-    let participants = usize::from(PARTICIPANTS);
-    let protocol = || ThreePhaseCommit::new(participants).expect("there are participants");
-    let compared = compared("three-phase-commit", protocol, &Settings::default());
+    let protocol = |participants| ThreePhaseCommit::new(participants).unwrap();
     assert_eq!(
-        fares(&compared),
+        rows(compared(
+            "three-phase-commit",
+            protocol,
+            &Settings::default()
+        )),
         [
-            ("nothing", "atomic, decides"),
-            ("one process, for good", "atomic, decides"),
-            ("all but one, for good", "atomic, decides"),
-            ("all but one, and come up again", "atomic, decides"),
-            ("all, and come up again", "atomic, BLOCKS"),
-            ("the network parts, for good", "NOT ATOMIC, decides"),
-            ("the network parts, and heals", "NOT ATOMIC, decides"),
-            (
-                "nothing, but timers err and messages arrive twice",
-                "NOT ATOMIC, decides"
-            ),
+            "none: atomic, decides",
+            "one process crashes permanently: atomic, decides",
+            "all but one crash permanently: atomic, decides",
+            "one process crashes and recovers: atomic, decides",
+            "all crash and recover: atomic, BLOCKS",
+            "permanent partition: NOT ATOMIC, decides",
+            "inaccurate timeouts, duplicates: NOT ATOMIC, decides",
         ]
     );
 }

@@ -31,13 +31,13 @@ const MUTANTS: &[(&str, &str)] = &[
     ("roster", "admits-any-disk"),
     ("registers", "chosen-forgotten"),
     ("primary-backup", "repeated-write-applied"),
-    ("t-connected", "repeated-own-write-applied"),
+    ("t-connected", "writes-ignored"),
     ("quorum-registers", "number-reused"),
-    ("log-based", "server-forgets"),
+    ("log-based", "replica-lags-behind-read"),
     ("write-once", "each-node-alone"),
     ("operation-based", "delivered-twice"),
     ("state-based", "removal-forgotten"),
-    ("ledger", "work-not-written"),
+    ("ledger", "told-before-decided"),
     ("sketches", ""),
 ];
 

@@ -84,7 +84,7 @@ where
 
 #[test]
 fn the_engine_finds_the_witnesses_and_lassos_that_a_typed_search_finds() {
-    let parameters = two_phase_commit::parameters::INSTANCES.parameters("gone-for-good");
+    let parameters = two_phase_commit::parameters::INSTANCES.parameters("one-gone-for-good");
     assert_both_engines_agree(|| {
         two_phase_commit::model(
             &parameters,
@@ -103,7 +103,7 @@ fn the_engine_finds_the_orbits_that_a_typed_search_finds() {
 }
 
 fn livelock() -> Claimed<paxos::liveness::Unbounded<paxos::mutants::MutatedPaxos>> {
-    let parameters = paxos::parameters::INSTANCES.parameters("duel");
+    let parameters = paxos::parameters::INSTANCES.parameters("two-duellists");
     paxos::unbounded_model(&parameters, paxos::mutants::unmutated(&parameters))
 }
 

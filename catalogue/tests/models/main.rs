@@ -41,7 +41,6 @@ mod subsumption;
 mod swarm;
 mod symmetry;
 mod three_phase_commit_parameters;
-mod three_phase_commit_partition;
 mod time;
 mod tours;
 // `quorate-system` has no unit tests of its own, which saves building it twice.

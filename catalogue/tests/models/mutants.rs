@@ -8,12 +8,11 @@ use quorate_checker::report::Outcome;
 use quorate_models::catalogue::MODELS;
 use quorate_models::entry::find;
 use quorate_models::museum::EXHIBITS;
-use quorate_models::mutant::Mutant;
+use quorate_models::mutant::{Bug, Mutant};
 use quorate_models::{
     membership, paxos, raft, replication, roster, three_phase_commit, two_phase_commit,
 };
 use quorate_system::explore;
-use quorate_system::mutant::Bug;
 
 use crate::named;
 
@@ -58,7 +57,8 @@ fn every_mutant_is_found_in_the_instance_that_it_names_and_in_the_museum_if_othe
                 .expect("a listed mutant");
             assert!(report.found, "{} survives", mutant.mutant);
             // That something never happens has no run to show it.
-            let has_run = !model_says_that_nothing_happens(mutant.breaks);
+            // The run to a failed assertion has no last state, and so no address.
+            let has_run = !model_says_that_nothing_happens(mutant.breaks) && report.panic.is_none();
             let name = mutant.mutant;
             assert_eq!(report.address.is_some(), has_run, "the address of {name}");
             let exhibits = EXHIBITS.iter().enumerate();
@@ -128,11 +128,6 @@ fn without_what_an_instance_was_made_for_its_mutant_survives() {
             assert!(broken.is_empty(), "{mutant} in {instance}: {broken:?}");
         }
     }
-    let mutant = "acknowledges-once";
-    for instance in ["default", "recovering", "three", "successive", "any-order"] {
-        let broken = broken_in!(three_phase_commit, mutant, instance);
-        assert!(broken.is_empty(), "{mutant} in {instance}: {broken:?}");
-    }
 }
 
 /// The names of the rules that these mutants override.
@@ -192,12 +187,24 @@ fn every_rule_about_members_has_a_mutant() {
     assert_eq!(methods_of_trait(source, "pub trait Rules"), names);
 }
 
+/// The rules of rollbacks, which only the mutants of `cargo actors` override.
+fn overridden_in_actors(rules: &str) -> Vec<&'static str> {
+    let sources = [
+        include_str!("../../../models/actors/src/mutants/rollbacks.rs"),
+        include_str!("../../../models/actors/src/mutants/scenarios.rs"),
+    ];
+    let start = format!("with_constant!({rules}, fn ");
+    let overrides = sources.iter().flat_map(|it| it.split(&start).skip(1));
+    overrides.filter_map(|it| it.split('(').next()).collect()
+}
+
 #[test]
 fn every_rule_of_raft_has_a_mutant() {
     let source = include_str!("../../../src/raft/rules.rs");
     let mut names = overridden(raft::mutants::MUTANTS);
     names.extend(overridden(membership::mutants::MUTANTS));
     names.extend(roster::mutants::overridden_raft_rules());
+    names.extend(overridden_in_actors("raft::Rules"));
     assert_eq!(methods_of_trait(source, "pub trait Rules"), names);
 }
 
@@ -211,7 +218,9 @@ fn every_rule_of_multi_paxos_has_a_mutant() {
     let shared = mutants
         .split("Bug::Rule(")
         .filter_map(|it| it.trim_start().strip_prefix('"')?.split('"').next());
-    let names = own.chain(shared);
+    let names = own
+        .chain(shared)
+        .chain(overridden_in_actors("multi_paxos::Rules"));
     let source = include_str!("../../../src/multi_paxos/rules.rs");
     assert_eq!(methods_of_trait(source, "pub trait Rules"), names.collect());
 }

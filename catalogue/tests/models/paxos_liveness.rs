@@ -47,7 +47,7 @@ fn highest_round(state: &ModelState) -> u64 {
 }
 
 const UNBOUNDED: [&str; 8] = [
-    "duel",
+    "two-duellists",
     "back-off",
     "leader",
     "back-off-asynchronous",
@@ -115,11 +115,11 @@ fn without_gaps_canonical_form_does_not_commute() {
 fn more_proposers_than_two_with_any_number_of_ballots_are_refused() {
     let three = Parameters {
         proposers: 3,
-        ..INSTANCES.parameters("duel")
+        ..INSTANCES.parameters("two-duellists")
     };
     let refused = three.validate().expect_err("three proposers");
     assert!(refused.contains("at most 2 proposers"), "{refused}");
-    let mut endless = INSTANCES.parameters("duel");
+    let mut endless = INSTANCES.parameters("two-duellists");
     endless.environment.link_max = 0;
     let refused = endless.validate().expect_err("messages without end");
     assert!(refused.contains("--link-max 1"), "{refused}");
@@ -129,7 +129,7 @@ fn more_proposers_than_two_with_any_number_of_ballots_are_refused() {
 #[test]
 fn the_livelock_of_duelling_proposers_goes_on_for_three_turns_of_the_model_itself() {
     const TURNS: usize = 3;
-    let checked = claimed(&INSTANCES.parameters("duel"));
+    let checked = claimed(&INSTANCES.parameters("two-duellists"));
     let (model, properties, fairness) = checked.parts();
     let found = explore(model, properties, fairness, &Settings::default());
     assert!(found.exhausted());

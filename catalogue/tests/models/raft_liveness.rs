@@ -36,7 +36,7 @@ fn is_open(state: &ModelState) -> bool {
 }
 
 const UNBOUNDED: [&str; 6] = [
-    "split-votes",
+    "endless-elections",
     "constrained-election",
     "elected",
     "large-elected",
@@ -84,7 +84,7 @@ fn without_gaps_canonical_form_does_not_commute() {
 #[test]
 fn split_votes_go_on_for_three_turns_of_the_model_itself() {
     const TURNS: usize = 3;
-    let checked = claimed(&INSTANCES.parameters("split-votes"));
+    let checked = claimed(&INSTANCES.parameters("endless-elections"));
     let (model, properties, fairness) = checked.parts();
     let found = explore(model, properties, fairness, &Settings::default());
     assert!(found.exhausted());
@@ -174,7 +174,7 @@ fn elections_of_small_size_come_out_as_expected() {
             servers,
             absent,
             ahead_max: 2,
-            ..INSTANCES.parameters("split-votes")
+            ..INSTANCES.parameters("endless-elections")
         };
         let environment = &mut parameters.environment;
         (environment.crashes, environment.recovery) = (crashes, recovery);
@@ -212,7 +212,7 @@ fn any_number_of_terms_needs_bounded_links_and_elections_alone() {
     let mut alone_for_long = INSTANCES.parameters("elected-recovering");
     alone_for_long.servers = 2;
     assert!(refused(alone_for_long).contains("give more servers"));
-    let mut cut = INSTANCES.parameters("split-votes");
+    let mut cut = INSTANCES.parameters("endless-elections");
     cut.environment.partitions = 1;
     assert!(refused(cut).contains("--stabilises"));
     let replicates_without_one = INSTANCES.parameters("catches-up").with_absent(1);

@@ -1,83 +1,16 @@
-//! Write-once registers: what their model leaves out, and what each does on its own. Every run of a few clients on one of
-//! them, and bugs, are in `cargo catalogue`.
+//! What each write-once register does on its own. `cargo catalogue` checks every run of a few clients, and the mutants.
 
 use quorate::paxos;
 use quorate::protocol::{Effect, EffectList, Input, ProcessId, Protocol};
 use quorate::registers::{Message, Register, Registers, Role};
 use quorate::replication::{Operation, Output, Request, Response};
 use quorate_models::register::Value;
-use quorate_models::registers::parameters::Parameters;
-use quorate_models::registers::{KEY, model, protocol};
 use quorate_models::replication::Key;
-use quorate_system::{Disk, Environment};
 
-use crate::nothing_is_lost::assert_nothing_is_lost;
-use crate::setters::{EnvironmentSetters, RegistersSetters};
+const KEY: Key = 'x';
 
 fn registers() -> Registers<Key, Value> {
     Registers::new(3).unwrap()
-}
-
-fn assert_forgetting_loses_nothing(parameters: &Parameters) {
-    let whole = parameters.clone().with_forgets_spent(false);
-    let build = |parameters| model(parameters, protocol(parameters)).model;
-    assert_nothing_is_lost(&build(parameters), &build(&whole));
-}
-
-#[test]
-fn forgetting_spent_messages_loses_no_state_and_no_step() {
-    let two_nodes = Parameters {
-        nodes: 2,
-        ..Parameters::default()
-    };
-    assert_forgetting_loses_nothing(&two_nodes);
-}
-
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn forgetting_spent_messages_loses_nothing_where_decisions_are_told_and_a_node_crashes() {
-    let crash = Parameters {
-        nodes: 2,
-        writers: 1,
-        readers: 1,
-        decisions: true,
-        environment: Environment::default().with_crashes(1),
-        ..Parameters::default()
-    };
-    assert_forgetting_loses_nothing(&crash);
-}
-
-fn buffered(readers: u8) -> Parameters {
-    Parameters {
-        nodes: 2,
-        writers: 1,
-        readers,
-        environment: Environment::default()
-            .with_crashes(1)
-            .with_disk(Disk::Buffered),
-        ..Parameters::default()
-    }
-}
-
-#[test]
-fn forgetting_spent_messages_loses_nothing_where_a_node_crashes_and_its_disk_is_late() {
-    assert_forgetting_loses_nothing(&buffered(0));
-}
-
-#[test]
-#[should_panic(expected = "only in the whole")]
-fn the_comparison_fails_if_the_reduced_model_lacks_states() {
-    let mut without_crashes = buffered(0);
-    without_crashes.environment.crashes = 0;
-    let whole = buffered(0).with_forgets_spent(false);
-    let build = |parameters| model(parameters, protocol(parameters)).model;
-    assert_nothing_is_lost(&build(&without_crashes), &build(&whole));
-}
-
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn forgetting_spent_messages_loses_nothing_where_its_disk_is_late_and_somebody_reads() {
-    assert_forgetting_loses_nothing(&buffered(1));
 }
 
 /// A node steps one register, and others are as they were.

@@ -1,23 +1,15 @@
-//! Verdicts on replicated objects fit together: those on stronger and weaker models, those with a cut and with a delay, and all with
+//! Verdicts on replicated objects fit together: those on stronger and weaker models, and all with
 //! what is known to be impossible.
 
 use itertools::Itertools;
 use quorate::consistency::Consistency;
-use quorate::replication::primary_backup::{
-    Configuration, PrimaryBackup, Published, Reads, Replication, Rules, State,
-};
-use quorate::replication::{Operation, Output, Request, Response};
 use quorate_checker::Settings;
 use quorate_checker::report::Report;
 use quorate_models::replication::atlas::{ROWS, Row, failed_premises, table};
 use quorate_models::replication::cap::{Attacks, attack_all, cap};
 use quorate_models::replication::delays::Delays;
-use quorate_models::replication::primary_backup::AnyPrimaryBackup;
 use quorate_models::replication::promise::Promise;
 use quorate_models::replication::workload::Workload;
-use quorate_system::adversary::{Access, Answer, GivenUp, Served, attack};
-use quorate_system::mutant::Mutated;
-use quorate_system::reduction::SPENT;
 use quorate_test_support::Text;
 
 use crate::named;
@@ -73,38 +65,9 @@ fn whoever_keeps_a_consistency_model_keeps_all_weaker_ones() {
     }
 }
 
-/// In an asynchronous network a cut that stays is only a long delay (Gilbert, Lynch 2002): it breaks no promise about what
-/// clients are told.
-#[test]
-fn where_timers_are_asynchronous_a_cut_breaks_no_consistency_model() {
-    for Row {
-        model, instance, ..
-    } in ROWS.iter()
-    {
-        let name = model.name();
-        let models = |flags| {
-            let mut kept = kept(&check(name, instance, flags));
-            kept.retain(|promise| matches!(promise, Promise::Consistency(_)));
-            kept
-        };
-        let clients = match (name, *instance) {
-            ("state-based" | "operation-based", "default") => {
-                "--clients 0:+xa,ry/1:+ya,rx --clients 0:+xa,-xa/1:rx,rx"
-            }
-            ("state-based", "counter") => "--clients 0:+x,ry/1:+y,rx --clients 0:+x,+x/1:rx,rx",
-            // They have many states.
-            ("log-based", "default") => "--clients 0:wx/1:rx,rx",
-            ("write-once", _) => "--clients 0:wx,ry/1:wy,rx",
-            _ => "--clients 0:wx,ry/1:wy,rx --clients 0:wx,wx/1:rx,rx",
-        };
-        let cut = format!("{clients} --partitions 1 --heals false");
-        assert_eq!(models(clients), models(&cut), "{name} {instance}");
-    }
-}
-
 #[test]
 fn a_report_names_the_arguments_that_repeat_it() {
-    let flags = "--clients 0:wx,ry/1:wy,rx --clients 0:wx/1:rx --timers accurate --partitions 1 --heals false";
+    let flags = "--clients 0:wx,ry/1:wy,rx --clients 0:wx/1:rx --restarts false --partition 0";
     let report = check("primary-backup", "reads-anywhere", flags);
     let arguments = report.arguments();
     assert_eq!(
@@ -146,58 +109,6 @@ fn nobody_is_linearizable_and_available_while_the_network_is_cut() {
     }
 }
 
-/// A client that takes any value for the last.
-#[derive(Clone, Copy, Debug)]
-struct Credulous;
-
-impl Served<AnyPrimaryBackup> for Credulous {
-    fn request(&self, access: Access) -> Request<char, u8> {
-        let operation = match access {
-            Access::Write => Operation::Write(1),
-            Access::Read => Operation::Read,
-        };
-        Request {
-            ticket: 1,
-            key: 'x',
-            operation,
-        }
-    }
-
-    fn answer(&self, _: Access, output: &Output<Option<u8>>) -> Option<Answer> {
-        Some(match output.response {
-            Response::Written => Answer::Written,
-            Response::Value(_) => Answer::Other,
-        })
-    }
-
-    fn are_ready(&self, _: &[&State<char, u8>]) -> bool {
-        true
-    }
-}
-
-#[test]
-fn an_attack_that_nobody_suffers_from_is_told() {
-    let configuration = Configuration {
-        processes: 2,
-        backups: 1,
-        replication: Replication::Asynchronous,
-        reads: Reads::Any,
-    };
-    let protocol = || {
-        let registers = PrimaryBackup::with_rules(configuration, &Published as &'static dyn Rules);
-        Mutated::of(registers.unwrap())
-    };
-    let attacks = attack(&Credulous, protocol);
-    let given_up = attacks
-        .iter()
-        .map(|attack| Some(attack.given_up.as_ref()?.0));
-    // Whoever writes at the backup waits for the primary; whoever reads there has an answer, and believes it.
-    assert_eq!(
-        given_up.collect::<Vec<_>>(),
-        [None, Some(GivenUp::Availability)]
-    );
-}
-
 /// Lipton, Sandberg 1988.
 #[test]
 fn where_histories_are_sequential_a_write_or_a_read_waits_for_a_message() {
@@ -213,11 +124,7 @@ fn where_histories_are_sequential_a_write_or_a_read_waits_for_a_message() {
 
 #[test]
 fn a_model_that_is_not_defined_for_an_object_does_not_follow_from_a_stronger_one() {
-    let report = check(
-        "write-once",
-        "default",
-        "--timers accurate --clients 0:wx/1:rx",
-    );
+    let report = check("write-once", "default", "--clients 0:wx/1:rx");
     let row = ROWS
         .iter()
         .find(|row| row.model.name() == "write-once")
@@ -235,21 +142,10 @@ fn a_model_that_is_not_defined_for_an_object_does_not_follow_from_a_stronger_one
 #[test]
 fn the_atlas_takes_a_broken_promise_for_a_verdict_and_a_wrong_reduction_for_a_failure() {
     let mut report = check("state-based", "register", "--keeps linearizable");
-    let mut claims = report.properties.iter_mut();
-    let spent = claims.find(|claim| claim.name == SPENT);
-    spent.expect("spent messages are forgotten").holds = Some(false);
-    assert_eq!(failed_premises(&report), [SPENT]);
-}
-
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn a_forwarded_write_is_not_spent_while_a_new_leader_may_replace_its_entry() {
-    let healed = "--timers accurate --partitions 1 --terms 2 --terms-left 2 --link-max 1";
-    check(
-        "log-based",
-        "local-reads",
-        &format!("{healed} --clients 0:wx,ry/1:wy,rx"),
-    );
+    let reduction = report.properties.last_mut().unwrap();
+    reduction.holds = Some(false);
+    let name = reduction.name;
+    assert_eq!(failed_premises(&report), [name]);
 }
 
 #[test]
@@ -263,10 +159,12 @@ fn what_objects_cannot_do_is_refused() {
     let error = refused("primary-backup", "default", "--clients 0:+xa");
     error.assert_contains("has an operation that registers do not support");
     let error = refused("primary-backup", "default", "--terms 2");
-    assert!(error.contains("apply only to Raft and Paxos"), "{error}");
+    assert!(error.contains("applies only to Raft and Paxos"), "{error}");
     refused("log-based", "default", "--terms 0").assert_contains("must be at least 1");
-    let error = refused("log-based", "default", "--terms-left 1");
-    assert!(error.contains("requires a partition that heals"), "{error}");
+    refused("primary-backup", "default", "--partition 3")
+        .assert_contains("process 3 does not exist");
+    refused("primary-backup", "default", "--partition 0,1,2")
+        .assert_contains("names every process");
     let error = refused("operation-based", "default", "--keeps regular-strong");
     error.assert_contains("regular-strong applies only to read/write registers");
 }

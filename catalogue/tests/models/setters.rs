@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::{FingerprintBits, Settings};
-use quorate_models::{paxos, raft, registers, two_phase_commit};
+use quorate_models::{paxos, raft, two_phase_commit};
 use quorate_system::{Disk, Environment, NetworkKind, Timers};
 
 /// Defines a trait whose methods each replace one field, and implements it for a struct.
@@ -59,10 +59,6 @@ setters!(RaftSetters for raft::parameters::Parameters {
     with_reads(reads: u8),
     with_replicates(replicates: bool),
     with_environment(environment: Environment),
-});
-
-setters!(RegistersSetters for registers::parameters::Parameters {
-    with_forgets_spent(forgets_spent: bool),
 });
 
 setters!(TwoPhaseCommitSetters for two_phase_commit::parameters::Parameters {

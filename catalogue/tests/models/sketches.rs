@@ -27,21 +27,21 @@ const VIOLATED: &[(&str, &[Violated])] = &[
         "2pc-empty",
         &[
             ("a commit", None),
-            (NO_ABORT_WITHOUT_CAUSE, Some(6)),
-            (ALL_COMMIT, Some(9)),
+            (NO_ABORT_WITHOUT_CAUSE, Some(4)),
+            (ALL_COMMIT, Some(7)),
         ],
     ),
     ("2pc", &[]),
     ("2pc-refusing", &[]),
-    ("2pc-lossy", &[(IN_DOUBT_DECIDES, Some(6))]),
+    ("2pc-lossy", &[(IN_DOUBT_DECIDES, Some(3))]),
     (
         "2pc-crash",
         &[
-            (AC1, Some(16)),
-            (STABILITY, Some(16)),
-            (CAN_STILL_COMMIT, Some(6)),
-            (COMMITTED_NEVER_PREPARED, Some(11)),
-            (IN_DOUBT_DECIDES, Some(6)),
+            (AC1, Some(14)),
+            (STABILITY, Some(14)),
+            (CAN_STILL_COMMIT, Some(4)),
+            (COMMITTED_NEVER_PREPARED, Some(9)),
+            (IN_DOUBT_DECIDES, Some(5)),
         ],
     ),
     (
@@ -69,7 +69,7 @@ const VIOLATED: &[(&str, &[Violated])] = &[
     ),
     (
         "raft-all-2",
-        &[(raft::ANSWERS_ARE_DURABLE, Some(2)), (CAN_ELECT, Some(4))],
+        &[(raft::ANSWERS_ARE_DURABLE, Some(2)), (CAN_ELECT, Some(6))],
     ),
     (
         "raft-all-3",
@@ -83,9 +83,9 @@ const VIOLATED: &[(&str, &[Violated])] = &[
         "raft-all-crash",
         &[
             (raft::ELECTION_SAFETY, Some(8)),
-            (raft::TERMS_GROW, Some(2)),
+            (raft::TERMS_GROW, Some(3)),
             (raft::ANSWERS_ARE_DURABLE, Some(2)),
-            (CAN_ELECT, Some(4)),
+            (CAN_ELECT, Some(6)),
         ],
     ),
     (
@@ -93,7 +93,7 @@ const VIOLATED: &[(&str, &[Violated])] = &[
         &[
             (raft::ELECTION_SAFETY, Some(6)),
             (raft::ANSWERS_ARE_DURABLE, Some(2)),
-            (raft::LEADER_APPEND_ONLY, Some(10)),
+            (raft::LEADER_APPEND_ONLY, Some(11)),
             (raft::LOG_MATCHING, Some(12)),
             (raft::LOG_TERMS_GROW, Some(14)),
             (raft::COMMITS, None),
@@ -126,7 +126,7 @@ const VIOLATED: &[(&str, &[Violated])] = &[
             (paxos::AGREEMENT, Some(20)),
             (paxos::CHOSEN_ONCE, Some(16)),
             (paxos::HIGHER_BALLOTS, Some(14)),
-            (paxos::ONE_VALUE_A_BALLOT, Some(19)),
+            (paxos::ONE_VALUE_A_BALLOT, Some(20)),
             (paxos::PROMISES_GROW, Some(4)),
             (paxos::ANSWERS_ARE_DURABLE, Some(2)),
         ],

@@ -2,113 +2,60 @@
 //! not only in the instances that have names.
 
 use itertools::iproduct;
-use quorate::three_phase_commit::{Published, Rules};
 use quorate_checker::Settings;
-use quorate_models::three_phase_commit::mutants::TimeoutsAlone;
-use quorate_models::three_phase_commit::parameters::{OnFailure, Parameters};
-use quorate_models::three_phase_commit::{model, protocol};
-use quorate_system::framework::RequestOrder;
-use quorate_system::mutant::Mutated;
-use quorate_system::{Disk, Environment, NetworkKind, Timers, explore};
+use quorate_checker::report::Outcome;
 
-const NETWORKS: [NetworkKind; 3] = [NetworkKind::Set, NetworkKind::Bag, NetworkKind::Fifo];
-const BOTH: [bool; 2] = [false, true];
+use crate::named;
 
-fn assert_as_expected(parameters: &Parameters, rules: &'static dyn Rules) {
-    assert_eq!(parameters.validate(), Ok(()), "{parameters:?}");
-    let claimed = model(parameters, Mutated::of(protocol(parameters, rules)));
-    let options = Settings::default();
-    let (model, properties, fairness) = claimed.parts();
-    let exploration = explore(model, properties, fairness, &options);
-    assert!(exploration.exhausted());
-    for verdict in &exploration.verdicts {
-        assert!(verdict.as_expected(), "{verdict:?} under {parameters:#?}");
+/// Checks each of `faults` with both kinds of client, and with and without the termination protocol.
+fn assert_all(participants: u16, faults: &[&str]) {
+    for (faults, aborts, on_failure) in
+        iproduct!(faults, [false, true], ["terminate", "decide-alone"])
+    {
+        let flags = format!(
+            "--participants {participants} --aborts {aborts} --on-failure {on_failure} {faults}"
+        );
+        let report = named::check("3pc", "failure-free", &flags, &Settings::default()).unwrap();
+        let properties = report.properties.iter();
+        let unexpected = properties.filter(|it| it.holds != Some(it.expected));
+        let unexpected: Vec<_> = unexpected.map(|it| it.name).collect();
+        assert_eq!(
+            report.outcome(),
+            Outcome::AsExpected,
+            "{flags}: {unexpected:?}"
+        );
     }
 }
 
-fn environments(
-    disks: &[Disk],
-    drops: &[u8],
-    crashes: &[u8],
-    partitions: &[u8],
-) -> Vec<Environment> {
-    let timers = [
-        (Timers::Asynchronous, false),
-        (Timers::Asynchronous, true),
-        (Timers::Accurate, false),
-        (Timers::Never, false),
+#[test]
+fn every_claim_is_as_expected_with_1_participant_and_any_of_the_faults() {
+    let crashes = [
+        "",
+        "--crashes 1",
+        "--crashes 1 --recovery false",
+        "--crashes 1 --lost-writes none",
+        "--crashes 2",
+        "--crashes 2 --recovery false",
     ];
-    let all = iproduct!(
-        NETWORKS, disks, drops, crashes, partitions, BOTH, BOTH, timers
+    let networks = ["", "--losses 1", "--duplicates true", "--partition true"];
+    let all: Vec<_> = iproduct!(crashes, networks)
+        .map(|(crashes, network)| format!("{crashes} {network}"))
+        .collect();
+    assert_all(1, &all.iter().map(String::as_str).collect::<Vec<_>>());
+    assert_all(
+        1,
+        &["--timers asynchronous", "--timers asynchronous --crashes 1"],
     );
-    let environment = |(network, &disk, &drops, &crashes, &partitions, recovery, heals, timers)| {
-        let (timers, stabilises) = timers;
-        Environment {
-            network,
-            disk,
-            drops,
-            crashes,
-            down_max: crashes,
-            recovery,
-            partitions,
-            heals,
-            timers,
-            stabilises,
-            ..Environment::default()
-        }
-    };
-    // What does not matter is varied once.
-    let matters = |environment: &Environment| {
-        (environment.crashes > 0 || environment.recovery)
-            && (environment.partitions > 0 || environment.heals)
-            && (environment.heals || !environment.stabilises)
-    };
-    all.map(environment).filter(matters).collect()
-}
-
-fn assert_all(participants: u16, environments: Vec<Environment>) {
-    let requests = [RequestOrder::Orderly, RequestOrder::Any];
-    for (environment, aborts, requests) in iproduct!(environments, BOTH, requests) {
-        let parameters = Parameters {
-            participants,
-            aborts,
-            requests,
-            environment,
-            ..Parameters::default()
-        };
-        assert_as_expected(&parameters, &Published);
-        let parameters = Parameters {
-            on_failure: OnFailure::DecideAlone,
-            ..parameters
-        };
-        assert_as_expected(&parameters, &TimeoutsAlone);
-    }
 }
 
 #[test]
-fn every_claim_is_as_expected_with_1_participant_and_a_crash_or_a_drop() {
-    assert_all(1, environments(&[Disk::Atomic], &[0, 1], &[0, 1], &[0]));
-}
-
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn every_claim_is_as_expected_with_1_participant_whose_disk_is_buffered() {
-    assert_all(1, environments(&[Disk::Buffered], &[0, 1], &[0, 1], &[0]));
-}
-
-#[test]
-fn every_claim_is_as_expected_with_1_participant_and_a_partition() {
-    assert_all(1, environments(&[Disk::Atomic], &[0], &[0, 1], &[1]));
-}
-
-#[test]
-fn every_claim_is_as_expected_with_1_participant_that_fails_with_its_coordinator() {
-    assert_all(1, environments(&[Disk::Atomic], &[0], &[2], &[0]));
-}
-
-#[test]
-fn every_claim_is_as_expected_with_2_participants_and_a_crash() {
-    let mut environments = environments(&[Disk::Atomic], &[0], &[0, 1], &[0]);
-    environments.retain(|environment| environment.timers != Timers::Asynchronous);
-    assert_all(2, environments);
+fn every_claim_is_as_expected_with_2_participants_and_one_fault() {
+    let faults = [
+        "",
+        "--crashes 1",
+        "--crashes 1 --recovery false",
+        "--losses 1",
+        "--partition true",
+    ];
+    assert_all(2, &faults);
 }

@@ -1,8 +1,9 @@
 //! Guided tours, and the texts of the Explorer's page.
 
+use itertools::Itertools;
 use quorate_checker::entry::{Subject, no_flags};
 use quorate_checker::explorer::{Exhibit, RunNumbers, ShownRun};
-use quorate_checker::shown::Colours;
+use quorate_checker::shown::{Colours, Panel};
 use quorate_models::catalogue::MODELS;
 
 use crate::combinations::is_generated;
@@ -73,7 +74,12 @@ fn no_text_of_the_page_is_in_rusts_syntax() {
             let run = wander(&opened.exhibit);
             let run = serde_json::to_value(&run).expect("plain data");
             for text in texts(&run) {
-                for syntax in ["Some(", "None", " { ", "::", "\""] {
+                // A map may follow a plain word, but only a struct follows a capitalised one.
+                let mut words = text.split(' ').tuple_windows();
+                let has_struct =
+                    words.any(|(name, next)| next == "{" && name.starts_with(char::is_uppercase));
+                assert!(!has_struct, "{}: {text}", entry.name());
+                for syntax in ["Some(", "None", "::", "\""] {
                     assert!(
                         !text.contains(syntax),
                         "{} {}: {text}",
@@ -97,8 +103,14 @@ fn the_facts_of_a_process_have_names_and_meanings() {
             .expect("a named instance");
         let states = wander(&opened.exhibit).states;
         let panels = states.iter().flat_map(|state| &state.panels);
-        let processes = panels.filter(|panel| !panel.around);
-        let facts: Vec<_> = processes.flat_map(|panel| &panel.facts).collect();
+        // An actor that holds nothing yet has one fact without a name, such as "empty".
+        let holds_nothing =
+            |panel: &&Panel| panel.facts.len() == 1 && panel.facts[0].name.is_empty();
+        let processes = panels.filter(|panel| !panel.around && !holds_nothing(panel));
+        let facts = processes.flat_map(|panel| &panel.facts);
+        // Every actor has these two, whose names say what they are.
+        let facts = facts.filter(|it| !["timers", "random choices"].contains(&&*it.name));
+        let facts: Vec<_> = facts.collect();
         assert!(!facts.is_empty(), "{}", entry.name());
         for fact in facts {
             let is_explained = !fact.name.is_empty() && !fact.meaning.is_empty();

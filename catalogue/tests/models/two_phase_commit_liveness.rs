@@ -122,7 +122,7 @@ fn in_doubt(run: &Run<TheModel>) -> Vec<ProcessId> {
 
 #[test]
 fn two_phase_commit_blocks_when_its_coordinator_is_gone() {
-    let run = counterexample("gone-for-good", NON_BLOCKING);
+    let run = counterexample("one-gone-for-good", NON_BLOCKING);
     assert!(run.is_dead_end());
     let last = run.last();
     assert!(last.processes[COORDINATOR.index()].driver.is_none());
@@ -132,7 +132,7 @@ fn two_phase_commit_blocks_when_its_coordinator_is_gone() {
 #[test]
 fn cooperative_termination_resolves_what_a_peer_knows_and_nothing_else() {
     // Without it, one participant knows, and the other is in doubt for ever.
-    let run = counterexample("gone-for-good", ONE_KNOWS_ALL_LEARN);
+    let run = counterexample("one-gone-for-good", ONE_KNOWS_ALL_LEARN);
     assert!(run.is_dead_end());
     assert_eq!(in_doubt(&run).len(), 1);
     // With it they block only where nobody knows: all are in doubt.

@@ -7,16 +7,15 @@ use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf};
 use quorate::replication::Response;
 use quorate::replication::quorum::{Message, Phase, Published, State, Version};
 use quorate_checker::{Fairness, Property};
-use quorate_models::replication::claims::{self, READS_BACK, model};
-use quorate_models::replication::clients::{Clients, View};
+use quorate_models::for_tlc::quorum_registers::{
+    Clients, Model, Registers, View, available, linearizable,
+};
 use quorate_models::replication::entry::ModelParameters;
-use quorate_models::replication::object::Registers;
-use quorate_models::replication::promise::Promise;
-use quorate_models::replication::quorum::AnyQuorumRegisters;
 use quorate_models::replication::quorum::parameters::{Parameters, ReadRepair, TagsFrom};
 use quorate_models::replication::scenario::Scenario;
 use quorate_models::replication::{self, Key};
 use quorate_system::mutant::Mutated;
+use quorate_system::scoped::recovery_reads_back;
 use quorate_system::{Envelope, Process, System, SystemState};
 
 use super::environment::environment;
@@ -26,9 +25,7 @@ use super::spec::{self, Changed, Named, Spec};
 use super::translator::Translator;
 use super::value::{Fields, Value, process_id};
 
-type Model = claims::Model<AnyQuorumRegisters>;
-
-type ModelState = SystemState<AnyQuorumRegisters, Clients>;
+type ModelState = SystemState<Registers, Clients>;
 
 /// The register's name.
 const KEY: Key = 'x';
@@ -84,7 +81,8 @@ impl Spec for QuorumRegistersSpec {
     fn model(instance: &Instance) -> Model {
         let parameters = parameters(instance);
         let protocol = Mutated::of(parameters.protocol(&Published));
-        model(&parameters.scenario, Registers, protocol).model
+        let clients = Clients(parameters.scenario.clients[0].clone());
+        System::new(protocol, clients, environment(instance))
     }
 
     fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {
@@ -94,16 +92,19 @@ impl Spec for QuorumRegistersSpec {
     }
 
     fn invariants() -> Vec<Named<Property<Model>>> {
+        let reads_back = Property::holds("reads back", recovery_reads_back());
         let names = [
             ("Linearizable", "linearizable"),
-            ("RecoveryReadsBack", READS_BACK),
+            ("RecoveryReadsBack", "reads back"),
         ];
-        spec::named(names, properties(&Parameters::default()))
+        spec::named(names, vec![linearizable(), reads_back])
     }
 
     fn claims(instance: &Instance) -> Vec<Named<Property<Model>>> {
-        let names = [("Available", Promise::Available.name())];
-        spec::named(names, properties(&parameters(instance)))
+        spec::named(
+            [("Available", "available")],
+            vec![available(clients(instance).len())],
+        )
     }
 
     fn fairness() -> Vec<Named<Fairness<Model>>> {
@@ -114,11 +115,6 @@ impl Spec for QuorumRegistersSpec {
             fair("Recover", System::recoveries()),
         ]
     }
-}
-
-fn properties(parameters: &Parameters) -> Vec<Property<Model>> {
-    let protocol = Mutated::of(parameters.protocol(&Published));
-    model(&parameters.scenario, Registers, protocol).properties
 }
 
 /// The processes in a constant of the spec.
@@ -166,11 +162,7 @@ fn parameters(instance: &Instance) -> Parameters {
         hinted_handoff: false,
         scenario: Scenario {
             clients: vec![workload.join("/").parse().expect("a workload")],
-            keeps: Vec::new(),
-            forgets_spent: false,
-            terms: 0,
-            terms_left: 0,
-            environment: environment(instance),
+            ..Scenario::default()
         },
     };
     instance.assert_valid(parameters.validate());
@@ -185,7 +177,7 @@ struct Rendering {
 
 impl Rendering {
     fn state(&self, instance: &Instance, state: &ModelState) -> BTreeMap<String, Value> {
-        let each = |value: &dyn Fn(&Process<AnyQuorumRegisters>) -> Value| {
+        let each = |value: &dyn Fn(&Process<Registers>) -> Value| {
             let processes = state.processes();
             Value::function(processes.map(|(id, process)| (process_id(id), value(process))))
         };
@@ -210,7 +202,7 @@ impl Rendering {
     }
 
     fn history(&self, view: &View) -> Value {
-        let operations = view.history.operations();
+        let operations = view.operations();
         let moment = operations.iter().map(|operation| operation.invoked).max();
         let moment = moment.unwrap_or(0);
         let ops = self.clients.iter().zip(0_u32..).map(|(client, session)| {
@@ -240,18 +232,18 @@ impl Rendering {
     }
 }
 
-impl Translator<AnyQuorumRegisters> for Rendering {
+impl Translator<Registers> for Rendering {
     const HAS_LAZY_RECORDS: bool = false;
 
-    fn disk(&self, _: ProcessId, durable: &<AnyQuorumRegisters as Protocol>::Durable) -> Value {
+    fn disk(&self, _: ProcessId, durable: &<Registers as Protocol>::Durable) -> Value {
         version(durable.0.get(&KEY))
     }
 
-    fn record(&self, _: ProcessId, record: &RecordOf<AnyQuorumRegisters>) -> Value {
+    fn record(&self, _: ProcessId, record: &RecordOf<Registers>) -> Value {
         version(Some(&record.version))
     }
 
-    fn output(&self, of: ProcessId, output: &<AnyQuorumRegisters as Protocol>::Output) -> Value {
+    fn output(&self, of: ProcessId, output: &<Registers as Protocol>::Output) -> Value {
         let val = match output.response {
             Response::Written => self.written(of),
             Response::Value(value) => value.map_or(NOTHING, value_of),

@@ -14,13 +14,11 @@ use quorate::three_phase_commit::{
 use quorate_checker::{Condition, Fairness, Property, Strength};
 use quorate_models::atomic_commit::ALL_COMMIT;
 use quorate_models::atomic_commit::application::{Clients, Told};
-use quorate_models::three_phase_commit::mutants::{MutatedThreePhaseCommit, TimeoutsAlone};
-use quorate_models::three_phase_commit::parameters::{OnFailure, Parameters};
-use quorate_models::three_phase_commit::properties::{
-    self, NON_BLOCKING, NONE_UNCERTAIN, RECOVERED_LEARN, none_uncertain,
-};
-use quorate_models::three_phase_commit::{self, model, protocol};
-use quorate_system::framework::{Framework, RequestOrder};
+use quorate_models::for_tlc::three_phase_commit::{self, claims, none_uncertain};
+use quorate_models::three_phase_commit::ThreePhaseCommit;
+use quorate_models::three_phase_commit::mutants::TimeoutsAlone;
+use quorate_models::three_phase_commit::names::{NON_BLOCKING, NONE_UNCERTAIN, RECOVERED_LEARN};
+use quorate_system::framework::RequestOrder;
 use quorate_system::mutant::Mutated;
 use quorate_system::{Envelope, System, SystemState};
 
@@ -34,7 +32,7 @@ use super::spec::{self, Named, Spec};
 use super::translator::Translator;
 use super::value::{Fields, Value, process_id};
 
-type Protocol = MutatedThreePhaseCommit;
+type Protocol = ThreePhaseCommit;
 
 type Model = three_phase_commit::Model<Protocol>;
 
@@ -85,12 +83,18 @@ impl Spec for ThreePhaseCommitSpec {
     type Model = Model;
 
     fn model(instance: &Instance) -> Model {
-        let parameters = parameters(instance);
-        let rules: &'static dyn Rules = match parameters.on_failure {
-            OnFailure::Terminate => &Published,
-            OnFailure::DecideAlone => &TimeoutsAlone,
+        let rules: &'static dyn Rules = match instance.flag("Terminates") {
+            true => &Published,
+            false => &TimeoutsAlone,
         };
-        model(&parameters, Mutated::of(protocol(&parameters, rules))).model
+        let participants = instance.count("Participants").into();
+        let protocol =
+            quorate::three_phase_commit::ThreePhaseCommit::with_rules(participants, rules);
+        System::new(
+            Mutated::of(protocol.unwrap()),
+            clients(instance),
+            environment(instance),
+        )
     }
 
     fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {
@@ -111,7 +115,7 @@ impl Spec for ThreePhaseCommitSpec {
             ("RecoveredLearn", RECOVERED_LEARN),
             ("AllCommit", ALL_COMMIT),
         ];
-        spec::named(names, properties::claims(&parameters(instance)))
+        spec::named(names, claims(&clients(instance), &environment(instance)))
     }
 
     fn fairness() -> Vec<Named<Fairness<Model>>> {
@@ -130,22 +134,13 @@ impl Spec for ThreePhaseCommitSpec {
     }
 }
 
-/// The same instance of the model.
-fn parameters(instance: &Instance) -> Parameters {
-    let parameters = Parameters {
-        framework: Framework::System,
+fn clients(instance: &Instance) -> Clients {
+    Clients {
         participants: instance.count("Participants"),
         transactions: instance.number("TransactionsMax"),
-        on_failure: match instance.flag("Terminates") {
-            true => OnFailure::Terminate,
-            false => OnFailure::DecideAlone,
-        },
         aborts: instance.flag("Aborts"),
         requests: RequestOrder::Orderly,
-        environment: environment(instance),
-    };
-    instance.assert_valid(parameters.validate());
-    parameters
+    }
 }
 
 fn render(instance: &Instance, state: &SystemState<Protocol, Clients>) -> BTreeMap<String, Value> {

@@ -12,13 +12,13 @@
 
 use std::borrow::Cow;
 use std::fmt::{self, Debug};
-use std::panic::RefUnwindSafe;
+use std::panic::{AssertUnwindSafe, RefUnwindSafe};
 use std::sync::Arc;
 
 use quorate::protocol::{
     DiskState, Driver, Effect, HoldBack, Input, Outside, ProcessId, Protocol, RecordOf, ValueChecks,
 };
-use quorate::timing::Timeouts;
+use quorate::timing::{Durations, FALLBACK_TIMEOUT, Timeouts};
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Actor, Envelope, Id, Out};
 
@@ -69,6 +69,29 @@ trait Settings<P: Protocol>:
 impl<P: Protocol, T> Settings<P> for T where
     T: Timeouts<P::State, P::Timer> + Debug + RefUnwindSafe + Send + Sync
 {
+}
+
+/// The timeouts that a protocol has by default in a `Deployment`.
+pub struct DefaultTimeouts<P>(AssertUnwindSafe<P>);
+
+impl<P: Protocol + Clone> DefaultTimeouts<P> {
+    /// Uses [`Protocol::default_timeout`].
+    pub fn of(protocol: &P) -> Self {
+        Self(AssertUnwindSafe(protocol.clone()))
+    }
+}
+
+impl<P: Protocol> Timeouts<P::State, P::Timer> for DefaultTimeouts<P> {
+    fn range(&self, state: &P::State, timer: &P::Timer) -> Durations {
+        let own = self.0.default_timeout(state, timer);
+        own.unwrap_or(FALLBACK_TIMEOUT..=FALLBACK_TIMEOUT)
+    }
+}
+
+impl<P> Debug for DefaultTimeouts<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("DefaultTimeouts")
+    }
 }
 
 pub(crate) fn client(protocol: &impl Protocol) -> Id {

@@ -98,7 +98,9 @@ impl LostWrites {
         check.with_disks(self.disks())
     }
 
-    pub(crate) fn disks<P: Protocol + Clone>(self) -> quorate_checker::Disks<Node<P>>
+    /// These disks, for `ModelCheck::with_disks`.
+    #[doc(hidden)]
+    pub fn disks<P: Protocol + Clone>(self) -> quorate_checker::Disks<Node<P>>
     where
         Node<P>:
             CheckableActor<State = P::State, Msg = MessageOf<P>, Timer = P::Timer, Random = ()>,

@@ -62,6 +62,7 @@ pub mod alarms;
 #[doc(hidden)]
 pub mod command;
 pub mod faults;
+pub mod guard;
 pub mod multi_paxos;
 pub mod mutants;
 pub mod office;

@@ -5,11 +5,10 @@ use std::fmt::Debug;
 use std::panic::RefUnwindSafe;
 
 use quorate::protocol::{ProcessId, Protocol, ValueChecks};
-use quorate::timing::{Durations, FALLBACK_TIMEOUT, Timeouts};
 use quorate_checker::ModelCheck;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
-use crate::adapter::{Message, MessageOf, Node, envelopes, names};
+use crate::adapter::{DefaultTimeouts, Message, MessageOf, Node, envelopes, names};
 use crate::faults::LostWrites;
 
 /// The history of a [`ProtocolModel`]: every output so far, with the process that emitted it. A
@@ -103,7 +102,7 @@ where
     /// Returns the checker's builder for this model, which adds the properties. Their history is
     /// [`Outputs`].
     pub fn check(self) -> ModelCheck<ActorModel<Node<P>, (), Outputs<P>>> {
-        let timeouts = DefaultTimeouts(self.protocol.clone());
+        let timeouts = DefaultTimeouts::of(&self.protocol);
         let mut nodes = Node::all(&self.protocol, self.admits, timeouts);
         for node in &mut nodes {
             node.checks = ValueChecks::of_protocol();
@@ -136,14 +135,4 @@ fn record_output<P: Protocol>(
     let mut next = outputs.clone();
     next.insert((process, output.clone()));
     Some(next)
-}
-
-#[derive(Debug)]
-struct DefaultTimeouts<P>(P);
-
-impl<P: Protocol> Timeouts<P::State, P::Timer> for DefaultTimeouts<P> {
-    fn range(&self, state: &P::State, timer: &P::Timer) -> Durations {
-        let own = self.0.default_timeout(state, timer);
-        own.unwrap_or(FALLBACK_TIMEOUT..=FALLBACK_TIMEOUT)
-    }
 }

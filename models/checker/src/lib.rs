@@ -132,8 +132,9 @@ pub use reports::samples::{Distribution, Observation, SampleReport, Sampling};
 pub use reports::{presentation, report, shown, tours, words};
 #[doc(inline)]
 pub use search::actors::{
-    AnyRounds, Beginning, CheckableActor, IdPermutation, Invariant, Liveness, LivenessOf,
-    PartialSynchrony, PerRound, Phased, PhasedAction, Renaming, RoundMap, Running, Witness,
+    AnyRounds, Beginning, CheckableActor, Guard, Guarded, GuardedAction, GuardedState,
+    IdPermutation, Invariant, Liveness, LivenessOf, PartialSynchrony, PerRound, Phased,
+    PhasedAction, Renaming, RoundMap, Running, Witness,
 };
 #[doc(inline)]
 pub use search::as_stateright::AsStateright;

@@ -10,7 +10,7 @@ use crate::mutant::{self, constant_rule};
 /// A mutant of the log-based register protocol.
 pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
-pub(crate) type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
+pub(crate) type Bug = crate::mutant::Bug<&'static dyn Rules, Registers>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
@@ -20,7 +20,7 @@ pub const MUTANTS: &[Mutant] = &[
         .bug(constant_rule!(fn is_repeated(bool, bool) -> bool = false)),
     mutant::named("replica-lags-behind-read")
         .summary("a replica serves a read before it reaches the read index")
-        .violates("linearizable", "lossy")
+        .violates("linearizable", "default")
         .bug(constant_rule!(fn may_answer(u64, u64) -> bool = true)),
     mutant::named("restarted-replica-read")
         .summary("a restarted replica serves reads before it has caught up")
@@ -32,6 +32,6 @@ pub const MUTANTS: &[Mutant] = &[
         .bug(Bug::Forgotten(|timer| matches!(timer, Timer::Forward(_)))),
     mutant::named("server-forgets")
         .summary("a process restarts with an empty disk")
-        .violates("linearizable", "crash")
+        .violates("sequential", "local-reads-crash")
         .bug(Bug::Recovered(|_, durable| *durable = Durable::default())),
 ];

@@ -1,12 +1,13 @@
 //! Parameters and named instances for registers that are replicated through a Raft log.
 
 use clap::{Args, ValueEnum};
+use quorate::protocol::Protocol;
 use quorate::replication::log_based::{Configuration, LogBased, Reads, Rules};
 use serde::Serialize;
 
-use super::super::interface::ModelParameters;
-use super::super::object;
-use super::super::scenario::Scenario;
+use super::super::entry::ModelParameters;
+use super::super::objects::Objects;
+use super::super::scenario::{Scenario, Timers};
 use super::Registers;
 
 /// The value that a read returns.
@@ -29,13 +30,13 @@ pub struct Parameters {
     #[arg(long, value_enum)]
     pub reads: ReadOf,
     #[serde(flatten)]
-    /// The clients and the environment.
+    /// The clients and the faults.
     #[command(flatten)]
     pub scenario: Scenario,
 }
 
 impl Default for Parameters {
-    /// The default scenario is small (one term, FIFO links), because Raft has a large state space.
+    /// The default scenario is small (one term), because Raft has a large state space.
     fn default() -> Self {
         Self {
             processes: 3,
@@ -64,12 +65,19 @@ impl Parameters {
 }
 
 impl ModelParameters for Parameters {
-    const CAMPAIGNS: bool = true;
+    const HAS_ELECTIONS: bool = true;
 
     fn validate(&self) -> Result<(), String> {
         let registers = LogBased::<char, u8>::new(self.configuration());
         let registers = registers.map_err(|error| error.to_string())?;
-        self.scenario.validate(object::Registers, &registers)
+        if !self.scenario.partition.is_empty() && self.scenario.timers != Timers::Accurate {
+            return Err(
+                "--partition needs --timers accurate, because the minority's terms grow forever"
+                    .into(),
+            );
+        }
+        self.scenario
+            .validate(Objects::Registers, registers.processes())
     }
 
     fn scenario(&self) -> &Scenario {

@@ -1,104 +1,49 @@
-//! Models operation-based CRDTs, whose operations reach all replicas in causal order.
+//! Operation-based CRDTs and causal memory, whose updates reach all replicas in causal order.
+//!
+//! Each replica answers its clients at once. It resends its own updates until all others have them,
+//! but does not relay those of others.
 
-use std::collections::BTreeMap;
-
+use itertools::Itertools;
 use quorate::protocol::ProcessId;
-use quorate::replication::Ticket;
-use quorate::replication::operation_based::{
-    DataType, Durable, Message, OperationBased, Rules, State,
-};
+use quorate::replication::operation_based::{DataType, OperationBased, Rules, State};
 use quorate_checker::shown::Fact;
-use quorate_system::mutant::Mutated;
-use quorate_system::{Envelope, Knowledge};
 
-use super::object::Object;
-use super::{BY_COPIES, Key, Replicated};
+use super::objects::{Objects, Readable};
+use super::workload::Update;
+use super::{Copies, Key, Replicated};
 
 pub mod mutants;
 pub(crate) mod parameters;
 mod shown;
 
-/// Operation-based CRDTs, whose `Rules` a mutant can override.
-pub(crate) type Objects<T> = OperationBased<Key, T, &'static dyn Rules>;
-/// Either the correct protocol or one of its mutants.
-pub(crate) type AnyOperationBased<T> = Mutated<Objects<T>>;
+/// The protocol. A mutant plants its bug by overriding a method of `Rules`.
+pub(crate) type Crdts<T> = OperationBased<Key, T, &'static dyn Rules>;
 
-impl<O, T> Replicated<O> for AnyOperationBased<T>
+impl<T: DataType<Write: Update, Value: Readable>> Replicated for Crdts<T>
 where
-    O: Object,
-    T: DataType<Write = O::Write, Value = O::Value, State: Send + Sync, Effect: Send + Sync>,
+    Self: Clone + Send + Sync,
 {
-    fn copy(&self, _: ProcessId, state: &State<Key, T>) -> Option<BTreeMap<Key, O::Value>> {
+    const OBJECTS: Objects = T::Value::OBJECTS;
+
+    fn copies(&self, _: ProcessId, state: &State<Key, T>) -> Option<Copies> {
         let objects = state.stored.objects.iter();
-        let values = objects.map(|(key, object)| (*key, T::value(object)));
-        let initial = T::value(&T::State::default());
+        let values = objects.map(|(key, object)| (*key, T::value(object).reply()));
+        let initial = T::value(&T::State::default()).reply();
         Some(values.filter(|(_, value)| *value != initial).collect())
     }
 
-    fn facts(&self, _: ProcessId, state: &State<Key, T>, _: &Self::Durable) -> Vec<Fact> {
+    fn facts(&self, _: ProcessId, state: &State<Key, T>) -> Vec<Fact> {
         shown::facts(self, state)
     }
 
-    fn is_update(message: &Self::Message) -> bool {
-        matches!(message, Message::Update(_))
+    fn why_different(replicas: &[&State<Key, T>]) -> Option<&'static str> {
+        Some(
+            match replicas.iter().map(|it| &it.stored.clock).all_equal() {
+                true => {
+                    "All replicas have received the same updates, but have applied concurrent ones in different orders."
+                }
+                false => "An update has not reached every replica.",
+            },
+        )
     }
-
-    fn is_pending(_: &State<Key, T>, _: Ticket) -> bool {
-        false
-    }
-
-    fn request_of(_: &Envelope<Message<Key, T::Effect>>) -> Option<(ProcessId, Ticket)> {
-        None
-    }
-
-    fn is_past_for_sender(
-        rule: usize,
-        envelope: &Envelope<Message<Key, T::Effect>>,
-        sender: Knowledge<'_, Self>,
-    ) -> bool {
-        match &envelope.message {
-            Message::Update(update) => {
-                let number = update.number(envelope.from);
-                is_told(rule, sender, envelope.from, envelope.to, number)
-            }
-            Message::Delivered { .. } => true,
-        }
-    }
-
-    fn is_past_for_receiver(
-        rule: usize,
-        envelope: &Envelope<Message<Key, T::Effect>>,
-        receiver: Knowledge<'_, Self>,
-    ) -> bool {
-        match &envelope.message {
-            Message::Update(update) => {
-                let delivered = receiver.durable.clock.number(envelope.from);
-                update.number(envelope.from) <= delivered
-            }
-            Message::Delivered { number } => {
-                is_told(rule, receiver, envelope.to, envelope.from, *number)
-            }
-        }
-    }
-}
-
-/// Whether the process `me` knows that its first `number` updates have reached `other`.
-///
-/// The answer is used to discard obsolete messages, so a crash must not be able to undo it. This
-/// function therefore reads volatile state only if `rule` is `BY_COPIES`. Models with crashes never
-/// use that rule.
-fn is_told<T: DataType>(
-    rule: usize,
-    process: Knowledge<'_, AnyOperationBased<T>>,
-    me: ProcessId,
-    other: ProcessId,
-    number: u64,
-) -> bool {
-    let Durable {
-        clock, unconfirmed, ..
-    } = process.durable;
-    let first = unconfirmed.first_key_value();
-    let everywhere = first.map_or(clock.number(me), |(first, _)| first - 1);
-    let state = process.state.filter(|_| rule == BY_COPIES);
-    everywhere >= number || state.is_some_and(|state| state.delivered.number(other) >= number)
 }

@@ -4,18 +4,18 @@
 use quorate::replication::VectorClock;
 use quorate::replication::operation_based::{Durable, ObservedRemoveSet, Record, Rules, Timer};
 
-use super::Objects;
+use super::Crdts;
 use crate::mutant::{self, constant_rule, not_forced, wrong_rule};
 
 /// The protocol that replicates observed-remove sets (OR-sets).
 ///
 /// A mutant that overrides a `Rules` method works with the other CRDTs too. All other mutants work
 /// only with OR-sets.
-pub(crate) type AnySets = Objects<ObservedRemoveSet<char>>;
+pub(crate) type AnySets = Crdts<ObservedRemoveSet<char>>;
 /// A mutant of the operation-based CRDTs.
 pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;
 /// The bug that a mutant injects.
-pub(crate) type Bug = quorate_system::mutant::Bug<&'static dyn Rules, AnySets>;
+pub(crate) type Bug = crate::mutant::Bug<&'static dyn Rules, AnySets>;
 
 wrong_rule!(
     DeliversAtOnce,
@@ -44,16 +44,16 @@ pub const MUTANTS: &[Mutant] = &[
         .bug(constant_rule!(fn number(&VectorClock) -> u64 = 1)),
     mutant::named("writes-lazily")
         .summary("a process responds and sends an update before it is durable")
-        .violates("sequential", "crash")
+        .violates("sequential", "one-element")
         .bug(not_forced!(Record::Written { .. })),
     mutant::named("replica-forgets")
         .summary("a process restarts with an empty disk")
-        .violates("sequential", "crash")
+        .violates("sequential", "one-element")
         .bug(Bug::Recovered(|_, durable: &mut Durable<_, _>| {
             *durable = Durable::default()
         })),
     mutant::named("sends-once")
         .summary("a process never resends an update")
-        .violates("convergent", "lossy")
+        .violates("convergent", "one-element")
         .bug(Bug::Forgotten(|Timer::Resend| true)),
 ];

@@ -3,14 +3,15 @@
 use std::num::NonZeroU16;
 
 use clap::{Args, ValueEnum};
+use quorate::protocol::Protocol;
 use quorate::replication::operation_based::{DataType, OperationBased, Published, Register, Rules};
 use serde::Serialize;
 
 use super::super::Value;
-use super::super::interface::ModelParameters;
-use super::super::object::{Registers, Sets};
+use super::super::entry::ModelParameters;
+use super::super::objects::Objects;
 use super::super::scenario::Scenario;
-use super::Objects;
+use super::Crdts;
 
 /// A data type.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -34,7 +35,7 @@ pub struct Parameters {
     #[arg(long, value_enum)]
     pub objects: Kind,
     #[serde(flatten)]
-    /// The clients and the environment.
+    /// The clients and the faults.
     #[command(flatten)]
     pub scenario: Scenario,
 }
@@ -52,7 +53,7 @@ impl Default for Parameters {
 impl Parameters {
     /// Builds the protocol for the data type `T`. `rules` supplies the protocol's logic: pass
     /// `Published` for the unmodified algorithm.
-    pub(crate) fn protocol<T: DataType>(&self, rules: &'static dyn Rules) -> Objects<T> {
+    pub(crate) fn protocol<T: DataType>(&self, rules: &'static dyn Rules) -> Crdts<T> {
         OperationBased::with_rules(self.processes, rules)
     }
 }
@@ -61,8 +62,10 @@ impl ModelParameters for Parameters {
     fn validate(&self) -> Result<(), String> {
         let protocol = self.protocol::<Register<Value>>(&Published);
         match self.objects {
-            Kind::Memory | Kind::Register => self.scenario.validate(Registers, &protocol),
-            Kind::Set => self.scenario.validate(Sets, &protocol),
+            Kind::Memory | Kind::Register => self
+                .scenario
+                .validate(Objects::Registers, protocol.processes()),
+            Kind::Set => self.scenario.validate(Objects::Sets, protocol.processes()),
         }
     }
 

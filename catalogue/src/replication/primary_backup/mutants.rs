@@ -2,7 +2,6 @@
 
 use quorate::replication::Ticket;
 use quorate::replication::primary_backup::{Durable, Record, Rules, Timer};
-use quorate_system::reduction::SPENT;
 
 use super::Registers;
 use crate::mutant::{self, constant_rule, not_forced, rule};
@@ -10,7 +9,7 @@ use crate::mutant::{self, constant_rule, not_forced, rule};
 /// A mutant of primary–backup replication.
 pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
-pub(crate) type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
+pub(crate) type Bug = crate::mutant::Bug<&'static dyn Rules, Registers>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
@@ -20,7 +19,7 @@ pub const MUTANTS: &[Mutant] = &[
         .bug(constant_rule!(fn is_repeated(Ticket, Ticket, bool) -> bool = false)),
     mutant::named("late-write-applied")
         .summary("the primary reapplies a late duplicate of a completed write")
-        .violates(SPENT, "lossy")
+        .violates("linearizable", "lossy")
         .bug(rule!(
             fn is_repeated(&self, _: Ticket, _: Ticket, is_applied: bool) -> bool {
                 is_applied
@@ -52,11 +51,11 @@ pub const MUTANTS: &[Mutant] = &[
         .bug(constant_rule!(fn may_answer(u64, u64) -> bool = true)),
     mutant::named("primary-writes-lazily")
         .summary("the primary sends and acknowledges writes before they are durable")
-        .violates("linearizable", "buffered")
+        .violates("linearizable", "lossy")
         .bug(not_forced!(Record::Write { .. })),
     mutant::named("primary-forgets")
         .summary("a process restarts with an empty disk")
-        .violates("linearizable", "crash")
+        .violates("linearizable", "lossy")
         .bug(Bug::Recovered(|_, durable: &mut Durable<_, _>| {
             *durable = Durable::default()
         })),

@@ -1,13 +1,14 @@
 //! The parameters of a model of primary–backup replication, and its named instances.
 
 use clap::{Args, ValueEnum};
+use quorate::protocol::Protocol;
 use quorate::replication::primary_backup::{
     Configuration, PrimaryBackup, Reads, Replication, Rules,
 };
 use serde::Serialize;
 
-use super::super::interface::ModelParameters;
-use super::super::object;
+use super::super::entry::ModelParameters;
+use super::super::objects::Objects;
 use super::super::scenario::Scenario;
 use super::Registers;
 
@@ -47,7 +48,7 @@ pub struct Parameters {
     #[arg(long, value_enum)]
     pub reads: ReadAt,
     #[serde(flatten)]
-    /// The clients and the environment.
+    /// The clients and the faults.
     #[command(flatten)]
     pub scenario: Scenario,
 }
@@ -92,7 +93,8 @@ impl ModelParameters for Parameters {
     fn validate(&self) -> Result<(), String> {
         let registers = PrimaryBackup::<char, u8>::new(self.configuration());
         let registers = registers.map_err(|error| error.to_string())?;
-        self.scenario.validate(object::Registers, &registers)
+        self.scenario
+            .validate(Objects::Registers, registers.processes())
     }
 
     fn scenario(&self) -> &Scenario {

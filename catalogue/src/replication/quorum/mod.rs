@@ -1,121 +1,32 @@
-//! Models registers that are read and written through quorums of replicas.
-
-use std::collections::BTreeMap;
+//! Registers that are read and written through quorums of replicas.
+//!
+//! In ABD (Attiya, Bar-Noy and Dolev, 1995), each operation first asks a read quorum for the latest
+//! version, and then stores a version at a write quorum. The flags omit parts of that algorithm.
 
 use quorate::protocol::ProcessId;
-use quorate::replication::Ticket;
-use quorate::replication::quorum::{Message, Phase, QuorumRegisters, Rules, State, Tag, Timer};
+use quorate::replication::quorum::{QuorumRegisters, Rules, State};
 use quorate_checker::shown::Fact;
-use quorate_system::mutant::Mutated;
-use quorate_system::{Envelope, Knowledge};
 
-use super::{Key, Replicated, Value, object};
+use super::objects::{Objects, Reply};
+use super::{Copies, Key, Replicated, Value};
 
 pub mod mutants;
 pub mod parameters;
 mod shown;
 
-/// A message with its sender and its receiver.
-type Posted = Envelope<Message<Key, Value>>;
+/// The protocol. A mutant plants its bug by overriding a method of `Rules`.
+pub type Registers = QuorumRegisters<Key, Value, &'static dyn Rules>;
 
-/// Quorum registers that make their decisions through `dyn Rules`, so that a mutant can inject a
-/// bug by overriding one method.
-pub(crate) type Registers = QuorumRegisters<Key, Value, &'static dyn Rules>;
-/// The common type of the correct protocol and its mutants.
-pub type AnyQuorumRegisters = Mutated<Registers>;
+impl Replicated for Registers {
+    const OBJECTS: Objects = Objects::Registers;
 
-impl Replicated<object::Registers> for AnyQuorumRegisters {
-    fn copy(
-        &self,
-        process: ProcessId,
-        state: &State<Key, Value>,
-    ) -> Option<BTreeMap<Key, Option<Value>>> {
+    fn copies(&self, process: ProcessId, state: &State<Key, Value>) -> Option<Copies> {
         let versions = state.versions.iter();
-        let values = versions.map(|(key, version)| (*key, Some(version.value)));
-        self.protocol.is_replica(process).then(|| values.collect())
+        let values = versions.map(|(key, it)| (*key, Reply::Number(it.value.into())));
+        self.is_replica(process).then(|| values.collect())
     }
 
-    fn facts(&self, _: ProcessId, state: &State<Key, Value>, _: &Self::Durable) -> Vec<Fact> {
+    fn facts(&self, _: ProcessId, state: &State<Key, Value>) -> Vec<Fact> {
         shown::facts(self, state)
     }
-
-    fn is_update(message: &Self::Message) -> bool {
-        matches!(message, Message::Store { .. })
-    }
-
-    fn is_handoff(timer: &Timer) -> bool {
-        *timer == Timer::HandOff
-    }
-
-    fn is_pending(state: &State<Key, Value>, ticket: Ticket) -> bool {
-        state.pending.contains_key(&ticket)
-    }
-
-    fn request_of(envelope: &Posted) -> Option<(ProcessId, Ticket)> {
-        Some(match envelope.message {
-            Message::Query { ticket, .. } | Message::Store { ticket, .. } => {
-                (envelope.from, ticket)
-            }
-            Message::Latest { ticket, .. } | Message::Stored { ticket } => (envelope.to, ticket),
-        })
-    }
-
-    fn is_past_for_sender(_: usize, envelope: &Posted, sender: Knowledge<'_, Self>) -> bool {
-        match envelope.message {
-            Message::Query { ticket, .. } => !awaits(sender, ticket, PhaseOf::Query, envelope.to),
-            Message::Store { ticket, .. } => {
-                !awaits(sender, ticket, PhaseOf::Propagation, envelope.to)
-            }
-            Message::Latest { .. } | Message::Stored { .. } => true,
-        }
-    }
-
-    fn is_past_for_receiver(_: usize, envelope: &Posted, receiver: Knowledge<'_, Self>) -> bool {
-        match &envelope.message {
-            Message::Query { .. } => true,
-            Message::Store { key, version, .. } => holds(receiver, *key, version.tag),
-            Message::Latest { ticket, .. } => {
-                !awaits(receiver, *ticket, PhaseOf::Query, envelope.from)
-            }
-            Message::Stored { ticket } => {
-                !awaits(receiver, *ticket, PhaseOf::Propagation, envelope.from)
-            }
-        }
-    }
-}
-
-/// The phases of an operation, in order.
-#[derive(Clone, Copy, PartialEq, PartialOrd)]
-enum PhaseOf {
-    Query,
-    Propagation,
-}
-
-/// Whether `coordinator` still needs a response from `replica` for the given `phase` of the
-/// operation `ticket`. This is also true if the operation has not yet reached that phase.
-fn awaits(
-    coordinator: Knowledge<'_, AnyQuorumRegisters>,
-    ticket: Ticket,
-    phase: PhaseOf,
-    replica: ProcessId,
-) -> bool {
-    let Some(state) = coordinator.state else {
-        return false;
-    };
-    let is_handed_off = phase == PhaseOf::Propagation && state.hints.is_lacking(replica, ticket);
-    let pending = state.pending.get(&ticket);
-    is_handed_off
-        || pending.is_some_and(|pending| {
-            let now = match pending.phase {
-                Phase::QueryTag { .. } | Phase::QueryVersion { .. } => PhaseOf::Query,
-                Phase::Propagate { .. } => PhaseOf::Propagation,
-            };
-            now < phase || now == phase && !pending.phase.answered().contains(replica)
-        })
-}
-
-/// Whether the disk of `replica` has a version of `key` whose tag is at least `tag`.
-fn holds(replica: Knowledge<'_, AnyQuorumRegisters>, key: Key, tag: Tag) -> bool {
-    let held = replica.durable.0.get(&key);
-    held.is_some_and(|held| held.tag >= tag)
 }

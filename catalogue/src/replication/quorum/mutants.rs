@@ -1,9 +1,9 @@
 //! Mutants of quorum registers. Each names a property and a model instance that expose its bug.
 
+use quorate::mutant::unforced;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replication::Ticket;
 use quorate::replication::quorum::{Durable, Rules, Tag, Timer};
-use quorate_system::mutant::unforced;
 
 use super::Registers;
 use crate::mutant::{self, constant_rule, rule};
@@ -11,7 +11,7 @@ use crate::mutant::{self, constant_rule, rule};
 /// A mutant of the quorum registers.
 pub(crate) type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
-pub(crate) type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
+pub(crate) type Bug = crate::mutant::Bug<&'static dyn Rules, Registers>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
@@ -55,7 +55,7 @@ pub const MUTANTS: &[Mutant] = &[
         .bug(constant_rule!(fn writes_back(ProcessSet, u16) -> bool = false)),
     mutant::named("stores-lazily")
         .summary("a replica acknowledges a version before it is durable")
-        .violates("linearizable", "buffered")
+        .violates("linearizable", "lossy")
         .bug(Bug::Effects(|_, _, effects| unforced(effects, |_| true))),
     mutant::named("replica-forgets")
         .summary("a replica restarts with an empty disk")
@@ -73,10 +73,10 @@ pub const MUTANTS: &[Mutant] = &[
         .bug(Bug::Forgotten(|timer| *timer == Timer::HandOff)),
     mutant::named("hands-off-once")
         .summary("a restarted coordinator does not resume hinted handoff")
-        .violates("convergent", "handed-off-crash")
+        .violates("convergent", "handed-off")
         .bug(constant_rule!(fn hands_off_again(ProcessId, Tag) -> bool = false)),
     mutant::named("late-acknowledgement-clears-hint")
         .summary("an acknowledgement of an older version clears a newer hint")
-        .violates("convergent", "mix-19")
+        .violates("convergent", "handed-off")
         .bug(constant_rule!(fn clears_hint(Ticket, Ticket) -> bool = true)),
 ];

@@ -1,11 +1,12 @@
 //! The parameters of a model of quorum registers, and its named instances.
 
 use clap::{ArgAction, Args, ValueEnum};
+use quorate::protocol::Protocol;
 use quorate::replication::quorum::{Configuration, QuorumRegisters, Repair, Rules, Tags};
 use serde::Serialize;
 
-use super::super::interface::ModelParameters;
-use super::super::object;
+use super::super::entry::ModelParameters;
+use super::super::objects::Objects;
 use super::super::scenario::Scenario;
 
 /// How a write chooses its tag, the timestamp that orders it among other writes.
@@ -53,7 +54,7 @@ pub struct Parameters {
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub hinted_handoff: bool,
     #[serde(flatten)]
-    /// The clients and the environment.
+    /// The clients and the faults.
     #[command(flatten)]
     pub scenario: Scenario,
 }
@@ -103,7 +104,8 @@ impl ModelParameters for Parameters {
     fn validate(&self) -> Result<(), String> {
         let registers = QuorumRegisters::<char, u8>::new(self.configuration());
         let registers = registers.map_err(|error| error.to_string())?;
-        self.scenario.validate(object::Registers, &registers)
+        self.scenario
+            .validate(Objects::Registers, registers.processes())
     }
 
     fn scenario(&self) -> &Scenario {

@@ -3,11 +3,12 @@
 use std::num::NonZeroU16;
 
 use clap::Args;
+use quorate::protocol::Protocol;
 use quorate::replication::t_connected::{Rules, TConnected};
 use serde::Serialize;
 
-use super::super::interface::ModelParameters;
-use super::super::object;
+use super::super::entry::ModelParameters;
+use super::super::objects::Objects;
 use super::super::scenario::Scenario;
 use super::Registers;
 
@@ -18,7 +19,7 @@ pub struct Parameters {
     #[arg(long, value_name = "COUNT")]
     pub processes: NonZeroU16,
     #[serde(flatten)]
-    /// The clients and the environment.
+    /// The clients and the faults.
     #[command(flatten)]
     pub scenario: Scenario,
 }
@@ -42,7 +43,8 @@ impl Parameters {
 impl ModelParameters for Parameters {
     fn validate(&self) -> Result<(), String> {
         let protocol = TConnected::<char, u8>::new(self.processes);
-        self.scenario.validate(object::Registers, &protocol)
+        self.scenario
+            .validate(Objects::Registers, protocol.processes())
     }
 
     fn scenario(&self) -> &Scenario {

@@ -11,7 +11,7 @@ use crate::paxos::mutants::OneIsEnough;
 /// A deliberately broken variant of the write-once register protocol.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
-pub type Bug = quorate_system::mutant::Bug<&'static dyn Rules, Registers>;
+pub type Bug = crate::mutant::Bug<&'static dyn Rules, Registers>;
 
 /// All mutants.
 pub const MUTANTS: &[Mutant] = &[
@@ -25,6 +25,6 @@ pub const MUTANTS: &[Mutant] = &[
         .bug(Bug::Recovered(|_, durable| *durable = Durable::default())),
     mutant::named("reads-once")
         .summary("a read never completes a partial write, but waits for other nodes")
-        .violates("available", "lossy")
+        .violates("available", "default")
         .bug(Bug::Forgotten(|timer| matches!(timer, Timer::Read(_)))),
 ];

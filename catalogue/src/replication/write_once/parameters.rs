@@ -2,10 +2,11 @@
 
 use clap::Args;
 use quorate::paxos::Rules;
+use quorate::protocol::Protocol;
 use serde::Serialize;
 
-use super::super::interface::ModelParameters;
-use super::super::object::WriteOnceRegisters;
+use super::super::entry::ModelParameters;
+use super::super::objects::Objects;
 use super::super::scenario::Scenario;
 use super::super::{Key, Value};
 use super::Registers;
@@ -17,17 +18,17 @@ pub struct Parameters {
     #[arg(long, value_name = "COUNT")]
     pub nodes: u16,
     #[serde(flatten)]
-    /// The clients and the environment.
+    /// The clients and the faults.
     #[command(flatten)]
     pub scenario: Scenario,
 }
 
 impl Default for Parameters {
-    /// 3 nodes, two ballots per proposer, FIFO links, and few clients to limit the state space.
+    /// 3 nodes, one ballot per proposer and few clients to limit the state space.
     fn default() -> Self {
         Self {
             nodes: 3,
-            scenario: Scenario::of_consensus(2),
+            scenario: Scenario::of_consensus(1),
         }
     }
 }
@@ -41,12 +42,13 @@ impl Parameters {
 }
 
 impl ModelParameters for Parameters {
-    const CAMPAIGNS: bool = true;
+    const HAS_ELECTIONS: bool = true;
 
     fn validate(&self) -> Result<(), String> {
         let registers = quorate::registers::Registers::<Key, Value>::new(self.nodes.into());
         let registers = registers.map_err(|error| error.to_string())?;
-        self.scenario.validate(WriteOnceRegisters, &registers)
+        self.scenario
+            .validate(Objects::WriteOnceRegisters, registers.processes())
     }
 
     fn scenario(&self) -> &Scenario {

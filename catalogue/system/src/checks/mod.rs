@@ -1,8 +1,6 @@
 //! Runs model checks of a `System`, and connects them to the command line.
 
 mod actor_checks;
-pub mod adversary;
-pub mod cost;
 pub mod entry;
 mod facts;
 mod outlines;

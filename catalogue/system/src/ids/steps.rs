@@ -167,25 +167,6 @@ impl IdSystem<'_> {
         })
     }
 
-    /// Searches breadth-first for a state that `is_wanted` accepts. Takes no `Submit` or
-    /// `Partition` action, and gives up after 1,000 states.
-    pub fn when(&self, start: State, is_wanted: &dyn Fn(&[Id]) -> bool) -> Option<State> {
-        let (mut scratch, mut reached) = (Scratch::default(), vec![start]);
-        for index in 0..1000 {
-            let state = reached.get(index)?.clone();
-            if is_wanted(&state) {
-                return Some(state);
-            }
-            let mut actions = self.enabled(&state);
-            actions.retain(|action| !matches!(action, Action::Submit(..) | Action::Partition(_)));
-            for action in actions {
-                let next = self.after(&state, action, &mut scratch);
-                reached.extend(next.filter(|next| !reached.contains(next)));
-            }
-        }
-        None
-    }
-
     /// Applies an action, even if a link overflows. Returns whether the state changes.
     fn apply(&self, state: &[Id], action: Action, next: &mut [Id], scratch: &mut Scratch) -> bool {
         if self.has_settled(state) {

@@ -239,23 +239,6 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.beginning = Some(self.ids_of(&state));
     }
 
-    /// Searches breadth-first from `start` for a state whose running processes satisfy `is_true`.
-    /// The search submits no requests and starts no partitions. It gives up after 1,000 states.
-    pub(crate) fn when(
-        &self,
-        start: &SystemState<P, A>,
-        is_true: impl Fn(&[&P::State]) -> bool,
-    ) -> Option<SystemState<P, A>> {
-        let found = self.on_ids().when(self.ids_of(start), &|state| {
-            let (state, mut live) = (self.typed(state), Vec::new());
-            for process in &state.processes {
-                live.extend(process.state());
-            }
-            is_true(&live)
-        });
-        Some(self.typed(&found?))
-    }
-
     /// The protocol.
     pub fn protocol(&self) -> &P {
         &self.protocol

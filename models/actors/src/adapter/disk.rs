@@ -60,6 +60,11 @@ impl<P: Protocol + Clone> Disk<P> {
         self.synced.as_ref()
     }
 
+    /// The number of records that a crash would lose.
+    pub fn unsynced(&self) -> usize {
+        self.hold_back.len()
+    }
+
     /// Passes a message or a timeout to the process. Any other `action` ends a sync of `count`
     /// records.
     fn step(

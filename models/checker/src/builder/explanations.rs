@@ -96,6 +96,9 @@ impl Explanation<'_> {
         self.explain_phases(report);
         let actors = self.check.actors.as_ref();
         report.disks = actors.and_then(|it| it.model.assumed_disks());
+        if let Some(guarded) = &self.check.guarded {
+            (report.disks, report.restrictions) = (guarded.disks, guarded.model.assumptions());
+        }
         self.blame(report);
         self.name_ignored_messages(report);
         self.list_unchecked(report);
@@ -274,6 +277,7 @@ impl Explanation<'_> {
         let repeated = cycles.flatten().collect_vec();
         let remedy = match (self.check.has_fair_actors, self.check.default_strength) {
             _ if self.check.kind == Kind::Phased => return Vec::new(),
+            _ if self.check.guarded.is_some() => return note,
             // The counterexample ends in a state where no fair action is enabled. Every action
             // except a fault is already fair, so do not suggest more fairness.
             (true, Some(_)) if repeated.is_empty() => return note,

@@ -27,6 +27,7 @@ mod collector;
 mod deadlock;
 mod exhibit;
 mod explanations;
+mod guard;
 mod invariants;
 mod opinions;
 mod rounds;
@@ -250,6 +251,27 @@ impl<M: Checkable> ModelCheck<M> {
         // A deadlock depends on the messages in flight, so `ignore_network` must not apply to it.
         check.check.scopes.reads_network.push(NO_DEADLOCK);
         check
+    }
+
+    /// Declares that the model violates the property `name`. The check then must find a violation.
+    ///
+    /// # Panics
+    ///
+    /// If no such property has been added, or if `partial_synchrony` has been called.
+    #[track_caller]
+    pub fn expected_to_fail(mut self, name: &str) -> Self {
+        let mut properties = self.check.properties.iter_mut();
+        match properties.find(|it| it.name == name) {
+            Some(property) => property.expected = false,
+            None => panic!("add {name:?} first, and call `partial_synchrony` afterwards"),
+        }
+        self
+    }
+
+    /// Whether a property with this name has been added.
+    #[doc(hidden)]
+    pub fn has_property(&self, name: &str) -> bool {
+        self.check.properties.iter().any(|it| it.name == name)
     }
 
     /// Deselects properties on purpose. Reports list them as not checked, but an assertion passes.

@@ -18,7 +18,7 @@ use crate::search::actors::erased::{Split, State};
 use crate::search::actors::{CheckableActor, Running};
 use crate::search::erased::{ErasedModel, ErasedState};
 
-/// These methods take effect once the check has called `partial_synchrony`. They are public for
+/// These methods take effect once the check has called `partial_synchrony` or `guarded`. They are public for
 /// `quorate-actors`, and may change in any release.
 #[doc(hidden)]
 impl<A, C, H> ModelCheck<ActorModel<A, C, H>>
@@ -90,7 +90,7 @@ impl Describer<'_> {
         let mut described = last_first.map(|state| self.check.describe_violation(name, state));
         let mut lines = described.find(|it| !it.is_empty()).unwrap_or_default();
         lines.extend(self.check.blame(name, run.last(), self.actor_names));
-        if run.last().as_any().is::<State>() {
+        if run.last().as_any().is::<State>() || self.check.guarded.is_some() {
             let states = run.states().filter_map(|state| self.check.split(state));
             let states = states.collect_vec();
             for (_, describe) in self.run_descriptions.iter().filter(|it| it.0 == name) {

@@ -180,15 +180,17 @@ impl Undecided<'_> {
 
     /// Whether `--search merging` applies to the instance being checked.
     ///
-    /// A model may have one extra instance that is built separately, on Stateright's `ActorModel`
-    /// (`fixed_instance`). The flag has no effect on that instance.
+    /// A model may have extra instances that are built separately, on Stateright's `ActorModel`
+    /// (`fixed_instances`). The flag has no effect on those.
     fn allows_merging(&self) -> bool {
-        let fixed = self.planned.entry.fixed_instance();
+        let fixed = self.planned.entry.fixed_instances();
         let settings = Settings {
             properties: Some(&[]),
             ..Settings::default()
         };
-        fixed.is_none_or(|it| it.listed.instance != self.planned.instance)
+        fixed
+            .iter()
+            .all(|it| it.listed.instance != self.planned.instance)
             && self.allows_subsumption(&settings)
     }
 

@@ -76,7 +76,8 @@ fn actor_instance(
     if is_named || !matches!(asked, Subject::Instance(_)) || !arguments::wants_stateright(matches) {
         return None;
     }
-    let fixed = (entry.fixed_instance()).filter(|_| !arguments::has_parameters(entry, flags));
+    let fixed = entry.fixed_instances().into_iter().next();
+    let fixed = fixed.filter(|_| !arguments::has_parameters(entry, flags));
     let name = fixed.map(|it| it.listed.instance);
     name.or(entry.presentation().actor_instance)
         .map(Subject::Instance)

@@ -102,8 +102,10 @@ impl Exhibition {
             Some(_) => format!("{}&{}", chosen.query(), free_play::QUERY),
             None => chosen.query(),
         };
-        let fixed = entry.fixed_instance();
-        let is_fixed = fixed.is_some_and(|it| it.listed.instance == self.opened.about.instance);
+        let fixed = entry.fixed_instances();
+        let is_fixed = fixed
+            .iter()
+            .any(|it| it.listed.instance == self.opened.about.instance);
         Some(json!({
             "query": query,
             "all": all,

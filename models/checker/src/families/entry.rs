@@ -52,10 +52,10 @@ pub trait Entry: Sync {
     /// Lists the named instances. The generated ones come last.
     fn instances(&self) -> Vec<InstanceSummary>;
 
-    /// See [`Family::fixed_instance`](crate::entry::Family::fixed_instance).
+    /// See [`Family::fixed_instances`](crate::entry::Family::fixed_instances).
     #[doc(hidden)]
-    fn fixed_instance(&self) -> Option<FixedInstance> {
-        None
+    fn fixed_instances(&self) -> Vec<FixedInstance> {
+        Vec::new()
     }
 
     /// The mutants.

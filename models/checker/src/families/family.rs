@@ -35,11 +35,11 @@ pub trait Family: Sync {
     /// called `default`. Without a `default` instance, the flags apply to the first in the list.
     fn instances() -> Vec<Instance<Self::Parameters>>;
 
-    /// An optional extra instance that is built from a separate model, and so ignores the family's
-    /// parameters. `explore --stateright` opens this instance by default.
+    /// Further instances that are built from separate models, and so ignore the family's parameters.
+    /// `explore --stateright` opens the first by default.
     #[doc(hidden)]
-    fn fixed_instance() -> Option<FixedInstance> {
-        None
+    fn fixed_instances() -> Vec<FixedInstance> {
+        Vec::new()
     }
 
     /// Rejects invalid parameters.
@@ -277,7 +277,7 @@ impl<F: Family> Entry for F {
     fn instances(&self) -> Vec<InstanceSummary> {
         let written = F::instances();
         let mut instances: Vec<_> = written.iter().map(|it| it.summary(F::NAME)).collect();
-        instances.extend(F::fixed_instance().map(|it| it.listed));
+        instances.extend(F::fixed_instances().into_iter().map(|it| it.listed));
         let Some(features) = F::FEATURES else {
             return instances;
         };
@@ -294,8 +294,8 @@ impl<F: Family> Entry for F {
         instances
     }
 
-    fn fixed_instance(&self) -> Option<FixedInstance> {
-        F::fixed_instance()
+    fn fixed_instances(&self) -> Vec<FixedInstance> {
+        F::fixed_instances()
     }
 
     fn mutants(&self) -> Vec<MutantSummary> {
@@ -412,8 +412,8 @@ fn fixed_named(
     name: &str,
     flags: &ArgMatches,
 ) -> Result<Option<FixedInstance>, UsageError> {
-    let fixed = entry.fixed_instance();
-    match fixed.filter(|it| it.listed.instance == name) {
+    let mut fixed = entry.fixed_instances().into_iter();
+    match fixed.find(|it| it.listed.instance == name) {
         Some(fixed) if !FlagList::given(entry, flags).0.is_empty() => {
             Err(fixed.refusal("parameters"))
         }

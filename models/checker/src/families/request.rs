@@ -53,7 +53,7 @@ impl<'a> Request<'a> {
         let named = (mutant.model, mutant.instance.to_owned(), ().into());
         let mut request = Self::instance(named, settings);
         request.target = Some(mutant.breaks);
-        request.settings.stop_at = request.target;
+        request.settings.stop_at = request.target.filter(|_| mutant.assertion().is_none());
         request.settings.properties = None;
         request
     }

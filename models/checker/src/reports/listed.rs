@@ -36,13 +36,19 @@ pub struct MutantSummary {
     pub mutant: &'static str,
     /// The bug, in a line.
     pub summary: &'static str,
-    /// The property that the mutant must violate.
+    /// The property that the mutant must violate, or `assertion: ` and the message of an assertion
+    /// that it must fail.
     pub breaks: &'static str,
     /// The instance in which the violation must be found.
     pub instance: &'static str,
 }
 
 impl MutantSummary {
+    /// The message of the assertion that the mutant must fail, unless it must violate a property.
+    pub(crate) fn assertion(&self) -> Option<&'static str> {
+        self.breaks.strip_prefix("assertion: ")
+    }
+
     /// The summary as a JSON object, with the title of the property that the mutant must violate.
     pub(crate) fn with_title(&self, breaks_title: &str) -> serde_json::Value {
         let mut object = serde_json::json!(self);

@@ -561,6 +561,8 @@ impl Report {
         // as a reduction's soundness check, add a counterexample to the report afterwards. Count
         // the steps of the reported counterexample as a fallback.
         let described_steps = counterexample.as_ref().map(|run| run.steps.len());
+        let fails_assertion = (self.panic.as_ref().zip(mutant.assertion()))
+            .is_some_and(|(panic, message)| panic.message.contains(message));
         MutantReport {
             model: mutant.model,
             mutant: mutant.mutant,
@@ -568,7 +570,7 @@ impl Report {
             instance: mutant.instance,
             // Do not test `counterexample` here. A mutant is also caught if it makes a required
             // state unreachable, and that failure has no counterexample.
-            found: holds == Some(false),
+            found: holds == Some(false) || fails_assertion,
             panic: self.panic,
             steps: self.steps.or(described_steps),
             seconds: self.seconds,

@@ -10,7 +10,7 @@ use stateright::{Expectation, Model};
 
 use super::fairness::{Actors, has_actor_actions, is_actor_model};
 use super::symmetry::is_symmetric;
-use super::{Check, Kind, selected};
+use super::{Check, GuardedParts, Kind, selected};
 use crate::properties::{
     Checkable, Claimed, Condition, Exploration, Fairness, NO_DEADLOCK, Parts, Property, Strength,
 };
@@ -39,6 +39,7 @@ pub struct Declaration<M: Model> {
     pub assumed: Assumed,
     /// For an `ActorModel`, the `Disks` that replace Stateright's atomic ones.
     disks: Option<Arc<dyn Any + Send + Sync>>,
+    pub(super) guarded_parts: Option<GuardedParts>,
     /// Set if the model is known to be an `ActorModel`.
     as_actors: Option<fn(&Self) -> Synchrony>,
     allows_subsumption: bool,
@@ -67,7 +68,7 @@ impl<M: Checkable> Declaration<M> {
         }
     }
 
-    fn erased_by(model: Arc<M>, erase: fn(&Self) -> Check) -> Self {
+    pub(super) fn erased_by(model: Arc<M>, erase: fn(&Self) -> Check) -> Self {
         Self {
             properties: model.properties().into_iter().map(imported).collect(),
             model,
@@ -78,6 +79,7 @@ impl<M: Checkable> Declaration<M> {
             scopes: Scopes::default(),
             assumed: Assumed::default(),
             disks: None,
+            guarded_parts: None,
             as_actors: None,
             allows_subsumption: false,
             erase,
@@ -102,7 +104,7 @@ impl<M: Checkable> Declaration<M> {
         check
     }
 
-    fn plain(&self) -> Check {
+    pub(super) fn plain(&self) -> Check {
         self.with_full_search(|parts, settings| explore_model(parts, None, settings))
     }
 
@@ -125,6 +127,7 @@ impl<M: Checkable> Declaration<M> {
             has_representative: self.representative.is_some(),
             scopes: Scopes::default(),
             actors: None,
+            guarded: None,
             allows_subsumption: false,
             outside_rounds: None,
             full: Box::new(move |task| {
@@ -215,7 +218,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
         }
     }
 
-    fn erased_actors(&self) -> Synchrony {
+    pub(super) fn erased_actors(&self) -> Synchrony {
         self.phased().erased(&self.scopes)
     }
 
@@ -234,6 +237,10 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
     /// The declaration must come from [`Self::erasing`].
     pub fn set_disks(&mut self, disks: Disks<A>) {
         self.disks = Some(Arc::new(disks));
+    }
+
+    pub(super) fn has_disks(&self) -> bool {
+        self.disks.is_some()
     }
 
     fn phased(&self) -> PartialSynchrony<A, C, H> {

@@ -74,9 +74,11 @@ impl Method {
             && !properties
                 .iter()
                 .any(|it| it.condition.is_stays_reachable());
+        // Subsumption declines every guard, which is worth a note only if the user has asked for it.
+        let is_worth_trying = check.guarded.is_none() || settings.explains_search;
         let all = [
             (Self::Rounds, reduces && check.outside_rounds.is_some()),
-            (Self::Subsumption, reduces),
+            (Self::Subsumption, reduces && is_worth_trying),
             (
                 Self::Timed,
                 check.phases().is_some_and(|it| it.durations.is_some()),
@@ -121,6 +123,9 @@ impl Method {
         let (properties, _) = selected(check.claimed.parts(), &task.names);
         let mut facts = Facts::default();
         let exploration = match self {
+            Self::Subsumption if check.guarded.is_some() => {
+                return Err(Declined::new("a guard reads the messages in flight"));
+            }
             Self::Subsumption if !check.allows_subsumption => {
                 return Err(Declined::new(NO_PROTOCOL));
             }

@@ -28,6 +28,7 @@ use crate::tell;
 mod declaration;
 mod earlier;
 mod fairness;
+mod guarded;
 mod methods;
 mod stop;
 mod switch;
@@ -39,6 +40,7 @@ pub use crate::search::arrivals::{IGNORED_ADVICE, is_witness, treatment};
 pub use declaration::Declaration;
 use earlier::Earlier;
 pub use fairness::{Actors, has_actor_actions};
+pub use guarded::{GuardedParts, guarded_state};
 pub use methods::{Coverage, Method, NO_ACTORS, NO_PROTOCOL};
 pub use stop::Stop;
 pub use switch::{Quorate, QuorateBuilder, QuorateChecker};
@@ -80,6 +82,8 @@ pub struct Check {
     pub scopes: Scopes,
     /// The model as the searches of actors see it.
     pub actors: Option<Claimed<Synchrony>>,
+    /// Set if a guard wraps the actors.
+    pub guarded: Option<GuardedParts>,
     allows_subsumption: bool,
     /// If the search goes by rounds, the demands that it leaves unchecked.
     pub outside_rounds: Option<Vec<&'static str>>,
@@ -138,8 +142,11 @@ impl Check {
         self.phases().is_some_and(|it| it.is_timed_from_start)
     }
 
-    /// The `ActorModel` that the model is or makes partially synchronous.
+    /// The `ActorModel` that the model is, guards or makes partially synchronous.
     pub fn actor_model(&self) -> Option<ErasedModel> {
+        if let Some(guarded) = &self.guarded {
+            return Some(ErasedModel::new(Arc::clone(&guarded.model.model)));
+        }
         let inner = self
             .phases()
             .map(|it| ErasedModel::new(Arc::clone(&it.model)));
@@ -196,9 +203,10 @@ impl Check {
         let phased: Option<&State> = state.as_any().downcast_ref();
         let is_goal =
             (self.phases()).is_some_and(|it| it.liveness.iter().any(|it| it.name == name));
-        // A goal does not see the actors that stay down.
+        // A goal does not see the actors that stay down, and a guard resets a crashed actor.
         let is_hidden = |actor: usize| {
             is_goal && phased.is_some_and(|it| it.is_stable() && it.actors.crashed[actor])
+                || guarded_state(state).is_some_and(|it| it.actors.crashed[actor])
         };
         let Some((states, _)) = self.split(state) else {
             return Vec::new();
@@ -227,6 +235,7 @@ impl Check {
     pub fn split<'a>(&self, state: &'a ErasedState) -> Option<Split<'a>> {
         let phased: Option<&State> = state.as_any().downcast_ref();
         let actors = phased.map(|it| &it.actors);
+        let actors = actors.or(guarded_state(state).map(|it| &it.actors));
         let erased = actors.or(state.as_any().downcast_ref()).map(split);
         erased.or_else(|| Some(self.scopes.split?(state)))
     }

@@ -79,7 +79,7 @@ impl Session<'_> {
             return Err(UsageError::unknown("mutant", name, known));
         }
         if in_actors && chosen.is_empty() {
-            let why = "this model has no mutants in Stateright's ActorModel: omit --framework";
+            let why = "this model has only one framework: omit --framework";
             return Err(UsageError(why.to_owned()));
         }
         let (mut runnable, mut skipped) = (Vec::new(), Vec::new());

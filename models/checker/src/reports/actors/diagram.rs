@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use itertools::Itertools;
+
 use super::reading::{Action, Envelope, Network, ReadRun, State, actor_name};
 use crate::reports::sequence::{
     Beat, End, Flight, Line, LineKind, Mark, Outage, Sequence, TurningPoint,
@@ -107,6 +109,11 @@ impl Builder<'_> {
         let (lane, mark, text) = match action {
             Action::Stabilise(..) => return self.stabilise(number, next),
             Action::Wait => return,
+            Action::Partition(apart) => {
+                let names = apart.iter().map(|id| actor_name(self.names, *id));
+                let text = format!("partition: {} cut off", names.format(", "));
+                (apart[0], None, text)
+            }
             Action::Deliver(sent) => (sent.to, Some(Mark::Delivery), sent.message.to_string()),
             Action::Drop(lost) => {
                 let text = format!("{} ⇢ {}", lost.message, actor_name(self.names, lost.to));
@@ -155,7 +162,7 @@ impl Builder<'_> {
                 self.land(
                     envelope,
                     End::Delivered(now),
-                    before.network == Network::Duplicating,
+                    before.network == Network::Duplicating || envelope.from >= before.first_client,
                 );
             }
             Action::Drop(envelope) => self.land(envelope, End::Lost(now), false),
@@ -169,7 +176,11 @@ impl Builder<'_> {
                     outage.to = Some(now);
                 }
             }
-            Action::Timeout(..) | Action::Choose(..) | Action::Stabilise(..) | Action::Wait => {}
+            Action::Timeout(..)
+            | Action::Choose(..)
+            | Action::Stabilise(..)
+            | Action::Partition(_)
+            | Action::Wait => {}
         }
         self.send(before.sent(action, next));
     }

@@ -113,6 +113,10 @@ pub struct State {
     /// The messages in flight, sorted by link, with one entry per copy. On an ordered link, the
     /// oldest message comes first.
     pub in_flight: Vec<Envelope>,
+    /// The messages that a guard has just taken out of the network, because they can never arrive.
+    pub undeliverable: Vec<Envelope>,
+    /// A guard keeps the messages of this id, and of all higher ones, in flight after a delivery.
+    pub first_client: usize,
     /// The model's history variable, or `None` if it is `()`.
     pub history: Option<Text>,
 }
@@ -134,6 +138,8 @@ pub enum Action {
     /// - which messages in flight are lost;
     /// - the name of a liveness property, if that property starts its own client at this moment.
     Stabilise(Vec<usize>, Removed, Option<&'static str>),
+    /// These actors lose contact with the other processes.
+    Partition(Vec<usize>),
     /// Time passes.
     Wait,
 }
@@ -164,7 +170,7 @@ impl Action {
             | Self::Crash(id)
             | Self::Recover(id)
             | Self::Choose(id, ..) => Some(id),
-            Self::Drop(_) | Self::Stabilise(..) | Self::Wait => None,
+            Self::Drop(_) | Self::Stabilise(..) | Self::Partition(_) | Self::Wait => None,
         }
     }
 }
@@ -207,6 +213,8 @@ impl State {
             actors: actors.collect(),
             network,
             in_flight,
+            undeliverable: Vec::new(),
+            first_client: usize::MAX,
             history: history.map(Text::of),
         }
     }
@@ -218,12 +226,19 @@ impl State {
             let place = old.iter().position(|known| *known == envelope);
             place.map(|place| old.swap_remove(place)).is_some()
         };
-        if let (Action::Deliver(envelope), false) = (action, self.network == Network::Duplicating) {
+        if let (Action::Deliver(envelope), false) = (action, self.network == Network::Duplicating)
+            && envelope.from < self.first_client
+        {
             remove(envelope);
         }
         next.in_flight
             .iter()
             .filter(|envelope| !remove(envelope))
+            .chain(
+                next.undeliverable
+                    .iter()
+                    .filter(|it| !self.in_flight.contains(it)),
+            )
             .cloned()
             .collect()
     }

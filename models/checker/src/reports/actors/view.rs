@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use itertools::Itertools;
-use quorate_engine::check::Check;
+use quorate_engine::check::{Check, guarded_state};
 use stateright::actor::Id;
 use stateright::{Model, Path};
 
@@ -19,8 +19,8 @@ use crate::reports::shown::{
     Value,
 };
 use crate::reports::times::milliseconds;
-use crate::search::actors::PhasedAction;
-use crate::search::actors::erased::{self, Synchrony};
+use crate::search::actors::erased::{self, ActorsState, Synchrony};
+use crate::search::actors::{GuardedAction, GuardedState, PhasedAction};
 use crate::search::erased::{ErasedModel, ErasedState};
 
 /// Shows the states and runs of an `ActorModel`.
@@ -33,7 +33,7 @@ pub struct ActorView<M: Model> {
 /// Says in sentences how a run violates the property of this name.
 pub type Explain<M> = dyn Fn(&str, &Run<M>) -> Vec<String> + Send + Sync;
 
-/// How a model with partial synchrony wants its parts to be shown.
+/// How a model with partial synchrony or a guard wants its parts to be shown.
 #[derive(Clone, Default)]
 pub struct OwnViews {
     pub actor: Option<Arc<ActorFacts>>,
@@ -45,16 +45,10 @@ type ActorFacts = dyn Fn(Id, Option<&ErasedState>, Option<&ErasedState>) -> Vec<
 type HistoryPhrases = dyn Fn(&ErasedState) -> Vec<String> + Send + Sync;
 
 impl OwnViews {
-    /// Reads a state of a model with partial synchrony.
-    fn read(&self, model: &Synchrony, state: &erased::State) -> State {
-        let (mut read, actors) = (State::read(&state.actors), &state.actors);
+    fn read(&self, actors: &ActorsState) -> State {
+        let mut read = State::read(actors);
         if let Some(phrases) = &self.history {
             read.history = Some(Text::set_of(&phrases(&actors.history)));
-        }
-        read.history.take_if(|_| !state.has_history);
-        for (id, timer, times) in model.expiries(state) {
-            let actor = &mut read.actors[usize::from(id)];
-            actor.expiries.push((Text::read(timer), times));
         }
         if let Some(facts) = &self.actor {
             for (id, actor) in read.actors.iter_mut().enumerate() {
@@ -64,6 +58,33 @@ impl OwnViews {
         }
         read
     }
+
+    fn read_phased(&self, model: &Synchrony, state: &erased::State) -> State {
+        let mut read = self.read(&state.actors);
+        read.history.take_if(|_| !state.has_history);
+        for (id, timer, times) in model.expiries(state) {
+            let actor = &mut read.actors[usize::from(id)];
+            actor.expiries.push((Text::read(timer), times));
+        }
+        read
+    }
+
+    fn read_guarded(&self, processes: usize, state: &GuardedState) -> State {
+        let undeliverable = state.undeliverable.iter().map(|it| Envelope {
+            from: it.src.into(),
+            to: it.dst.into(),
+            message: Text::read(&it.msg),
+        });
+        State {
+            undeliverable: undeliverable.sorted().collect(),
+            first_client: processes,
+            ..self.read(&state.actors)
+        }
+    }
+}
+
+fn of_guard(state: &ErasedState) -> &GuardedState {
+    guarded_state(state).expect("the model is guarded")
 }
 
 struct Narrator {
@@ -120,20 +141,44 @@ impl<M: Checkable> ActorView<M> {
 }
 
 impl ActorView<ErasedModel> {
-    /// `None` unless the check's model is an `ActorModel`, with or without partial synchrony.
+    /// `None` unless the check's model is an `ActorModel`, or wraps one in partial synchrony or a guard.
     pub fn of(check: &Check, given: &[String], views: &OwnViews) -> Option<Self> {
         let plain = Self::new(&check.actor_model()?, given);
+        if let Some(guarded) = &check.guarded {
+            return Some(plain.guarded(guarded.model.processes(), views.clone()));
+        }
         Some(match check.phases() {
             Some(_) => plain.phased(views.clone()),
             None => plain,
         })
     }
 
+    fn guarded(self, processes: usize, views: OwnViews) -> Self {
+        let state = move |_: &ErasedModel, state: &ErasedState| {
+            views.read_guarded(processes, of_guard(state))
+        };
+        let reader = Reader::<ErasedModel>::untimed(Box::new(state), |action| match action
+            .revealed::<GuardedAction>(
+        ) {
+            GuardedAction::Actors(action) => Action::read(action),
+            GuardedAction::Partition(apart) => {
+                Action::Partition(apart.iter().copied().map_into().collect())
+            }
+        });
+        let reader = Reader {
+            is_broken: |_, state, from, to| of_guard(state).separates(from.into(), to.into()),
+            ..reader
+        };
+        Self::with_reader(self.narrator.names, reader)
+    }
+
     fn phased(self, views: OwnViews) -> Self {
         Self {
             narrator: self.narrator,
             reader: Reader::<ErasedModel> {
-                state: Box::new(move |model, state| views.read(model.revealed(), state.revealed())),
+                state: Box::new(move |model, state| {
+                    views.read_phased(model.revealed(), state.revealed())
+                }),
                 action: |action| match action.revealed::<PhasedAction<erased::Action>>() {
                     PhasedAction::Actors(action) | PhasedAction::Timed { action, .. } => {
                         Action::read(action)
@@ -261,6 +306,10 @@ impl Narrator {
             }
             Action::Choose(id, key, option) => format!("{} chooses {option} for {key}", name(id)),
             Action::Wait => "time passes".to_owned(),
+            Action::Partition(apart) => {
+                let apart = apart.iter().map(name).join(" and ");
+                format!("the network partitions, and cuts off {apart}")
+            }
             Action::Stabilise(down, removed, client) => {
                 let lost = match removed {
                     Removed::Nothing => None,
@@ -432,7 +481,12 @@ fn card(name: String, actor: &Actor) -> Panel {
                 None => timer.to_string(),
             },
         );
-    let choices = actor.choices.iter().map(Text::to_string).collect_vec();
+    let choices = actor.choices.iter().map(Text::to_string);
+    let choices = choices.map(|choice| match choice.strip_suffix(": [()]") {
+        Some(name) => format!("when its {} completes", name.trim_matches('"')),
+        None => choice,
+    });
+    let choices = choices.collect_vec();
     for (name, values) in [("timers", timers.collect()), ("random choices", choices)] {
         if !values.is_empty() {
             panel = panel.with(Fact::new(name, values));
@@ -463,9 +517,11 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
             kind: match action {
                 Action::Deliver(_) => ActionKind::Delivery,
                 Action::Timeout(..) | Action::Wait => ActionKind::Timer,
-                Action::Drop(_) | Action::Crash(_) | Action::Recover(_) | Action::Stabilise(..) => {
-                    ActionKind::Fault
-                }
+                Action::Drop(_)
+                | Action::Crash(_)
+                | Action::Recover(_)
+                | Action::Stabilise(..)
+                | Action::Partition(_) => ActionKind::Fault,
                 Action::Choose(..) => ActionKind::Other,
             },
         }
@@ -518,7 +574,10 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
     /// Random play would otherwise stabilise early, and then mostly let time pass.
     fn is_disruptive(&self, _: &M, _: &M::State, action: &M::Action) -> bool {
         let action = (self.reader.action)(action);
-        matches!(action, Action::Stabilise(..) | Action::Wait)
+        matches!(
+            action,
+            Action::Stabilise(..) | Action::Partition(_) | Action::Wait
+        )
     }
 
     fn intervention(&self, _: &M, action: &M::Action) -> Option<Intervention> {
@@ -527,7 +586,11 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
             Action::Drop(envelope) => Some(Intervention::Drop(in_flight(&envelope))),
             Action::Crash(_) => Some(Intervention::Crash),
             Action::Recover(_) => Some(Intervention::Recover),
-            Action::Timeout(..) | Action::Choose(..) | Action::Stabilise(..) | Action::Wait => None,
+            Action::Timeout(..)
+            | Action::Choose(..)
+            | Action::Stabilise(..)
+            | Action::Partition(_)
+            | Action::Wait => None,
         }
     }
 

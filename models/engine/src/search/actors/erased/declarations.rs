@@ -250,6 +250,15 @@ pub(crate) fn erased_representative<A: CheckableActor, H: History + 'static>(
     Arc::new(move |state| erased_state(&typed(&Revealed::new(state).typed)))
 }
 
+/// Renumbers the rounds in a state. It also receives the processes on one side of the partition.
+pub type Canonical<S> = Arc<dyn Fn(&S, &[Id]) -> S + Send + Sync>;
+
+pub(crate) fn erased_canonical<A: CheckableActor, H: History + 'static>(
+    typed: Canonical<ActorModelState<A, H>>,
+) -> Canonical<ActorsState> {
+    Arc::new(move |state, apart| erased_state(&typed(&Revealed::new(state).typed, apart)))
+}
+
 /// The user's function can change only `Phased::actors`, because the other fields are private.
 pub(crate) fn phased_representative<A: CheckableActor, H: History + 'static>(
     typed: Representative<model::State<A, H>>,

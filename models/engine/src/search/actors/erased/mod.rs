@@ -20,7 +20,10 @@ mod renaming;
 mod scopes;
 mod values;
 
-pub(crate) use declarations::{erased_fairness, erased_representative, phased_representative};
+pub use declarations::Canonical;
+pub(crate) use declarations::{
+    erased_canonical, erased_fairness, erased_representative, phased_representative,
+};
 pub use defaults::Assumed;
 pub use renaming::Renumbering;
 pub use scopes::{RoundHints, Scopes, Split};
