@@ -179,15 +179,15 @@ async fn blocks(page: &Page) -> Result {
 
 async fn partitions(page: &Page) -> Result {
     complete(page, "?model=three-phase-commit&instance=partition").await?;
-    let run = open_run(page, "Safety violated (expected)").await?;
+    let run = open_run(page, "Counterexample found").await?;
     run.concat().assert_contains("the network partitions");
-    assert_eq!(page.drawn("partition").await?, 1);
-    page.browser.see("suspects").await
+    page.browser.see("partition: participant 2 cut off").await
 }
 
 async fn reads_stale(page: &Page) -> Result {
     complete(page, "?model=quorum-registers&instance=own-replica-cut").await?;
-    open_run(page, "Safety violated (expected)").await?;
+    open_run(page, "Linearizability").await?;
+    page.browser.see("violates “Linearizability”").await?;
     page.browser.see("client 1 reads x = 0").await
 }
 

@@ -26,14 +26,17 @@ export function remarkOn(next) {
 }
 
 /**
- * The violation of a run that matters most: the mutant's, or else one that was not expected.
+ * The violation of a run that matters most: the mutant's, or else one that was not expected. Among known limits
+ * it is the last, because the shortest run to one limit can pass others.
  * @param {Run} run
  * @param {Subject} subject
  */
 export function mainViolation(run, { about, claims }) {
   /** @param {Violation} violation */
   const surprise = ({ claim }) => (claims[claim].name === about.mutant?.breaks ? 2 : Number(claims[claim].expected));
-  return (run.violations ?? []).toSorted((one, other) => surprise(other) - surprise(one) || one.step - other.step).at(0);
+  /** @param {Violation} violation */
+  const order = (violation) => (surprise(violation) === 0 ? -violation.step : violation.step);
+  return (run.violations ?? []).toSorted((one, other) => surprise(other) - surprise(one) || order(one) - order(other)).at(0);
 }
 
 /**
