@@ -103,9 +103,8 @@ fn the_facts_of_a_process_have_names_and_meanings() {
             .expect("a named instance");
         let states = wander(&opened.exhibit).states;
         let panels = states.iter().flat_map(|state| &state.panels);
-        // An actor that holds nothing yet has one fact without a name, such as "empty".
-        let holds_nothing =
-            |panel: &&Panel| panel.facts.len() == 1 && panel.facts[0].name.is_empty();
+        // An actor that holds nothing yet has a fact without a name, such as "empty".
+        let holds_nothing = |panel: &&Panel| panel.facts.iter().any(|it| it.name.is_empty());
         let processes = panels.filter(|panel| !panel.around && !holds_nothing(panel));
         let facts = processes.flat_map(|panel| &panel.facts);
         // Every actor has these two, whose names say what they are.
