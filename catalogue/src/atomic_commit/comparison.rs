@@ -51,7 +51,7 @@ const FAULTS: [Faults; 7] = [
         ..NONE
     },
     Faults {
-        name: "one process, and comes up again",
+        name: "one process crashes and recovers",
         label: "one process crashes and recovers",
         crashes: 1,
         recovers: true,
