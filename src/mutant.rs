@@ -179,7 +179,8 @@ pub fn unforced<P: Protocol>(
     effects.into_iter().map(weaken).collect()
 }
 
-fn inner_input<P: Protocol>(input: Input<Mutated<P>>) -> Input<P> {
+/// The input as the wrapped protocol gets it.
+pub fn inner_input<P: Protocol>(input: Input<Mutated<P>>) -> Input<P> {
     match input {
         Input::Start(durable) => Input::Start(durable),
         Input::Receive { from, message } => Input::Receive { from, message },
@@ -190,6 +191,19 @@ fn inner_input<P: Protocol>(input: Input<Mutated<P>>) -> Input<P> {
 }
 
 fn outer_effect<P: Protocol>(effect: Effect<P>) -> Effect<Mutated<P>> {
+    match effect {
+        Effect::Persist(record) => Effect::Persist(record),
+        Effect::Append(record) => Effect::Append(record),
+        Effect::ReportDurable(position) => Effect::ReportDurable(position),
+        Effect::Send { to, message } => Effect::Send { to, message },
+        Effect::Emit(output) => Effect::Emit(output),
+        Effect::SetTimer(timer) => Effect::SetTimer(timer),
+        Effect::CancelTimer(timer) => Effect::CancelTimer(timer),
+    }
+}
+
+/// The effect as the wrapped protocol would have requested it.
+pub fn inner_effect<P: Protocol>(effect: Effect<Mutated<P>>) -> Effect<P> {
     match effect {
         Effect::Persist(record) => Effect::Persist(record),
         Effect::Append(record) => Effect::Append(record),

@@ -20,6 +20,7 @@
 // Only this package's program, tests and benchmarks use the hidden modules.
 mod actor_mutants;
 mod actors;
+mod assertions;
 #[doc(hidden)]
 pub mod atomic_commit;
 pub mod catalogue;

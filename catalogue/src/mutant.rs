@@ -80,6 +80,36 @@ impl<R: Copy, P: Protocol> Mutant<R, P> {
     }
 }
 
+/// The mutants of a `System`, with the definitions of the actor models. Each row has a mutant's
+/// name, the property that it violates in the `System`, and the instance that shows that.
+pub(crate) fn shared<R: ?Sized, P: Protocol>(
+    definitions: &[quorate_actors::mutants::Mutant<P, R>],
+    rows: &[(&'static str, &'static str, &'static str)],
+) -> Vec<Mutant<&'static R, P>> {
+    let mut mutants = Vec::new();
+    for &(name, breaks, instance) in rows {
+        let definition = definitions.iter().find(|it| it.name == name);
+        let definition = definition.unwrap_or_else(|| panic!("no actor model has {name}"));
+        let code = &definition.code;
+        let (effects, recovered, forgotten) = code.hooks();
+        let bug = match (code.overridden(), effects, recovered, forgotten) {
+            ([rule, ..], None, None, None) => Bug::Rule(rule, code.rules),
+            ([], Some(effects), None, None) => Bug::Effects(effects),
+            ([], None, Some(recovered), None) => Bug::Recovered(recovered),
+            ([], None, None, Some(forgotten)) => Bug::Forgotten(forgotten),
+            _ => panic!("a `System` cannot inject {name}"),
+        };
+        mutants.push(Mutant {
+            name,
+            summary: definition.summary,
+            breaks,
+            instance,
+            bug,
+        });
+    }
+    mutants
+}
+
 /// A [`Mutant`] that does not have its bug yet. [`named`] creates one.
 pub(crate) struct Draft {
     name: &'static str,

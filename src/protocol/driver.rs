@@ -83,6 +83,10 @@ pub trait Outside<P: Protocol> {
         false
     }
 
+    /// Lets a model plant a bug in a step's effects, just before [`Outside::look`].
+    #[doc(hidden)]
+    fn rewrite(&mut self, _state: &P::State, _effects: &mut EffectList<P>) {}
+
     /// Inspects a step, before any of its effects enters the hold-back queue.
     fn look(&mut self, _input: &Input<P>, _state: &P::State, _effects: &[Effect<P>]) {}
 
@@ -203,6 +207,7 @@ impl<P: Protocol> Driver<P> {
         let mut effects = EffectList::new();
         protocol.step(me, state, input, &mut effects);
         let outside = &mut *releasing.outside;
+        outside.rewrite(state, &mut effects);
         outside.look(&input_before, state, effects.as_slice());
         for effect in effects.drain() {
             if releasing.outside.admits(hold_back, &effect) {

@@ -13,6 +13,7 @@ mod explore;
 mod flags;
 mod guide;
 mod help;
+mod mutants;
 mod one_model;
 mod own_rules;
 mod pace;

@@ -16,11 +16,14 @@ use std::panic::{AssertUnwindSafe, RefUnwindSafe};
 use std::sync::Arc;
 
 use quorate::protocol::{
-    DiskState, Driver, Effect, HoldBack, Input, Outside, ProcessId, Protocol, RecordOf, ValueChecks,
+    DiskState, Driver, Effect, EffectList, Effects, HoldBack, Input, Outside, ProcessId, Protocol,
+    RecordOf, ValueChecks,
 };
 use quorate::timing::{Durations, FALLBACK_TIMEOUT, Timeouts};
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Actor, Envelope, Id, Out};
+
+use crate::assertions::{Assertions, Step, Violation};
 
 pub(crate) mod code;
 pub(crate) mod disk;
@@ -36,6 +39,9 @@ pub use symmetry::renamed;
 pub enum Message<M, R, O> {
     /// A message from one process to another.
     Peer(M),
+    /// A report to the client that a step has violated an [assertion](crate::assertions).
+    #[serde(skip)]
+    Violation(Violation),
     /// A request from the client.
     #[serde(untagged)]
     Request(R),
@@ -59,6 +65,7 @@ pub struct Node<P: Protocol> {
     bug: Bug<P>,
     /// Set if records and messages pass through the codec, as they do in a `Deployment`.
     pub(crate) checks: Option<ValueChecks<P>>,
+    pub(crate) assertions: Assertions<P>,
 }
 
 trait Settings<P: Protocol>:
@@ -139,6 +146,7 @@ impl<P: Protocol + Clone> Node<P> {
             timeouts: Arc::clone(&timeouts),
             bug: Bug::none(),
             checks: None,
+            assertions: Assertions::new(),
         };
         (0..)
             .map(ProcessId)
@@ -148,7 +156,13 @@ impl<P: Protocol + Clone> Node<P> {
     }
 
     /// Runs one step of the process. The step's disk writes become durable immediately.
-    fn step(&self, state: P::State, input: Input<P>, out: &mut Out<Self>) -> Stepped<P> {
+    fn step(
+        &self,
+        before: &P::State,
+        state: P::State,
+        input: Input<P>,
+        out: &mut Out<Self>,
+    ) -> Stepped<P> {
         let Self { protocol, me, .. } = self;
         // Stateright passes the disk's contents to an actor only at start-up. In other steps,
         // recompute the contents from `state`.
@@ -160,7 +174,7 @@ impl<P: Protocol + Clone> Node<P> {
             state,
             hold_back: HoldBack::new(),
         };
-        let mut commands = self.commands(&mut disk, out);
+        let mut commands = self.commands(before, &mut disk, out);
         driver.step(protocol, *me, input, &mut commands);
         driver.all_durable(protocol, *me, &mut commands);
         assert_eq!(
@@ -172,10 +186,11 @@ impl<P: Protocol + Clone> Node<P> {
     }
 
     fn handle(&self, state: &mut Cow<P::State>, input: Input<P>, out: &mut Out<Self>) {
+        let before: &P::State = state;
         let stepped = self
             .bug
-            .around(state, input, &*self.timeouts, |state, input| {
-                self.step(state, input, out)
+            .around(before, input, &*self.timeouts, |state, input| {
+                self.step(before, state, input, out)
             });
         Self::apply(stepped, state, out);
     }
@@ -183,7 +198,11 @@ impl<P: Protocol + Clone> Node<P> {
     /// The first input of a process whose disk has `saved`.
     fn start(&self, saved: &Option<P::Durable>) -> Input<P> {
         let recovered = saved.as_ref().map(|disk| self.read_checkpoint(disk));
-        Input::Start(recovered.unwrap_or_default())
+        let mut recovered = recovered.unwrap_or_default();
+        if let Some(rewrite) = self.bug.recovered {
+            rewrite(self.me, &mut recovered);
+        }
+        Input::Start(recovered)
     }
 
     /// What a node reads at a restart, once its store has replaced its log by a checkpoint.
@@ -225,13 +244,19 @@ impl<P: Protocol + Clone> Node<P> {
             Message::Request(request) if (self.admits)(state, &request) => {
                 Some(Input::Submit(request))
             }
-            Message::Request(_) | Message::Output(_) => None,
+            Message::Request(_) | Message::Output(_) | Message::Violation(_) => None,
         }
     }
 
-    fn commands<'a>(&'a self, disk: &'a mut P::Durable, out: &'a mut Out<Self>) -> Commands<'a, P> {
+    fn commands<'a>(
+        &'a self,
+        before: &'a P::State,
+        disk: &'a mut P::Durable,
+        out: &'a mut Out<Self>,
+    ) -> Commands<'a, P> {
         Commands {
             node: self,
+            before: Cow::Borrowed(before),
             out,
             disk,
             timers: Vec::new(),
@@ -293,6 +318,8 @@ impl<P: Protocol + Clone> Actor for Node<P> {
 struct Commands<'a, P: Protocol + Clone> {
     out: &'a mut Out<Node<P>>,
     node: &'a Node<P>,
+    /// The state before the next call of `Protocol::step`. One input can cause several calls.
+    before: Cow<'a, P::State>,
     disk: &'a mut P::Durable,
     /// The timers that the step sets (`true`) or cancels (`false`), in order.
     timers: Vec<(P::Timer, bool)>,
@@ -302,6 +329,11 @@ struct Commands<'a, P: Protocol + Clone> {
 }
 
 impl<P: Protocol + Clone> Commands<'_, P> {
+    /// Whether an assertion or a planted bug reads the states around each step.
+    fn needs_states(&self) -> bool {
+        !self.node.assertions.is_empty() || self.node.bug.effects.is_some()
+    }
+
     fn finish(self, state: P::State) -> Stepped<P> {
         let timers = self.timers.iter().map(|(it, is_set)| {
             (
@@ -326,7 +358,14 @@ impl<P: Protocol + Clone> Outside<P> for Commands<'_, P> {
     }
 
     fn set_timer(&mut self, timer: P::Timer) {
-        self.timers.push((timer, true));
+        if !self
+            .node
+            .bug
+            .forgotten
+            .is_some_and(|forgets| forgets(&timer))
+        {
+            self.timers.push((timer, true));
+        }
     }
 
     fn cancel_timer(&mut self, timer: P::Timer) {
@@ -340,11 +379,37 @@ impl<P: Protocol + Clone> Outside<P> for Commands<'_, P> {
     }
 
     fn looks(&self) -> bool {
-        self.drops_copies
+        self.drops_copies || self.needs_states()
+    }
+
+    fn rewrite(&mut self, after: &P::State, effects: &mut EffectList<P>) {
+        if let Some(rewrite) = self.node.bug.effects {
+            for effect in rewrite(&self.before, after, effects.take()) {
+                effects.push(effect);
+            }
+        }
+    }
+
+    fn look(&mut self, input: &Input<P>, after: &P::State, effects: &[Effect<P>]) {
+        if !self.needs_states() {
+            return;
+        }
+        let step = Step::new(self.node.me, &*self.before, input, effects, after);
+        for (name, holds) in self.node.assertions.iter() {
+            if !holds(&step) {
+                let report = Message::Violation(Violation(name));
+                self.out.send(client(&self.node.protocol), report);
+            }
+        }
+        // Only a report of durability leads to a further call, and copying a state takes long.
+        let asks = |effect: &Effect<P>| matches!(effect, Effect::ReportDurable(_));
+        if matches!(input, Input::Durable(_)) || effects.iter().any(asks) {
+            self.before = Cow::Owned(after.clone());
+        }
     }
 
     fn admits(&mut self, queue: &HoldBack<P>, effect: &Effect<P>) -> bool {
-        !queue.has_copy(effect)
+        !self.drops_copies || !queue.has_copy(effect)
     }
 }
 
@@ -355,6 +420,7 @@ impl<M: Debug, R: Debug, O: Debug> Debug for Message<M, R, O> {
             Self::Peer(message) => message.fmt(f),
             Self::Request(request) => request.fmt(f),
             Self::Output(output) => output.fmt(f),
+            Self::Violation(violation) => violation.fmt(f),
         }
     }
 }

@@ -59,6 +59,7 @@ use quorate_checker::{ModelCheck, PartialSynchrony};
 
 pub mod adapter;
 pub mod alarms;
+pub mod assertions;
 #[doc(hidden)]
 pub mod command;
 pub mod faults;

@@ -37,16 +37,19 @@ use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, StateM
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
 use quorate_actors::alarms::NO_ALARM;
+use quorate_actors::assertions::{Assertions, WithViolations};
 use quorate_actors::office::Office;
 use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
+mod assertions;
 mod batch;
 mod explanations;
 mod flags;
 mod hints;
 
+pub use assertions::assertions;
 use explanations::with_explanations;
 pub use explanations::{disagreements, in_words};
 pub use flags::Size;
@@ -99,12 +102,19 @@ pub fn model(
 
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos, History> {
-    let model = model(size, code).record_msg_in(record_request);
+    let mut assertions = Assertions::new();
+    // The search by rounds forgets most of the history between two rounds.
+    if !size.rounds && !size.any_ballots {
+        assertions = code.select(self::assertions(size.servers, size.settings));
+    }
+    let mut model = model(size, code).record_msg_in(record_request);
+    assertions.attach(&mut model.actors);
     let servers = (0..size.servers.into()).map(ProcessId);
     let new_requests = servers.map(|server| (server, propose(new_command(size))));
     let new_requests = envelopes(&model.actors, new_requests);
 
     let check = safety(with_explanations(model, size), size);
+    let check = assertions.add_to(check, History::violations);
     let check = check
         .partial_synchrony()
         .resolution(size.settings.resolution());
@@ -124,7 +134,9 @@ fn safety(mut check: Unphased, size: Size) -> Unphased {
         false => "all servers apply all commands",
     };
     check = check
-        .invariant("one value in each slot", |it| it.history(agreement))
+        .invariant("one value in each slot", |it| {
+            it.history(|history| agreement(history))
+        })
         .invariant("only proposed values", |it| it.history(validity))
         .invariant(NO_ALARM, |it| {
             it.each_actor(|server| server.alarm, |alarm, _| alarm.is_none())
@@ -195,15 +207,16 @@ fn bounds(mut check: Phased, size: Size) -> Phased {
 // The client and the history
 
 /// The entries that servers have reported as chosen, with their slots. A crash does not erase them.
-pub type History = Chosen<u8>;
+pub type History = WithViolations<Chosen<u8>>;
 
 type Chosen<C> = BTreeSet<(Slot, Entry<C>)>;
 
 fn record(_: &(), history: &History, sent: Envelope<&MessageOf<MultiPaxos>>) -> Option<History> {
-    let Message::Output(output) = sent.msg else {
-        return None;
-    };
-    with_chosen(history, output)
+    match sent.msg {
+        Message::Output(output) => Some(history.with_history(with_chosen(history, output)?)),
+        Message::Violation(violation) => Some(history.with_violation(*violation)),
+        _ => None,
+    }
 }
 
 /// Adds the entries that `output` reports as chosen. Returns `None` for any other output.

@@ -35,15 +35,18 @@ use quorate::paxos::{Learner, Output, Progress, Proposer, Quorums, Request, Rule
 use quorate::timing::PaxosTimeouts;
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
+use quorate_actors::assertions::WithViolations;
 use quorate_actors::faults::LostWrites;
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
+mod assertions;
 mod explanations;
 mod flags;
 mod hints;
 mod quorums;
 
+pub use assertions::assertions;
 use explanations::with_explanations;
 pub use flags::Size;
 use hints::with_hints;
@@ -79,7 +82,7 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
     let admits = |_: &_, _: &_| true;
     let nodes = code.planted(Node::all(&protocol, admits, size.settings.timeouts()));
     let network = Network::new_unordered_duplicating(envelopes(&nodes, requests));
-    ActorModel::new((), Chosen::new())
+    ActorModel::new((), Chosen::default())
         .actors(nodes)
         .init_network(network)
         .lossy_network(LossyNetwork::Yes)
@@ -89,8 +92,13 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
 
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
-    let check = with_explanations(model(size, code));
-    let check = safety(check, size).partial_synchrony().with_durations();
+    let assertions = code.select(assertions(size));
+    let mut model = model(size, code);
+    assertions.attach(&mut model.actors);
+
+    let check = safety(with_explanations(model), size);
+    let check = assertions.add_to(check, Chosen::violations);
+    let check = check.partial_synchrony().with_durations();
     let check = liveness(check, size);
     with_hints(bounds(check, size), size)
 }
@@ -175,11 +183,16 @@ fn bounds(mut check: Phased, size: Size) -> Phased {
 // The client, and the record of chosen values
 
 /// The values that any process has reported as chosen. A crash does not erase them.
-pub type Chosen = BTreeSet<char>;
+pub type Chosen = WithViolations<BTreeSet<char>>;
 
 fn record(_: &(), chosen: &Chosen, envelope: Envelope<&MessageOf<Paxos>>) -> Option<Chosen> {
     match envelope.msg {
-        Message::Output(Output::Chosen(value)) => Some(chosen | &Chosen::from([*value])),
+        Message::Output(Output::Chosen(value)) => {
+            let mut next = chosen.clone();
+            next.insert(*value);
+            Some(next)
+        }
+        Message::Violation(violation) => Some(chosen.with_violation(*violation)),
         _ => None,
     }
 }
@@ -248,7 +261,7 @@ fn agreement(chosen: &Chosen) -> bool {
 /// Every chosen value was proposed: a proposer has received the value from the client.
 fn validity(proposals: &[&Option<char>], chosen: &Chosen) -> bool {
     // The client sends 'A' to process 0, 'B' to process 1, and so on for each proposer.
-    let proposed: Chosen = (proposals.iter().zip('A'..))
+    let proposed: BTreeSet<char> = (proposals.iter().zip('A'..))
         .filter_map(|(own, sent)| own.filter(|it| *it == sent))
         .collect();
     chosen.is_subset(&proposed)

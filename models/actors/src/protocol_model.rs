@@ -9,11 +9,12 @@ use quorate_checker::ModelCheck;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
 use crate::adapter::{DefaultTimeouts, Message, MessageOf, Node, envelopes, names};
+use crate::assertions::{Assertions, Step, WithViolations};
 use crate::faults::LostWrites;
 
 /// The history of a [`ProtocolModel`]: every output so far, with the process that emitted it. A
-/// crash does not erase it.
-pub type Outputs<P> = BTreeSet<(ProcessId, <P as Protocol>::Output)>;
+/// crash does not erase it. It dereferences to the set.
+pub type Outputs<P> = WithViolations<BTreeSet<(ProcessId, <P as Protocol>::Output)>>;
 
 /// A Stateright actor model of any [`Protocol`], with one actor for each process.
 ///
@@ -48,6 +49,7 @@ pub struct ProtocolModel<P: Protocol> {
     protocol: P,
     requests: Vec<(ProcessId, P::Request)>,
     admits: fn(&P::State, &P::Request) -> bool,
+    assertions: Assertions<P>,
     has_atomic_disks: bool,
 }
 
@@ -62,6 +64,7 @@ where
             protocol,
             requests: Vec::new(),
             admits: |_, _| true,
+            assertions: Assertions::new(),
             has_atomic_disks: false,
         }
     }
@@ -90,6 +93,17 @@ where
         self
     }
 
+    /// Adds the safety property that `holds` is true for every call of [`Protocol::step`]. Such an
+    /// assertion says what a message or an output implies, so it fails at the step that has a bug.
+    pub fn asserting(
+        mut self,
+        name: &'static str,
+        holds: impl Fn(&Step<'_, P>) -> bool + RefUnwindSafe + Send + Sync + 'static,
+    ) -> Self {
+        self.assertions = self.assertions.assert(name, holds);
+        self
+    }
+
     /// Assumes that every write is durable at once. **A forgotten sync then goes unnoticed.**
     ///
     /// Symmetry, `spent` and Stateright's own checker need such disks, so use them for a second,
@@ -107,15 +121,17 @@ where
         for node in &mut nodes {
             node.checks = ValueChecks::of_protocol();
         }
+        self.assertions.attach(&mut nodes);
         let names = names(&nodes);
         let requests = envelopes(&nodes, self.requests.into_iter());
-        let model = ActorModel::new((), Outputs::<P>::new())
+        let model = ActorModel::new((), Outputs::<P>::default())
             .actors(nodes)
             .init_network(Network::new_unordered_duplicating(requests))
             .lossy_network(LossyNetwork::Yes)
             .max_crashes(1)
             .record_msg_out(record_output::<P>);
         let check = ModelCheck::erased(model).actor_names(names);
+        let check = self.assertions.add_to(check, Outputs::<P>::violations);
         if self.has_atomic_disks {
             return check;
         }
@@ -128,8 +144,10 @@ fn record_output<P: Protocol>(
     outputs: &Outputs<P>,
     envelope: Envelope<&MessageOf<P>>,
 ) -> Option<Outputs<P>> {
-    let Message::Output(output) = envelope.msg else {
-        return None;
+    let output = match envelope.msg {
+        Message::Output(output) => output,
+        Message::Violation(violation) => return Some(outputs.with_violation(*violation)),
+        Message::Peer(_) | Message::Request(_) => return None,
     };
     let process = ProcessId(usize::from(envelope.src) as u16);
     let mut next = outputs.clone();

@@ -39,15 +39,18 @@ use quorate::raft::{
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
 use quorate_actors::alarms::NO_ALARM;
+use quorate_actors::assertions::{Assertions, Violations};
 use quorate_actors::office::Office;
 use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, PerRound, Running};
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
+mod assertions;
 mod explanations;
 mod flags;
 mod hints;
 
+pub use assertions::assertions;
 use explanations::with_explanations;
 pub use explanations::{INCOMPLETE_LEADER, MISMATCHED_LOGS, lost_entries};
 pub use flags::Size;
@@ -98,12 +101,19 @@ pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, 
 
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
-    let model = model(size, code);
     let servers = (0..size.servers.into()).map(ProcessId);
+    let mut assertions = Assertions::new();
+    // The search by rounds forgets most of the history between two rounds.
+    if !size.rounds && !size.any_terms {
+        assertions = code.select(self::assertions(servers.clone().collect(), size.settings));
+    }
+    let mut model = model(size, code);
+    assertions.attach(&mut model.actors);
     let new_requests = servers.map(|server| (server, propose(new_command(size))));
     let new_requests = envelopes(&model.actors, new_requests);
 
     let check = safety(with_explanations(model, size), size);
+    let check = assertions.add_to(check, |history| &history.violations);
     let check = check
         .partial_synchrony()
         .resolution(size.settings.resolution());
@@ -200,13 +210,19 @@ pub struct History {
     leaders: PerRound<Id>,
     /// Maps each committed entry's (index, term) to the lowest term in which a server committed it.
     committed: BTreeMap<(Index, Term), Term>,
+    violations: Violations,
 }
 
 fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Option<History> {
-    let Message::Output(output) = envelope.msg else {
-        return None;
-    };
-    history.after(envelope.src, output)
+    match envelope.msg {
+        Message::Output(output) => history.after(envelope.src, output),
+        Message::Violation(violation) => {
+            let mut next = history.clone();
+            next.violations.insert(*violation);
+            Some(next)
+        }
+        _ => None,
+    }
 }
 
 impl History {

@@ -2,6 +2,7 @@
 //!
 //! This module is public for Quorate's programs, and may change in any release.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddrV4;
 use std::time::Duration;
 
@@ -220,6 +221,22 @@ impl Model {
                 of(&mutants::scenarios::multi_paxos()),
             ]
             .concat(),
+        }
+    }
+
+    /// The methods of the protocol's `Rules` that some mutant overrides.
+    pub fn overridden_rules(&self) -> BTreeSet<&'static str> {
+        fn of<P: Protocol, R: ?Sized>(all: &[Mutant<P, R>]) -> BTreeSet<&'static str> {
+            all.iter()
+                .flat_map(|it| it.code.overridden())
+                .copied()
+                .collect()
+        }
+        match self {
+            Self::TwoPhaseCommit(_) => of(&mutants::two_phase_commit()),
+            Self::Paxos(_) => of(&mutants::paxos()),
+            Self::Raft(_) => of(&mutants::walks::all_of_raft()),
+            Self::MultiPaxos(_) => of(&mutants::walks::all_of_multi_paxos()),
         }
     }
 

@@ -38,14 +38,17 @@ use quorate::two_phase_commit::{
 };
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
+use quorate_actors::assertions::Violations;
 use quorate_actors::faults::LostWrites;
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
+mod assertions;
 mod explanations;
 mod flags;
 mod hints;
 
+pub use assertions::assertions;
 use explanations::with_explanations;
 pub use flags::Size;
 use hints::with_hints;
@@ -102,8 +105,13 @@ pub fn model(
 
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhaseCommit, History> {
-    let check = with_explanations(model(size, code), size);
-    let check = safety(check, size).partial_synchrony().with_durations();
+    let assertions = code.select(assertions());
+    let mut model = model(size, code);
+    assertions.attach(&mut model.actors);
+
+    let check = safety(with_explanations(model, size), size);
+    let check = assertions.add_to(check, |history| &history.violations);
+    let check = check.partial_synchrony().with_durations();
     let check = liveness(check, size);
     with_hints(bounds(check, size), size)
 }
@@ -197,6 +205,7 @@ pub struct History {
     voted_no_early: BTreeSet<(TransactionId, Id)>,
     /// The transactions that a process has refused as finished before any had decided them.
     refused_early: BTreeSet<(TransactionId, Id)>,
+    violations: Violations,
 }
 
 impl History {
@@ -250,6 +259,7 @@ fn record(
         }) if !history.has_aborted(*transaction, envelope.src) => {
             next.voted_no_early.insert((*transaction, envelope.src))
         }
+        Message::Violation(violation) => next.violations.insert(*violation),
         _ => return None,
     };
     Some(next)

@@ -2,10 +2,12 @@
 
 use std::fmt::{self, Debug};
 
+use quorate::mutant::{ForgottenTimer, RewriteEffects, RewriteRecovered};
 use quorate::protocol::{Input, Protocol, RecordOf};
 use quorate::timing::{Durations, Timeouts};
 
 use super::Node;
+use crate::assertions::Assertions;
 
 /// The changes that a step makes to timers, in order. `Some(durations)` sets a timer, and `None`
 /// cancels it.
@@ -28,12 +30,21 @@ pub type Ranges<'a, P> = dyn Fn(&<P as Protocol>::Timer) -> Durations + 'a;
 /// A hook that lets a mutant change the records of a checkpoint.
 pub type Checkpoint<P> = fn(&mut Vec<RecordOf<P>>);
 
+pub type Hooks<P> = (
+    Option<RewriteEffects<P>>,
+    Option<RewriteRecovered<P>>,
+    Option<ForgottenTimer<P>>,
+);
+
 #[derive(Clone, Debug)]
 pub struct Bug<P: Protocol> {
     pub tamper: Tamper<P>,
     pub amend: Amend<P>,
     pub retime: Retime<P>,
     pub checkpoint: Checkpoint<P>,
+    pub effects: Option<RewriteEffects<P>>,
+    pub recovered: Option<RewriteRecovered<P>>,
+    pub forgotten: Option<ForgottenTimer<P>>,
 }
 
 impl<P: Protocol> Bug<P> {
@@ -43,6 +54,9 @@ impl<P: Protocol> Bug<P> {
             amend: |_, _, _| (),
             retime: |_, _, _, _| (),
             checkpoint: |_| (),
+            effects: None,
+            recovered: None,
+            forgotten: None,
         }
     }
 
@@ -64,21 +78,60 @@ impl<P: Protocol> Bug<P> {
     }
 }
 
+/// The assertions that apply to some code.
+#[derive(Clone, Copy)]
+pub enum Asserted {
+    /// The production code must satisfy all.
+    All,
+    /// A mutant's check has an assertion only if that is the property that it must violate. Any
+    /// other would end the search before the bug has done its harm.
+    Only(&'static str),
+    /// The assertions restate the published rules, so they do not apply to other rules.
+    Nothing,
+}
+
 /// The code that a model runs: the production code by default, or a [mutant](crate::mutants).
 pub struct Code<P: Protocol, R: ?Sized + 'static> {
     /// An implementation of the protocol's `Rules` trait. A mutant can inject a bug by overriding
     /// one of the trait's methods.
     pub rules: &'static R,
     pub(crate) bug: Bug<P>,
+    pub(crate) asserted: Asserted,
+    /// The methods of `Rules` that a mutant overrides.
+    pub(crate) overridden: &'static [&'static str],
 }
 
 impl<P: Protocol, R: ?Sized> Code<P, R> {
     /// Runs the production code with the given implementation of the protocol's `Rules` trait.
+    /// Its models have no assertions, because those restate the published rules.
     pub fn with_rules(rules: &'static R) -> Self {
         Self {
             rules,
             bug: Bug::none(),
+            asserted: Asserted::Nothing,
+            overridden: &[],
         }
+    }
+
+    /// Those of a model's assertions that apply to this code.
+    pub fn select(&self, all: Assertions<P>) -> Assertions<P> {
+        match self.asserted {
+            Asserted::All => all,
+            Asserted::Only(name) => all.only(name),
+            Asserted::Nothing => Assertions::new(),
+        }
+    }
+
+    /// The names of the methods of `Rules` that a mutant overrides.
+    #[doc(hidden)]
+    pub fn overridden(&self) -> &'static [&'static str] {
+        self.overridden
+    }
+
+    /// The parts of a bug that `quorate::mutant::Mutated` can inject too.
+    #[doc(hidden)]
+    pub fn hooks(&self) -> Hooks<P> {
+        (self.bug.effects, self.bug.recovered, self.bug.forgotten)
     }
 }
 

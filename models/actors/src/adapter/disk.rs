@@ -96,11 +96,12 @@ impl<P: Protocol + Clone> Disk<P> {
         out: &mut Out<Node<P>>,
     ) {
         let mut disk = (self.synced.take()).unwrap_or_else(|| protocol.durable(state));
+        let before: &P::State = state;
         let mut step = |state: P::State, input: Option<Input<P>>| -> Stepped<P> {
             if let Some(Input::Start(recovered)) = &input {
                 disk.clone_from(recovered);
             }
-            let mut commands = node.commands(&mut disk, out);
+            let mut commands = node.commands(before, &mut disk, out);
             commands.drops_copies = drops_copies;
             let hold_back = std::mem::take(&mut self.hold_back);
             let mut driver = Driver { state, hold_back };

@@ -58,7 +58,7 @@ pub(super) fn with_explanations(
     ModelCheck::erased(model)
         .actor_names(names)
         .show_actors(shown::multi_paxos::of_actor)
-        .show_history(in_words)
+        .show_history(|history| in_words(history))
         .describe_history(conflicts)
         .describe_violation(NO_ALARM, |servers| {
             alarms::describe(servers, |server| server.alarm)

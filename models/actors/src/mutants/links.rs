@@ -25,20 +25,26 @@ impl raft::Rules for NeedsAll {
 
 pub fn raft<M: StateMachine>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
     vec![
-        Code::with_rules(&NeedsAll(Purpose::Leading) as &dyn raft::Rules)
-            .named(
-                "needs-every-response",
-                KEEPS_OFFICE,
-                "CheckQuorum: a leader steps down unless every server responds",
-            )
-            .at(sizes::BROKEN_LINKS[0]),
-        Code::with_rules(&NeedsAll(Purpose::Commitment) as &dyn raft::Rules)
-            .named(
-                "waits-for-every-server",
-                REACHED_APPLY,
-                "a leader commits an entry only once every server has it",
-            )
-            .at(sizes::BROKEN_LINKS[0]),
+        Code::overriding(
+            &["is_quorum"],
+            &NeedsAll(Purpose::Leading) as &dyn raft::Rules,
+        )
+        .named(
+            "needs-every-response",
+            KEEPS_OFFICE,
+            "CheckQuorum: a leader steps down unless every server responds",
+        )
+        .at(sizes::BROKEN_LINKS[0]),
+        Code::overriding(
+            &["is_quorum"],
+            &NeedsAll(Purpose::Commitment) as &dyn raft::Rules,
+        )
+        .named(
+            "waits-for-every-server",
+            REACHED_APPLY,
+            "a leader commits an entry only once every server has it",
+        )
+        .at(sizes::BROKEN_LINKS[0]),
     ]
 }
 

@@ -1,12 +1,13 @@
 //! Planted bugs, which show that each property can fail.
 
+use quorate::mutant::{ForgottenTimer, RewriteEffects, RewriteRecovered};
 use quorate::protocol::{Input, ProcessSet, Protocol};
 use quorate::raft::{Batch, Configuration, Entry, Index, Purpose, Role, StateMachine, Term};
 use quorate::two_phase_commit::{self as tpc, Decision, Phase};
 use quorate::{multi_paxos, paxos, raft};
 
 pub use crate::adapter::Code;
-use crate::adapter::code::{Amend, Checkpoint, Retime, Tamper};
+use crate::adapter::code::{Amend, Asserted, Checkpoint, Retime, Tamper};
 
 use crate::paxos::Paxos;
 use crate::service::{Replicated, Tagged, Versioned};
@@ -68,6 +69,46 @@ pub struct Mutant<P: Protocol, R: ?Sized + 'static> {
 }
 
 impl<P: Protocol, R: ?Sized> Code<P, R> {
+    fn published(rules: &'static R) -> Self {
+        let mut code = Self::with_rules(rules);
+        code.asserted = Asserted::All;
+        code
+    }
+
+    /// `rules` overrides the methods with the names in `overridden`.
+    fn overriding(overridden: &'static [&'static str], rules: &'static R) -> Self {
+        let mut code = Self::with_rules(rules);
+        code.overridden = overridden;
+        code
+    }
+
+    fn rewriting(effects: RewriteEffects<P>) -> Self
+    where
+        Self: Default,
+    {
+        let mut code = Self::default();
+        code.bug.effects = Some(effects);
+        code
+    }
+
+    fn recovering(recovered: RewriteRecovered<P>) -> Self
+    where
+        Self: Default,
+    {
+        let mut code = Self::default();
+        code.bug.recovered = Some(recovered);
+        code
+    }
+
+    fn forgetting(forgotten: ForgottenTimer<P>) -> Self
+    where
+        Self: Default,
+    {
+        let mut code = Self::default();
+        code.bug.forgotten = Some(forgotten);
+        code
+    }
+
     fn retiming(retime: Retime<P>) -> Self
     where
         Self: Default,
@@ -111,11 +152,12 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
     }
 
     fn named(
-        self,
+        mut self,
         name: &'static str,
         breaks: &'static str,
         summary: &'static str,
     ) -> Mutant<P, R> {
+        self.asserted = Asserted::Only(breaks);
         Mutant {
             name,
             summary,
@@ -140,19 +182,19 @@ impl<P: Protocol, R: ?Sized> Mutant<P, R> {
 
 impl Default for Code<TwoPhaseCommit, dyn tpc::Rules> {
     fn default() -> Self {
-        Self::with_rules(&tpc::Published)
+        Self::published(&tpc::Published)
     }
 }
 
 impl Default for Code<Paxos, dyn paxos::Rules> {
     fn default() -> Self {
-        Self::with_rules(&paxos::Published)
+        Self::published(&paxos::Published)
     }
 }
 
 impl<M: StateMachine> Default for Code<raft::Raft<M, &'static dyn raft::Rules>, dyn raft::Rules> {
     fn default() -> Self {
-        Self::with_rules(&raft::Published)
+        Self::published(&raft::Published)
     }
 }
 
@@ -160,18 +202,18 @@ impl<M: StateMachine> Default
     for Code<multi_paxos::MultiPaxos<M, &'static dyn multi_paxos::Rules>, dyn multi_paxos::Rules>
 {
     fn default() -> Self {
-        Self::with_rules(&multi_paxos::Published)
+        Self::published(&multi_paxos::Published)
     }
 }
 
 /// Builds a mutant's `Code` by overriding the given methods of the `$rules` trait.
 macro_rules! with_rule {
-    ($rules:path, $($rule:item),+ $(,)?) => {{
+    ($rules:path, $(fn $rule:ident $arguments:tt -> $result:ty $body:block),+ $(,)?) => {{
         struct Changed;
         impl $rules for Changed {
-            $($rule)+
+            $(fn $rule $arguments -> $result $body)+
         }
-        Code::with_rules(&Changed as &dyn $rules)
+        Code::overriding(&[$(stringify!($rule)),+], &Changed as &dyn $rules)
     }};
 }
 
@@ -397,7 +439,11 @@ pub fn raft() -> Vec<Mutant<crate::raft::Raft, dyn raft::Rules>> {
 
 fn raft_on<M: Forged>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
     let mut all = vec![
-        Code::<Raft<M>, dyn raft::Rules>::with_rules(&wrong_rules::IgnoresVotedFor).named(
+        Code::<Raft<M>, dyn raft::Rules>::overriding(
+            wrong_rules::IgnoresVotedFor::RULE,
+            &wrong_rules::IgnoresVotedFor,
+        )
+        .named(
             "votes-twice",
             "Election Safety",
             "a server votes for every candidate of its term",
@@ -432,7 +478,11 @@ fn raft_on<M: Forged>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
             "Log Matching",
             "a follower compares only the indexes of entries, not their terms",
         ),
-        Code::<Raft<M>, dyn raft::Rules>::with_rules(&wrong_rules::AnyLogWillDo).named(
+        Code::<Raft<M>, dyn raft::Rules>::overriding(
+            wrong_rules::AnyLogWillDo::RULE,
+            &wrong_rules::AnyLogWillDo,
+        )
+        .named(
             "votes-for-stale-logs",
             "Leader Completeness",
             "a server votes without comparing logs",

@@ -359,51 +359,60 @@ where
 macro_rules! shared_rules {
     ($code:ty) => {
         [
-            <$code>::with_rules(&wrong::ReadsWithoutQuorum)
+            <$code>::overriding(wrong::ReadsWithoutQuorum::RULE, &wrong::ReadsWithoutQuorum)
                 .named(
                     "reads-without-quorum",
                     LINEARIZABLE,
                     "a leader serves reads without confirming that it leads",
                 )
                 .at(sizes::READS),
-            <$code>::with_rules(&AnswersOneRoundLate)
+            <$code>::overriding(AnswersOneRoundLate::RULE, &AnswersOneRoundLate)
                 .named(
                     "answers-one-round-late",
                     RESPONDS,
                     "a leader answers a read only after another read, which retries would hide",
                 )
                 .at(sizes::LIVE_READS),
-            <$code>::with_rules(&wrong::AppliesAgain)
+            <$code>::overriding(wrong::AppliesAgain::RULE, &wrong::AppliesAgain)
                 .named("applies-again", ONCE, "a retried command is applied again")
                 .at(sizes::RETRIES),
-            <$code>::with_rules(&DetectsOnlyTheLast)
+            <$code>::overriding(DetectsOnlyTheLast::RULE, &DetectsOnlyTheLast)
                 .named(
                     "applies-older-commands",
                     ONCE,
                     "a session detects only a retry of its last command",
                 )
                 .at(sizes::LATE_RETRIES),
-            <$code>::with_rules(&wrong::InstallsOldSnapshots)
-                .named(
-                    "installs-old-snapshots",
-                    ADVANCES,
-                    "a follower installs an outdated snapshot",
-                )
-                .at(sizes::SNAPSHOTS),
-            <$code>::with_rules(&wrong::MixesSnapshotChunks)
-                .named(
-                    "mixes-snapshot-chunks",
-                    AGREE,
-                    "a follower mixes the chunks of two snapshots",
-                )
-                .at(sizes::SNAPSHOTS),
-            <$code>::with_rules(&wrong::NeverAbortsTransfers)
-                .named(
-                    "never-aborts-transfers",
-                    RESPONDS,
-                    "a leader waits forever for the target of a transfer",
-                )
-                .at(sizes::LIVE_TRANSFER),
+            <$code>::overriding(
+                wrong::InstallsOldSnapshots::RULE,
+                &wrong::InstallsOldSnapshots,
+            )
+            .named(
+                "installs-old-snapshots",
+                ADVANCES,
+                "a follower installs an outdated snapshot",
+            )
+            .at(sizes::SNAPSHOTS),
+            <$code>::overriding(
+                wrong::MixesSnapshotChunks::RULE,
+                &wrong::MixesSnapshotChunks,
+            )
+            .named(
+                "mixes-snapshot-chunks",
+                AGREE,
+                "a follower mixes the chunks of two snapshots",
+            )
+            .at(sizes::SNAPSHOTS),
+            <$code>::overriding(
+                wrong::NeverAbortsTransfers::RULE,
+                &wrong::NeverAbortsTransfers,
+            )
+            .named(
+                "never-aborts-transfers",
+                RESPONDS,
+                "a leader waits forever for the target of a transfer",
+            )
+            .at(sizes::LIVE_TRANSFER),
         ]
     };
 }
@@ -531,13 +540,16 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
     let mut all = Vec::from(shared_rules!(Own));
     all.extend(shared::<Raft>());
     all.extend([
-        Own::with_rules(&wrong::ReadsBeforeOwnEntry)
-            .named(
-                "reads-before-own-entry",
-                LINEARIZABLE,
-                "a new leader serves reads before its first commit",
-            )
-            .at(sizes::READS),
+        Own::overriding(
+            wrong::ReadsBeforeOwnEntry::RULE,
+            &wrong::ReadsBeforeOwnEntry,
+        )
+        .named(
+            "reads-before-own-entry",
+            LINEARIZABLE,
+            "a new leader serves reads before its first commit",
+        )
+        .at(sizes::READS),
         with_constant!(raft::Rules, fn has_lost(u64, u64, bool) -> bool = true)
             .named("stops-on-suspicion", NO_ALARM, SUSPECTS)
             .at(sizes::READS),
@@ -558,63 +570,66 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
                 "a follower stores commands without their sessions",
             )
             .at(sizes::RETRIES),
-        Own::with_rules(&wrong::AnyLogWillDo)
+        Own::overriding(wrong::AnyLogWillDo::RULE, &wrong::AnyLogWillDo)
             .named(
                 "any-log-will-do",
                 "State Machine Safety",
                 "a voter skips the comparison of logs",
             )
             .at(sizes::SNAPSHOTS),
-        Own::with_rules(&wrong::IgnoresVotedFor)
+        Own::overriding(wrong::IgnoresVotedFor::RULE, &wrong::IgnoresVotedFor)
             .named(
                 "ignores-voted-for",
                 "Election Safety",
                 "a server votes for both the target of a transfer and its rival",
             )
             .at(sizes::TRANSFER),
-        Own::with_rules(&wrong::TransferSkipsLogCheck)
-            .named(
-                "transfer-skips-log-check",
-                "Leader Completeness",
-                "votes in a leadership transfer skip the comparison of logs",
-            )
-            .at(sizes::ABORTED_TRANSFER),
-        Own::with_rules(&wrong::OldMajorityCommits)
+        Own::overriding(
+            wrong::TransferSkipsLogCheck::RULE,
+            &wrong::TransferSkipsLogCheck,
+        )
+        .named(
+            "transfer-skips-log-check",
+            "Leader Completeness",
+            "votes in a leadership transfer skip the comparison of logs",
+        )
+        .at(sizes::ABORTED_TRANSFER),
+        Own::overriding(wrong::OldMajorityCommits::RULE, &wrong::OldMajorityCommits)
             .named(
                 "old-majority-commits",
                 QUORUM,
                 "the old voters alone commit a joint membership",
             )
             .at(sizes::MEMBERSHIP),
-        Own::with_rules(&ReadsAloneWhileJoint)
+        Own::overriding(ReadsAloneWhileJoint::RULE, &ReadsAloneWhileJoint)
             .named(
                 "reads-alone-while-joint",
                 LINEARIZABLE,
                 "during a joint membership, a leader serves reads without confirming that it leads",
             )
             .at(sizes::MEMBERSHIP_WITH_CLIENT),
-        Own::with_rules(&wrong::SkipsJoint)
+        Own::overriding(wrong::SkipsJoint::RULE, &wrong::SkipsJoint)
             .named(
                 "skips-joint",
                 QUORUM,
                 "the new voters replace the old ones in one step",
             )
             .at(sizes::REMOVAL),
-        Own::with_rules(&SoleVoterDecides)
+        Own::overriding(SoleVoterDecides::RULE, &SoleVoterDecides)
             .named(
                 "sole-voter-decides",
                 QUORUM,
                 "the only old voter commits a joint membership without the new voters",
             )
             .at(sizes::GROWTH),
-        Own::with_rules(&SoleVoterReadsAlone)
+        Own::overriding(SoleVoterReadsAlone::RULE, &SoleVoterReadsAlone)
             .named(
                 "sole-voter-reads-alone",
                 LINEARIZABLE,
                 "a leader confirms no read if there is one voter, even if that is another server",
             )
             .at(sizes::REPLACED_SOLE_VOTER),
-        Own::with_rules(&PromotesAtOnce)
+        Own::overriding(PromotesAtOnce::RULE, &PromotesAtOnce)
             .named(
                 "promotes-at-once",
                 RESPONDS,
@@ -624,7 +639,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
         Own::tampering(raft_restarts_log)
             .named("restarts-its-log", QUORUM, RESTARTS_LOG)
             .at(sizes::LATE_MESSAGES),
-        Own::with_rules(&wrong::StaysJoint)
+        Own::overriding(wrong::StaysJoint::RULE, &wrong::StaysJoint)
             .named(
                 "stays-joint",
                 CATCHES_UP,
@@ -702,7 +717,7 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
     let mut all = Vec::from(shared_rules!(Own));
     all.extend(shared::<MultiPaxos>());
     all.extend([
-        Own::with_rules(&wrong::ReadsBeforeRecovery)
+        Own::overriding(wrong::ReadsBeforeRecovery::RULE, &wrong::ReadsBeforeRecovery)
             .named(
                 "reads-before-recovery",
                 LINEARIZABLE,
@@ -725,7 +740,7 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
         Own::tampering(multi_paxos_restarts_log)
             .named("restarts-its-log", QUORUM, RESTARTS_LOG)
             .at(sizes::LATE_MESSAGES),
-        Own::with_rules(&wrong::CompactsTheWholeLog)
+        Own::overriding(wrong::CompactsTheWholeLog::RULE, &wrong::CompactsTheWholeLog)
             .named(
                 "compacts-the-whole-log",
                 PANICS,
@@ -739,7 +754,7 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
                 "an acceptor sends a candidate a snapshot that is not synced yet",
             )
             .at(sizes::FETCHED_SNAPSHOT),
-        Own::with_rules(&wrong::AcceptsBelowPromise)
+        Own::overriding(wrong::AcceptsBelowPromise::RULE, &wrong::AcceptsBelowPromise)
             .named(
                 "accepts-below-promise",
                 "one value in each slot",

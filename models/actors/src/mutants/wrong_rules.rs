@@ -8,10 +8,13 @@ use quorate::{multi_paxos, raft};
 
 /// Defines a type that implements the `Rules` of the given protocols with one wrong method.
 macro_rules! wrong_rule {
-    ($name:ident for $($protocol:ident),+: $rule:item) => {
+    ($name:ident for $($protocol:ident),+: fn $rule:ident $arguments:tt -> $result:ty $body:block) => {
         #[derive(Clone, Copy, Debug)]
         pub struct $name;
-        $(impl $protocol::Rules for $name { $rule })+
+        impl $name {
+            pub const RULE: &[&str] = &[stringify!($rule)];
+        }
+        $(impl $protocol::Rules for $name { fn $rule $arguments -> $result $body })+
     };
 }
 pub(super) use wrong_rule;

@@ -8,6 +8,7 @@ use derive_where::derive_where;
 use itertools::Itertools;
 use quorate::raft::OrMembership;
 use quorate::replicated_log::{Index, Proposal, Ticket};
+use quorate_actors::assertions::Violations;
 use stateright::actor::Envelope;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 
@@ -39,6 +40,9 @@ pub trait Record<L: Log>: Clone + Debug + Hash + PartialEq + Send + Sync + 'stat
 
     fn log(&self) -> &L::History;
 
+    /// The assertions that the servers' steps have violated.
+    fn violations(&self) -> &Violations;
+
     /// The lines that end a counterexample.
     fn describe(&self) -> Vec<String>;
 }
@@ -52,6 +56,7 @@ pub struct History<L: Log> {
     /// The tester does not reveal its contents, so properties and reports read this record.
     pub(super) calls: BTreeMap<Ticket, Call<L::Machine>>,
     log: L::History,
+    violations: Violations,
 }
 
 /// A client's request, and its outcome so far.
@@ -109,6 +114,7 @@ impl<L: Log> Record<L> for History<L> {
             tester: LinearizabilityTester::default(),
             calls: BTreeMap::new(),
             log: L::first_history(),
+            violations: Violations::new(),
         }
     }
 
@@ -134,9 +140,18 @@ impl<L: Log> Record<L> for History<L> {
         &self.log
     }
 
+    fn violations(&self) -> &Violations {
+        &self.violations
+    }
+
     fn after_sending(&self, sent: Envelope<&Message<L>>) -> Option<Self> {
         match sent.msg {
             Message::Request(request) => self.with_request(request),
+            Message::Violation(violation) => {
+                let mut next = self.clone();
+                next.violations.insert(*violation);
+                Some(next)
+            }
             Message::Report(output) => Some(Self {
                 log: L::record(&self.log, sent.src, output)?,
                 ..self.clone()

@@ -9,6 +9,7 @@ use quorate::protocol::{ProcessId, Protocol};
 use quorate::replicated_log::{Alarm, Index, Position, Term, Timer};
 use quorate::timing::Timeouts;
 use quorate::{multi_paxos, raft};
+use quorate_actors::assertions::Assertions;
 use quorate_actors::shown;
 use quorate_actors::{multi_paxos as paxos_model, raft as raft_model};
 use quorate_checker::shown::Fact;
@@ -55,6 +56,9 @@ pub trait Log:
 
     /// One server's protocol, with the nodes' options.
     fn of_server(id: ProcessId, scenario: &Scenario, rules: &'static Self::Rules) -> Self;
+
+    /// The assertions of the log's own model.
+    fn assertions(scenario: &Scenario) -> Assertions<Self>;
 
     /// The durations of the timers.
     fn timeouts(
@@ -111,6 +115,10 @@ impl<M: Machine> Log for Raft<M> {
         scenario: &Scenario,
     ) -> impl Timeouts<Self::State, Timer> + Debug + RefUnwindSafe + Send + Sync + 'static {
         scenario.settings
+    }
+
+    fn assertions(scenario: &Scenario) -> Assertions<Self> {
+        raft_model::assertions(scenario.first_voters(), scenario.settings)
     }
 
     fn show_history(history: &Self::History) -> String {
@@ -206,6 +214,10 @@ impl<M: Machine> Log for MultiPaxos<M> {
         scenario: &Scenario,
     ) -> impl Timeouts<Self::State, Timer> + Debug + RefUnwindSafe + Send + Sync + 'static {
         scenario.settings
+    }
+
+    fn assertions(scenario: &Scenario) -> Assertions<Self> {
+        paxos_model::assertions(scenario.servers, scenario.settings)
     }
 
     fn show_history(history: &Self::History) -> String {

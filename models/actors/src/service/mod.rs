@@ -108,7 +108,8 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
 ) -> Result<(ModelCheck<Model<L, H>>, Index), ScenarioError> {
     scenario.validate(L::CHANGES_MEMBERS)?;
     let prefix = Prefix::run(scenario, code.rules);
-    let servers = Server::all(scenario, code, &prefix);
+    let assertions = code.select(L::assertions(scenario));
+    let servers = Server::all(scenario, code, &assertions, &prefix);
     let clients = Client::all(scenario, workload, &prefix.sessions)?;
     let batcher = scenario.batches.then(|| Batcher::new(scenario));
     let mut in_flight = operator::requests(scenario);
@@ -139,7 +140,8 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
     check = liveness::describe_goals(check, scenario);
     check = safety::add_invariants(check, scenario, prefix.last);
     check = reads::add_invariant(check, scenario);
-    Ok((L::add_invariants(check), prefix.last))
+    check = L::add_invariants(check);
+    Ok((assertions.add_to(check, H::violations), prefix.last))
 }
 
 /// Calls `check` with the nodes' Raft.

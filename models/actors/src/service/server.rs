@@ -10,6 +10,7 @@ use quorate::protocol::ProcessId;
 use quorate::raft::OrMembership;
 use quorate::replicated_log::{self, Proposal, Refusal, Term};
 use quorate_actors::adapter::{self, Code, MessageOf, Node};
+use quorate_actors::assertions::Assertions;
 use quorate_actors::faults::{Disk, LostWrites, buffered, start_buffered};
 use stateright::actor::{Actor, ActorModelAction, Command, Id, Out};
 
@@ -79,12 +80,14 @@ impl<L: Log> Server<L> {
     pub(super) fn all(
         scenario: &Scenario,
         code: &Code<L, L::Rules>,
+        assertions: &Assertions<L>,
         prefix: &Prefix<L>,
     ) -> Vec<Self> {
         let mut servers = Vec::new();
         for (id, start) in (0..).map(ProcessId).zip(&prefix.servers) {
             let protocol = L::of_server(id, scenario, code.rules);
-            let nodes = Node::all(&protocol, |_, _| true, L::timeouts(scenario));
+            let mut nodes = Node::all(&protocol, |_, _| true, L::timeouts(scenario));
+            assertions.attach(&mut nodes);
             servers.push(Self {
                 id,
                 node: code.planted(nodes).swap_remove(id.index()),
@@ -207,7 +210,10 @@ impl<L: Log> Server<L> {
                     Message::Request(request) | Message::Retry(request) => {
                         adapter::Message::Request(request)
                     }
-                    Message::Response(_) | Message::Report(_) | Message::Note(_) => return None,
+                    Message::Response(_)
+                    | Message::Report(_)
+                    | Message::Note(_)
+                    | Message::Violation(_) => return None,
                 };
                 Deliver { src, dst, msg }
             }
@@ -333,6 +339,9 @@ impl<L: Log> Server<L> {
                     }
                 }
                 Command::Send(_, adapter::Message::Output(output)) => self.route(output, out),
+                Command::Send(_, adapter::Message::Violation(violation)) => {
+                    out.send(self.scenario.operator_id(), Message::Violation(violation));
+                }
                 Command::SetTimer(timer, range) => self.set_timer(state, timer, range, out),
                 Command::CancelTimer(replicated_log::Timer::Election) => {
                     out.cancel_timer(Timer::Election);

@@ -10,7 +10,10 @@ pub(super) fn with_hints(check: Phased, size: Size) -> Phased {
     let check = check.stop_early(true);
     check.interchangeable_by(1..=usize::from(size.participants), |it| {
         renamed(it).history(|history, to| {
-            let mut renamed = History::default();
+            let mut renamed = History {
+                violations: history.violations.clone(),
+                ..History::default()
+            };
             for &(transaction, id) in &history.voted_yes {
                 renamed.voted_yes.insert((transaction, to.of(id)));
             }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use derive_where::derive_where;
 use quorate::raft::OrMembership;
 use quorate::replicated_log::{Index, Term, Ticket};
+use quorate_actors::assertions::Violations;
 use stateright::actor::{Envelope, Id};
 
 use super::super::client::addressee;
@@ -42,6 +43,7 @@ pub struct Recent<L: Log> {
     events: u32,
     /// The number of commands and queries that have returned.
     pub(super) operations: u64,
+    violations: Violations,
 }
 
 #[derive(Clone, Debug, Hash, PartialEq)]
@@ -66,12 +68,22 @@ impl<L: Log<Machine = Versioned>> Record<L> for Recent<L> {
             target: None,
             events: 0,
             operations: 0,
+            violations: Violations::new(),
         }
+    }
+
+    fn violations(&self) -> &Violations {
+        &self.violations
     }
 
     fn after_sending(&self, sent: Envelope<&Message<L>>) -> Option<Self> {
         match sent.msg {
             Message::Request(request) => self.with_request(request),
+            Message::Violation(violation) => {
+                let mut next = self.clone();
+                next.violations.insert(*violation);
+                Some(next)
+            }
             Message::Report(output) => match output.clone().into() {
                 Output::Leads { term } => Some(self.with_leader(sent.src, term, output)),
                 _ => self.with_commit(sent.src, output),

@@ -1,0 +1,235 @@
+//! Assertions on each step of a process, such as "a vote is sent only after it is durable".
+//!
+//! An invariant fails only once a bug has done its harm, which can take more steps or servers than
+//! a model has. An assertion says what each message and output implies, so it fails at the step
+//! that has the bug.
+//!
+//! The adapter evaluates the assertions whenever it calls [`Protocol::step`]. It reports a false
+//! one as a message to the client, which the history records. Each assertion is thus an invariant of
+//! the history, and every kind of search checks it.
+
+use std::collections::BTreeSet;
+use std::fmt::{self, Debug};
+use std::hash::Hash;
+use std::ops::{Deref, DerefMut};
+use std::panic::RefUnwindSafe;
+use std::sync::Arc;
+
+use derive_where::derive_where;
+use quorate::protocol::{Effect, Input, ProcessId, Protocol};
+use quorate_checker::{CheckableActor, ModelCheck};
+use stateright::actor::ActorModel;
+
+use crate::adapter::Node;
+
+/// The reason that ends the run of a violated assertion.
+pub(crate) const REASON: &str = "The last step violates this assertion.";
+
+/// One call of [`Protocol::step`].
+#[derive_where(Debug)]
+#[non_exhaustive]
+pub struct Step<'a, P: Protocol> {
+    /// The process that takes the step.
+    pub process: ProcessId,
+    /// Its state before the step. Before [`Input::Start`], that is [`Protocol::initial`].
+    pub before: &'a P::State,
+    /// The cause of the step.
+    pub input: &'a Input<P>,
+    /// The effects in their order, including those that will wait for the disk.
+    pub effects: &'a [Effect<P>],
+    /// Its state after the step.
+    pub after: &'a P::State,
+}
+
+impl<'a, P: Protocol> Step<'a, P> {
+    /// Describes a call, for example to test an assertion.
+    pub fn new(
+        process: ProcessId,
+        before: &'a P::State,
+        input: &'a Input<P>,
+        effects: &'a [Effect<P>],
+        after: &'a P::State,
+    ) -> Self {
+        Self {
+            process,
+            before,
+            input,
+            effects,
+            after,
+        }
+    }
+
+    /// The sender and the message, if the input is a message.
+    pub fn received(&self) -> Option<(ProcessId, &'a P::Message)> {
+        match self.input {
+            Input::Receive { from, message } => Some((*from, message)),
+            _ => None,
+        }
+    }
+
+    /// The messages that the step sends, each with its receiver.
+    pub fn sent(&self) -> impl Iterator<Item = (ProcessId, &'a P::Message)> + use<'a, P> {
+        self.effects.iter().filter_map(|effect| match effect {
+            Effect::Send { to, message } => Some((*to, message)),
+            _ => None,
+        })
+    }
+
+    /// The outputs that the step emits.
+    pub fn outputs(&self) -> impl Iterator<Item = &'a P::Output> + use<'a, P> {
+        self.effects.iter().filter_map(|effect| match effect {
+            Effect::Emit(output) => Some(output),
+            _ => None,
+        })
+    }
+}
+
+/// A condition on a step.
+pub type Holds<P> = Arc<dyn Fn(&Step<'_, P>) -> bool + RefUnwindSafe + Send + Sync>;
+
+/// The named assertions of a model.
+#[derive_where(Clone, Default)]
+pub struct Assertions<P: Protocol>(Vec<(&'static str, Holds<P>)>);
+
+impl<P: Protocol> Assertions<P> {
+    /// An empty list.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Adds the assertion that `holds` is true for every step, even for one that changes nothing.
+    #[must_use]
+    pub fn assert(
+        mut self,
+        name: &'static str,
+        holds: impl Fn(&Step<'_, P>) -> bool + RefUnwindSafe + Send + Sync + 'static,
+    ) -> Self {
+        self.0.push((name, Arc::new(holds)));
+        self
+    }
+
+    /// Each assertion with its name.
+    pub fn iter(&self) -> impl Iterator<Item = (&'static str, &Holds<P>)> {
+        self.0.iter().map(|(name, holds)| (*name, holds))
+    }
+
+    /// Whether there is no assertion.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(crate) fn only(mut self, wanted: &str) -> Self {
+        self.0.retain(|(name, _)| *name == wanted);
+        self
+    }
+
+    /// Makes each of `nodes` report the assertions that its steps violate.
+    pub fn attach(&self, nodes: &mut [Node<P>]) {
+        for node in nodes {
+            node.assertions = self.clone();
+        }
+    }
+
+    /// Adds one invariant for each assertion. The history must record every
+    /// [`Message::Violation`](crate::adapter::Message::Violation) in the set that `violations` reads.
+    pub fn add_to<A, H>(
+        &self,
+        mut check: ModelCheck<ActorModel<A, (), H>>,
+        violations: fn(&H) -> &Violations,
+    ) -> ModelCheck<ActorModel<A, (), H>>
+    where
+        A: CheckableActor,
+        H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+    {
+        for (name, _) in self.iter() {
+            check = check
+                .invariant(name, |it| {
+                    it.history(move |history| !violations(history).contains(&Violation(name)))
+                })
+                .describe_violation(name, |_| vec![REASON.to_owned()]);
+        }
+        check
+    }
+}
+
+impl<P: Protocol> Debug for Assertions<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list()
+            .entries(self.iter().map(|(name, _)| name))
+            .finish()
+    }
+}
+
+/// A node's report that its step has violated the assertion of this name.
+#[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd)]
+pub struct Violation(pub(crate) &'static str);
+
+impl Debug for Violation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "a violation of “{}”", self.0)
+    }
+}
+
+/// The assertions that a run has violated.
+pub type Violations = BTreeSet<Violation>;
+
+/// Lets a history that is a plain collection also record violations. It dereferences to `H`.
+#[derive(Clone, Default, Eq, Hash, PartialEq)]
+pub struct WithViolations<H> {
+    history: H,
+    violations: Violations,
+}
+
+impl<H: Clone> WithViolations<H> {
+    /// The assertions that the run has violated.
+    pub fn violations(&self) -> &Violations {
+        &self.violations
+    }
+
+    /// The history after a further violation.
+    #[must_use]
+    pub fn with_violation(&self, violation: Violation) -> Self {
+        let mut next = self.clone();
+        next.violations.insert(violation);
+        next
+    }
+
+    /// Replaces the collection, and keeps the violations.
+    #[must_use]
+    pub fn with_history(&self, history: H) -> Self {
+        Self {
+            history,
+            violations: self.violations.clone(),
+        }
+    }
+}
+
+impl<H> Deref for WithViolations<H> {
+    type Target = H;
+
+    fn deref(&self) -> &H {
+        &self.history
+    }
+}
+
+impl<H> DerefMut for WithViolations<H> {
+    fn deref_mut(&mut self) -> &mut H {
+        &mut self.history
+    }
+}
+
+impl<'a, T> IntoIterator for &'a WithViolations<BTreeSet<T>> {
+    type Item = &'a T;
+    type IntoIter = std::collections::btree_set::Iter<'a, T>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.history.iter()
+    }
+}
+
+/// Omits the violations, because a report names them as properties.
+impl<H: Debug> Debug for WithViolations<H> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.history.fmt(f)
+    }
+}
